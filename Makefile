@@ -111,7 +111,7 @@ test-compiled: $(ALL) $(TESTED)/.installed  ## Test compiled packages. COMPILED=
 test-plain: $(ALL) .venv/.compiler  ## Run the tests that coverage and test-compiled leave out.
 	$(BIN)/python $(call suite,plain)
 
-sim: $(TESTS)  ## Test the simulated cluster. SEEDS=1000 tries more seeds.
+sim: $(TESTS)  ## Test the simulated cluster with 100 new seeds, or with SEEDS=1000.
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),100) --jobs $$(nproc)
 	$(BIN)/python $(PYTEST) tests/simulation
 

@@ -38,9 +38,9 @@ from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
 from zmqim.router.proposals import Proposals
-from zmqim.sim.cluster.faults import Plan, draw
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 
@@ -180,7 +180,7 @@ def test_the_product_comes_through_the_schedules_of_the_mutants() -> None:
 
 
 @pytest.mark.promise("P5")
-@seeds(slow=range(3), soak=range(3, 20))
+@seeds(slow=[0], soak=range(1, 20))
 def test_the_product_comes_through_the_plans_with_a_member_who_leaves(seed: int) -> None:
     report = run(seed, plan=_removing(draw(Random(seed))))
     assert not report.violations, report

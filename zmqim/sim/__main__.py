@@ -6,34 +6,14 @@ Usage:
   zmqim.sim [options]
 
 Options:
-  --seeds N     Number of seeds [default: 100].
-  --first N     The first seed [default: 0].
-  --small       Simulate three storages and two partitions for 20 s.
-  --changing    Let storages join and leave, and change the number of replicas.
-  --large       Simulate 1,000 processes on 100 hosts, which takes long.
-  --calm        Simulate a cluster that skips heartbeats, with rare faults.
-  --deletes     Let an application delete messages, clear channels and erase a user.
-  --streams     As --deletes, and delete messages while their streams are written.
-  --purges      As --deletes, and let an operator purge users while the jobs break off.
-  --seals       As --deletes or --streams, and let an operator run `zmqim segment seal`.
-  --webhooks    Let a webhook follow the logs, also while replicas move or an operator seals.
-  --lists       Let a backend change lists and bind people to commands, also while replicas move.
-  --backups     Let an operator make backups and archive the log, also while replicas move.
-  --replacing   Let storages stay away until the cluster replaces them (`replace_after`).
-  --forgetting  As --seals, ask whether an erasure is complete, and remove a webhook.
-  --files       Let users upload files and end their messages, and gateways clean up.
-  --edits       Let messages be edited, recalled, reacted to and pinned, and devices catch up.
-  --phones      Let the notifier serve closed apps, through services that fail.
-  --logins      Let people sign in on one new phone after the other.
-  --presence    Let people subscribe to each other's presence, and come and go.
-  --splits      Split the network of three hosts, for up to 40 s at a time.
-  --zones       Put the storages into zones, and let whole zones fail, also while replicas move.
-  --teams       As --zones, with `storage_teams`.
-  --clocks      Let clocks leap by days and by centuries, with one or three replicas.
-  --jobs N      Number of seeds that run at the same time, in a process each [default: 1].
-  --held FILE   Skip the seeds that FILE lists as passed, and add those that pass now. Remove FILE
-                when the code changes.
-  -h --help     Show this text.
+  --seeds N         Number of seeds [default: 100].
+  --first N         The first seed. Without this option, each run takes new seeds.
+  --features NAMES  Give each seed exactly these features, such as deletes,seals, or none. Without
+                    this option, each seed chooses its own. zmqim/sim/mix.py lists them.
+  --jobs N          Number of seeds that run at the same time, in a process each [default: 1].
+  --held FILE       Skip the seeds that FILE lists as passed, and add those that pass now. Remove
+                    FILE when the code changes.
+  -h --help         Show this text.
 
 For a failing seed the output shows the broken promises and the command that repeats the seed. The
 exit code is 1 if a seed failed, and 130 after Ctrl-C or SIGTERM.
@@ -43,6 +23,7 @@ from __future__ import annotations
 
 import multiprocessing
 import os
+import random
 import signal
 import sys
 import threading
@@ -56,7 +37,7 @@ from typing import TextIO
 
 from docopt import docopt
 
-from zmqim.sim.cluster.faults import WORLDS
+from zmqim.sim.mix import objection_to
 from zmqim.sim.run import Report, attempt
 
 _ENDING_SIGNALS = signal.SIGINT, signal.SIGTERM
@@ -65,8 +46,13 @@ _ENDING_SIGNALS = signal.SIGINT, signal.SIGTERM
 def main(words: Sequence[str] | None = None) -> int:
     """Run the seeds that the arguments name, and return the exit code."""
     found = docopt(__doc__, argv=None if words is None else list(words))
-    worlds = [name for name in WORLDS if name and found[f"--{name}"]]
-    world = f"{worlds[0]} " if worlds else ""
+    named = found["--features"]
+    features = None if named is None else [one for one in named.split(",") if one != "none"]
+    if objection := objection_to(features or ()):
+        sys.stderr.write(f"{objection}\n")
+        return 2
+    option = f"--features {named} " if named else ""
+    found["--first"] = found["--first"] or random.randrange(10**9)
     try:
         first, count, jobs = (int(found[name]) for name in ("--first", "--seeds", "--jobs"))
     except ValueError as error:
@@ -74,22 +60,23 @@ def main(words: Sequence[str] | None = None) -> int:
         return 2
     held = Path(found["--held"]) if found["--held"] else None
     known = _passed_seeds(held)
-    seeds = [seed for seed in range(first, first + count) if f"{world}{seed}" not in known]
+    seeds = [seed for seed in range(first, first + count) if f"{option}{seed}" not in known]
+    sys.stdout.write(f"To repeat: python -m zmqim.sim {option}--seeds {count} --first {first}\n")
     failed = []
     try:
-        with _held_file(held) as notes, _reports(seeds, jobs, world) as reports:
+        with _held_file(held) as notes, _reports(seeds, jobs, features) as reports:
             for report in reports:
                 sys.stdout.write(f"{report}\n")
                 sys.stdout.flush()
                 if report.violations:
                     failed.append(report.seed)
                 elif notes is not None:
-                    notes.write(f"{world}{report.seed}\n")
+                    notes.write(f"{option}{report.seed}\n")
                     notes.flush()
     except KeyboardInterrupt:
         return 130
     for seed in failed:
-        again = f"python -m zmqim.sim {world and f'--{world}'}--seeds 1 --first {seed}"
+        again = f"python -m zmqim.sim {option}--seeds 1 --first {seed}"
         sys.stdout.write(f"seed {seed} failed; again: {again}\n")
     return 1 if failed else 0
 
@@ -110,8 +97,10 @@ def _held_file(path: Path | None) -> Iterator[TextIO | None]:
 
 
 @contextmanager
-def _reports(seeds: Sequence[int], jobs: int, world: str) -> Iterator[Iterable[Report]]:
-    one = partial(attempt, world=world.strip())
+def _reports(
+    seeds: Sequence[int], jobs: int, features: Sequence[str] | None
+) -> Iterator[Iterable[Report]]:
+    one = partial(attempt, features=features)
     if jobs <= 1:
         yield map(one, seeds)
         return

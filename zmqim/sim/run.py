@@ -8,12 +8,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
-from random import Random
 from traceback import format_exc
-from typing import Any, Final
+from typing import Any, Final, Protocol
 
 from zmqim import limits
 from zmqim.bus.messages import Role
@@ -37,7 +36,7 @@ from zmqim.sim.checks.notifications import phones_are_notified
 from zmqim.sim.checks.promises import check
 from zmqim.sim.cluster.absences import Absences
 from zmqim.sim.cluster.disk import Disk
-from zmqim.sim.cluster.faults import CALM, WORLDS, Nemesis, Plan, draw, has_majorities, is_whole
+from zmqim.sim.cluster.faults import Nemesis, has_majorities, is_whole
 from zmqim.sim.cluster.network import Network
 from zmqim.sim.cluster.nodes import (
     WALL_EPOCH_MS,
@@ -53,7 +52,9 @@ from zmqim.sim.cluster.nodes import (
 )
 from zmqim.sim.cluster.operator import Operator
 from zmqim.sim.cluster.seals import SealingOperator, note_snapshots
+from zmqim.sim.mix import mix
 from zmqim.sim.notifications.phones import Phones
+from zmqim.sim.plan import CALM, Plan
 from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.applications.deleting import Deleter
 from zmqim.sim.users.applications.editing import Editor
@@ -142,11 +143,20 @@ FAULTS: Final = (
 """Exceptions with which a fault of the product ends a run."""
 
 
+class Actor(Protocol):
+    """A simulated user, application or operator. It acts from `live` on, until it is quiet."""
+
+    is_quiet: bool
+
+    def live(self) -> None: ...
+
+
 @dataclass(frozen=True)
 class Report:
     """The result of a run."""
 
     seed: int
+    features: tuple[str, ...]
     fingerprint: str
     violations: tuple[str, ...]
     virtual_us: int
@@ -178,17 +188,14 @@ class Report:
             f"{self.installs} installs, {self.segments} segments, {self.looks} looks"
             + (f", {self.changes} changes" if self.changes else "")
             + "".join(f", elected in {one / SECOND:.1f} s" for one in self.elections_us)
-            + f"; faults: {faults}"
+            + f"; features: {','.join(self.features) or 'none'}; faults: {faults}"
             + "".join(f"\n    {violation}" for violation in self.violations)
         )
 
 
-def run(
-    seed: int, cores: Cores | None = None, plan: Plan | None = None, *, world: str = ""
-) -> Report:
-    """Run a seed and return its report. The seed draws a plan for one of the WORLDS, unless `plan`
-    is given."""
-    simulation = Simulation(seed, cores or Cores(), plan, WORLDS[world])
+def run(seed: int, cores: Cores | None = None, plan: Plan | None = None) -> Report:
+    """Run a seed and return its report. The seed mixes its own plan, unless `plan` is given."""
+    simulation = Simulation(seed, cores or Cores(), plan or mix(seed))
     try:
         return simulation.run()
     except BaseException as error:
@@ -196,28 +203,22 @@ def run(
         raise
 
 
-def attempt(seed: int, world: str) -> Report:
-    """Run a seed of one of the WORLDS. An exception counts as a violation, so that the other seeds
-    still run."""
+def attempt(seed: int, features: Sequence[str] | None) -> Report:
+    """Run the mix of a seed. An exception counts as a violation, so that the other seeds run."""
+    plan = mix(seed, features)
     try:
-        return run(seed, world=world)
+        return run(seed, plan=plan)
     except FAULTS:
-        return Report(seed, "none", (format_exc(),), 0, 0, 0, 0, 0, 0, ())
+        return Report(seed, plan.features, "none", (format_exc(),), 0, 0, 0, 0, 0, 0, ())
 
 
 class Simulation:
     """The cluster, the clients and the faults of one run."""
 
-    def __init__(
-        self,
-        seed: int,
-        cores: Cores,
-        plan: Plan | None = None,
-        drawn: Callable[[Random], Plan] = draw,
-    ) -> None:
+    def __init__(self, seed: int, cores: Cores, plan: Plan) -> None:
         self.seed = seed
         self.world = World(seed)
-        self.plan = plan or drawn(self.world.fork())
+        self.plan = plan
         self.history = History()
         self.network = Network(self.world, CALM)
         self.network.heartbeats_wake = self.plan.processes <= limits.HEAR_ALL_MAX
@@ -243,37 +244,18 @@ class Simulation:
         self.webhook: Webhook | None = None
         self.phones: Phones | None = None
         self.list_keeper: ListKeeper | None = None
-        self.subscribers: list[Subscriber | ListReceiver] = []
+        self.actors: list[Actor] = []
+        self.callers: list[Editor | Markers | Subscriber | ListReceiver] = []
+        """The actors that only need their answers at the end."""
         self.backups: BackupOperator | None = None
         if self.plan.backups:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
         self.onlookers: Onlookers | None = None
         self.phone_changers: list[PhoneChanger] = []
-        self.rival_backends = [
-            RivalBackends(self.world, self.history, self.gateways, number)
-            for number in range(self.plan.rival_backends)
-        ]
-        for number in range(self.plan.rival_admins + self.plan.rival_joiners):
-            subject = 2 * (self.plan.rival_backends + number) + 1
-            rivals = RivalAdmins if number < self.plan.rival_admins else RivalJoiners
-            self.rival_backends.append(rivals(self.world, self.history, self.gateways, subject))
+        stage = self.world, self.history, self.gateways
+        self.rival_backends = [RivalBackends(*stage, one) for one in range(plan.rival_backends)]
         self.uploaders: Uploaders | None = None
-        if self.plan.uploaders:
-            self.uploaders = Uploaders(
-                self.world, self.history, self.gateways, self.plan.partitions
-            )
         self.reporters: Reporters | None = None
-        if self.plan.reporters:
-            partitions = self.plan.partitions
-            self.reporters = Reporters(self.world, self.history, self.gateways, partitions)
-        self.editors: list[Editor | Markers] = [
-            Editor(self.world, self.history, self.gateways, number)
-            for number in range(self.plan.editors)
-        ]
-        self.editors += [
-            Markers(self.world, self.history, self.gateways, number)
-            for number in range(self.plan.markers)
-        ]
         self.operator = Operator(
             self.world,
             self.storages,
@@ -364,6 +346,8 @@ class Simulation:
             disk = Disk(self.world, self.plan.sync_us)
             new = StorageNode(self.cluster, name, disk, self.plan.sizes)
             new.topology = topology
+            if "clock_leap" in self.plan.faults:
+                new.check_clock()
             self.cluster.removed.discard(name)
             self.storages.append(new)
             self.everyone.append(new)
@@ -403,6 +387,7 @@ class Simulation:
         acknowledged = sum(sending.first_acknowledged is not None for sending in history.sendings)
         return Report(
             self.seed,
+            self.plan.features,
             self.world.fingerprint(),
             tuple(check(history)),
             self.world.now,
@@ -464,7 +449,7 @@ class Simulation:
                 self.backend,
                 self.gateways,
                 list(self.channels),
-                self.cluster.ring.partitions,
+                self.plan,
             )
         if self.plan.asks_erasure:
             self.erasure_asker = ErasureAsker(
@@ -533,19 +518,37 @@ class Simulation:
                 )
             )
 
+    def _make_actors(self) -> list[Actor]:
+        """Make the actors that need no setup, and return all actors in the order of their start."""
+        plan, stage = self.plan, (self.world, self.history, self.gateways)
+        rivals = list(self.rival_backends)
+        for kind in [RivalAdmins] * plan.rival_admins + [RivalJoiners] * plan.rival_joiners:
+            rivals.append(kind(*stage, 2 * len(rivals) + 1))
+        self.callers += [Editor(*stage, number) for number in range(plan.editors)]
+        self.callers += [Markers(*stage, number) for number in range(plan.markers)]
+        if plan.binds:
+            self.callers += [Subscriber(self.cluster, *stage[1:], uid) for uid in UIDS]
+            self.callers.append(ListReceiver(self.cluster, *stage[1:]))
+        if plan.uploaders:
+            self.uploaders = Uploaders(*stage, plan.partitions, plan.uploaders)
+        if plan.reporters:
+            self.reporters = Reporters(*stage, plan.partitions)
+        if plan.phones:
+            self.phones = Phones(*stage, plan.phones)
+        actors: list[Actor | None] = [*self.clients[plan.listeners :], self.backend, *rivals]
+        actors += [self.deleter, self.sealing, self.list_keeper, self.backups, *self.callers]
+        actors += [self.onlookers, self.uploaders, self.reporters, self.phones]
+        actors += self.phone_changers
+        actors += self.audience.actors if self.audience else []
+        return [actor for actor in actors if actor is not None]
+
     def _do_harm(self) -> None:
         self.network.weather = self.plan.weather
-        for number, client in enumerate(self.clients):
+        for client in self.clients:
             client.connect()
-            if number >= self.plan.listeners:
-                client.live()
-        self.backend.live()
-        if self.audience is not None:
-            self.audience.live()
-        if self.deleter is not None:
-            self.deleter.live(purges=self.plan.purges)
-        if self.sealing is not None:
-            self.sealing.live()
+        self.actors = self._make_actors()
+        for actor in self.actors:
+            actor.live()
         if self.webhook is not None:
             self.webhook.live()
             if self.plan.removes_webhook:
@@ -553,31 +556,6 @@ class Simulation:
                 self.world.after(delay, self.webhook.remove)
         if self.erasure_asker is not None:
             self.erasure_asker.live()
-        if self.list_keeper is not None:
-            self.list_keeper.live()
-        for uid in UIDS if self.plan.binds else ():
-            self.subscribers.append(Subscriber(self.cluster, self.history, self.gateways, uid))
-            self.subscribers[-1].live()
-        if self.plan.binds:
-            self.subscribers.append(ListReceiver(self.cluster, self.history, self.gateways))
-            self.subscribers[-1].live()
-        if self.backups is not None:
-            self.backups.live()
-        for person in self.phone_changers:
-            person.live()
-        if self.onlookers is not None:
-            self.onlookers.live()
-        for rivals in self.rival_backends:
-            rivals.live()
-        if self.uploaders is not None:
-            self.uploaders.live(self.plan.uploaders)
-        if self.reporters is not None:
-            self.reporters.live()
-        for editor in self.editors:
-            editor.live()
-        if self.plan.phones:
-            self.phones = Phones(self.world, self.history, self.gateways)
-            self.phones.live(self.plan.phones)
         self.nemesis.start()
         if self.absences is not None and self.replacements is not None:
             self.absences.start()
@@ -595,37 +573,10 @@ class Simulation:
         self.network.weather = CALM
         self.nemesis.stop()
         self.operator.stop()
-        self.backend.is_quiet = True
+        for actor in self.actors:
+            actor.is_quiet = True
         if self.absences is not None:
             self.absences.is_quiet = True
-        if self.audience is not None:
-            self.audience.quiet()
-        if self.deleter is not None:
-            self.deleter.is_quiet = True
-        if self.sealing is not None:
-            self.sealing.is_quiet = True
-        if self.list_keeper is not None:
-            self.list_keeper.is_quiet = True
-        for subscriber in self.subscribers:
-            subscriber.is_quiet = True
-        if self.backups is not None:
-            self.backups.is_quiet = True
-        for client in self.clients:
-            client.is_quiet = True
-        for person in self.phone_changers:
-            person.is_quiet = True
-        if self.onlookers is not None:
-            self.onlookers.is_quiet = True
-        for rivals in self.rival_backends:
-            rivals.is_quiet = True
-        if self.uploaders is not None:
-            self.uploaders.is_quiet = True
-        if self.reporters is not None:
-            self.reporters.is_quiet = True
-        if self.phones is not None:
-            self.phones.is_quiet = True
-        for editor in self.editors:
-            editor.is_quiet = True
         self.world.run_until(self.world.now + BOOTED_US)
         self._end_absences()
         self._must("everyone lives", SETUP_US_MAX, self._all_run)
@@ -784,17 +735,8 @@ class Simulation:
 
     def _leaders(self) -> list[NodeName | None]:
         """Return the leader of each partition, or None where none serves."""
-        found: dict[int, tuple[int, NodeName]] = {}
-        for storage in self.storages:
-            if storage.is_alive:
-                for number, partition in storage.core.partitions.items():
-                    if partition.raft.serving:
-                        leader = (partition.raft.term, storage.name)
-                        found[number] = max(leader, found.get(number, leader))
-        return [
-            found[number][1] if number in found else None
-            for number in range(self.cluster.ring.partitions)
-        ]
+        leaders = map(self._leader_of, range(self.plan.partitions))
+        return [None if leader is None else leader.name for leader in leaders]
 
     def _all_run(self) -> bool:
         return all(node.is_alive and not node.sockets.is_stopped for node in self.everyone)
@@ -837,14 +779,12 @@ class Simulation:
             found += [sending.client_msg_no for sending in client.waiting]
         if self.list_keeper is not None:
             found += self.list_keeper.waiting
-        for subscriber in self.subscribers:
-            found += subscriber.waiting
         if self.uploaders is not None:
             found += self.uploaders.calls.waiting
         if self.reporters is not None:
             found += self.reporters.calls.waiting
-        for editor in self.editors:
-            found += editor.waiting
+        for caller in self.callers:
+            found += caller.waiting
         return found + self.backend.waiting + self._audience_waiting()
 
     def _audience_waiting(self) -> list[str]:
@@ -925,12 +865,7 @@ class Simulation:
         it."""
         is_removed = self.plan.deletes_streams and self._wait_for_removal()
         # Leadership may be moving to the preferred storage at this very moment.
-        partitions = range(self.cluster.ring.partitions)
-        self._must(
-            "every partition has a leader",
-            ANSWERS_US_MAX,
-            lambda: all(self._leader_of(one) is not None for one in partitions),
-        )
+        self._must("every partition has a leader", ANSWERS_US_MAX, lambda: all(self._leaders()))
         for channel_type, channel_id, _ in list(self.channels):
             key = route_key_of_channel(channel_type, channel_id)
             partition = partition_of(key, self.cluster.ring.partitions)
@@ -984,7 +919,7 @@ class Simulation:
         backups.make_one()
         self._must("a backup has all partitions", BACKUP_US_MAX, backups.has_everything)
         self._must("the archive catches up", BACKUP_US_MAX, backups.is_archived)
-        backups.restore_all(None if "clock" in self.plan.faults else self.plan.skew_ms * MS)
+        backups.restore_all(None if self.plan.has_wrong_times else self.plan.skew_ms * MS)
 
     def _state_of(self, key: bytes) -> ChatState:
         """Return the state that the leader has of the partition of a route key."""
@@ -1076,23 +1011,20 @@ class Simulation:
             return
         if is_confirmed:
             self.world.run_until(self.world.now + REWIND_US)
-        now = self.world.now
-        bound = (0 if is_confirmed else max(excused)) + STEP_MS
-        for storage in self.storages:
-            for number, group in storage.core.partitions.items() if storage.is_alive else ():
-                ahead = ms_of(group.raft.log.hlc) - WALL_EPOCH_MS - now // MS
-                name = f"partition {number}"
-                self.history.times.append(Gauge(now, storage.name, name, ahead, bound))
+        self.history.times += self._leads_of_logs((0 if is_confirmed else max(excused)) + STEP_MS)
 
     def _sample_stamps(self) -> None:
-        now = self.world.now
         second = sorted([one.wall_skew_ms_max for one in self.storages])[-2]
         bound = max(second, self.plan.skew_ms) + limits.CLOCK_JUMP_MS + STAMP_SLACK_MS
+        self.history.stamps += self._leads_of_logs(bound)
+
+    def _leads_of_logs(self, bound: int) -> Iterator[Gauge]:
+        """Yield how far each log is ahead of the right time."""
+        now = self.world.now
         for storage in self.storages:
             for number, group in storage.core.partitions.items() if storage.is_alive else ():
                 ahead = ms_of(group.raft.log.hlc) - WALL_EPOCH_MS - now // MS
-                name = f"partition {number}"
-                self.history.stamps.append(Gauge(now, storage.name, name, ahead, bound))
+                yield Gauge(now, storage.name, f"partition {number}", ahead, bound)
 
 
 def topology_of(plan: Plan) -> Topology:

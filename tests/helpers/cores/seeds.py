@@ -3,10 +3,20 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from dataclasses import replace
+from random import Random
 
 import pytest
 
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.mix import small
+from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+
+SMALL_PLAN = replace(small(draw(Random(0))), groups=1, safety_us=20 * SECOND)
+"""Two people, gateways, routers and partitions, and three storages. Tests change what they need."""
+HUNTED_SEEDS = 30
 
 
 def seeds(
@@ -24,8 +34,11 @@ def seeds(
     )
 
 
-def assert_promises_hold(world: str, seed: int) -> None:
-    """Run a seed of one kind of run. If it fails, name the command that repeats it."""
-    report = run(seed, world=world)
-    again = f"python -m zmqim.sim --{world} --seeds 1 --first {seed}"
-    assert not report.violations, f"{report}\nagain: {again}"
+def first_catch(words: str, plan: Plan, cores: Cores | None = None) -> set[str]:
+    """Run seeds until a violation has these words, and return the checks that this seed breaks.
+    One lucky seed would not survive a change of the product."""
+    for seed in range(HUNTED_SEEDS):
+        violations = run(seed, cores, plan).violations
+        if any(words in one for one in violations):
+            return {one.split()[0] for one in violations}
+    return set()

@@ -11,18 +11,18 @@ import json
 from collections.abc import Callable, Sequence
 from dataclasses import replace
 from pathlib import Path
-from random import Random
 from typing import Any, cast
 
 from helpers.cores.gateway_rig import Rig
 from helpers.cores.http_rig import KEY, ORIGIN, HttpPort
+from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.app import make_app
 from zmqim.http_api.wire.exchange import Body, Request
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores, GatewayNode
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import Simulation
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.sizes import Sizes
@@ -98,7 +98,7 @@ class ServedCluster:
     """Three storages, a router, a gateway for HTTP calls, and a gateway for devices."""
 
     def __init__(self, cores: Cores) -> None:
-        plan = replace(draw_small(Random(0)), weather=CALM, sizes=Sizes(), sync_us=(100, 200))
+        plan = replace(SMALL_PLAN, weather=CALM, sizes=Sizes(), sync_us=(100, 200))
         plan = replace(plan, gateways=2, routers=1, storages=3, replicas=3, partitions=PARTITIONS)
         self.simulation = simulation = Simulation(0, cores, plan)
         self.port = _Port(simulation.gateways[0])

@@ -19,8 +19,8 @@ from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import UserQuery
 from zmqim.limits import LEADER_PROBE_MS, PARTITIONS_DEFAULT, READ_DEADLINE_MS
-from zmqim.sim.cluster.faults import large
 from zmqim.sim.cluster.nodes import Cores, GatewayNode, Node
+from zmqim.sim.plan import large
 from zmqim.sim.run import Simulation
 from zmqim.sim.world import MS, SECOND
 

@@ -25,9 +25,9 @@ from zmqim.raft.catch_up import CatchUp
 from zmqim.raft.leader import Lead
 from zmqim.sim import run
 from zmqim.sim.cluster import operator
-from zmqim.sim.cluster.faults import CALM, Plan, draw
 from zmqim.sim.cluster.nodes import Cores, StorageNode
 from zmqim.sim.cluster.operator import Operator
+from zmqim.sim.plan import CALM, Plan, draw
 from zmqim.sim.run import LOOK_US, Simulation, text_of
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND

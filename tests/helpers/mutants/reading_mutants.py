@@ -41,8 +41,8 @@ from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.stream_events import Events
 from zmqim.limits import MB
-from zmqim.sim.cluster.faults import Plan
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import Plan
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 

@@ -19,6 +19,7 @@ from collections import deque
 from collections.abc import Callable
 from dataclasses import replace
 from pathlib import Path
+from random import Random
 from typing import Any, NamedTuple, Protocol
 
 from helpers.cores.storage_chaos import Chaos
@@ -55,8 +56,9 @@ from zmqim.raft.groups import NEVER
 from zmqim.replicated.applied import read_applied
 from zmqim.replicated.view import RowView, digest_of
 from zmqim.segments.layout import segment_name
-from zmqim.sim.cluster.faults import CALM, Plan, draw
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.mix import small
+from zmqim.sim.plan import CALM, Plan, draw
 from zmqim.sim.run import Simulation
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
@@ -156,7 +158,7 @@ class Seeds(NamedTuple):
     def broken(self, seed: int) -> list[str]:
         """Return the violations of a run. If the run ends with an error, return the error."""
         try:
-            report = Watched(seed, self.cores, drawn=lambda random: self.shape(draw(random))).run()
+            report = Watched(seed, self.cores, self.shape(small(draw(Random(seed))))).run()
         except Exception as error:
             if isinstance(error, MemoryError):
                 raise

@@ -14,8 +14,8 @@ from zmqim.chat.operations import AddMembers, SendMessage, SetToken
 from zmqim.chat.schema.catalog import route_key_of
 from zmqim.gateway.sessions.tokens import token_hash
 from zmqim.ring.partitions import partition_of
-from zmqim.sim.cluster.faults import draw
 from zmqim.sim.cluster.nodes import Cores, Node
+from zmqim.sim.plan import draw
 from zmqim.sim.run import Simulation
 from zmqim.sim.users.people.clients import VERSION
 from zmqim.sim.users.people.connections import Link

@@ -7,14 +7,15 @@ from random import Random
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 from helpers.mutants.clock_mutants import BelievesEveryReading, NeverRewinds
 from helpers.mutants.storage_mutants import Seeds, with_faults
 
 from zmqim.ids import NodeName
 from zmqim.raft.peers import Peers
-from zmqim.sim.cluster.faults import Plan, draw, draw_clocks
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.mix import small
+from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import Simulation
 from zmqim.storage.core import StorageCore
 
@@ -39,9 +40,9 @@ class TrustsItsClock(StorageCore):
         self.multi_raft.peers.__class__ = _TrustingPeers
 
 
-@seeds(slow=range(2), soak=range(2, 20))
+@seeds(slow=[0], soak=range(1, 20))
 def test_the_promises_hold_while_clocks_jump(seed: int) -> None:
-    report = Simulation(seed, Cores(), drawn=lambda random: jumping(draw(random))).run()
+    report = Simulation(seed, Cores(), jumping(small(draw(Random(seed))))).run()
     assert report.violations == ()
 
 
@@ -51,13 +52,15 @@ def test_a_leader_that_trusts_its_own_clock_is_found() -> None:
 
 def leaping(seed: int, replicas: int, cores: Cores) -> tuple[str, ...]:
     """Return the violations of a run in which clocks leap by days and by centuries."""
-    plan = replace(draw_clocks(Random(seed)), storages=replicas, replicas=replicas)
+    faults = ("clock_leap", "clock_leap", "kill_storage", "kill_everyone")
+    plan = replace(SMALL_PLAN, storages=replicas, replicas=replicas)
+    plan = replace(plan, faults=faults, fault_pause_ms=(500, 2_000))
     return Simulation(seed, cores, plan).run().violations
 
 
 @pytest.mark.promise("P21")
 @pytest.mark.parametrize("replicas", [1, 3])
-@seeds(slow=range(2), soak=range(2, 40))
+@seeds(slow=[0], soak=range(1, 40))
 def test_the_promises_hold_while_clocks_leap(seed: int, replicas: int) -> None:
     assert leaping(seed, replicas, Cores()) == ()
 

@@ -1,15 +1,14 @@
 """Files live as long as their messages, while processes die and links break."""
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.chat.features.files.endings import FileEndings
 from zmqim.chat.features.files.model import CleanUpQuery, SweepFiles
 from zmqim.chat.features.files.rows import Files
-from zmqim.sim.cluster.faults import CALM, draw_small, with_files
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
 from zmqim.sim.users.applications import uploading
 from zmqim.sim.users.people.clients import Manners
@@ -17,7 +16,8 @@ from zmqim.sim.world import SECOND
 
 SEEDS = range(190_000, 190_040)
 PLAN = replace(
-    with_files(draw_small(Random(0))),
+    SMALL_PLAN,
+    uploaders=4,
     gateways=2,
     readers=False,
     rivals=False,
@@ -31,7 +31,7 @@ PLAN = replace(
 @pytest.mark.promise("P19")
 @seeds(slow=SEEDS[:1], soak=SEEDS[1:])
 def test_a_file_lives_as_long_as_its_message(seed):
-    report = run(seed, world="files") if seed % 2 else run(seed, plan=PLAN)
+    report = run(seed, plan=PLAN)
     assert not report.violations, report
 
 

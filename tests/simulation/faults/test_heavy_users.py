@@ -7,6 +7,7 @@ from zmqim.gateway.budgets.ledger import RECENT_WORK_MAX, WINDOW_WORK_MAX, Job
 from zmqim.gateway.budgets.slowed import REQUESTS
 from zmqim.gateway.core import GatewayCore
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.mix import mix
 from zmqim.sim.run import run
 
 HELD_MS = 40
@@ -33,6 +34,6 @@ def test_sends_that_wait_for_their_turns_keep_the_promises(seed):
         def hold(self, now, job):
             self._wheel.add(now + HELD_MS, lambda at, _: self.budgets.settle(at, job, 0), None)
 
-    report = run(seed, Cores(gateway=Crowded), world="small")
+    report = run(seed, Cores(gateway=Crowded), mix(seed, ()))
     assert not report.violations, report
     assert any(one.counters.by_name["slowed_sends"] for one in gateways)

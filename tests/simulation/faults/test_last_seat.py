@@ -1,13 +1,11 @@
 """Two people want the last seat of a link, while processes die and links break."""
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.chat.features.joining import apply
-from zmqim.sim.cluster.faults import draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Simulation, run
 from zmqim.sim.users.people.clients import Manners
@@ -15,7 +13,7 @@ from zmqim.sim.world import SECOND
 
 SEEDS = range(181_000, 181_040)
 PLAN = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     gateways=2,
     storages=3,
     replicas=3,
@@ -30,7 +28,7 @@ PLAN = replace(
 
 
 @pytest.mark.promise("P18")
-@seeds(slow=SEEDS[:2], soak=SEEDS[2:])
+@seeds(slow=SEEDS[:1], soak=SEEDS[1:])
 def test_one_of_two_people_gets_the_last_seat(seed):
     simulation = Simulation(seed, Cores(), PLAN)
     report = simulation.run()

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 import math
 from dataclasses import replace
-from random import Random
 from typing import Any
 
 import pytest
+from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.tickets import Ticket
 from zmqim.sim.checks.changing_calls import Action, Request
 from zmqim.sim.checks.late_copies import changes_stay
 from zmqim.sim.checks.linearizable import Call
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import Simulation
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.core import StorageCore
@@ -23,7 +23,7 @@ from zmqim.storage.requests.fence import Fence
 from zmqim.storage.sizes import Sizes
 
 PLAN = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     gateways=2,
     routers=2,
     storages=1,

@@ -1,16 +1,12 @@
-"""The simulated cluster, in which copies of changes and notices of removals arrive late.
-
-The runs of ``python -m zmqim.sim --lists`` and ``--splits`` have the same calls.
-"""
+"""The simulated cluster, in which copies of changes and notices of removals arrive late."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.bus.messages import Item, OutcomeCode
 from zmqim.chat.codes import MessageFlag
@@ -20,9 +16,9 @@ from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.requests.requests import PendingRequest, Requests
 from zmqim.router.core import RouterCore
 from zmqim.router.members import Members
-from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM, Plan
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -34,7 +30,7 @@ FIRST = 140_000
 HUNTED = range(FIRST, FIRST + 40)
 
 SMALL = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     gateways=2,
     routers=2,
     storages=1,

@@ -17,8 +17,8 @@ from helpers.mutants.storage_mutants import with_faults
 from zmqim.chat.machine.state import ChatState, Outcome
 from zmqim.chat.operations import SendMessage
 from zmqim.replicated.view import RowView
-from zmqim.sim.cluster.faults import draw
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import draw
 from zmqim.sim.run import Simulation
 from zmqim.storage.core import StorageCore
 

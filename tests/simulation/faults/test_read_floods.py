@@ -1,9 +1,9 @@
 """A backend floods a simulated cluster with large reads, and seeds run with tiny slices."""
 
 from dataclasses import replace
-from random import Random
 
 import pytest
+from helpers.cores.seeds import SMALL_PLAN
 from helpers.cores.storage_world import GROUP, key_of, message
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
@@ -11,16 +11,16 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.operations import AddMembers
 from zmqim.chat.queries import MessagesQuery
 from zmqim.limits import KB, READ_DEADLINE_MS
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.run import Simulation, run
+from zmqim.sim.plan import CALM
+from zmqim.sim.run import Simulation
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.reads.window import AnswerWindow
 from zmqim.storage.sizes import Sizes
 
 PLAN = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     gateways=2,
     routers=2,
     storages=3,
@@ -122,11 +122,3 @@ def test_a_storage_that_ignores_confirmations_is_noticed():
     flood = Flood(_Deaf)
     flood.until(lambda: len(flood.pages) == READS)
     assert OutcomeCode.UNAVAILABLE in flood.pages
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("seed", range(3))
-def test_all_promises_hold_if_most_reads_wait_and_run_in_slices(seed):
-    plan = draw_small(Random(seed))
-    plan = replace(plan, readers=True, sizes=plan.sizes._replace(slice_work=8))
-    assert not run(seed, Cores(), plan).violations

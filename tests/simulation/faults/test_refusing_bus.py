@@ -1,7 +1,6 @@
 """The whole cluster while the bus of gateways and routers refuses every fourth message.
 
-There are no other faults, so nobody may miss a push. The first seeds once showed sessions that a
-router did not know for seconds.
+There are no other faults, so nobody may miss a push.
 """
 
 from __future__ import annotations
@@ -12,18 +11,14 @@ from random import Random
 import pytest
 from helpers.cores.seeds import seeds
 
-from zmqim.sim.cluster.faults import draw
 from zmqim.sim.cluster.network import Weather
+from zmqim.sim.plan import draw
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 
-QUICK_SEEDS = (6,)
-SLOW_SEEDS = (7, 9, 19, 23, 25, 35, 38)
-SOAK_SEEDS = range(40, 100)
-
 
 @pytest.mark.promise("P4")
-@seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS, soak=SOAK_SEEDS)
+@seeds(slow=range(2), soak=range(2, 60))
 def test_nobody_misses_a_message_while_the_bus_refuses_frames(seed: int) -> None:
     plan = replace(
         draw(Random(seed)),

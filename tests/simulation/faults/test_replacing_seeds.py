@@ -1,44 +1,32 @@
-"""The simulated cluster, in which storages stay away until the cluster replaces them.
-
-To repeat a failure: ``python -m zmqim.sim --replacing --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which storages stay away until the cluster replaces them."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.meta.next_layout import with_replaced
+from zmqim.sim import plan as sim_plan
 from zmqim.sim import run as sim_run
-from zmqim.sim.cluster import faults
-from zmqim.sim.cluster.faults import CALM, draw_replacing
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import Report, Simulation, run
 from zmqim.sim.world import SECOND
 from zmqim.storage.cluster import meta_group
 
-SOAK_SEEDS = (*range(50), 102019, 102029)
-"""In the last two seeds, an operator goes to two replicas while a storage is away."""
 MINUTE_MS = 5_000
 """A short minute, so that a run takes little time."""
 
 
-@pytest.mark.promise("P1")
-@seeds(soak=SOAK_SEEDS)
-def test_the_promises_hold_while_storages_are_replaced(seed: int) -> None:
-    assert_promises_hold("replacing", seed)
-
-
-def _run(monkeypatch: pytest.MonkeyPatch, product_minute_ms: int) -> Report:
-    """Run a short plan in which one of four storages stays away until the end."""
-    monkeypatch.setattr(faults, "MINUTE_MS", MINUTE_MS)
+def _run(monkeypatch: pytest.MonkeyPatch, seed: int, product_minute_ms: int) -> Report:
+    """Run a short plan in which one of four storages stays away."""
+    monkeypatch.setattr(sim_plan, "MINUTE_MS", MINUTE_MS)
     monkeypatch.setattr(meta_group, "MINUTE_MS", product_minute_ms)
     monkeypatch.setattr(sim_run, "REPLACED_US_MAX", 5 * SECOND)
-    plan = replace(draw_replacing(Random(0)), storages=4, replicas=3, partitions=2, changes=0)
-    return run(0, plan=replace(plan, faults=(), weather=CALM, safety_us=2 * SECOND))
+    plan = replace(SMALL_PLAN, storages=4, replace_after=1, readers=False)
+    return run(seed, plan=replace(plan, faults=(), weather=CALM, safety_us=2 * SECOND))
 
 
 @pytest.mark.slow
@@ -50,7 +38,8 @@ def _run(monkeypatch: pytest.MonkeyPatch, product_minute_ms: int) -> Report:
 def test_a_replacement_at_a_wrong_time_is_noticed(
     monkeypatch: pytest.MonkeyPatch, minute_ms: int, words: str
 ) -> None:
-    (violation,) = _run(monkeypatch, minute_ms).violations
+    runs = (_run(monkeypatch, seed, minute_ms).violations for seed in range(20))
+    violation, *_ = next(filter(None, runs))
     assert violation.startswith(words)
 
 
@@ -58,8 +47,8 @@ def test_a_replacement_at_a_wrong_time_is_noticed(
 def test_the_replacement_of_a_healthy_storage_is_noticed_during_a_cut(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr(faults, "MINUTE_MS", 1_000)
-    plan = replace(draw_replacing(Random(0)), storages=4, replicas=3, partitions=2, weather=CALM)
+    monkeypatch.setattr(sim_plan, "MINUTE_MS", 1_000)
+    plan = replace(SMALL_PLAN, storages=4, replace_after=1, readers=False, weather=CALM)
     simulation = Simulation(0, Cores(), plan)
     simulation._set_up()
     *_, healthy, cut_off = simulation.storages

@@ -1,22 +1,20 @@
 """Users report messages that are recalled or erased, while processes die and links break."""
 
 from dataclasses import replace
-from random import Random
 
 import msgspec
 import pytest
-from helpers.cores.seeds import seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.chat.features.reports import apply
 from zmqim.chat.features.reports.rows import report_at
-from zmqim.sim.cluster.faults import draw_small
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 
 SEEDS = range(200_000, 200_040)
 PLAN = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     gateways=2,
     storages=3,
     replicas=3,

@@ -1,21 +1,19 @@
 """Owners and admins change their groups at once, while processes die and links break."""
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.chat.features.groups import apply, rows
 from zmqim.chat.features.members import apply as members
-from zmqim.sim.cluster.faults import draw_small
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 
 SEEDS = range(180_000, 180_040)
 PLAN = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     gateways=2,
     storages=3,
     replicas=3,
@@ -30,7 +28,7 @@ PLAN = replace(
 
 
 @pytest.mark.promise("P18")
-@seeds(slow=SEEDS[:2], soak=SEEDS[2:])
+@seeds(slow=SEEDS[:1], soak=SEEDS[1:])
 def test_each_change_has_its_right_at_its_moment(seed):
     report = run(seed, plan=PLAN)
     assert not report.violations, report

@@ -1,24 +1,20 @@
 """The simulated cluster on three hosts whose network splits. Each session that stays open must get
-every message, and each ban or logout must end its session.
-
-To repeat a failure: ``python -m zmqim.sim --splits --seeds 1 --first SEED``.
-"""
+every message, and each ban or logout must end its session."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold
 
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
-from zmqim.sim.cluster.faults import RECOVERY_MS, Plan, draw_splits
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.mix import mix
+from zmqim.sim.plan import RECOVERY_MS, Plan
 from zmqim.sim.run import run
 from zmqim.sim.world import MS, SECOND
 
@@ -28,8 +24,6 @@ pytestmark = [
     pytest.mark.slow,
 ]
 
-SLOW_SEEDS = range(2)
-SOAK_SEEDS = range(2, 100)
 HUNTED_SEEDS = 30
 
 
@@ -37,13 +31,12 @@ def one_split(fault: str, seconds: int) -> Plan:
     """Return a plan with a single split."""
     cut_ms = seconds * 1_000
     return replace(
-        draw_splits(Random(0)),
+        mix(0, ["long_split", "logins"]),
         routers=3,
         replicas=3,
         partitions=8,
         heal_spread_ms=500,
-        rival_backends=0,
-        transients=False,
+        rivals=False,
         faults=(fault,),
         cut_ms=(cut_ms,),
         fault_pause_ms=(2 * cut_ms + RECOVERY_MS,) * 2,
@@ -62,11 +55,9 @@ WITH_KILLS = replace(
 
 
 @pytest.mark.compiled
-@pytest.mark.parametrize(
-    "seed", [*SLOW_SEEDS, *(pytest.param(seed, marks=pytest.mark.soak) for seed in SOAK_SEEDS)]
-)
-def test_sessions_miss_nothing(seed: int) -> None:
-    assert_promises_hold("splits", seed)
+def test_sessions_miss_nothing() -> None:
+    report = run(0, plan=SHORT)
+    assert not report.violations, report
 
 
 class ForgetsAGatewayAtOnce(RouterCore):

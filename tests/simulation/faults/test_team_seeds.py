@@ -1,11 +1,10 @@
-"""Storages in teams keep the promises, and their heartbeats do not grow with the cluster."""
+"""The heartbeats of storages in teams do not grow with the cluster."""
 
 from __future__ import annotations
 
 import pytest
 from helpers.cores.traffic import Traffic
 
-from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 
 pytestmark = pytest.mark.slow
@@ -19,10 +18,3 @@ def heartbeats(*, storage_teams: bool) -> int:
 
 def test_teams_need_less_than_two_thirds_of_the_heartbeats_of_the_log() -> None:
     assert 3 * heartbeats(storage_teams=True) < 2 * heartbeats(storage_teams=False)
-
-
-@pytest.mark.promise("P1")
-def test_the_promises_hold_while_teams_change_and_zones_fail() -> None:
-    report = run(8, world="teams")
-    assert not report.violations, report
-    assert report.changes

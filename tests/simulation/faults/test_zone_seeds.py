@@ -1,16 +1,12 @@
-"""The simulated cluster, in which whole zones fail.
-
-To repeat a failure: ``python -m zmqim.sim --zones --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which whole zones fail."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.ids import NodeName
 from zmqim.meta import next_layout, record
@@ -19,23 +15,17 @@ from zmqim.ring.document import StorageLike
 from zmqim.ring.placement import Placement, Share, changed
 from zmqim.sim import run as sim_run
 from zmqim.sim.checks.promises import check
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import Simulation, text_of
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.effects import Effect
 
 
-@pytest.mark.promise("P1")
-@seeds(soak=range(60))
-def test_the_promises_hold_while_zones_fail(seed: int) -> None:
-    assert_promises_hold("zones", seed)
-
-
 def _simulation(zones: str, cores: Cores = Cores(), storages: int = 0) -> Simulation:
     """Return a short run whose only fault is the loss of a zone at its end."""
-    plan = replace(draw_small(Random(0)), gateways=1, routers=1, readers=False, safety_us=SECOND)
+    plan = replace(SMALL_PLAN, gateways=1, routers=1, readers=False, safety_us=SECOND)
     plan = replace(plan, zones=zones, storages=storages or len(zones), faults=(), weather=CALM)
     return Simulation(0, cores, plan)
 

@@ -1,19 +1,15 @@
-"""The simulated cluster, in which an operator makes backups and archives the log.
-
-To repeat a failure: ``python -m zmqim.sim --backups --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which an operator makes backups and archives the log."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN, first_catch
 
-from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM, Plan
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -22,18 +18,10 @@ from zmqim.storage.sizes import Sizes
 from zmqim.storage.snapshots.backup import BackupSource
 from zmqim.storage.snapshots.log_source import LogSource, LogState
 
-SLOW_SEEDS = range(2)
-SOAK_SEEDS = range(2, 100)
-
-
-@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
-def test_each_backup_restores_one_moment(seed: int) -> None:
-    assert_promises_hold("backups", seed)
-
 
 def _calm_plan() -> Plan:
     """Return a short plan without faults, in which applied rows wait long for their write."""
-    plan = replace(draw_small(Random(0)), faults=(), weather=CALM, safety_us=3 * SECOND)
+    plan = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=3 * SECOND)
     sizes, manners = Sizes(rows_wait_ms=400), Manners(think_ms=(100, 300))
     return replace(plan, backups=True, readers=False, skew_ms=0, sizes=sizes, manners=manners)
 
@@ -52,13 +40,13 @@ class _Boastful(LogSource):
         return super().states(wall_ms + 10_000)
 
 
-def _violations(backup: type[BackupSource], log: type[LogSource]) -> tuple[str, ...]:
+def _cores(backup: type[BackupSource], log: type[LogSource]) -> Cores:
     class Storage(StorageCore):
         def __init__(self, *arguments: Any, **more: Any) -> None:
             super().__init__(*arguments, **more)
             self.backup.__class__, self.log_source.__class__ = backup, log
 
-    return run(0, Cores(storage=Storage), _calm_plan()).violations
+    return Cores(storage=Storage)
 
 
 def test_backups_without_faults_are_whole() -> None:
@@ -74,4 +62,4 @@ def test_backups_without_faults_are_whole() -> None:
 def test_a_wrong_backup_is_noticed(
     backup: type[BackupSource], log: type[LogSource], words: str
 ) -> None:
-    assert any(one.startswith("I-28") and words in one for one in _violations(backup, log))
+    assert "I-28" in first_catch(words, _calm_plan(), _cores(backup, log))

@@ -1,9 +1,5 @@
 """The simulated cluster, in which an application deletes messages, clears channels and erases a
-user, while people read their conversations. In half of the seeds, messages also end after a while.
-
-To repeat a failure: ``python -m zmqim.sim --deletes --seeds 1 --first SEED``. The runs with
-streams have ``--streams`` in place of ``--deletes``.
-"""
+user, while people read their conversations."""
 
 from __future__ import annotations
 
@@ -13,7 +9,7 @@ from random import Random
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import first_catch
 from helpers.mutants.reading_mutants import streaming_while_deleting
 
 from zmqim.chat.features.conversations.erased import ErasedMessages
@@ -22,26 +18,15 @@ from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.segments.segment import Segment
-from zmqim.sim.cluster.faults import Plan, draw
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.mix import small
+from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes
 
-SLOW_SEEDS = range(2)
-SOAK_SEEDS = range(2, 100)
 _ALSO = {"I-15", "I-50", "I-51"}
 """The checks that notice erased messages which look alive."""
-
-
-@pytest.mark.promise("P2")
-@pytest.mark.promise("P3")
-@pytest.mark.promise("P4")
-@pytest.mark.promise("P11")
-@pytest.mark.promise("P22")
-@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
-def test_the_promises_hold_while_messages_are_deleted(seed: int) -> None:
-    assert_promises_hold("deletes", seed)
 
 
 @pytest.mark.slow
@@ -49,13 +34,6 @@ def test_the_promises_hold_while_messages_are_deleted(seed: int) -> None:
 def test_the_promises_hold_while_streams_are_deleted_without_faults() -> None:
     report = run(0, plan=streaming_while_deleting(draw(Random(0))))
     assert not report.violations, report
-
-
-@pytest.mark.promise("P2")
-@seeds(slow=[83004], soak=range(83005, 83100))
-def test_the_promises_hold_while_streams_are_deleted(seed: int) -> None:
-    """In the first seed, a leader repeats events after the deletion."""
-    assert_promises_hold("streams", seed)
 
 
 class _Forgetful(Deletions):
@@ -74,8 +52,8 @@ class ShowsDeletedContent(StorageCore):
 
 @pytest.mark.slow
 def test_content_that_comes_back_after_its_deletion_is_noticed() -> None:
-    report = run(3, Cores(storage=ShowsDeletedContent), world="deletes")
-    assert {violation.split()[0] for violation in report.violations} - _ALSO == {"I-20"}
+    plan = replace(_calm_plan(0), readers=True)
+    assert first_catch("I-20 ", plan, Cores(storage=ShowsDeletedContent)) - _ALSO == {"I-20"}
 
 
 class _UnmarkedRows(SealedMessages):
@@ -94,7 +72,7 @@ class KeepsLastContent(StorageCore):
 
 def _calm_plan(seed: int) -> Plan:
     """Return a plan with few messages, so that the last message of a channel is often deleted."""
-    plan = draw(Random(seed))
+    plan = small(draw(Random(seed)))
     few = replace(plan, people=2, groups=1, kinds=False, fickle=False, readers=False)
     manners = replace(plan.manners, think_ms=(1_000, 3_000))
     sizes = Sizes(erase_wait_ms=200, seal_look_ms=50)
@@ -155,5 +133,4 @@ class KeepsDeadConversations(StorageCore):
 @pytest.mark.plain_source
 @pytest.mark.parametrize("storage", [CountsErasedMessages, KeepsDeadConversations])
 def test_the_traces_of_an_erased_stranger_are_noticed(storage) -> None:
-    report = run(0, Cores(storage=storage), _calm_plan(0))
-    assert any(one.startswith("I-51") for one in report.violations), report
+    assert first_catch("I-51 ", _calm_plan(0), Cores(storage=storage))

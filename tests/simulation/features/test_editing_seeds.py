@@ -1,16 +1,11 @@
-"""The simulated cluster, in which messages change and devices catch up.
-
-To repeat a failure: ``python -m zmqim.sim --edits --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which messages change and devices catch up."""
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN, first_catch
 
 from zmqim.chat.features.changes.rows import Changes
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
 from zmqim.sim.users.applications import editing
@@ -19,10 +14,18 @@ from zmqim.storage.core import StorageCore
 
 pytestmark = pytest.mark.promise("P15")
 
-
-@seeds(slow=[0], soak=range(1, 100))
-def test_devices_catch_up(seed):
-    assert_promises_hold("edits", seed)
+PLAN = replace(
+    SMALL_PLAN,
+    gateways=1,
+    routers=1,
+    storages=1,
+    replicas=1,
+    readers=False,
+    editors=2,
+    faults=("kill_storage",),
+    fault_pause_ms=(2_000, 3_000),
+    safety_us=6 * SECOND,
+)
 
 
 class _SkipsOneChange(Changes):
@@ -65,10 +68,7 @@ def _broken_checks(changes, faults=()):
             for replica in self.partitions.values():
                 replica.state.changes.__class__ = changes
 
-    plan = replace(draw_small(Random(0)), faults=faults, weather=CALM, safety_us=6 * SECOND)
-    plan = replace(plan, gateways=1, routers=1, storages=1, replicas=1, readers=False)
-    plan = replace(plan, editors=2, fault_pause_ms=(2_000, 3_000))
-    return {one.split()[0] for one in run(0, Cores(storage=Storage), plan).violations}
+    return first_catch("I-34 ", replace(PLAN, faults=faults), Cores(storage=Storage))
 
 
 @pytest.mark.slow
@@ -88,5 +88,5 @@ def test_a_planted_mistake_is_noticed(mistake, resets, monkeypatch):
 
 @pytest.mark.slow
 def test_a_feed_that_a_restart_loses_is_noticed():
-    assert _broken_checks(Changes, ("kill_storage",)) == set()
+    assert not run(0, plan=PLAN).violations
     assert "I-34" in _broken_checks(_KeepsFeedInMemory, ("kill_storage",))

@@ -1,35 +1,23 @@
 """The simulated cluster, in which an application asks whether an erasure is complete, and an
-operator removes a webhook.
-
-To repeat a failure: ``python -m zmqim.sim --forgetting --seeds 1 --first SEED``.
-"""
+operator removes a webhook."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.followers.rows import Followers
 from zmqim.chat.features.users.rows import Users
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes
-
-SOAK_SEEDS = range(100)
-
-
-@pytest.mark.promise("P2")
-@seeds(soak=SOAK_SEEDS)
-def test_the_cluster_forgets_an_erased_user_and_a_removed_webhook(seed: int) -> None:
-    assert_promises_hold("forgetting", seed)
 
 
 class _Hasty(Deletions):
@@ -67,7 +55,7 @@ def _violations(
                 replica.state.followers.__class__ = followers
                 replica.state.users.__class__ = users
 
-    plan = replace(draw_small(Random(0)), faults=(), weather=CALM, safety_us=5 * SECOND)
+    plan = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=5 * SECOND)
     plan = replace(plan, deletes=True, seals=True, readers=False, sizes=Sizes())
     plan = replace(plan, gateways=1, routers=1, storages=1, replicas=1)
     plan = replace(plan, asks_erasure=True, webhook=True, removes_webhook=True)
@@ -88,10 +76,11 @@ def test_an_early_answer_complete_is_noticed() -> None:
 
 @pytest.mark.slow
 def test_an_erasure_without_a_note_is_noticed() -> None:
-    assert {one.split()[0] for one in _violations(Deletions, Followers, _Traceless)} == {"I-33"}
+    runs = (_violations(Deletions, Followers, _Traceless, seed) for seed in range(10))
+    assert {one.split()[0] for one in next(filter(None, runs), ())} == {"I-33"}
 
 
 @pytest.mark.slow
 def test_a_log_that_is_kept_for_a_removed_webhook_is_noticed() -> None:
-    found = _violations(Deletions, _Loyal)
-    assert any(one.startswith(("I-17 the seal leaves", "I-25")) for one in found), found
+    found = (one for seed in range(10) for one in _violations(Deletions, _Loyal, seed=seed))
+    assert any(one.startswith(("I-17 the seal leaves", "I-25")) for one in found)

@@ -1,20 +1,16 @@
-"""The simulated cluster, in which a backend changes blacklists and whitelists.
-
-To repeat a failure: ``python -m zmqim.sim --lists --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which a backend changes blacklists and whitelists."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.bus.messages import Item
-from zmqim.sim.cluster.faults import Plan, draw_small
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import Plan
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
@@ -22,19 +18,10 @@ from zmqim.storage.effects import Effect
 from zmqim.storage.partition.outbox import Outbox
 from zmqim.storage.sizes import Sizes
 
-SLOW_SEEDS = (0, 3)
-"""In the first seed all processes die. In the second seed replicas move."""
-SOAK_SEEDS = range(4, 100)
-
-
-@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
-def test_a_list_is_in_force_after_the_answer(seed: int) -> None:
-    assert_promises_hold("lists", seed)
-
 
 def _lossy_plan() -> Plan:
     """Return a short plan in which the network loses frames, and so some outbox rows."""
-    plan = replace(draw_small(Random(0)), faults=(), weather=Weather(drop=0.05), readers=False)
+    plan = replace(SMALL_PLAN, faults=(), weather=Weather(drop=0.05), readers=False)
     return replace(plan, lists=True, sizes=Sizes(), safety_us=10 * SECOND)
 
 
@@ -67,4 +54,4 @@ def test_a_list_is_in_force_although_frames_are_lost() -> None:
 
 @pytest.mark.slow
 def test_a_rule_that_the_network_loses_is_noticed() -> None:
-    assert any(_broken_promises(seed, SendsRowsOnce) == {"I-27"} for seed in range(5))
+    assert any(_broken_promises(seed, SendsRowsOnce) == {"I-27"} for seed in range(30))

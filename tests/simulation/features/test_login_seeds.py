@@ -1,51 +1,37 @@
-"""The simulated cluster, in which people sign in on one new phone after the other.
-
-To repeat a failure: ``python -m zmqim.sim --logins --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which people sign in on one new phone after the other."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 from typing import Any
 
 import msgspec
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN, first_catch
 
 from zmqim.bus.messages import Login, Message
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
 from zmqim.router.presence import Displaced
-from zmqim.sim.cluster.faults import Plan, draw_logins
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import Plan
 from zmqim.sim.run import run
 from zmqim.storage.core import StorageCore
 from zmqim.storage.requests.login_numbers import LoginNumbers
 
 pytestmark = pytest.mark.promise("P13")
 
-SLOW_SEEDS = range(1, 2)
-SOAK_SEEDS = range(2, 100)
-HUNTED_SEEDS = 30
 
-
-def plan_with(fault: str) -> Plan:
-    """Return a plan with many faults of one kind."""
-    plan = draw_logins(Random(0))
-    return replace(plan, gateways=3, routers=2, faults=(fault,), fault_pause_ms=(500, 1_500))
-
-
-@seeds(quick=[0], slow=SLOW_SEEDS, soak=SOAK_SEEDS)
-def test_the_later_login_stays(seed: int) -> None:
-    assert_promises_hold("logins", seed)
+def plan_with(*faults: str) -> Plan:
+    """Return a plan with many faults of these kinds."""
+    plan = replace(SMALL_PLAN, readers=False, phone_changers=30)
+    return replace(plan, gateways=3, routers=2, faults=faults, fault_pause_ms=(500, 1_500))
 
 
 @pytest.mark.compiled
 @pytest.mark.slow
-@pytest.mark.parametrize("fault", ["isolate", "pause", "kill_router", "kill_storage"])
-def test_the_later_login_stays_among_many_faults_of_one_kind(fault: str) -> None:
-    report = run(0, plan=plan_with(fault))
+def test_the_later_login_stays_among_many_faults() -> None:
+    report = run(0, plan=plan_with("isolate", "pause", "kill_router", "kill_storage"))
     assert not report.violations, report
 
 
@@ -89,8 +75,4 @@ class ForgetsTheTerm(StorageCore):
     ],
 )
 def test_a_planted_mistake_is_found(cores: Cores, fault: str, rule: str) -> None:
-    assert any(
-        rule in violation
-        for seed in range(HUNTED_SEEDS)
-        for violation in run(seed, cores, plan_with(fault)).violations
-    )
+    assert first_catch(rule, plan_with(fault), cores)

@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from contextlib import closing
 from dataclasses import replace as replace_field
-from random import Random
 
 import pytest
+from helpers.cores.seeds import SMALL_PLAN
 from helpers.cores.served_cluster import ServedCluster
 from msgspec.structs import replace
 
@@ -15,8 +15,8 @@ from zmqim.chat.features.parking.model import LIST_TYPE, ParkLists, SeenList
 from zmqim.chat.features.parking.rows import Parking
 from zmqim.chat.operations import decode_operation
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
@@ -90,7 +90,7 @@ def test_new_leaders_wake_the_parked_lists() -> None:
 
 
 def test_the_check_notices_a_list_that_never_wakes() -> None:
-    plan = replace_field(draw_small(Random(0)), faults=(), weather=CALM, readers=False, binds=True)
+    plan = replace_field(SMALL_PLAN, faults=(), weather=CALM, readers=False, binds=True)
     plan = replace_field(plan, storages=1, replicas=1, sizes=Sizes(), safety_us=5 * SECOND)
     assert not run(0, plan=plan).violations
     violations = run(0, cores_with(_NeverWaking), plan).violations

@@ -1,39 +1,28 @@
-"""The simulated cluster, in which people watch each other come and go.
-
-To repeat a failure: ``python -m zmqim.sim --presence --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which people watch each other come and go."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN, first_catch
 
 from zmqim.gateway.presence import subscriptions
 from zmqim.gateway.presence.people import People
-from zmqim.sim.cluster.faults import Plan, draw_presence
-from zmqim.sim.run import run
 
 pytestmark = pytest.mark.promise("P12")
 
-HUNTED_SEEDS = 4
 
-
-def plan_with(fault: str) -> Plan:
-    plan = draw_presence(Random(0))
-    return replace(plan, gateways=2, routers=1, faults=(fault,), fault_pause_ms=(1_000, 3_000))
-
-
-@seeds(quick=[], slow=range(2), soak=range(2, 100))
-def test_watchers_see_who_is_online_after_faults(seed: int) -> None:
-    assert_promises_hold("presence", seed)
-
-
-def is_found(text: str) -> bool:
-    reports = (run(seed, plan=plan_with("kill_router")) for seed in range(HUNTED_SEEDS))
-    return any(text in violation for report in reports for violation in report.violations)
+PLAN = replace(
+    SMALL_PLAN,
+    routers=1,
+    storages=1,
+    replicas=1,
+    readers=False,
+    onlookers=10,
+    faults=("kill_router",),
+    fault_pause_ms=(1_000, 3_000),
+)
 
 
 @pytest.mark.slow
@@ -45,11 +34,11 @@ def test_a_gateway_that_tells_a_new_router_no_users_is_found(
         people._query, people._follows = None, 0
 
     monkeypatch.setattr(People, "_begin_again", begin_empty)
-    assert is_found("who is online")
+    assert first_catch("who is online", PLAN)
 
 
 @pytest.mark.slow
 @pytest.mark.plain_source
 def test_a_gateway_that_ignores_rights_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(subscriptions, "shows_presence", lambda kind, access: True)
-    assert is_found("after the removal")
+    assert first_catch("after the removal", PLAN)

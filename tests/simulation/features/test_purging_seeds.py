@@ -1,23 +1,20 @@
-"""The simulated cluster, in which the runs of erasure jobs break off, and later wake up again.
-
-To repeat a failure: ``python -m zmqim.sim --purges --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which the runs of erasure jobs break off, and later wake up again."""
 
 from dataclasses import replace
-from random import Random
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.chat.features.erasure_jobs import rows
 from zmqim.chat.features.users.model import SetUser
 from zmqim.http_api.users.erasure_jobs import run as job_run
-from zmqim.sim.cluster.faults import CALM, Manners, draw_small
+from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
+from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 
 FAULTY = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     deletes=True,
     purges=True,
     gateways=2,
@@ -36,11 +33,8 @@ SMALL = replace(
 @pytest.mark.promise("P11")
 @seeds(slow=[0], soak=range(1, 60))
 def test_a_purge_leaves_only_its_ban_although_processes_crash(seed):
-    if seed % 2:
-        assert_promises_hold("purges", seed)
-    else:
-        report = run(seed, plan=FAULTY)
-        assert not report.violations, report
+    report = run(seed, plan=FAULTY)
+    assert not report.violations, report
 
 
 async def do_nothing(*_):
@@ -66,5 +60,5 @@ async def ignore_the_lease(self, key):
 )
 def test_a_planted_mistake_is_found(monkeypatch, mistake, complaint):
     monkeypatch.setattr(*mistake)
-    found = (one for seed in range(6) for one in run(seed, plan=SMALL).violations)
+    found = (one for seed in range(30) for one in run(seed, plan=SMALL).violations)
     assert any(one.startswith("I-53") and complaint in one for one in found)

@@ -1,9 +1,9 @@
-"""The simulated cluster, in which sessions send read marks. The seeds of `--edits` do so too."""
+"""The simulated cluster, in which sessions send read marks."""
 
 from dataclasses import replace
-from random import Random
 
 import pytest
+from helpers.cores.seeds import SMALL_PLAN, first_catch
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.partition.model import Done
@@ -11,7 +11,6 @@ from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.marks.gatherer import MarkGatherer
 from zmqim.gateway.marks.listeners import ReadListeners
 from zmqim.gateway.requests.requests import DONE
-from zmqim.sim.cluster.faults import CALM, draw_small
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
@@ -19,15 +18,20 @@ from zmqim.sim.world import SECOND
 pytestmark = [pytest.mark.promise("P11"), pytest.mark.slow]
 
 
-def violations(gateway=GatewayCore, faults=()):
-    plan = replace(draw_small(Random(0)), faults=faults, weather=CALM, safety_us=6 * SECOND)
-    plan = replace(plan, gateways=2, routers=1, storages=3, replicas=3, readers=False)
-    plan = replace(plan, markers=2, fault_pause_ms=(1_000, 2_000))
-    return run(0, Cores(gateway=gateway), plan).violations
+PLAN = replace(
+    SMALL_PLAN,
+    routers=1,
+    readers=False,
+    markers=2,
+    faults=(),
+    fault_pause_ms=(1_000, 2_000),
+    safety_us=6 * SECOND,
+)
 
 
 def test_marks_outlast_dying_processes():
-    assert not violations(faults=("kill_storage", "kill_gateway", "kill_router"))
+    plan = replace(PLAN, faults=("kill_storage", "kill_gateway", "kill_router"))
+    assert not run(0, plan=plan).violations
 
 
 class _TrustsTheClient(MarkGatherer):
@@ -57,4 +61,4 @@ def test_a_planted_mistake_is_noticed(mistake):
             part = self._marks if issubclass(mistake, MarkGatherer) else self._marks._listeners
             part.__class__ = mistake
 
-    assert {one.split()[0] for one in violations(Gateway)} == {"I-75"}
+    assert first_catch("I-75 ", PLAN, Cores(gateway=Gateway)) == {"I-75"}

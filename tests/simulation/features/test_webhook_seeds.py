@@ -1,22 +1,18 @@
-"""The simulated cluster, in which a webhook follows the logs.
-
-To repeat a failure: ``python -m zmqim.sim --webhooks --seeds 1 --first SEED``.
-"""
+"""The simulated cluster, in which a webhook follows the logs."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN
 from msgspec.structs import replace as changed
 
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import FollowedPage
-from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM, Plan
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
@@ -24,18 +20,10 @@ from zmqim.storage.partition.partition import Partition
 from zmqim.storage.sizes import Sizes
 from zmqim.store.interface import JournalReader
 
-SLOW_SEEDS = range(2)
-SOAK_SEEDS = range(2, 100)
-
-
-@seeds(slow=SLOW_SEEDS, soak=SOAK_SEEDS)
-def test_a_webhook_gets_each_message_or_a_gap(seed: int) -> None:
-    assert_promises_hold("webhooks", seed)
-
 
 def _calm_plan() -> Plan:
     """Return a short plan without faults, in which an operator seals, and so trims the logs."""
-    plan = replace(draw_small(Random(0)), faults=(), weather=CALM, safety_us=5 * SECOND)
+    plan = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=5 * SECOND)
     return replace(plan, webhook=True, seals=True, sizes=Sizes())
 
 
@@ -78,5 +66,5 @@ def test_a_webhook_misses_nothing_while_an_operator_seals() -> None:
 )
 def test_a_message_that_the_webhook_misses_is_noticed(kind: type[Partition], words: str) -> None:
     # The mistake shows only in a run in which the webhook is behind at the right moment.
-    found = (one for seed in range(6) for one in _violations(kind, seed))
+    found = (one for seed in range(30) for one in _violations(kind, seed))
     assert any(one.startswith("I-26") and words in one for one in found)

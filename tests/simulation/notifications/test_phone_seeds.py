@@ -2,22 +2,20 @@
 
 from dataclasses import replace
 from math import inf
-from random import Random
 
 import pytest
-from helpers.cores.seeds import assert_promises_hold, seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.background.notifications.follower import Follower
 from zmqim.background.notifications.stages import delivery, plans, pushes
 from zmqim.background.notifications.stages.delivery import Delivery
-from zmqim.sim.cluster.faults import draw_small
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
 
 SEEDS = range(200_000, 200_040)
 PLAN = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     gateways=2,
     storages=3,
     replicas=3,
@@ -46,11 +44,6 @@ def changed_pushes(**changes):
 def test_each_phone_is_notified_and_ends_with_the_right_badge(seed):
     report = run(seed, plan=PLAN)
     assert not report.violations, report
-
-
-@seeds(soak=SEEDS)
-def test_the_promise_holds_in_drawn_clusters(seed):
-    assert_promises_hold("phones", seed)
 
 
 @pytest.mark.slow

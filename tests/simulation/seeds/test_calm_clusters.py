@@ -5,6 +5,7 @@ from __future__ import annotations
 import pytest
 from helpers.cores.traffic import Traffic
 
+from zmqim.sim.mix import mix
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 
@@ -20,6 +21,6 @@ def test_an_idle_process_hears_two_heartbeats_a_second_from_each_other_one() -> 
 @pytest.mark.promise("P6")
 @pytest.mark.promise("P12")
 def test_faults_that_meet_calm_processes_break_no_promise() -> None:
-    report = run(1, world="calm")
+    report = run(1, plan=mix(1, ["few_heartbeats", "host_faults", "elections"]))
     assert not report.violations, report
     assert report.faults

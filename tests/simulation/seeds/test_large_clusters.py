@@ -11,7 +11,8 @@ from zmqim.bus.messages import Census
 from zmqim.gossip.census import Roster, Version
 from zmqim.ids import NodeName
 from zmqim.limits import HEAR_ALL_MAX
-from zmqim.sim.cluster.faults import Plan, large
+from zmqim.sim.mix import mix
+from zmqim.sim.plan import Plan, large
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 
@@ -50,6 +51,6 @@ def test_a_census_with_only_64_bits_is_found(monkeypatch: pytest.MonkeyPatch) ->
 @pytest.mark.promise("P12")
 @pytest.mark.timeout(4 * 3_600)
 def test_a_thousand_processes_on_a_hundred_hosts_keep_the_promises() -> None:
-    report = run(1, world="large")
-    again = "python -m zmqim.sim --large --seeds 1 --first 1"
+    report = run(1, plan=mix(1, ["large"]))
+    again = "python -m zmqim.sim --features large --seeds 1 --first 1"
     assert not report.violations, f"{report}\nagain: {again}"

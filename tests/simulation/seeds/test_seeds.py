@@ -1,4 +1,4 @@
-"""The whole cluster in virtual time. Each seed has other faults.
+"""The whole cluster in virtual time. Each seed has its own mix of features and faults.
 
 To repeat a failure: ``python -m zmqim.sim --seeds 1 --first SEED``.
 """
@@ -8,16 +8,22 @@ from __future__ import annotations
 import os
 import subprocess
 import sys
+from dataclasses import replace
+from itertools import combinations
+from math import comb
 
 import pytest
-from helpers.cores.seeds import seeds
-from kept_seeds import KEPT
+from helpers.cores.seeds import SMALL_PLAN, seeds
 
+from zmqim.sim.mix import APART, FEATURES, features_of, mix
+from zmqim.sim.plan import ALL_FAULTS, Plan
 from zmqim.sim.run import run
+from zmqim.sim.world import MS, SECOND
 
-QUICK_SEEDS = range(1)
-SLOW_SEEDS = {*range(1, 3), *KEPT} - {*QUICK_SEEDS}
-SOAK_SEEDS = {*range(3, 100)} - SLOW_SEEDS
+QUICK_SEEDS = (14, 863)
+SLOW_SEEDS = (74, 120, 395, 400, 417, 458, 560, 566, 574, 582, 621, 677, 686, 872, 968)
+"""Cheap seeds that have each feature and each fault among them. A plan does not depend on the
+product, so only a change of the mix calls for other seeds."""
 
 
 @pytest.mark.promise("P1")
@@ -31,36 +37,65 @@ SOAK_SEEDS = {*range(3, 100)} - SLOW_SEEDS
 @pytest.mark.promise("P9")
 @pytest.mark.promise("P11")
 @pytest.mark.promise("P12")
-@seeds(quick=QUICK_SEEDS, slow=sorted(SLOW_SEEDS), soak=sorted(SOAK_SEEDS))
+@pytest.mark.promise("P13")
+@pytest.mark.promise("P14")
+@pytest.mark.promise("P15")
+@pytest.mark.promise("P22")
+@seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS)
 def test_the_promises_hold_whatever_the_seed_does(seed: int) -> None:
     report = run(seed)
     again = f"python -m zmqim.sim --seeds 1 --first {seed}"
     assert not report.violations, f"{report}\nagain: {again}"
+    # A run in which nothing happens would keep every promise.
+    plan = mix(seed)
+    assert min(report.acknowledged, report.pushed) > 10
+    assert report.looks or not plan.readers
+    assert sure_faults(plan) <= dict(report.faults).keys()
 
 
-@pytest.mark.compiled
+def sure_faults(plan: Plan) -> set[str]:
+    """Return the faults that strike even if each pause is as long as it can be."""
+    return set(plan.faults[: plan.safety_us // (plan.fault_pause_ms[1] * MS)])
+
+
+def test_the_fixed_seeds_have_each_feature_and_each_fault() -> None:
+    """The feature `large` takes hours, so `test_large_clusters.py` has a smaller cluster."""
+    plans = [mix(seed) for seed in (*QUICK_SEEDS, *SLOW_SEEDS)]
+    assert {name for plan in plans for name in plan.features} == FEATURES.keys() - {"large"}
+    assert {fault for plan in plans for fault in sure_faults(plan)} == set(ALL_FAULTS)
+    for values in (plans, [plan.weather for plan in plans], [plan.manners for plan in plans]):
+        used = {name for one in values for name, value in vars(one).items() if value}
+        assert used == vars(values[0]).keys()
+    assert {plan.replicas for plan in plans} == {1, 2, 3, 5}
+
+
+def test_most_pairs_of_features_meet_within_300_seeds() -> None:
+    met = {frozenset(pair) for seed in range(300) for pair in combinations(features_of(seed), 2)}
+    apart = {frozenset((name, other)) for name, others, _ in APART for other in others}
+    assert set().union(*apart) <= FEATURES.keys()
+    assert not met & apart
+    assert len(met) > 0.7 * comb(len(FEATURES), 2)
+
+
+def test_a_seed_keeps_the_rest_of_its_plan_without_a_feature() -> None:
+    without = mix(7, ["moves", "deletes"])
+    whole = mix(7, ["moves", "refusals", "deletes"])
+    assert replace(whole, weather=without.weather, features=without.features) == without
+
+
 @pytest.mark.slow
-def test_the_seeds_do_real_work() -> None:
-    """Without this test, a simulation in which nothing happens would keep every promise."""
-    reports = [run(seed) for seed in range(4)]
-    assert sum(report.acknowledged for report in reports) > 1_000
-    assert sum(report.pushed for report in reports) > 1_000
-    assert sum(report.looks for report in reports) > 50
-    assert len({name for report in reports for name, _ in report.faults}) > 3
-
-
-@pytest.mark.slow
-def test_the_same_seed_is_the_same_run() -> None:
-    first = run(3, world="small")
-    assert run(3, world="small") == first
-    assert run(6, world="small").fingerprint != first.fingerprint
+def test_the_same_seed_is_the_same_run_and_changes_the_cluster() -> None:
+    plan = replace(SMALL_PLAN, changes=3, faults=("reset",), safety_us=5 * SECOND)
+    first = run(3, plan=plan)
+    assert run(3, plan=plan) == first
+    assert first.changes
 
 
 @pytest.mark.slow
 def test_the_hash_seed_of_the_interpreter_does_not_matter() -> None:
     """No order may depend on a set or on `hash`. So two interpreters must compute the same
     fingerprints."""
-    script = "from zmqim.sim.run import run; print(*(run(seed).fingerprint for seed in (5, 27)))"
+    script = f"from zmqim.sim.run import run; print(*(run(n).fingerprint for n in {QUICK_SEEDS}))"
     printed = [
         subprocess.run(
             [sys.executable, "-c", script],

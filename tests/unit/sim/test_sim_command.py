@@ -14,14 +14,15 @@ import pytest
 from helpers.real.running_cluster import wait_for
 
 from zmqim.sim import __main__ as command
+from zmqim.sim.plan import Plan
 from zmqim.sim.run import Report, run
 
-WORDS = ["--small", "--seeds", "2"]
+WORDS = ["--features", "none", "--first", "0", "--seeds", "2"]
 DEADLINE_S = 60.0
 
 
 def _lines(capsys: pytest.CaptureFixture[str]) -> list[str]:
-    return [line.split(", ")[1] for line in capsys.readouterr().out.splitlines()]
+    return [line.split(", ")[1] for line in capsys.readouterr().out.splitlines()[1:]]
 
 
 @pytest.mark.slow
@@ -40,13 +41,13 @@ def test_seeds_that_passed_are_not_run_again(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     file = tmp_path / "held"
-    words = ["--small", "--held", str(file), "--seeds"]
+    words = ["--features", "none", "--first", "0", "--held", str(file), "--seeds"]
     assert command.main([*words, "1"]) == 0
     assert len(_lines(capsys)) == 1
-    assert file.read_text() == "small 0\n"
+    assert file.read_text() == "--features none 0\n"
     assert command.main([*words, "2"]) == 0
     assert len(_lines(capsys)) == 1
-    assert file.read_text() == "small 0\nsmall 1\n"
+    assert file.read_text() == "--features none 0\n--features none 1\n"
 
 
 @pytest.mark.slow
@@ -57,23 +58,25 @@ def test_a_failed_seed_is_named_and_not_noted(
     capsys: pytest.CaptureFixture[str],
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    def fails(seed: int, **world: bool) -> Report:
+    def fails(seed: int, plan: Plan) -> Report:
         assert seed or not crashes
-        report = run(seed, **world)
+        report = run(seed, plan=replace(plan, safety_us=0))
         return report if seed else replace(report, violations=("I-1: lost",))
 
     monkeypatch.setattr("zmqim.sim.run.run", fails)
     file = tmp_path / "held"
     assert command.main([*WORDS, "--held", str(file)]) == 1
-    assert file.read_text() == "small 1\n"
-    assert "again: python -m zmqim.sim --small --seeds 1 --first 0" in capsys.readouterr().out
+    assert file.read_text() == "--features none 1\n"
+    assert (
+        "again: python -m zmqim.sim --features none --seeds 1 --first 0" in capsys.readouterr().out
+    )
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("number", "code"), [(SIGINT, 130), (SIGTERM, 130), (SIGKILL, -SIGKILL)])
 def test_a_stopped_run_ends_quietly_and_leaves_no_process_behind(number: int, code: int) -> None:
-    """A seed of `--large` takes minutes, so the command must not wait for its workers."""
-    words = [sys.executable, "-m", "zmqim.sim", "--large", "--jobs", "2"]
+    """A seed of `large` takes minutes, so the command must not wait for its workers."""
+    words = [sys.executable, "-m", "zmqim.sim", "--features", "large", "--jobs", "2"]
     with subprocess.Popen(words, stderr=subprocess.PIPE, start_new_session=True) as started:
         try:
             wait_for(lambda: _workers(started.pid) == 2, DEADLINE_S, "both workers start")
@@ -95,6 +98,27 @@ def _workers(parent: int) -> int:
         and b"msgspec" in Path(f"/proc/{pid}/maps").read_bytes()
         for pid in children
     )
+
+
+def test_each_run_takes_new_seeds_and_says_how_to_repeat_them(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    assert command.main(["--seeds", "0"]) == command.main(["--seeds", "0"]) == 0
+    first, second = capsys.readouterr().out.splitlines()
+    assert first != second
+    assert command.main(first.partition("zmqim.sim")[2].split()) == 0
+    assert capsys.readouterr().out == f"{first}\n"
+
+
+@pytest.mark.parametrize(
+    ("features", "words"),
+    [("seal", "Choose from"), ("seals", "needs deletes"), ("files,clock_skew", "No run has both")],
+)
+def test_features_that_no_run_can_have_are_refused(
+    features: str, words: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    assert command.main(["--features", features]) == 2
+    assert words in capsys.readouterr().err
 
 
 def test_an_argument_that_is_not_a_number_is_refused(capsys: pytest.CaptureFixture[str]) -> None:

@@ -1,15 +1,15 @@
-"""The checks of `--lists` notice faults around strangers, long lists, binds and bundles."""
+"""The checks notice faults around strangers, long lists, binds and bundles."""
 
 from __future__ import annotations
 
 from dataclasses import replace
-from random import Random
 
 import pytest
+from helpers.cores.seeds import SMALL_PLAN
 from helpers.mutants import list_mutants as mutants
 
-from zmqim.sim.cluster.faults import CALM, Plan, draw_small
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import CALM, Plan
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -17,7 +17,7 @@ from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes
 
 CALM_PLAN = replace(
-    draw_small(Random(0)),
+    SMALL_PLAN,
     faults=(),
     weather=CALM,
     readers=False,

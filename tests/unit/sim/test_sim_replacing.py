@@ -6,12 +6,14 @@ from dataclasses import replace
 from random import Random
 
 import pytest
+from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology, paused
 from zmqim.sim import run as sim_run
-from zmqim.sim.cluster.faults import draw, is_whole
+from zmqim.sim.cluster.faults import is_whole
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import draw
 from zmqim.sim.run import Simulation, text_of
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.cluster import meta_group
@@ -94,3 +96,43 @@ def test_a_storage_that_never_started_does_not_block_a_replacement(
     new.is_away = False
     new.start()
     assert simulation._wait(15 * SECOND, lambda: bool(new.core.multi_raft.cores))
+
+
+def _with_a_fourth_storage() -> Simulation:
+    """Return a running cluster of three storages, in which storage-4 shall replace storage-1."""
+    simulation = Simulation(0, Cores(), SMALL_PLAN)
+    simulation._set_up()
+    first, text = simulation.storages[0], text_of(SMALL_PLAN, range(2, 5), 3)
+    simulation.operator._propose(first, next_topology(first.topology, text))
+    return simulation
+
+
+def test_a_router_that_was_dead_during_a_change_starts_with_the_new_description() -> None:
+    simulation = _with_a_fourth_storage()
+    router = simulation.routers[0]
+    router.kill()
+    assert simulation._wait(5 * SECOND, lambda: len(simulation.storages) == 4)
+    router.start()
+    assert FOUR in [one.name for one in router.endpoint.topology.storages]
+
+
+@pytest.mark.plain_source
+def test_a_learner_of_the_meta_group_reports_to_each_storage_that_may_lead(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """A learner would not notice that its leader is gone."""
+    simulation = _with_a_fourth_storage()
+    world, storages = simulation.world, simulation.storages
+
+    def learns_from_a_leader() -> bool:
+        new = storages[-1]
+        group = new.core.registry.group if new.name == FOUR and new.is_alive else None
+        if group is None or group.raft.is_voter:
+            return False
+        return bool(new.core.multi_raft.leader_of(new.core.registry.number))
+
+    assert world.run_until(world.now + 20 * SECOND, learns_from_a_leader)
+    new, told = storages[-1], set()
+    monkeypatch.setattr(new.core.registry, "_send", lambda now, wall, send: told.add(send.to))
+    new.core.registry._tell_registrars(new.now(), new.wall(), meta_group.GroupReports([]))
+    assert told >= {"storage-1", "storage-2", "storage-3"}

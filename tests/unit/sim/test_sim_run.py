@@ -7,8 +7,8 @@ from random import Random
 
 import pytest
 
-from zmqim.sim.cluster.faults import Plan, draw
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import Simulation
 from zmqim.sim.world import SECOND
 
@@ -34,8 +34,6 @@ class EndsSomebodyLate(Simulation):
     ("rivals", "owed"), [(True, ["u1/phone"]), (False, ["u0/phone", "u1/phone"])]
 )
 def test_a_session_that_a_rival_ended_may_miss_messages(rivals: bool, owed: list[str]) -> None:
-    """Seed 1327 found this fault: a session that did not read was
-    ended before it got its messages."""
     simulation = Simulation(1, Cores(), plan(rivals=rivals))
     simulation._set_up()
     phones = [client for client in simulation.clients if client.name in ("u0/phone", "u1/phone")]

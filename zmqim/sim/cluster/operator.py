@@ -13,7 +13,6 @@ from __future__ import annotations
 
 from collections.abc import Callable, Sequence
 from contextlib import suppress
-from random import Random
 
 from zmqim.errors import UsageError
 from zmqim.layout import parted
@@ -49,8 +48,7 @@ class Operator:
         self._world = world
         self._storages = storages
         self._text_of = text_of
-        # A run without changes draws the same random numbers as before there were any.
-        self._random = world.fork() if changes else Random(0)
+        self._random = world.fork()
         self._left = changes
         self.done = 0
         """Number of changes that were proposed."""

@@ -51,9 +51,12 @@ def committing(operation: Operation) -> Generator[Call | int, Result | None, Res
 class Phones:
     """The users, their services, and the notifier of each gateway."""
 
-    def __init__(self, world: World, history: History, gateways: Sequence[GatewayNode]) -> None:
+    def __init__(
+        self, world: World, history: History, gateways: Sequence[GatewayNode], count: int
+    ) -> None:
         self.calls = Calls(world, gateways)
         self.is_quiet = False
+        self._count = count
         self._world = world
         self._history = history
         self._random = world.fork()
@@ -66,8 +69,8 @@ class Phones:
         """The notification that APNs would keep for each phone."""
         self._watch_notifiers()
 
-    def live(self, users: int) -> None:
-        for number in range(users):
+    def live(self) -> None:
+        for number in range(self._count):
             self.calls.run(self._live(f"phone-{number}", SERVICES[number % len(SERVICES)]))
 
     def end(self) -> None:

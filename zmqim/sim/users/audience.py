@@ -15,7 +15,7 @@ from zmqim.sim.users.applications.deleting import ERASED, HOME, WATCHER
 from zmqim.sim.users.applications.tellers import DeletedTeller, Teller, told_in, told_query
 from zmqim.sim.users.calls import Calls
 from zmqim.sim.users.channels import FICKLE, TOPIC, Channels
-from zmqim.sim.users.people.readers import Reader
+from zmqim.sim.users.people.readers import Reader, Watcher
 from zmqim.sim.world import World
 from zmqim.storage.partition.partition import Partition
 
@@ -59,31 +59,15 @@ class Audience:
         if deletes_streams:
             senders = [(ERASED, HOME), *((channels[one][0], one) for one in groups[:2])]
         kind = DeletedTeller if deletes_streams else Teller
-        self._tellers = [kind(world, history, backend, self._calls, *one) for one in senders]
-        self._watchers = (
-            [Reader(world, history, backend, self._calls, WATCHER, [HOME])] if deletes else []
-        )
+        self.actors: list[Reader | Teller] = [*self._readers]
+        self.actors += [kind(world, history, backend, self._calls, *one) for one in senders]
+        if deletes:
+            self.actors.append(Watcher(world, history, backend, self._calls, WATCHER, [HOME]))
 
     @property
     def waiting(self) -> list[str]:
         """The calls that have no answer yet."""
         return self._calls.waiting
-
-    def live(self) -> None:
-        """Start all readers and tellers."""
-        for reader in self._readers:
-            reader.live()
-        for watcher in self._watchers:
-            watcher.watch()
-        for teller in self._tellers:
-            teller.live()
-
-    def quiet(self) -> None:
-        """Let all readers and tellers finish without starting anything new."""
-        for reader in self._readers + self._watchers:
-            reader.is_quiet = True
-        for teller in self._tellers:
-            teller.is_quiet = True
 
     def end(self) -> None:
         """Read everything once more, after the cluster has healed."""

@@ -8,7 +8,7 @@ from typing import Final
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.sim.checks.history import ChannelKey
-from zmqim.sim.cluster.faults import Plan
+from zmqim.sim.plan import Plan
 from zmqim.sim.users.applications.backend import Backend
 
 BIG_GROUP: Final = 205

@@ -13,7 +13,6 @@ from zmqim.limits import HEAR_ALL_MAX
 from zmqim.meta.next_layout import next_topology
 from zmqim.releases import CURRENT, V0_3
 from zmqim.sim.cluster.disk import Disk
-from zmqim.sim.cluster.faults import CALM
 from zmqim.sim.cluster.network import Network
 from zmqim.sim.cluster.nodes import (
     Cores,
@@ -23,6 +22,7 @@ from zmqim.sim.cluster.nodes import (
     cluster_of,
     give_birth,
 )
+from zmqim.sim.plan import CALM
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.storage.cluster.description import propose
 from zmqim.topology import parse

@@ -14,6 +14,7 @@ from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.results import Done
 from zmqim.sim.checks.history import ChannelKey, Deletion, History
 from zmqim.sim.cluster.nodes import GatewayNode
+from zmqim.sim.plan import Plan
 from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.applications.pest import Pest
 from zmqim.sim.users.applications.purging import Purger
@@ -40,9 +41,9 @@ class Deleter:
         backend: Backend,
         gateways: Sequence[GatewayNode],
         channels: Sequence[ChannelKey],
-        partitions: int,
+        plan: Plan,
     ) -> None:
-        """Add ERASED and WATCHER to their group. `partitions` is the number of partitions."""
+        """Add ERASED and WATCHER to their group."""
         self.is_quiet = False
         self._world = world
         self._history = history
@@ -50,7 +51,8 @@ class Deleter:
         self._calls = Calls(world, gateways)
         self._channels = list(channels)
         self._random = world.fork()
-        self._partitions = partitions
+        self._partitions = plan.partitions
+        self._purges = plan.purges
         backend.add_members(GROUP, HOME[1], [ERASED, WATCHER])
 
     @property
@@ -58,10 +60,10 @@ class Deleter:
         """The calls that have no answer yet."""
         return self._calls.waiting
 
-    def live(self, *, purges: bool) -> None:
+    def live(self) -> None:
         """Delete something from time to time, until `is_quiet` is set."""
         self._calls.run(self._live())
-        if purges:
+        if self._purges:
             purger = Purger(self._world, self._history, self._partitions)
             self._calls.run(purger.live(lambda: self.is_quiet))
         # Retention would remove the messages that the reuser expects.

@@ -50,10 +50,16 @@ class Uploaders:
     """All users with files. Each has a group, so that only the user's own calls end a file."""
 
     def __init__(
-        self, world: World, history: History, gateways: Sequence[GatewayNode], partitions: int
+        self,
+        world: World,
+        history: History,
+        gateways: Sequence[GatewayNode],
+        partitions: int,
+        count: int,
     ) -> None:
         self.is_quiet = False
         self.calls = Calls(world, gateways)
+        self._count = count
         self._world = world
         self._history = history
         self._random = world.fork()
@@ -61,9 +67,9 @@ class Uploaders:
         self._partitions = partition_calls(self._random)
         self._rows = FileRows(self._partitions, partitions, UNSENT_US // MS, self._random.randbytes)
 
-    def live(self, count: int) -> None:
-        """Let `count` users upload, until `is_quiet` is set."""
-        for number in range(count):
+    def live(self) -> None:
+        """Let the users upload, until `is_quiet` is set."""
+        for number in range(self._count):
             self.calls.run(self._use(f"uploader-{number}"))
         for _ in range(CLEANERS):
             self.calls.run(self._clean_and_die())

@@ -89,15 +89,6 @@ class Reader:
             else:
                 yield from self._take(self._random.choice((3, 20, COMMANDS_SHOWN_MAX)))
 
-    def watch(self) -> None:
-        """Look at the conversations and do nothing else, until `is_quiet` is set."""
-        self._calls.run(self._watch())
-
-    def _watch(self) -> Steps:
-        while not self.is_quiet:
-            yield self._random.randint(100, 1_000) * MS
-            yield from self._view()
-
     def end(self) -> None:
         """Send a last command to each channel, and read everything."""
         for channel in self._channels:
@@ -235,3 +226,12 @@ class Reader:
 
     def _write(self, operation: Operation) -> Generator[Call | int, Result | None, Result]:
         return (yield from writing(self._key, lambda: operation))
+
+
+class Watcher(Reader):
+    """A person who looks at the conversations, and does nothing else."""
+
+    def _live(self) -> Steps:
+        while not self.is_quiet:
+            yield self._random.randint(100, 1_000) * MS
+            yield from self._view()

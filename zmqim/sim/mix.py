@@ -1,0 +1,269 @@
+"""Lets a seed choose its own mix of features and faults.
+
+A seed takes only some of them. With all at once a cluster would hardly work, and one feature would
+hide the mistakes of another (swarm testing, Groce 2012). Each feature has its own random numbers.
+So a seed keeps the rest of its plan if you leave a feature out, or add a row to `FEATURES`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection
+from dataclasses import replace
+from random import Random
+from typing import Any, Final, NamedTuple
+
+from zmqim.gossip.pace import CALM_AFTER_MS, SMALL_PROCESSES
+from zmqim.limits import PROCESSES_MAX
+from zmqim.sim.plan import CALM, HOST_FAULTS, RECOVERY_MS, SPLITS, ZONE_FAULTS, Plan, draw, large
+from zmqim.sim.world import MS, SECOND
+from zmqim.storage.sizes import Sizes
+
+KEEP_MS = 18_000
+"""Time after which messages end in some runs. A gateway retries a message for 15 s. If messages
+ended earlier, a retry could store a message a second time."""
+ZONES = (
+    "aaabbbccc+ad",
+    "aaabbbccc+ad",
+    "abcabc+abc",
+    "aabbc+ccd",
+    "aaaabbc+cb",
+    "aaabc+bc",
+    "aabc+bcd",
+    "abc+abc",
+    "aab+cbc",
+    "abbcd+aee",
+)
+"""The zones of the first storages, and after the `+` the zones of those that may join."""
+
+
+Change = Callable[[Plan, Random], Plan]
+
+
+class Feature(NamedTuple):
+    """A kind of cluster, of fault or of user that a run may have."""
+
+    chance: float
+    change: Change
+    needs: str = ""
+    """An earlier feature. `chance` then counts only among the seeds that have it."""
+
+
+def features_of(seed: int) -> list[str]:
+    """Return the features that a seed chooses. Of two that are APART, the earlier one stays."""
+    chosen: list[str] = []
+    for name, feature in FEATURES.items():
+        is_drawn = Random(f"{seed} has {name}").random() < feature.chance
+        if is_drawn and not objection_to([*chosen, name]):
+            chosen.append(name)
+    return chosen
+
+
+def objection_to(features: Collection[str]) -> str:
+    """Return the reason why no run can have exactly these features, or an empty string."""
+    for name in features:
+        if name not in FEATURES:
+            return f"There is no feature '{name}'. Choose from {', '.join(FEATURES)}."
+        if (needed := FEATURES[name].needs) and needed not in features:
+            return f"The feature {name} needs {needed}. Name both."
+    for name, others, reason in APART:
+        for other in others:
+            if name in features and other in features:
+                return f"No run has both {name} and {other}: {reason}."
+    return ""
+
+
+def mix(seed: int, features: Collection[str] | None = None) -> Plan:
+    """Return the plan of a seed, with these features or with those that the seed chooses."""
+    chosen = features_of(seed) if features is None else features
+    assert not objection_to(chosen), objection_to(chosen)
+    random = Random(f"{seed} cluster")
+    plan = draw(random)
+    faults = [fault for fault in plan.faults if fault != "clock"]  # Wrong clocks are features.
+    random.shuffle(faults)
+    plan = replace(small(plan), faults=tuple(faults), skew_ms=0, features=tuple(chosen))
+    for name, feature in FEATURES.items():
+        if name in chosen:
+            plan = feature.change(plan, Random(f"{seed} {name}"))
+    return plan
+
+
+def small(plan: Plan) -> Plan:
+    """Return the plan with few processes and messages, so that a run takes little time."""
+    return replace(
+        plan,
+        gateways=min(plan.gateways, 2),
+        routers=min(plan.routers, 2),
+        partitions=min(plan.partitions, 4),
+        people=min(plan.people, 3),
+        manners=replace(plan.manners, think_ms=(200, 1_500)),
+    )
+
+
+def _setting(**fields: Any) -> Change:
+    return lambda plan, _: replace(plan, **fields)
+
+
+def _sizing(**fields: Any) -> Change:
+    return lambda plan, _: replace(plan, sizes=plan.sizes._replace(**fields))
+
+
+def _striking(*faults: str, alone: float = 0.0) -> Change:
+    """Add faults. With the chance `alone` they replace the earlier faults and the weather, because
+    some checks judge only a cluster that nothing else disturbs."""
+
+    def change(plan: Plan, random: Random) -> Plan:
+        if random.random() < alone:
+            plan = replace(plan, faults=(), weather=CALM)
+        return replace(plan, faults=(*random.sample(faults, len(faults)), *plan.faults))
+
+    return change
+
+
+def _large(plan: Plan, random: Random) -> Plan:
+    routers = random.choice((10, 20))
+    largest = large(100, routers, PROCESSES_MAX - 100 - routers, partitions=128)
+    return replace(largest, features=plan.features)
+
+
+def _busy(plan: Plan, random: Random) -> Plan:
+    manners = replace(plan.manners, think_ms=random.choice(((20, 150), (50, 600))))
+    partitions = random.choice((2, 8))
+    return replace(plan, gateways=3, routers=3, partitions=partitions, people=5, manners=manners)
+
+
+def _few_heartbeats(plan: Plan, _: Random) -> Plan:
+    """Make the cluster large enough to skip heartbeats, and let the faults meet calm processes."""
+    pause_ms = (2 * CALM_AFTER_MS, 3 * CALM_AFTER_MS)
+    idle = SMALL_PROCESSES + 1 - plan.processes
+    return replace(plan, idle_gateways=idle, fault_pause_ms=pause_ms, safety_us=20 * SECOND)
+
+
+def _elections(plan: Plan, _: Random) -> Plan:
+    storages, replicas = max(plan.storages, 3), max(plan.replicas, 3)
+    return replace(plan, storages=storages, replicas=replicas, elections=1)
+
+
+def _replacing(plan: Plan, random: Random) -> Plan:
+    storages, replicas = random.choice(((4, 3), (4, 3), (4, 3), (5, 3), (5, 3), (3, 3), (3, 2)))
+    plan = replace(plan, storages=storages, replicas=replicas, routers=1, replace_after=1)
+    safety_us = plan.patience_us + random.randint(5, 20) * SECOND
+    # A new leader of the meta group begins to wait again, so the faults are rare.
+    return replace(plan, fault_pause_ms=(5_000, 40_000), safety_us=safety_us)
+
+
+def _zones(plan: Plan, random: Random) -> Plan:
+    first, spare = random.choice(ZONES).split("+")
+    return replace(
+        _striking(*ZONE_FAULTS, alone=0.5)(plan, random),
+        zones=first + spare,
+        storages=len(first),
+        replicas=random.choice((3, 3, 3, 5)) if len(first) >= 5 else 3,
+        cut_ms=(1_000, 4_000, 9_000, 9_000),
+    )
+
+
+def _long_split(plan: Plan, random: Random) -> Plan:
+    """Split the network of three hosts, one split at a time."""
+    cut_ms = random.choice((1_000, 2_500, 4_000, 9_000, 17_000, 25_000, 40_000))
+    pause_ms = cut_ms + RECOVERY_MS
+    return replace(
+        plan,
+        gateways=3,
+        routers=random.choice((3, 3, 4)),
+        storages=3,
+        replicas=random.choice((3, 3, 3, 1)),
+        people=5,
+        listeners=4,
+        weather=CALM,
+        faults=(random.choice(("cut_host", "cut_two_hosts")), random.choice(SPLITS)),
+        cut_ms=(cut_ms,),
+        heal_spread_ms=random.choice((500, 5_000)),
+        one_split=True,
+        fault_pause_ms=(pause_ms, pause_ms + 2_000),
+        safety_us=max(30_000, pause_ms + 6_000) * MS,
+    )
+
+
+def _refusals(plan: Plan, random: Random) -> Plan:
+    return replace(plan, weather=replace(plan.weather, refuse=random.choice((0.02, 0.25))))
+
+
+def _deletes(plan: Plan, random: Random) -> Plan:
+    sizes = plan.sizes._replace(erase_wait_ms=random.choice((200, 2_000)))
+    return replace(plan, deletes=True, readers=True, sizes=sizes)
+
+
+def _retention(plan: Plan, _: Random) -> Plan:
+    sizes = plan.sizes._replace(keep_ms=((0, KEEP_MS),), day_ms=1_000)
+    return replace(plan, sizes=sizes, safety_us=max(plan.safety_us, (KEEP_MS + 10_000) * MS))
+
+
+def _seals(plan: Plan, random: Random) -> Plan:
+    """In half of the plans, the storages seal and erase only at the operator's request."""
+    sizes, usual = plan.sizes._replace(garbage_rows=random.choice((2, 64))), Sizes()
+    if random.randrange(2):
+        sizes = sizes._replace(segment_bytes=usual.segment_bytes, erase_wait_ms=usual.erase_wait_ms)
+    return replace(plan, seals=True, sizes=sizes)
+
+
+def _long_lists(plan: Plan, _: Random) -> Plan:
+    # With chunks of a few rows, a snapshot of these lists would take minutes.
+    sizes = plan.sizes._replace(chunk_bytes=20_000, chunk_rows=500)
+    return replace(plan, long_lists=True, sizes=sizes)
+
+
+FEATURES: Final = {
+    "large": Feature(0.0, _large),
+    "busy": Feature(0.08, _busy),
+    "long_split": Feature(0.03, _long_split),
+    "replacing": Feature(0.02, _replacing),
+    "zones": Feature(0.07, _zones),
+    "teams": Feature(0.4, _setting(storage_teams=True), "zones"),
+    "few_heartbeats": Feature(0.02, _few_heartbeats),
+    "moves": Feature(0.25, lambda plan, random: replace(plan, changes=random.randint(1, 8))),
+    "elections": Feature(0.05, _elections),
+    "short_logs": Feature(0.15, _setting(short_logs=True)),
+    "sliced_reads": Feature(0.15, _sizing(slice_work=8)),
+    "host_faults": Feature(0.15, _striking(*HOST_FAULTS)),
+    "refusals": Feature(0.1, _refusals),
+    "clock_skew": Feature(0.15, _setting(skew_ms=2_000)),
+    "clock_jumps": Feature(0.12, _striking("clock", alone=0.3)),
+    "clock_leaps": Feature(0.08, _striking("clock_leap", "clock_leap", "kill_everyone")),
+    "deletes": Feature(0.35, _deletes),
+    "deleted_streams": Feature(0.35, _setting(deletes_streams=True), "deletes"),
+    "retention": Feature(0.3, _retention, "deletes"),
+    "purges": Feature(0.3, _setting(purges=True), "deletes"),
+    "seals": Feature(0.5, _seals, "deletes"),
+    "erasure_status": Feature(0.4, _setting(asks_erasure=True), "seals"),
+    "webhook": Feature(0.25, _setting(webhook=True)),
+    "removed_webhook": Feature(0.25, _setting(removes_webhook=True), "webhook"),
+    "backups": Feature(0.15, _setting(backups=True)),
+    "lists": Feature(0.15, _setting(lists=True)),
+    "long_lists": Feature(0.15, _long_lists, "lists"),
+    "friends_only": Feature(0.25, _sizing(friends_only=True), "lists"),
+    "commands": Feature(0.08, _setting(binds=True)),
+    "transients": Feature(0.2, _setting(transients=True, fickle=True)),
+    "rival_backends": Feature(0.15, _setting(rival_backends=3)),
+    "rival_admins": Feature(0.12, _setting(rival_admins=2)),
+    "last_seats": Feature(0.12, _setting(rival_joiners=1)),
+    "edits": Feature(0.12, _setting(editors=2)),
+    "read_marks": Feature(0.15, _setting(markers=2)),
+    "reports": Feature(0.12, _setting(reporters=True)),
+    "files": Feature(0.15, _setting(uploaders=2)),
+    "notifications": Feature(0.15, _setting(phones=6)),
+    "logins": Feature(0.15, _setting(phone_changers=20)),
+    "presence": Feature(0.15, _setting(onlookers=10)),
+}
+"""The features in the order in which they change a plan. Those that take long are rare."""
+
+_WRONG_CLOCKS: Final = ("clock_skew", "clock_jumps", "clock_leaps")
+APART: Final = (
+    ("retention", _WRONG_CLOCKS, "the checks calculate the age of a message from the right time"),
+    ("files", _WRONG_CLOCKS, "the check calculates the end of a file from the right time"),
+    ("notifications", ("clock_jumps", "clock_leaps"), "a message that looks old is not notified"),
+    ("retention", ("notifications", "purges"), "these users expect their messages to stay"),
+    ("clock_leaps", ("clock_jumps",), "a jump stands for a leap that a process believes"),
+    ("elections", ("moves", "replacing"), "the check knows only the first place of each replica"),
+    ("long_split", ("replacing", "zones"), "each needs its own number of storages"),
+)
+"""The features that no run can judge together: a feature, the other ones, and the reason."""
