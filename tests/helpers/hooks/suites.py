@@ -29,7 +29,6 @@ QUICK = (
 )
 """The places of the quick tests."""
 NOT_QUICK = (
-    "tests/tools/test_moves.py",
     "tests/unit/backup/test_backup_remove.py",
     "tests/unit/backup/test_backup_replay.py",
     "tests/unit/backup/test_backup_restore.py",
