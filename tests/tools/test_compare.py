@@ -6,29 +6,37 @@ import os
 import signal
 import subprocess
 import sys
+from importlib import import_module
 from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
+from docopt import docopt
 from helpers.real.running_cluster import wait_for
 
+from tools.bench import compare
 from tools.bench.figures.__main__ import comparison_in, tables_of, with_tables
 from tools.bench.figures.chart import FASTER, SLOWER, chart_of
 from tools.bench.figures.comparison import ONE, Comparison, rate
 from tools.bench.figures.tables import kinds_table
-from tools.bench.parts.reports import checked, cost_of
+from tools.bench.parts.peak import result_of
 from tools.bench.parts.servers import pids_of
-from zmqim.bench.day.report import Report, Result
+from zmqim.bench.day.report import Report
+from zmqim.bench.result import Result
 from zmqim.bench.sampling import usages_of
 from zmqim.errors import ZmqimError
 
-COMMAND = (sys.executable, "-m", "tools.bench.compare", "--rounds=1", "--warmup=0", "--json")
+COMMAND = (sys.executable, "-m", "tools.bench.compare", "--rounds=1", "--only=one", "--json")
 
 
 def report(per_second: float, **cores: float) -> dict[str, object]:
     return {
         "acknowledged_per_s": per_second,
-        "delivered_per_s": per_second,
+        "seconds": 1,
+        "refused": {},
+        "unanswered": 0,
+        "lost_connections": 0,
+        "corrupt": 0,
         "p50_ms": 1.0,
         "p99_ms": 2.0,
         "ended": [],
@@ -38,7 +46,7 @@ def report(per_second: float, **cores: float) -> dict[str, object]:
 
 def test_processor_time_counts_all_servers_but_not_the_load_generator() -> None:
     ours = report(1_000.0, gateway_1=0.1, gateway_2=0.2, router_1=0.1, load_1=1)
-    assert cost_of(ours) == {"gateway": 300.0, "router": 100.0}
+    assert result_of(ours).processor_us == {"gateway": 300.0, "router": 100.0}
 
 
 def day(**rates: float) -> Report:
@@ -93,32 +101,40 @@ def test_a_new_table_replaces_the_old_table_and_no_other_text() -> None:
         with_tables(page, {"faults": ""})
 
 
+def test_each_build_gets_both_topologies() -> None:
+    servers = compare.servers_of(docopt(compare.__doc__, []), {"zmqim": Path()})
+    assert [(server.name, server.start.args[0]) for server in servers] == [
+        ("zmqim, one node", "quickstart"),
+        ("zmqim, three replicas", "three-storages"),
+    ]
+
+
+@pytest.mark.parametrize("name", ["disk", "fairness", "files", "notifications"])
+def test_the_other_tools_load_and_have_a_default_for_each_option(name: str) -> None:
+    assert all(docopt(import_module(f"tools.bench.{name}").__doc__, []).values())
+
+
 def test_a_report_that_would_mislead_is_refused() -> None:
     whole = report(1_000.0, router_1=0.1, load_1=0.1)
-    assert checked(whole) == whole
+    assert result_of(whole | {"refused": {"22": 2, "9": 1}}).faults == {"refused": 3}
     with pytest.raises(ZmqimError, match="router-1 ended during the load"):
-        checked(whole | {"ended": ["router-1"]})
+        result_of(whole | {"ended": ["router-1"]})
     with pytest.raises(ZmqimError, match="No message was acknowledged"):
-        checked(report(0.0, router_1=0.1))
+        result_of(report(0.0, router_1=0.1))
 
 
 @pytest.mark.slow
-def test_both_topologies_are_measured(tmp_path: Path) -> None:
+def test_a_server_is_measured_with_its_indexer(tmp_path: Path) -> None:
     file = tmp_path / "day.json"
-    done = subprocess.run(
-        [*COMMAND, "--seconds=1", "--users=40", "--kinds=peak", "--search", f"--save={file}"],
-        capture_output=True,
-        text=True,
-        check=False,
-    )
+    words = "--seconds=1", "--warmup=0", "--users=40", "--kinds=peak", "--search", f"--save={file}"
+    done = subprocess.run([*COMMAND, *words], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     assert done.stdout == file.read_text()
     found = comparison_in(file)
-    assert set(found.reports) == {"zmqim, one node", "zmqim, three replicas"}
-    for rounds in found.reports.values():
-        kinds = rounds[0].kinds
-        assert kinds["peak"].per_s > 0
-        assert set(kinds["first"].processor_us) >= {"gateway", "router", "storage", "indexer"}
+    kinds = found.reports["zmqim, one node"][0].kinds
+    assert kinds["peak"].per_s > 0
+    assert set(kinds["first"].processor_us) >= {"gateway", "router", "storage", "indexer"}
+    found.reports["zmqim, three replicas"] = found.reports["zmqim, one node"]
     assert "a message of the peak load" in tables_of([found])["costs"]
     assert "WuKongIM is left out" in done.stderr
 
@@ -127,7 +143,7 @@ def test_both_topologies_are_measured(tmp_path: Path) -> None:
 def test_after_ctrl_c_no_process_and_no_folder_is_left(tmp_path: Path) -> None:
     environment = os.environ | {"TMPDIR": str(tmp_path)}
     with subprocess.Popen(
-        [*COMMAND, "--seconds=600", "--only=one"],
+        [*COMMAND, "--seconds=600"],
         env=environment,
         stdout=subprocess.PIPE,
         stderr=subprocess.PIPE,

@@ -19,7 +19,7 @@ from tools.bench.scale.hosts import COUNTERS, counts_in
 from tools.bench.scale.plan import Options, host_of, options_of, ports_count_of, topology_of
 from tools.bench.scale.results import Results, Row, Run, row_of
 from tools.bench.scale.tables import rates_table, report_of, warnings_of
-from zmqim.bench.day.report import Result
+from zmqim.bench.result import Result
 from zmqim.errors import UsageError
 from zmqim.sizing.shape import Shape
 from zmqim.telemetry.metrics import Metrics

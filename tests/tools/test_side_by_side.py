@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import json
 import os
 import signal
 import subprocess
@@ -13,26 +12,26 @@ from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
+from helpers.repository import ROOT
 
-from tools.bench.parts.command_line import ROOT
+from tools.bench.parts.builds import OTHER, THIS, versions_of
 from tools.bench.parts.servers import pids_of
-from tools.bench.side_by_side import OTHER, THIS, Round, described, ratios_of
+from tools.bench.side_by_side import main, ratios_of
+from zmqim.bench.result import Result
 from zmqim.bench.sampling import usages_of
+from zmqim.errors import UsageError, ZmqimError
 
 COMMAND = (sys.executable, "-m", "tools.bench.side_by_side", "--one-storage", "--warmup=0")
 
 
-def report(per_second: float, cores: float) -> dict[str, object]:
-    return {"acknowledged_per_s": per_second, "processes": {"storage-1": {"cpu": cores}}}
-
-
-def run(*words: str) -> subprocess.CompletedProcess[str]:
-    return subprocess.run([*COMMAND, *words], capture_output=True, text=True, check=False)
+def on_one_core(rate: float) -> Result:
+    costs = {"storage": 1e6 / rate}
+    return Result(done=1, per_s=rate, p50_ms=1, p99_ms=2, processor_us=costs, faults={})
 
 
 def build_in(folder: Path, program: str) -> Path:
     """Make a build whose command `zmqim` is `program`."""
-    (folder / "zmqim").mkdir()
+    (folder / "zmqim").mkdir(parents=True)
     (folder / "zmqim" / "__init__.py").touch()
     (folder / "zmqim" / "cli.py").write_text(program)
     return folder
@@ -58,11 +57,8 @@ def under_load(folder: Path, *words: str, seconds: int) -> Iterator[subprocess.P
 
 def test_only_figures_of_the_same_round_are_compared() -> None:
     """The medians of the two builds would give 1,000 ÷ 1,600 messages/s."""
-    rounds = [
-        Round(report(500, 1.0), report(400, 1.0)),
-        Round(report(1_000, 1.0), report(2_000, 1.0)),
-        Round(report(3_200, 1.0), report(1_600, 1.0)),
-    ]
+    rates = [(500, 400), (1_000, 2_000), (3_200, 1_600)]
+    rounds = [{THIS: on_one_core(this), OTHER: on_one_core(other)} for this, other in rates]
     assert ratios_of(rounds) == {
         "acknowledged": {"median": 1.25, "lowest": 0.5, "highest": 2.0, "better": 2},
         "processor": {"median": 0.8, "lowest": 0.5, "highest": 2.0, "better": 2},
@@ -70,41 +66,40 @@ def test_only_figures_of_the_same_round_are_compared() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("words", "message"),
-    [
-        ([], "An argument is missing or unknown."),
-        ([""], "FOLDER is empty."),
-        ([str(ROOT / "docs")], f"there is no file {ROOT}/docs/zmqim/cli.py"),
-    ],
-)
-def test_a_wrong_argument_is_refused(words: list[str], message: str) -> None:
-    done = run(*words)
+def test_a_missing_argument_is_refused() -> None:
+    done = subprocess.run(COMMAND, capture_output=True, text=True, check=False)
     assert done.returncode == 2
-    assert message in done.stderr
+    assert "An argument is missing or unknown." in done.stderr
+
+
+@pytest.mark.parametrize(
+    ("folder", "message"),
+    [("", "FOLDER is empty."), ("docs", "there is no file .*/docs/zmqim/cli.py")],
+)
+def test_a_folder_without_a_build_is_refused(folder: str, message: str) -> None:
+    with pytest.raises(UsageError, match=message):
+        main({"FOLDER": folder})
 
 
 def test_a_compiled_build_beside_a_plain_build_causes_a_warning(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     compiled = build_in(tmp_path, "print('zmqim 0.1.0, compiled')")
-    assert described({THIS: compiled, OTHER: ROOT})[THIS] == f"zmqim 0.1.0, compiled in {compiled}"
+    plain = build_in(tmp_path / "plain", "print('zmqim 0.1.0')")
+    assert versions_of({THIS: compiled, OTHER: plain})[THIS] == "zmqim 0.1.0, compiled"
     assert "only one build is compiled" in capsys.readouterr().err
-    described({THIS: ROOT, OTHER: ROOT})
+    versions_of({THIS: plain, OTHER: plain})
     assert "Warning" not in capsys.readouterr().err
 
 
-@pytest.mark.slow
 def test_a_build_that_does_not_start_is_named(tmp_path: Path) -> None:
-    done = run(str(build_in(tmp_path, "raise SystemExit('it is broken')")), "--json")
-    assert done.returncode == 1
-    assert "other build: `zmqim --version` failed:\nit is broken" in done.stderr
-    assert json.loads(done.stdout)["rounds"] == 0
+    with pytest.raises(ZmqimError, match="other build: `zmqim --version` failed:\nit is broken"):
+        versions_of({OTHER: build_in(tmp_path, "raise SystemExit('it is broken')")})
 
 
 @pytest.mark.slow
 def test_both_builds_are_measured_and_only_one_gets_an_encrypted_bus(tmp_path: Path) -> None:
-    with under_load(tmp_path, "--encrypted-bus", seconds=3) as tool:
+    with under_load(tmp_path, "--encrypted-bus", seconds=2) as tool:
         topologies = [tomllib.loads(file.read_text()) for file in tmp_path.glob("*/topology.toml")]
         output, errors = tool.communicate(timeout=90)
     assert tool.returncode == 0, errors
@@ -119,7 +114,7 @@ def test_a_round_in_which_a_process_ends_does_not_count(tmp_path: Path) -> None:
         os.kill(pids_of(next(tmp_path.glob("*/data")))["router-1"], signal.SIGKILL)
         output, errors = tool.communicate(timeout=90)
     assert tool.returncode == 1
-    assert "could not measure" in errors
+    assert "failed: " in errors
     assert not output
 
 

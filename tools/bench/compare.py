@@ -31,19 +31,16 @@ prints the results so far.
 
 from __future__ import annotations
 
-import os
-import subprocess
-import sys
+import asyncio
 from collections.abc import Callable
 from contextlib import ExitStack
 from functools import partial
+from itertools import product
 from pathlib import Path
-from tempfile import TemporaryDirectory
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 import msgspec
 
-import zmqim
 from tools.bench.figures.comparison import (
     BEFORE,
     ONE,
@@ -53,69 +50,70 @@ from tools.bench.figures.comparison import (
     TITLES,
     WUKONGIM,
     Comparison,
-    machine_text,
     name_of,
 )
 from tools.bench.figures.tables import all_tables
+from tools.bench.parts.builds import THIS_BUILD, build_of, machine_text, versions_of
 from tools.bench.parts.command_line import (
-    ROOT,
-    arguments_of,
-    full_load_of,
+    FAILURES,
+    Arguments,
+    path_of,
+    run_tool,
     say,
     text_of,
-    treat_signals_as_ctrl_c,
+    whole,
 )
-from tools.bench.parts.reports import FAULTS, cost_of
-from tools.bench.parts.server_kinds import loaded, start_wukongim, start_zmqim
-from tools.bench.parts.servers import START_SECONDS_MAX, ZMQIM
-from zmqim.bench.day.plan import LONG_LIST, Day, Target, kinds_of, users_of
-from zmqim.bench.day.report import Result
+from tools.bench.parts.peak import measure_peaks, peak_plan_of
+from tools.bench.parts.servers import on_free_ports, running_zmqim
+from tools.bench.parts.wukongim import start_wukongim
+from zmqim.bench.day.plan import LONG_LIST, Day, kinds_of, users_of
 from zmqim.bench.day.run import measure_day
-from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
+from zmqim.bench.peak.plan import Plan
+from zmqim.bench.target import Target
+from zmqim.commands.bench import target_of
+from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 
 
 class Server(NamedTuple):
     """A server to measure. `start` starts it in a new folder."""
 
     name: str
-    start: Callable[[ExitStack, Path], Target]
+    start: Callable[[ExitStack], Target]
 
 
-def main() -> int:
-    """Run the command and return its exit code."""
-    arguments = arguments_of(__doc__, {"--wukongim": "", "--before": "zmqim/cli.py"})
-    # The servers and the load generator must find the same zmqim as this process.
-    os.environ["PYTHONPATH"] = f"{Path(zmqim.__file__).parents[1]}:{ROOT}"
-    builds = {THIS: os.environ["PYTHONPATH"]}
-    if arguments["--before"]:
-        builds[BEFORE] = str(Path(arguments["--before"]).resolve())
-    try:
-        day = Day(
-            users_of(arguments["--users"]),
-            int(arguments["--seconds"]),
-            kinds_of(arguments["--kinds"], tuple(TITLES)),
-            lasting=int(arguments["--lasting"] or 0),
-        )
-        servers = servers_of(arguments, builds)
-        versions = {name: version_of(path) for name, path in builds.items()}
-        comparison = Comparison(machine_text(), versions, arguments["--search"], day.seconds)
-        save(comparison, arguments["--save"])
-    except (UsageError, OSError, subprocess.SubprocessError) as error:
-        say(str(error))
-        return EXIT_USAGE
-    treat_signals_as_ctrl_c()
-    try:
-        code = measure_rounds(comparison, servers, day, arguments)
-    except KeyboardInterrupt:
-        say("stopped")
-        code = EXIT_INTERRUPTED
-    print(
-        msgspec.json.encode(comparison).decode() if arguments["--json"] else all_tables(comparison)
+def main(arguments: Arguments) -> int:
+    """Measure all rounds, and return the exit code."""
+    builds = {THIS: THIS_BUILD}
+    if arguments["--before"] is not None:
+        builds[BEFORE] = build_of(arguments, "--before")
+    day = Day(
+        users_of(arguments["--users"]),
+        whole(arguments, "--seconds"),
+        kinds_of(arguments["--kinds"], tuple(TITLES)),
+        lasting=whole(arguments, "--lasting"),
     )
+    rounds, peak = whole(arguments, "--rounds"), peak_plan_of(arguments)
+    servers = servers_of(arguments, builds)
+    comparison = Comparison(machine_text(), versions_of(builds), arguments["--search"], day.seconds)
+    save(comparison, arguments["--save"])
+    code = EXIT_OK
+    try:
+        for number, server in product(range(rounds), servers):
+            say(f"round {number + 1} of {rounds}: {server.name}")
+            try:
+                measure(comparison, number, server, day, peak)
+            except FAILURES as error:
+                say(f"  {server.name} could not be measured: {text_of(error)}")
+                code = EXIT_FAILED
+            finally:
+                save(comparison, arguments["--save"])
+    finally:
+        as_json = msgspec.json.encode(comparison).decode()
+        print(as_json if arguments["--json"] else all_tables(comparison))
     return code
 
 
-def servers_of(arguments: dict[str, Any], builds: dict[str, str]) -> list[Server]:
+def servers_of(arguments: Arguments, builds: dict[str, Path]) -> list[Server]:
     """Return the servers to measure. Raise UsageError if there is none."""
     servers = []
     for size, topology, nodes in ((ONE, "quickstart", 1), (THREE, "three-storages", 3)):
@@ -123,7 +121,7 @@ def servers_of(arguments: dict[str, Any], builds: dict[str, str]) -> list[Server
             start = partial(start_zmqim, topology, path, arguments["--search"])
             servers.append(Server(name_of(build, size), start))
         if arguments["--wukongim"] and (size == ONE or arguments["--three-nodes"]):
-            start = partial(start_wukongim, Path(arguments["--wukongim"]).resolve(), nodes)
+            start = partial(start_wukongim, path_of(arguments, "--wukongim"), nodes)
             servers.append(Server(name_of(WUKONGIM, size), start))
     if not arguments["--wukongim"]:
         say("WuKongIM is left out. `--wukongim PATH` measures it too.")
@@ -134,13 +132,10 @@ def servers_of(arguments: dict[str, Any], builds: dict[str, str]) -> list[Server
     return chosen
 
 
-def version_of(path: str) -> str:
-    """Return the output of `zmqim --version` for the build in the PYTHONPATH `path`."""
-    environment = os.environ | {"PYTHONPATH": path}
-    words = [*ZMQIM, "--version"]
-    return subprocess.check_output(
-        words, env=environment, text=True, timeout=START_SECONDS_MAX
-    ).strip()
+def start_zmqim(topology: str, build: Path, has_search: bool, stack: ExitStack) -> Target:
+    """Start a shipped topology on free ports."""
+    text = on_free_ports(topology) + ("\n[search]\n" if has_search else "")
+    return target_of(stack.enter_context(running_zmqim(text, build)))
 
 
 def save(comparison: Comparison, file: str | None) -> None:
@@ -149,30 +144,15 @@ def save(comparison: Comparison, file: str | None) -> None:
         Path(file).write_bytes(msgspec.json.encode(comparison) + b"\n")
 
 
-def measure_rounds(
-    comparison: Comparison, servers: list[Server], day: Day, arguments: dict[str, Any]
-) -> int:
-    """Add the reports of all rounds to `comparison`, and return the exit code."""
-    code = EXIT_OK
-    for number in range(int(arguments["--rounds"])):
-        for server in servers:
-            say(f"round {number + 1} of {arguments['--rounds']}: {server.name}")
-            try:
-                with TemporaryDirectory(prefix="zmqim-compare-") as folder, ExitStack() as stack:
-                    target = server.start(stack, Path(folder))
-                    report = measure_day(
-                        day_for(server, day), target, lambda text: say(f"  {text}")
-                    )
-                    comparison.reports.setdefault(server.name, {})[number] = report
-                    if PEAK in day.kinds:
-                        report.kinds[PEAK] = peak_of(loaded(target, full_load_of(arguments)))
-                        say(f"  {TITLES[PEAK]}: {report.kinds[PEAK]}")
-            except (ZmqimError, OSError, ExceptionGroup) as error:
-                say(f"  {server.name} could not be measured: {text_of(error)}")
-                code = EXIT_FAILED
-            finally:
-                save(comparison, arguments["--save"])
-    return code
+def measure(comparison: Comparison, number: int, server: Server, day: Day, peak: Plan) -> None:
+    """Add a server's report of the round `number` to `comparison`."""
+    with ExitStack() as stack:
+        target = server.start(stack)
+        report = measure_day(day_for(server, day), target, lambda text: say(f"  {text}"))
+        comparison.reports.setdefault(server.name, {})[number] = report
+        if PEAK in day.kinds:
+            report.kinds |= asyncio.run(measure_peaks({PEAK: target}, peak))
+            say(f"  {TITLES[PEAK]}: {report.kinds[PEAK]}")
 
 
 def day_for(server: Server, day: Day) -> Day:
@@ -182,18 +162,5 @@ def day_for(server: Server, day: Day) -> Day:
     return day._replace(kinds=tuple(kind for kind in day.kinds if kind != LONG_LIST))
 
 
-def peak_of(report: dict[str, Any]) -> Result:
-    """Return a report of `zmqim bench person` as a result of the day."""
-    counts = report | {"refused": sum(report["refused"].values())}
-    return Result(
-        done=round(report["acknowledged_per_s"] * report["seconds"]),
-        per_s=report["acknowledged_per_s"],
-        p50_ms=report["p50_ms"],
-        p99_ms=report["p99_ms"],
-        processor_us={kind: round(used, 1) for kind, used in cost_of(report).items()},
-        faults={name: counts[name] for name in FAULTS if counts[name]},
-    )
-
-
 if __name__ == "__main__":
-    sys.exit(main())
+    run_tool(__doc__, main)

@@ -17,50 +17,40 @@ from __future__ import annotations
 
 import asyncio
 import math
-from collections.abc import Awaitable, Callable
-from contextlib import ExitStack
-from pathlib import Path
-from tempfile import TemporaryDirectory
-from time import monotonic
-from typing import Any
+from functools import partial
+from itertools import repeat
 
 import aiohttp
 
-from tools.bench.parts.command_line import arguments_of, say, text_of, treat_signals_as_ctrl_c
-from tools.bench.parts.servers import on_free_ports, start_cluster
+from tools.bench.parts.builds import build_of
+from tools.bench.parts.bystander import time_steps, times_table
+from tools.bench.parts.command_line import Arguments, run_tool, say, whole
+from tools.bench.parts.servers import memory_mb, on_free_ports, running_zmqim
 from tools.bench.parts.worst_users import SEARCH, TOKEN, Caller, Sizes, Target, group, worst_users
-from zmqim.bench.sampling import usages_of
+from zmqim.bench.meter import Meter
 from zmqim.client import Client
-from zmqim.errors import ZmqimError
-from zmqim.node.control import ask
+from zmqim.commands.bench import target_of
 
 PAGE = 50
-Step = Callable[[], Awaitable[bool]]
-"""Returns True if the answer is right."""
 
 
-def main() -> None:
+def main(arguments: Arguments) -> None:
     """Print the user's times, and the resources of each process."""
-    arguments = arguments_of(__doc__ or "", {"--build": "zmqim/__init__.py"})
-    treat_signals_as_ctrl_c()
-    seconds, build = int(arguments["--seconds"]), str(Path(arguments["--build"]).resolve())
-    text = on_free_ports(arguments["--topology"]) + "\n[search]\n"
-    with TemporaryDirectory() as folder, ExitStack() as stack:
-        cluster = start_cluster(text, build, stack, Path(folder))
+    seconds, build = whole(arguments, "--seconds"), build_of(arguments, "--build")
+    with running_zmqim(on_free_ports(arguments["--topology"]) + "\n[search]\n", build) as cluster:
         gateway = cluster.gateways[0]
         target = Target(gateway["http"], gateway["ws"], cluster.api_key())
-        key = asyncio.run(_prepare(target))
-        print("Alone:")
-        asyncio.run(_measure(target, gateway["tcp"], key, math.ceil(seconds / 6)))
-        pids = cluster.pids() | _indexers(Path(folder) / "data")
+        measure = partial(_measure, target, gateway["tcp"], asyncio.run(_prepare(target)))
+        asyncio.run(measure("alone", math.ceil(seconds / 6)))
+        meter = Meter(target_of(cluster))
         say("Storing the data of the ten users ...")
         with worst_users(target, Sizes()):
-            before = usages_of(pids)
-            print("Beside ten worst users:")
-            asyncio.run(_measure(target, gateway["tcp"], key, seconds))
-            for name, usage in usages_of(pids).items():
+            before = meter.usages()
+            asyncio.run(measure("beside ten worst users", seconds))
+            for name, usage in meter.usages().items():
                 used = usage.cpu_seconds - before[name].cpu_seconds
-                print(f"  {name}: peak {_peak_mb(pids[name])} MB, processor {used:.1f} s")
+                peak = memory_mb(meter.pids[name], "VmHWM")
+                print(f"  {name}: peak {peak} MB, processor {used:.1f} s")
 
 
 async def _prepare(target: Target) -> str:
@@ -70,7 +60,7 @@ async def _prepare(target: Target) -> str:
         return await caller.log_in("bob")
 
 
-async def _measure(target: Target, address: str, key: str, seconds: int) -> None:
+async def _measure(target: Target, address: str, key: str, title: str, seconds: int) -> None:
     async with aiohttp.ClientSession() as http, Client(address, uid="bob", token=TOKEN) as client:
         caller = Caller(target, http)
 
@@ -85,46 +75,15 @@ async def _measure(target: Target, address: str, key: str, seconds: int) -> None
             found = await caller.post(f"/me{SEARCH}", key, payload={"content": "tomorrow"})
             return found["total"] == PAGE and not found["incomplete"]
 
-        lines = await asyncio.gather(
-            _repeat("send (target 100 ms)", send, 10, seconds),
-            _repeat("history (target 250 ms)", read, 5, seconds),
-            _repeat("search (target 1,000 ms)", search, 2, seconds),
+        rows = await asyncio.gather(
+            time_steps("send (target 100 ms)", repeat(send, 10 * seconds), 10),
+            time_steps("history (target 250 ms)", repeat(read, 5 * seconds), 5),
+            time_steps("search (target 1,000 ms)", repeat(search, 2 * seconds), 2),
         )
-        print(*lines, sep="\n")
+        print(times_table(title, rows), end="\n\n", flush=True)
         for row in (await caller.post("/cluster/connections")).get("slowed", []):
             print(f"  slowed: {row['uid']}, {row['cause']}, {row['times']} times")
 
 
-async def _repeat(name: str, step: Step, per_second: int, seconds: int) -> str:
-    """Return a line with the percentiles of a step. A failed step counts as endless."""
-
-    async def time_ms(due: float) -> float:
-        await asyncio.sleep(due - monotonic())
-        try:
-            if await step():
-                return (monotonic() - due) * 1_000
-            fault = "the answer is incomplete"
-        except (aiohttp.ClientError, ZmqimError, TimeoutError) as error:
-            fault = text_of(error)
-        say(f"  {name} failed at {due - began:.1f} s: {fault}")
-        return math.inf
-
-    began, count = monotonic(), per_second * seconds
-    times = sorted(await asyncio.gather(*[time_ms(began + n / per_second) for n in range(count)]))
-    p50, p99 = times[count // 2], times[(count * 99 - 1) // 100]
-    return f"  {name}: p50 {p50:.0f} ms, p99 {p99:.0f} ms, {times.count(math.inf)}/{count} failed"
-
-
-def _indexers(data: Path) -> dict[str, int]:
-    names = [one.parent.name for one in sorted(data.glob("*/search"))]
-    states: dict[str, Any] = {name: ask(data / "run", name, "status") for name in names}
-    return {f"indexer of {name}": one["search"]["pid"] for name, one in states.items()}
-
-
-def _peak_mb(pid: int) -> int:
-    status = Path(f"/proc/{pid}/status").read_text()
-    return int(status.partition("VmHWM:")[2].split()[0]) // 1_024
-
-
 if __name__ == "__main__":
-    main()
+    run_tool(__doc__, main)

@@ -22,6 +22,8 @@ import shutil
 import subprocess
 import sys
 from contextlib import ExitStack
+from functools import partial
+from itertools import repeat, takewhile
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
@@ -29,15 +31,15 @@ from time import monotonic
 
 import httpx
 
-from tools.bench.parts.command_line import arguments_of, treat_signals_as_ctrl_c
-from tools.bench.parts.servers import on_free_ports, pids_of, start_cluster, started, wait_until
+from tools.bench.parts.bystander import time_steps, times_table
+from tools.bench.parts.command_line import Arguments, run_tool, whole
+from tools.bench.parts.servers import memory_mb, on_free_ports, running_zmqim, started, wait_until
 from tools.ports import free_port
-from zmqim.client import Client, text_payload
+from zmqim.client import Client
 from zmqim.limits import KB, MB
 
 UPLOAD = "/file/upload?channel_id=reader&channel_type=1&client_msg_no=1"
-SEND_SECONDS = 0.02
-"""Interval of each sender. A send does not wait for the one before."""
+SENDS_PER_SECOND = 50
 NGINX = """
 daemon off; master_process off; pid nginx.pid; error_log stderr; events {{}}
 http {{
@@ -47,11 +49,6 @@ http {{
     server {{ listen 127.0.0.1:{port}; root {root}; }}
 }}
 """
-
-
-def memory_mb(pid: int, field: str) -> float:
-    """Return a field of a process's status, such as VmRSS."""
-    return int(Path(f"/proc/{pid}/status").read_text().partition(f"{field}:")[2].split()[0]) / KB
 
 
 def log_in(api: httpx.Client, uid: str) -> str:
@@ -70,21 +67,10 @@ async def upload(api: httpx.Client, token: str, file: Path) -> None:
         sys.exit("An upload failed.")
 
 
-async def send_times(client: Client, until: asyncio.Future[list[None]]) -> str:
-    """Send messages until the uploads end, and describe the times of their SENDACKs."""
-
-    async def timed() -> float:
-        began = monotonic()
-        await client.send("reader", text_payload("hello"))
-        return (monotonic() - began) * 1_000
-
-    sends = []
-    while not until.done():
-        sends.append(asyncio.create_task(timed()))
-        await asyncio.sleep(SEND_SECONDS)
-    times = sorted(await asyncio.gather(*sends))
-    p99 = times[len(times) * 99 // 100]
-    return f"{len(times)} sends, p50 {median(times):.0f} ms, p99 {p99:.0f} ms"
+async def send_times(name: str, client: Client, until: asyncio.Future[list[None]]) -> list[str]:
+    """Send messages until the uploads end, and return the times of their SENDACKs."""
+    sends = repeat(partial(client.send, "reader", "hello"))
+    return await time_steps(name, takewhile(lambda _: not until.done(), sends), SENDS_PER_SECOND)
 
 
 async def measure_uploads(api: httpx.Client, tcp: str, pid: int, file: Path, count: int) -> None:
@@ -94,15 +80,17 @@ async def measure_uploads(api: httpx.Client, tcp: str, pid: int, file: Path, cou
     async with Client(tcp, "other", "token") as other, Client(tcp, "user-0", "token") as uploader:
         before, began = memory_mb(pid, "VmRSS"), monotonic()
         uploads = asyncio.gather(*(upload(api, token, file) for token in tokens))
-        times = await asyncio.gather(send_times(other, uploads), send_times(uploader, uploads))
+        times = await asyncio.gather(
+            send_times("another user", other, uploads), send_times("an uploader", uploader, uploads)
+        )
         await uploads
     size = file.stat().st_size // MB
     print(f"{count} uploads of {size} MB: {count * size / (monotonic() - began):.0f} MB/s")
     print(f"  the gateway's peak memory: +{memory_mb(pid, 'VmHWM') - before:.0f} MB")
-    print(f"  another user: {times[0]}\n  an uploader:  {times[1]}")
+    print(times_table("sends", times))
 
 
-def download_rate(url: str, seconds: str) -> float:
+def download_rate(url: str, seconds: int) -> float:
     """Return the megabytes per second that wrk reads."""
     words = ["wrk", "-t1", "-c8", f"-d{seconds}", "--timeout", "60", url]
     report = subprocess.run(words, capture_output=True, text=True, check=True).stdout
@@ -112,7 +100,7 @@ def download_rate(url: str, seconds: str) -> float:
     return float(found[1]) * {"K": 1 / KB, "M": 1, "G": KB}[found[2]]
 
 
-def compare_downloads(api: httpx.Client, nginx: str, file: Path, seconds: str, rounds: int) -> None:
+def compare_downloads(api: httpx.Client, nginx: str, file: Path, seconds: int, rounds: int) -> None:
     """Print the median rates of both servers, which take turns."""
     stored = api.post(UPLOAD, content=file.read_bytes()).raise_for_status().json()
     urls = (f"{api.base_url}{stored['url']}", f"{nginx}/{file.name}")
@@ -132,13 +120,12 @@ def start_nginx(stack: ExitStack, folder: Path, root: Path) -> str:
     return f"http://127.0.0.1:{port}"
 
 
-def main() -> None:
+def main(arguments: Arguments) -> None:
     """Run both measurements."""
-    arguments = arguments_of(__doc__, {})
+    size, uploads = whole(arguments, "--megabytes") * MB, whole(arguments, "--uploads")
+    seconds, rounds = whole(arguments, "--seconds"), whole(arguments, "--rounds")
     if not all(map(shutil.which, ("curl", "nginx", "wrk"))):
         sys.exit("A program is missing. On Debian: apt-get install curl nginx-light wrk")
-    treat_signals_as_ctrl_c()
-    size = int(arguments["--megabytes"]) * MB
     with TemporaryDirectory() as name, ExitStack() as stack:
         folder, root = Path(name), Path(name, "served")
         root.mkdir()
@@ -147,17 +134,16 @@ def main() -> None:
             file.write_bytes(os.urandom(int(file.name)))
         os.sync()  # Otherwise Linux writes these files during the measurement.
         text = f"{on_free_ports('quickstart')}\n[files]\nfile_bytes_max = {size + 3 * MB}\n"
-        start_cluster(text, os.environ.get("PYTHONPATH", ""), stack, folder)
-        tcp, http = re.findall(r"(?:wkproto|http)://[\d.:]+", text)
-        key = {"token": (folder / "data/secrets/api_key").read_text().strip()}
-        api = httpx.Client(base_url=http, headers=key, trust_env=False, timeout=60)
+        cluster = stack.enter_context(running_zmqim(text))
+        gateway, key = cluster.gateways[0], {"token": cluster.api_key()}
+        api = httpx.Client(base_url=gateway["http"], headers=key, trust_env=False, timeout=60)
         stack.enter_context(api)
-        pid = pids_of(folder / "data")["gateway-1"]
-        asyncio.run(measure_uploads(api, tcp, pid, files[0], int(arguments["--uploads"])))
+        pid = cluster.pids()[gateway["name"]]
+        asyncio.run(measure_uploads(api, gateway["tcp"], pid, files[0], uploads))
         nginx = start_nginx(stack, folder, root)
         for file in files:
-            compare_downloads(api, nginx, file, arguments["--seconds"], int(arguments["--rounds"]))
+            compare_downloads(api, nginx, file, seconds, rounds)
 
 
 if __name__ == "__main__":
-    main()
+    run_tool(__doc__, main)

@@ -16,30 +16,28 @@ For the cost, two clusters get the same messages at the same time; only one has 
 from __future__ import annotations
 
 import asyncio
-import os
-from collections.abc import Awaitable, Callable
-from contextlib import AsyncExitStack, ExitStack
+from contextlib import AsyncExitStack, closing
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
 from time import monotonic
 
-import aiohttp
-
-from tools.bench.parts.command_line import ROOT, arguments_of, treat_signals_as_ctrl_c
+from tools.bench.parts.command_line import Arguments, run_tool, whole
 from tools.bench.parts.push_services import SERVICES, PushServices
-from tools.bench.parts.servers import on_free_ports, start_cluster
-from zmqim.bench.sampling import usages_of
+from tools.bench.parts.servers import NO_SEND_LIMITS, on_free_ports, running_zmqim
+from zmqim.bench.clients import Backend
+from zmqim.bench.meter import Meter
+from zmqim.bench.pace import Pacer
 from zmqim.client import Client
-from zmqim.node.cluster import Running
+from zmqim.commands.bench import target_of
+from zmqim.errors import ZmqimError
 
-AT_ONCE = 64
 ARRIVAL_SECONDS_MAX = 20
 SETTLE_SECONDS = 1.0
 """Time for work that follows the last answer, and must count too."""
 TEXT = "Shall we meet at the station at seven? " * 2
-LIMITS = "\n[limits]\nsends_per_second = 1_000_000\nsend_burst = 1_000_000\n"
 OWN_PROCESS = '[[gateway]]\nname = "notifier"\n[notifications]\ngateways = ["notifier"]\n'
 
 
@@ -47,43 +45,27 @@ OWN_PROCESS = '[[gateway]]\nname = "notifier"\n[notifications]\ngateways = ["not
 class Site:
     """A cluster, with a backend's connections and a user who writes."""
 
-    cluster: Running
-    http: aiohttp.ClientSession
+    meter: Meter
+    backend: Backend
     writer: Client
 
-    async def post(self, path: str, **body: object) -> str:
-        async with self.http.post(path, json=body, raise_for_status=True) as answer:
-            return await answer.text()
+    async def write_to(self, uids: list[str]) -> None:
+        """Send a message to each user, many at once."""
+        await Pacer().complete(partial(self._write, uid) for uid in uids)
 
-    def cpu_seconds(self, name: str = "") -> float:
-        """Return the processor time of one process so far, or of all."""
-        usages = usages_of(self.cluster.pids())
-        return sum(usage.cpu_seconds for one, usage in usages.items() if name in ("", one))
+    async def _write(self, uid: str, due: float) -> None:
+        await self.writer.send(uid, TEXT)
 
 
 async def open_site(tables: str, stack: AsyncExitStack) -> Site:
     """Start the quickstart with these tables."""
-    folder = Path(stack.enter_context(TemporaryDirectory()))
-    text, path = on_free_ports("quickstart") + LIMITS + tables, os.getenv("PYTHONPATH", str(ROOT))
-    cluster = start_cluster(text, path, stack.enter_context(ExitStack()), folder)
-    gateway = cluster.gateways[0]
-    http = aiohttp.ClientSession(gateway["http"], headers={"token": cluster.api_key()})
-    await stack.enter_async_context(http)
-    site = Site(cluster, http, Client(gateway["tcp"], "writer", "token"))
-    await site.post("/user/token", uid="writer", token="token")
-    await stack.enter_async_context(site.writer)
-    return site
-
-
-async def for_each(count: int, action: Callable[[int], Awaitable[object]]) -> None:
-    """Run the action for each number below `count`, many at once."""
-    numbers = iter(range(count))
-
-    async def work() -> None:
-        for number in numbers:
-            await action(number)
-
-    await asyncio.gather(*[work() for _ in range(AT_ONCE)])
+    text = on_free_ports("quickstart") + NO_SEND_LIMITS + tables
+    cluster = stack.enter_context(running_zmqim(text))
+    target = target_of(cluster)
+    backend = stack.enter_context(closing(Backend(target)))
+    await backend.post("/user/token", uid="writer", token="token")
+    writer = Client(cluster.gateways[0]["tcp"], "writer", "token")
+    return Site(Meter(target), backend, await stack.enter_async_context(writer))
 
 
 async def measure_service(
@@ -91,27 +73,29 @@ async def measure_service(
 ) -> None:
     """Print the rate and the delay of one service."""
 
-    async def register(number: int) -> None:
+    async def register(number: int, due: float) -> None:
         device = services.device(name, number)
-        await site.post("/notifications/register", uid=f"{name}-{number}", **device)
+        await site.backend.post("/notifications/register", uid=f"{name}-{number}", **device)
 
     async def seconds_to_notify(count: int, first: int = 0) -> float:
         began = monotonic()
-        await for_each(count, lambda one: site.writer.send(f"{name}-{first + one}", TEXT))
+        await site.write_to([f"{name}-{first + one}" for one in range(count)])
         try:
             for _ in range(count):
                 await asyncio.wait_for(services.arrivals.acquire(), ARRIVAL_SECONDS_MAX)
         except TimeoutError:
-            report = await site.post("/notifications/devices", uid=f"{name}-{first}")
-            raise SystemExit(f"A notification is missing. The first device: {report}") from None
+            report = await site.backend.post("/notifications/devices", uid=f"{name}-{first}")
+            hint = f"The first device: {report.decode()}"
+            raise ZmqimError("A notification is missing.", hint=hint) from None
         return monotonic() - began
 
-    await for_each(users + rounds, register)
+    await Pacer().complete(partial(register, number) for number in range(users + rounds))
     delays = [await seconds_to_notify(1, users + one) for one in range(rounds)]
-    notifier, cluster = site.cpu_seconds("notifier"), site.cpu_seconds()
+    before = site.meter.usages()
     seconds = await seconds_to_notify(users)
     await asyncio.sleep(SETTLE_SECONDS)
-    notifier, cluster = site.cpu_seconds("notifier") - notifier, site.cpu_seconds() - cluster
+    used = site.meter.seconds_since(before)
+    notifier, cluster = used["notifier"], sum(used.values())
     print(
         f"{name}: {users / seconds:,.0f} a second; for each processor second "
         f"{users / notifier:,.0f} (notifier), {users / cluster:,.0f} (cluster, with the sends); "
@@ -124,10 +108,10 @@ async def measure_cost(plain: Site, notifying: Site, sends: int, rounds: int) ->
     """Print how much more processor time a send needs with [notifications], but without devices."""
 
     async def cost(site: Site) -> float:
-        before = site.cpu_seconds()
-        await for_each(sends, lambda one: site.writer.send(f"user-{one % 100}", TEXT))
+        before = site.meter.usages()
+        await site.write_to([f"user-{one % 100}" for one in range(sends)])
         await asyncio.sleep(SETTLE_SECONDS)
-        return site.cpu_seconds() - before
+        return sum(site.meter.seconds_since(before).values())
 
     _warmup, *costs = [
         await asyncio.gather(cost(plain), cost(notifying)) for _ in range(rounds + 1)
@@ -136,8 +120,9 @@ async def measure_cost(plain: Site, notifying: Site, sends: int, rounds: int) ->
     print(f"without devices: {median(more):+.1%} a send ({min(more):+.1%} to {max(more):+.1%})")
 
 
-async def measure(users: int, sends: int, rounds: int) -> None:
+async def measure(arguments: Arguments) -> None:
     """Run all measurements."""
+    users, sends, rounds = (whole(arguments, one) for one in ("--users", "--sends", "--rounds"))
     async with AsyncExitStack() as outer:
         services = PushServices()
         tables = await services.start(Path(outer.enter_context(TemporaryDirectory())), outer)
@@ -150,6 +135,4 @@ async def measure(users: int, sends: int, rounds: int) -> None:
 
 
 if __name__ == "__main__":
-    arguments = arguments_of(__doc__, {})
-    treat_signals_as_ctrl_c()
-    asyncio.run(measure(*(int(arguments[one]) for one in ("--users", "--sends", "--rounds"))))
+    run_tool(__doc__, lambda arguments: asyncio.run(measure(arguments)))

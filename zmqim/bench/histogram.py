@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable
+from math import inf
 
 BIN_SECONDS = 1e-5
 
@@ -27,12 +28,12 @@ class Histogram:
         """Number of durations."""
         return self.counts.total()
 
-    def percentile_ms(self, percent: float) -> float:
+    def percentile_ms(self, percent: float, failed_count: int = 0) -> float:
         """Return the duration in ms that `percent` of all durations do not exceed, or 0 if there
-        are none."""
-        left = self.total * percent / 100
+        are none. Each of `failed_count` further actions counts as endless."""
+        left = (self.total + failed_count) * percent / 100
         for bin_number in sorted(self.counts):
             left -= self.counts[bin_number]
             if left <= 0:
                 return round((bin_number + 1) * BIN_SECONDS * 1000, 2)
-        return 0.0
+        return inf if failed_count else 0.0

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import os
+import re
 from pathlib import Path
 from typing import NamedTuple
 
@@ -34,6 +35,17 @@ def usage_of(pid: int) -> Usage | None:
 def usages_of(pids: dict[str, int]) -> dict[str, Usage]:
     """Return the usage of each process that still runs."""
     return {name: usage for name, pid in pids.items() if (usage := usage_of(pid)) is not None}
+
+
+def with_indexers(pids: dict[str, int]) -> dict[str, int]:
+    """Return the processes of a server, and the indexers that its storages have started."""
+    indexers = children_of(set(pids.values()))
+    return pids | {f"indexer-{number}": pid for number, pid in enumerate(indexers, 1)}
+
+
+def kind_of(process: str) -> str:
+    """Return the name of a process without its number."""
+    return re.sub(r"[-.\d]+$", "", process)
 
 
 def children_of(pids: set[int]) -> list[int]:

@@ -65,6 +65,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import sys
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -72,12 +73,13 @@ import msgspec
 from docopt import docopt
 
 from zmqim.bench.apps.run import measure_apps
-from zmqim.bench.day.plan import Day, Target, kinds_of, users_of
+from zmqim.bench.day.plan import Day, kinds_of, users_of
 from zmqim.bench.day.report import show_day
 from zmqim.bench.day.run import measure_day
-from zmqim.bench.plan import Plan, Shape
-from zmqim.bench.report import show
-from zmqim.bench.run import measure
+from zmqim.bench.peak.plan import Plan, Shape
+from zmqim.bench.peak.report import FAULTS, show
+from zmqim.bench.peak.run import measure
+from zmqim.bench.target import Target
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import console_of, stdout_console
 from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
@@ -103,37 +105,26 @@ def run(arguments: dict[str, Any]) -> int:
     if plan.shape != Shape.IDLE:
         check_unlimited(cluster.topology(), arguments)
     processes = cluster.topology().processes(cluster.host)
-    console = console_of(sys.stderr)
-    report = asyncio.run(
-        measure(
-            plan,
-            target.tcp,
-            next(gateway["http"] for gateway in cluster.gateways if gateway["http"]),
-            target.key,
-            target.pids,
-            workers,
-            lambda: journal_syncs(cluster),
-            lambda text: console.print(text, style="dim"),
-            [one.name for one in processes if isinstance(one, Gateway)],
-        )
-    )
+    gateways = [one.name for one in processes if isinstance(one, Gateway)]
+    syncs = partial(journal_syncs, cluster)
+    report = asyncio.run(measure(plan, target, workers, syncs, _tell, gateways))
     report = {"compiled": is_compiled(cluster), **report}
     if arguments["--json"]:
         print_json(report)
     else:
         show(report, stdout_console())
-    bad = report["refused"] or report["unanswered"] or report["corrupt"]
-    return EXIT_FAILED if bad or report["lost_connections"] else EXIT_OK
+    return EXIT_FAILED if any(report[fault] for fault in FAULTS) else EXIT_OK
+
+
+def _tell(text: str) -> None:
+    console_of(sys.stderr).print(text, style="dim", markup=False)
 
 
 def _run_day(arguments: dict[str, Any]) -> int:
     day = day_of(arguments)
     cluster = running_cluster(Path(arguments["--data"]))
     check_unlimited(cluster.topology(), arguments)
-    console = console_of(sys.stderr)
-    report = measure_day(
-        day, target_of(cluster), lambda text: console.print(text, style="dim", markup=False)
-    )
+    report = measure_day(day, target_of(cluster), _tell)
     if arguments["--json"]:
         fields = msgspec.to_builtins(report, str_keys=True)
         print_json({"compiled": is_compiled(cluster), "shape": "day", **fields})
@@ -157,10 +148,7 @@ def _run_apps(arguments: dict[str, Any]) -> int:
     _refuse_options(arguments, "apps", (*_NOT_FOR_A_DAY, "--rate"))
     users, seconds = users_of(arguments["--users"]), _whole(arguments, "--seconds", 1, 86_400)
     cluster = running_cluster(Path(arguments["--data"]))
-    console = console_of(sys.stderr)
-    report = measure_apps(
-        users, seconds, target_of(cluster), lambda text: console.print(text, style="dim")
-    )
+    report = measure_apps(users, seconds, target_of(cluster), _tell)
     if arguments["--json"]:
         fields = msgspec.to_builtins(report)
         print_json({"compiled": is_compiled(cluster), "shape": "apps", **fields})

@@ -5,7 +5,8 @@ import asyncio
 import aiohttp
 import msgspec
 
-from zmqim.bench.apps.app import CHECK_SECONDS, GROUP, PERSON, PING_SECONDS, App
+from zmqim.bench.apps.app import CHECK_SECONDS, PING_SECONDS, App
+from zmqim.bench.clients import GROUP, PERSON
 
 
 def shape_of(value):

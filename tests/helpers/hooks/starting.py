@@ -14,7 +14,7 @@ FRESH = (
     "tests/processes/commands/test_up_down_status.py::test_what_lies_in_the_current_folder",
     "tests/processes/hosts/test_service_units.py",
     "tests/processes/upgrades/test_replaced_build.py",
-    "tests/tools/test_compare.py::test_both_topologies_are_measured",
+    "tests/tools/test_compare.py::test_a_server_is_measured_with_its_indexer",
     "tests/unit/commands/test_cli.py",
     "tests/unit/commands/test_environments.py",
 )

@@ -43,13 +43,13 @@ def test_every_message_of_a_person_run_is_acknowledged_and_delivered(
 
 def test_every_member_of_a_group_hears_every_message(cluster: Any) -> None:
     words = "group", "--connections", "20", "--group-size", "20", "--senders", "3"
-    report = bench(cluster, *words, "--seconds", "2", "--warmup", "1", "--workers", "2")
+    report = bench(cluster, *words, "--seconds", "1", "--warmup", "0", "--workers", "2")
     assert report["total_delivered"] == report["total_acknowledged"] * 19
 
 
 def test_each_message_to_a_crowd_is_timed_until_the_last_one_has_it(cluster: Any) -> None:
     words = "crowd", "--connections", "20", "--group-size", "2500", "--rate", "20"
-    report = bench(cluster, *words, "--seconds", "2", "--warmup", "0")
+    report = bench(cluster, *words, "--seconds", "1", "--warmup", "0")
     assert report["total_delivered"] == report["total_sent"] * 19
     assert report["messages"] == report["total_acknowledged"] > 0
     assert 0 < report["reached_p50_ms"] <= report["reached_max_ms"]

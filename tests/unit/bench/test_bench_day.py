@@ -12,14 +12,15 @@ from docopt import docopt
 from msgspec.structs import replace
 
 from zmqim.bench.apps.crowd import SHARES
-from zmqim.bench.day.clients import Failure
-from zmqim.bench.day.messages import DAMAGED, MISSING, PAGE_WITH_GAP, Arrivals, Texts
-from zmqim.bench.day.pace import FAILURES_IN_A_ROW_MAX, Pacer, next_rate
-from zmqim.bench.day.people import People
+from zmqim.bench.clients import Failure
 from zmqim.bench.day.plan import KINDS, MIX
-from zmqim.bench.day.report import Report, Result, capacity_of
+from zmqim.bench.day.report import Report, capacity_of
+from zmqim.bench.messages import DAMAGED, MISSING, PAGE_WITH_GAP, Arrivals, Texts
+from zmqim.bench.pace import FAILURES_IN_A_ROW_MAX, Pacer, next_rate
+from zmqim.bench.people import People
+from zmqim.bench.result import Result
 from zmqim.commands import bench
-from zmqim.errors import UsageError
+from zmqim.errors import UsageError, ZmqimError
 
 GOOD = Result(done=1_000, per_s=9, p50_ms=1, p99_ms=200, processor_us={}, faults={})
 
@@ -102,6 +103,27 @@ def test_a_load_ends_when_every_action_fails() -> None:
     pacer = Pacer()
     asyncio.run(pacer.at_full_load(repeat(fail), 1))
     assert (pacer.failures, pacer.times.total) == ({"lost connection": FAILURES_IN_A_ROW_MAX}, 0)
+
+
+def test_a_failed_set_up_shows_the_answer_of_the_server() -> None:
+    async def fail(due: float) -> None:
+        raise Failure("/channel answered 400", b"too many members")
+
+    with pytest.raises(ZmqimError, match=r"answered 400\. The last answer: too many members"):
+        asyncio.run(Pacer().complete([fail]))
+
+
+def test_actions_at_intervals_do_not_wait_for_each_other() -> None:
+    dues, all_have_begun = [], asyncio.Barrier(3)
+
+    async def wait(due: float) -> None:
+        dues.append(due)
+        await all_have_begun.wait()
+
+    pacer = Pacer()
+    asyncio.run(pacer.at_intervals(repeat(wait, 3), 100))
+    assert [due - dues[0] for due in dues] == pytest.approx([0, 0.01, 0.02], abs=1e-6)
+    assert pacer.times.total == 3
 
 
 @pytest.mark.parametrize(

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from math import inf
 from typing import Any
 
 import pytest
@@ -9,10 +10,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from zmqim.bench.histogram import Histogram
-from zmqim.bench.plan import Plan, Shape, group_of, members_of, targets_of, uid_of
-from zmqim.bench.report import report_of
+from zmqim.bench.peak.plan import Plan, Shape, group_of, members_of, targets_of, uid_of
+from zmqim.bench.peak.report import report_of
+from zmqim.bench.peak.worker import Figures
 from zmqim.bench.sampling import Usage
-from zmqim.bench.worker import Figures
 from zmqim.commands import bench
 from zmqim.commands.bench import plan_of
 from zmqim.errors import NotRunning, UsageError
@@ -51,6 +52,11 @@ def test_a_percentile_is_never_below_that_share_of_all(durations: list[float], s
     found = histogram.percentile_ms(share) / 1000
     assert sum(duration <= found + 1e-9 for duration in durations) >= len(durations) * share / 100
     assert found <= max(durations) + 2e-5
+
+
+def test_a_failed_action_counts_as_endless() -> None:
+    histogram = Histogram({99: 99})
+    assert [histogram.percentile_ms(99, failed) for failed in (0, 1, 2)] == [1, 1, inf]
 
 
 def test_histograms_of_workers_add_up() -> None:

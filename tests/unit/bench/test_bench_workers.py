@@ -15,8 +15,8 @@ import termios
 import pytest
 from helpers.real.running_cluster import wait_for
 
-from zmqim.bench.run import Worker
-from zmqim.bench.worker import Connected
+from zmqim.bench.peak.run import Worker
+from zmqim.bench.peak.worker import Connected
 from zmqim.errors import EXIT_FAILED, DeadlinePassed, ZmqimError
 
 SECONDS = 20.0
@@ -24,7 +24,7 @@ PIPE_BYTES = 65_536
 LETTERS = 1_000_000
 SAYS = f"""
 import os, signal
-from zmqim.bench.worker import say
+from zmqim.bench.peak.worker import say
 signal.signal(signal.SIGUSR1, lambda *_: os.write(2, b"interrupted"))
 say("x" * {LETTERS})
 """
@@ -61,6 +61,7 @@ async def heard(text: str, seconds: float = SECONDS, told: bytes = b"") -> Conne
     """Run this Python text as a worker and return its answer."""
     process = await asyncio.create_subprocess_exec(
         sys.executable,
+        "-S",
         "-c",
         text,
         stdin=asyncio.subprocess.PIPE,

@@ -15,7 +15,6 @@ three replicas gives the costs. Each file adds rows to the table of capacities.
 
 from __future__ import annotations
 
-import sys
 from pathlib import Path
 
 import msgspec
@@ -23,28 +22,22 @@ import msgspec
 from tools.bench.figures.chart import chart_of
 from tools.bench.figures.comparison import ONE, THIS, THREE, Comparison, cost, name_of, rate
 from tools.bench.figures.tables import capacity_table, faults_list, kinds_table
-from tools.bench.parts.command_line import arguments_of, say
-from zmqim.errors import EXIT_OK, EXIT_USAGE, UsageError
+from tools.bench.parts.command_line import Arguments, path_of, run_tool
+from zmqim.errors import UsageError
 
 END = "<!-- end -->"
 
 
-def main() -> int:
-    """Run the command and return its exit code."""
-    arguments = arguments_of(__doc__, {})
-    try:
-        comparisons = [comparison_in(Path(file)) for file in arguments["FILE"]]
-        tables = tables_of(comparisons)
-        print("\n\n".join(tables.values()))
-        if arguments["--page"]:
-            page = Path(arguments["--page"])
-            page.write_text(with_tables(page.read_text(), tables))
-        if arguments["--chart"]:
-            Path(arguments["--chart"]).write_text(chart_of(_first_with(ONE, comparisons)))
-    except (UsageError, OSError) as error:
-        say(str(error))
-        return EXIT_USAGE
-    return EXIT_OK
+def main(arguments: Arguments) -> None:
+    """Print the tables, and write the page and the chart."""
+    comparisons = [comparison_in(Path(file)) for file in arguments["FILE"]]
+    tables = tables_of(comparisons)
+    print("\n\n".join(tables.values()))
+    if arguments["--page"]:
+        page = path_of(arguments, "--page")
+        page.write_text(with_tables(page.read_text(), tables))
+    if arguments["--chart"]:
+        Path(arguments["--chart"]).write_text(chart_of(_first_with(ONE, comparisons)))
 
 
 def comparison_in(file: Path) -> Comparison:
@@ -86,4 +79,4 @@ def _first_with(size: str, comparisons: list[Comparison]) -> Comparison:
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_tool(__doc__, main)

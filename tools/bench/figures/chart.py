@@ -2,14 +2,13 @@
 
 from __future__ import annotations
 
-from html import escape
-
 from tools.bench.figures.comparison import ONE, ROWS, THIS, WUKONGIM, Comparison, rate
+from tools.bench.parts.output import INK, svg_of, text_at
 from zmqim.errors import UsageError
 
-WIDTH, LEFT, TOP = 760, 280, 52
+LEFT, TOP = 280, 52
 BAR_LENGTH, BAR_HEIGHT, ROW_HEIGHT = 410, 18, 28
-FASTER, SLOWER, INK = "#2563eb", "#d97706", "#1f2937"
+FASTER, SLOWER = "#2563eb", "#d97706"
 
 
 def chart_of(comparison: Comparison) -> str:
@@ -24,13 +23,7 @@ def chart_of(comparison: Comparison) -> str:
     scale = BAR_LENGTH / max(1, *ratios.values())
     bottom, level = TOP + ROW_HEIGHT * len(ratios), LEFT + scale
     heading = f"The rate of {comparison.label_of(THIS)} ÷ the rate of WuKongIM, on one node"
-    parts = [
-        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {bottom + 32}" '
-        f'width="{WIDTH}" role="img" font-family="sans-serif" font-size="14" fill="{INK}">',
-        f"<title>{escape(heading)}</title>",
-        '<rect width="100%" height="100%" rx="8" fill="white"/>',
-        f'<g font-weight="bold">{text_at(WIDTH / 2, 28, heading, "middle")}</g>',
-    ]
+    parts = []
     for number, (title, value) in enumerate(ratios.items()):
         top, length = TOP + number * ROW_HEIGHT, value * scale
         parts += [
@@ -42,11 +35,5 @@ def chart_of(comparison: Comparison) -> str:
     parts += [
         f'<path d="M{level:.0f} {TOP - 8}V{bottom}" stroke="{INK}" stroke-dasharray="4 3"/>',
         text_at(level, bottom + 18, "as fast as WuKongIM", "middle"),
-        "</svg>\n",
     ]
-    return "\n".join(parts)
-
-
-def text_at(x: float, y: float, text: str, anchor: str) -> str:
-    """Return a text in SVG."""
-    return f'<text x="{x:.0f}" y="{y:.0f}" text-anchor="{anchor}">{escape(text)}</text>'
+    return svg_of(heading, bottom + 32, parts)

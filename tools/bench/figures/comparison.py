@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import os
-import platform
 import re
 from collections.abc import Callable
-from pathlib import Path
 from statistics import median
 from typing import NamedTuple
 
 from msgspec import Struct
 
-from zmqim.bench.day.plan import ALL_KINDS, P99_MS
+from zmqim.bench.day.plan import ALL_KINDS
 from zmqim.bench.day.report import Report
+from zmqim.bench.pace import P99_MS
 
 THIS, BEFORE, WUKONGIM = "zmqim", "before", "WuKongIM"
 ONE, THREE = "one node", "three replicas"
@@ -91,9 +89,3 @@ def cost(report: Report, row: str) -> float | None:
     capacity = {FRESH: report.fresh, LASTING: report.lasting}.get(row)
     result = capacity.tries.get(capacity.rate) if capacity else report.kinds.get(row)
     return result.processor_ms if result and result.done else None
-
-
-def machine_text() -> str:
-    """Return the cores and the processor of this machine."""
-    model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
-    return f"{len(os.sched_getaffinity(0))} cores, {model[1] if model else platform.machine()}"

@@ -1,4 +1,4 @@
-"""The tables of comparisons, in Markdown that also reads well in a terminal."""
+"""The tables of comparisons."""
 
 from __future__ import annotations
 
@@ -19,6 +19,7 @@ from tools.bench.figures.comparison import (
     name_of,
     rate,
 )
+from tools.bench.parts.output import cell, markdown
 from zmqim.bench.day.plan import ACTION_EVERY_SECONDS
 
 UNITS: dict[Figure, tuple[str, str]] = {
@@ -46,7 +47,7 @@ def kinds_table(comparison: Comparison, size: str, figure: Figure) -> str:
     rows = []
     for row, title in ROWS.items():
         cells = [
-            _cell(comparison.median_of(name_of(one, size), figure, row), form) for one in builds
+            cell(comparison.median_of(name_of(one, size), figure, row), form) for one in builds
         ]
         ratios = [str(comparison.ratio_of(size, other, figure, row) or "") for other in others]
         if any(cells):
@@ -94,21 +95,5 @@ def _capacity_cells(comparison: Comparison, size: str, row: str) -> list[str]:
         "on" if comparison.search else "off",
         f"{held:,.0f}",
         f"{held * ACTION_EVERY_SECONDS:,.0f}",
-        _cell(comparison.median_of(server, cost, row), ".2f"),
+        cell(comparison.median_of(server, cost, row), ".2f"),
     ]
-
-
-def _cell(value: float | None, form: str) -> str:
-    return "" if value is None else format(value, form)
-
-
-def markdown(head: list[str], rows: list[list[str]]) -> str:
-    """Return a table, or nothing if it has no rows."""
-    if not rows:
-        return ""
-    first, *widths = [max(map(len, column)) for column in zip(head, *rows, strict=True)]
-    rule = ["-" * first, *[":".rjust(width, "-") for width in widths]]
-    return "\n".join(
-        "| " + " | ".join([title.ljust(first), *map(str.rjust, cells, widths)]) + " |"
-        for title, *cells in (head, rule, *rows)
-    )

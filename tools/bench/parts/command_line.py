@@ -1,63 +1,58 @@
-"""The arguments, signals and progress lines that the commands for comparisons share."""
+"""The arguments, signals, progress lines and exit codes of all tools."""
 
 from __future__ import annotations
 
 import signal
+import subprocess
 import sys
+from collections.abc import Callable
 from pathlib import Path
-from typing import Any
+from typing import Any, NoReturn
 
 from docopt import DocoptExit, docopt
 
-from zmqim.bench.plan import Plan, Shape
-from zmqim.errors import EXIT_USAGE
+from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_USAGE, UsageError, ZmqimError
 
-ROOT = Path(__file__).parents[3]
+Arguments = dict[str, Any]
+FAILURES = (ZmqimError, OSError, subprocess.SubprocessError, ExceptionGroup)
+"""The errors after which a server counts as not measured."""
 
 
-def arguments_of(usage: str, files: dict[str, str]) -> dict[str, Any]:
-    """Return the arguments, or end with an error message if an argument is wrong. `files` has the
-    arguments that are paths, each with the file that must be there."""
+def run_tool(usage: str, main: Callable[[Arguments], int | None]) -> NoReturn:
+    """Call `main` with the arguments of the command line, and exit with its code."""
+    _treat_signals_as_ctrl_c()
     try:
-        arguments = docopt(usage)
+        sys.exit(main(docopt(usage)))
     except DocoptExit as error:
         say(f"An argument is missing or unknown. `--help` lists the arguments.\n{error.usage}")
         sys.exit(EXIT_USAGE)
-    problem = ""
-    for option, least in (("--rounds", 1), ("--seconds", 1), ("--warmup", 0), ("--lasting", 1)):
-        text = arguments.get(option)
-        if text is not None and (not text.isdigit() or int(text) < least):
-            problem = f"{option} must be a whole number from {least} on, not {text!r}."
-    for option, file in files.items():
-        path = arguments[option]
-        if path == "":
-            problem = f"{option} is empty."
-        elif path and not (Path(path) / file).is_file():
-            problem = f"{option}: there is no file {Path(path) / file}."
-    if problem:
-        say(problem)
+    except UsageError as error:
+        say(str(error))
         sys.exit(EXIT_USAGE)
-    return arguments
+    except FAILURES as error:
+        say(f"failed: {text_of(error)}")
+        sys.exit(EXIT_FAILED)
+    except KeyboardInterrupt:
+        say("stopped")
+        sys.exit(EXIT_INTERRUPTED)
 
 
-def full_load_of(arguments: dict[str, Any]) -> Plan:
-    """Return the peak load, in which 100 connections send as fast as they can."""
-    return Plan(
-        Shape.PERSON, 100, 4, 100, float(arguments["--seconds"]), float(arguments["--warmup"])
-    )
+def whole(arguments: Arguments, option: str, least: int = 1) -> int:
+    """Return the number of an option, or 0 without the option. Raise UsageError if it is wrong."""
+    text = arguments[option]
+    if text is not None and (not text.isdecimal() or int(text) < least):
+        raise UsageError(f"{option} must be a whole number from {least} on, not {text!r}.")
+    return int(text or 0)
 
 
-def treat_signals_as_ctrl_c() -> None:
-    """Stop the servers also after SIGTERM, and when the terminal closes, unless under `nohup`."""
-
-    def interrupt(*_: object) -> None:
-        # `asyncio.run` cancels its task after SIGINT. A KeyboardInterrupt inside its loop can hang.
-        signal.raise_signal(signal.SIGINT)
-
-    signal.signal(signal.SIGINT, signal.default_int_handler)  # A background job ignores SIGINT.
-    signal.signal(signal.SIGTERM, interrupt)
-    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
-        signal.signal(signal.SIGHUP, interrupt)
+def path_of(arguments: Arguments, option: str, file: str = "") -> Path:
+    """Return the path of an option. Raise UsageError unless it is a file, or has `file`."""
+    if not arguments[option]:
+        raise UsageError(f"{option} is empty.")
+    path = Path(arguments[option]).resolve()
+    if not (path / file).is_file():
+        raise UsageError(f"{option}: there is no file {path / file}.")
+    return path
 
 
 def text_of(error: BaseException) -> str:
@@ -70,3 +65,16 @@ def text_of(error: BaseException) -> str:
 def say(text: str) -> None:
     """Print a line about the progress."""
     print(text, file=sys.stderr, flush=True)
+
+
+def _treat_signals_as_ctrl_c() -> None:
+    """Stop the servers also after SIGTERM, and when the terminal closes, unless under `nohup`."""
+
+    def interrupt(*_: object) -> None:
+        # `asyncio.run` cancels its task after SIGINT. A KeyboardInterrupt inside its loop can hang.
+        signal.raise_signal(signal.SIGINT)
+
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # A background job ignores SIGINT.
+    signal.signal(signal.SIGTERM, interrupt)
+    if signal.getsignal(signal.SIGHUP) is not signal.SIG_IGN:
+        signal.signal(signal.SIGHUP, interrupt)

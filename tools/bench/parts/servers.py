@@ -6,57 +6,64 @@ import os
 import re
 import signal
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
+from tempfile import TemporaryDirectory
 from time import monotonic, sleep
 
+from tools.bench.parts.builds import THIS_BUILD, ZMQIM
 from tools.ports import free_port
 from zmqim.errors import ZmqimError
+from zmqim.limits import KB
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.topology import shipped
 
-ZMQIM = (sys.executable, "-P", "-m", "zmqim.cli")
 START_SECONDS_MAX = 90.0
 STOP_SECONDS_MAX = 60.0
 PAUSE_SECONDS = 0.1
 LOG_LINES = 15
 """Number of lines that the error message shows of the log of a failed server."""
-ENCRYPTED_BUS = "encrypt_bus = true\n"
-"""The line that encrypts the bus. It must stand before the first table of a topology."""
-
-
-def without_search(text: str) -> str:
-    """Return the text of a topology without the table [search]."""
-    return re.sub(r"(?m)^\[search\].*\n(?:(?!\[).*\n)*", "", text)
+NO_SEND_LIMITS = "\n[limits]\nsends_per_second = 1_000_000\nsend_burst = 1_000_000\n"
 
 
 def on_free_ports(topology: str) -> str:
     """Return the text of a shipped topology, with ports that no process uses. Search, files,
     notifications and the users' `features` are off: WuKongIM and earlier builds lack them."""
-    text = without_search(shipped(f"{topology}.toml").read_text())
+    text = shipped(f"{topology}.toml").read_text()
+    text = re.sub(r"(?m)^\[search\].*\n(?:(?!\[).*\n)*", "", text)
     text = re.sub(r"^(features = |remove_location = |\[files\]).*\n", "", text, flags=re.MULTILINE)
     text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
     return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
 
 
-def start_cluster(text: str, path: str, stack: ExitStack, folder: Path) -> Running:
-    """Start zmqim with the topology `text`. `path` is the PYTHONPATH with the build. `folder` gets
-    `topology.toml` and `data`.
+@contextmanager
+def running_zmqim(
+    text: str,
+    build: Path = THIS_BUILD,
+    environment: dict[str, str] | None = None,
+    stop: Callable[[subprocess.Popen[bytes]], None] | None = None,
+) -> Iterator[Running]:
+    """Run a build with the topology `text` in a new folder. `stop` ends the supervisor in another
+    way than SIGTERM.
 
-    Return when each partition has its home leader. In the first seconds, other storages lead many
+    Yield when each partition has its home leader. In the first seconds, other storages lead many
     partitions. Then messages travel in more frames (ADR 0017), and the hand-overs delay them.
     """
-    file, data = folder / "topology.toml", folder / "data"
-    file.write_text(text)
-    words = [*ZMQIM, "up", str(file), "--data", str(data)]
-    up = stack.enter_context(started(words, folder, "zmqim", {"PYTHONPATH": path}))
-    wait_until(lambda: "Serving" in log_of(folder, "zmqim"), folder, {"zmqim": up})
-    cluster = running_cluster(data)
-    wait_until(lambda: has_home_leaders(cluster), folder, {"zmqim": up})
-    return cluster
+    with ExitStack() as stack:
+        folder = Path(stack.enter_context(TemporaryDirectory(prefix="zmqim-bench-")))
+        file, data = folder / "topology.toml", folder / "data"
+        file.write_text(text)
+        words = [*ZMQIM, "up", str(file), "--data", str(data)]
+        variables = {"PYTHONPATH": str(build), **(environment or {})}
+        up = stack.enter_context(started(words, folder, "zmqim", variables))
+        if stop:
+            stack.callback(stop, up)
+        wait_until(lambda: "Serving" in log_of(folder, "zmqim"), folder, {"zmqim": up})
+        cluster = running_cluster(data)
+        wait_until(lambda: has_home_leaders(cluster), folder, {"zmqim": up})
+        yield cluster
 
 
 def has_home_leaders(cluster: Running) -> bool:
@@ -70,8 +77,7 @@ def has_home_leaders(cluster: Running) -> bool:
 def started(
     words: list[str], folder: Path, name: str, environment: dict[str, str] | None = None
 ) -> Iterator[subprocess.Popen[bytes]]:
-    """Start a process, and end it at the end of the context. Its log and its pid are in
-    `folder`."""
+    """Start a process, and end it at the end of the context. Its log is in `folder`."""
     with (folder / f"{name}.log").open("wb") as log:
         process = subprocess.Popen(
             words,
@@ -82,8 +88,6 @@ def started(
             start_new_session=True,  # Ctrl-C reaches only this tool, which then ends the process.
         )
     try:
-        (folder / "run").mkdir(exist_ok=True)
-        (folder / "run" / f"{name}.pid").write_text(str(process.pid))
         yield process
     finally:
         process.terminate()
@@ -127,7 +131,6 @@ def log_of(folder: Path, name: str) -> str:
     return (folder / f"{name}.log").read_text(errors="replace")
 
 
-def address_of(text: str) -> tuple[str, int]:
-    """Return host and port of ``host:port``."""
-    host, _, port = text.rpartition(":")
-    return host, int(port)
+def memory_mb(pid: int, field: str) -> int:
+    """Return a field of a process's status: VmRSS is its memory now, and VmHWM its peak."""
+    return int(Path(f"/proc/{pid}/status").read_text().partition(f"{field}:")[2].split()[0]) // KB

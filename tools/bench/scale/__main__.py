@@ -41,17 +41,14 @@ which prints the results so far.
 from __future__ import annotations
 
 import re
-import subprocess
-import sys
 from itertools import product
 from pathlib import Path
 from time import monotonic
 
 import msgspec
 
-import zmqim
-from tools.bench.figures.comparison import machine_text
-from tools.bench.parts.command_line import arguments_of, say, text_of, treat_signals_as_ctrl_c
+from tools.bench.parts.builds import OTHER, THIS, THIS_BUILD, build_of, machine_text, versions_of
+from tools.bench.parts.command_line import FAILURES, Arguments, run_tool, say, text_of
 from tools.bench.scale.cgroups import check_limits, find_parent
 from tools.bench.scale.chart import chart_of
 from tools.bench.scale.clock import find_library
@@ -60,60 +57,38 @@ from tools.bench.scale.load import measure_rows
 from tools.bench.scale.plan import Cluster, Options, name_of, options_of
 from tools.bench.scale.results import Results, Run
 from tools.bench.scale.tables import report_of
-from tools.bench.side_by_side import OTHER, THIS, version_in
-from zmqim.errors import EXIT_FAILED, EXIT_INTERRUPTED, EXIT_OK, EXIT_USAGE, UsageError, ZmqimError
+from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.sizing.machine import this_machine
 
 
-def main() -> int:
-    """Run the command and return its exit code."""
-    arguments = arguments_of(__doc__, {"--before": "zmqim/cli.py"})
-    builds = {THIS: Path(zmqim.__file__).parents[1]}
-    if arguments["--before"]:
-        builds[OTHER] = Path(arguments["--before"]).resolve()
-    out = Path(arguments["--out"])
-    treat_signals_as_ctrl_c()
+def main(arguments: Arguments) -> int:
+    """Measure all clusters, and return the exit code."""
+    builds = {THIS: THIS_BUILD}
+    if arguments["--before"] is not None:
+        builds[OTHER] = build_of(arguments, "--before")
+    options, out = options_of(arguments, this_machine().cores), Path(arguments["--out"])
+    brakes = Brakes(find_library(), find_parent())
+    check_limits(brakes.cgroup, options.cores, options.slower)
+    out.mkdir(parents=True, exist_ok=True)
+    results = Results(
+        machine=machine_text(),
+        versions=versions_of(builds),
+        cores=options.cores,
+        slower=options.slower,
+        seconds=options.seconds,
+        search=options.search,
+    )
+    if OTHER in builds and _release_of(results.versions[OTHER]) < (0, 4):
+        raise UsageError(f"--before needs zmqim 0.4 or later, not {results.versions[OTHER]!r}.")
     try:
-        options = options_of(arguments, this_machine().cores)
-        brakes = Brakes(find_library(), find_parent())
-        check_limits(brakes.cgroup, options.cores, options.slower)
-        out.mkdir(parents=True, exist_ok=True)
-        results = Results(
-            machine=machine_text(),
-            versions=_versions_of(builds),
-            cores=options.cores,
-            slower=options.slower,
-            seconds=options.seconds,
-            search=options.search,
-        )
-    except (ZmqimError, OSError, subprocess.SubprocessError) as error:
-        say(str(error))
-        return EXIT_USAGE
-    except KeyboardInterrupt:
-        return EXIT_INTERRUPTED
-    try:
-        code = _measure_all(results, builds, options, brakes, out)
-    except KeyboardInterrupt:
-        say("stopped")
-        code = EXIT_INTERRUPTED
-    if arguments["--json"]:
-        print(msgspec.json.encode(results).decode())
-    elif results.runs:
-        print(report_of(results))
-    if results.runs:
-        say(f"{out} has scale.json and scale.svg.")
-    return code
-
-
-def _versions_of(builds: dict[str, Path]) -> dict[str, str]:
-    versions = {name: version_in(folder) for name, folder in builds.items()}
-    for name, version in versions.items():
-        say(f"{name}: {version} in {builds[name]}")
-        if _release_of(version) < (0, 4):
-            raise UsageError(f"--before needs zmqim 0.4 or later, not {version!r}.")
-    if len({"compiled" in version for version in versions.values()}) > 1:
-        say("Warning: only one build is compiled. The compiled build of a clone is `.compiled`.")
-    return versions
+        return _measure_all(results, builds, options, brakes, out)
+    finally:
+        if arguments["--json"]:
+            print(msgspec.json.encode(results).decode())
+        elif results.runs:
+            print(report_of(results))
+        if results.runs:
+            say(f"{out} has scale.json and scale.svg.")
 
 
 def _release_of(version: str) -> tuple[int, ...]:
@@ -134,7 +109,7 @@ def _measure_all(
         )
         try:
             _measure(results, build, builds[build], cluster, options, brakes)
-        except (ZmqimError, OSError, ExceptionGroup) as error:
+        except FAILURES as error:
             say(f"  could not measure: {text_of(error)}")
             code = EXIT_FAILED
         finally:
@@ -165,4 +140,4 @@ def _measure(
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    run_tool(__doc__, main)

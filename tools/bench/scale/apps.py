@@ -20,9 +20,7 @@ import aiohttp
 
 from zmqim.bench.apps.app import (
     CHECK_SECONDS,
-    GROUP,
     PAGE_MESSAGES,
-    PERSON,
     PING_SECONDS,
     WEB,
     App,
@@ -31,8 +29,9 @@ from zmqim.bench.apps.app import (
     _Frame,
 )
 from zmqim.bench.apps.crowd import Crowd
-from zmqim.bench.day.clients import Failure
-from zmqim.bench.day.plan import ACTION_EVERY_SECONDS, Target
+from zmqim.bench.clients import GROUP, PERSON, Failure
+from zmqim.bench.day.plan import ACTION_EVERY_SECONDS
+from zmqim.bench.target import Target
 from zmqim.ids import Channel
 
 PRESENCE_SECONDS_OF_0_4 = 5
@@ -129,10 +128,8 @@ class AppOf04(App):
 class BusyCrowd(Crowd):
     """The users of a day of apps, who act without pauses."""
 
-    def __init__(
-        self, users: int, target: Target, http: aiohttp.ClientSession, *, is_0_4: bool
-    ) -> None:
-        super().__init__(users, target, http, Random())
+    def __init__(self, users: int, target: Target, *, is_0_4: bool) -> None:
+        super().__init__(users, target, Random())
         self._is_0_4 = is_0_4
         self._due_calls: deque[Call] = deque()
         self._actions_count = 0
@@ -155,23 +152,17 @@ class BusyCrowd(Crowd):
             if self._due_calls:
                 await self._due_calls.popleft()()
 
-    async def keep_open(self, slower: int) -> None:
+    async def keep_open(self) -> None:
         """Ping each app in turn until cancelled, so that the apps outlast the other rows."""
         for uid in cycle(self.people.online):
-            await asyncio.sleep(PING_SECONDS * slower / len(self.people.online))
+            await asyncio.sleep(PING_SECONDS * self._target.slower / len(self.people.online))
             if uid in self.apps:
                 await self._later(0, App.ping, self.apps[uid])
 
-    async def _start(self, uid: str) -> App:
+    def _new_app(self, uid: str) -> App:
         if not self._is_0_4:
-            return await super()._start(uid)
-        app = AppOf04(self._http, next(self._addresses), uid, self._note_push, self._due_calls)
-        try:
-            await app.start(self._token)
-        except BaseException:
-            await app.close()
-            raise
-        return app
+            return super()._new_app(uid)
+        return AppOf04(self._http, next(self._addresses), uid, self._note_push, self._due_calls)
 
 
 def calls_due(action: int, every_seconds: int) -> int:

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from html import escape
-
-from tools.bench.figures.chart import INK, text_at
+from tools.bench.parts.output import WIDTH, svg_of, text_at
 from tools.bench.scale.plan import TITLES
 from tools.bench.scale.results import Results
 from tools.bench.scale.tables import rate_text
 from zmqim.ring.guarantee import counted
 
-WIDTH, LEFT, TOP = 760, 250, 64
+LEFT, TOP = 250, 64
 BAR_LENGTH, BAR_HEIGHT, LINE_HEIGHT = 380, 14, 19
 COLOURS = ("#2563eb", "#d97706", "#059669", "#7c3aed", "#db2777", "#6b7280")
 
@@ -24,18 +22,8 @@ def chart_of(results: Results) -> str:
         parts += bars
     heading = f"Actions a second, on hosts with {counted(results.cores, 'core')}"
     legend = "An outline shows the rate that would grow like the number of hosts."
-    return "\n".join(
-        [
-            f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {top + 10}" '
-            f'width="{WIDTH}" role="img" font-family="sans-serif" font-size="14" fill="{INK}">',
-            f"<title>{escape(heading)}</title>",
-            '<rect width="100%" height="100%" rx="8" fill="white"/>',
-            f'<g font-weight="bold">{text_at(WIDTH / 2, 28, heading, "middle")}</g>',
-            text_at(WIDTH / 2, 48, legend if len(results.sizes) > 1 else "", "middle"),
-            *parts,
-            "</svg>\n",
-        ]
-    )
+    note = text_at(WIDTH / 2, 48, legend if len(results.sizes) > 1 else "", "middle")
+    return svg_of(heading, top + 10, [note, *parts])
 
 
 def _bars(results: Results, row: str, top: int) -> tuple[list[str], int]:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 import re
 import signal
@@ -12,26 +13,20 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from time import monotonic, perf_counter, sleep
+from time import monotonic, sleep
 from typing import NamedTuple
 
-from tools.bench.parts.servers import (
-    PAUSE_SECONDS,
-    STOP_SECONDS_MAX,
-    ZMQIM,
-    has_home_leaders,
-    log_of,
-    started,
-    wait_until,
-)
+from tools.bench.parts.servers import PAUSE_SECONDS, STOP_SECONDS_MAX, running_zmqim
 from tools.bench.scale.cgroups import HostGroup, Parent, host_group
 from tools.bench.scale.clock import Clock, remove_shared_memory
 from tools.bench.scale.plan import Cluster, Options, host_of, ports_count_of, topology_of
 from tools.ports import free_port
-from zmqim.bench.sampling import children_of, usages_of
+from zmqim.bench.meter import Meter
+from zmqim.bench.sampling import children_of
+from zmqim.bench.target import CALLS_AT_ONCE
 from zmqim.commands.bench import target_of
 from zmqim.limits import CONTROL_ANSWER_MS
-from zmqim.node.cluster import Running, running_cluster
+from zmqim.node.cluster import Running
 from zmqim.node.control import SUPERVISOR, ask
 
 COUNTERS = {"frames": "bus_frames_sent", "turns": "bus_turns", "syncs": "storage_journal_syncs"}
@@ -59,7 +54,13 @@ class Hosts:
         clock: Clock,
         groups: list[HostGroup],
     ) -> None:
-        self.target = target_of(running)
+        at_once = [options.at_once_of(row, cluster.hosts) for row in options.rows]
+        self.target = target_of(running)._replace(
+            slower=options.slower,
+            size=options.cores * cluster.hosts / 3,
+            # With the usual bound, a large cluster would get fewer calls for each host.
+            calls_at_once=max(CALLS_AT_ONCE, *at_once),
+        )
         self.count = cluster.hosts
         self._running = running
         self._cluster = cluster
@@ -72,15 +73,7 @@ class Hosts:
         """Return the cores that all processes use. Call this before `slow_clocks_down`."""
         slower = self._options.first_slower_of(self._cluster)
         sleep(SETTLE_SECONDS * slower)
-        pids = [*self.target.pids.values(), *children_of(set(self.target.pids.values()))]
-
-        def used() -> float:
-            usages = usages_of({str(pid): pid for pid in pids})
-            return sum(one.cpu_seconds for one in usages.values())
-
-        before, began = used(), perf_counter()
-        sleep(self._options.idle_seconds * slower)
-        return (used() - before) * slower / (perf_counter() - began)
+        return slower * asyncio.run(Meter(self.target).cores(self._options.idle_seconds * slower))
 
     def slow_clocks_down(self) -> None:
         """Slow the clocks down. The heartbeats then leave the machine to the set-up of users."""
@@ -135,18 +128,11 @@ def running_hosts(
             stack.enter_context(host_group(brakes.cgroup, number, options.cores, options.slower))
             for number in range(1, cluster.hosts + 1)
         ]
-        file, data = folder / "topology.toml", folder / "data"
-        file.write_text(topology_of(cluster, options, free_port(ports_count_of(cluster))))
+        text = topology_of(cluster, options, free_port(ports_count_of(cluster)))
         clock = Clock(brakes.libfaketime, folder / "clock", options.first_slower_of(cluster))
-        words = [*ZMQIM, "up", str(file), "--data", str(data)]
-        environment = clock.environment | {"PYTHONPATH": str(build)}
-        up = stack.enter_context(started(words, folder, "zmqim", environment))
-        stack.callback(_kill, up)
+        running = stack.enter_context(running_zmqim(text, build, clock.environment, _kill))
         for group in groups:
             stack.callback(group.lift_limits)
-        wait_until(lambda: "Serving" in log_of(folder, "zmqim"), folder, {"zmqim": up})
-        running = running_cluster(data)
-        wait_until(lambda: has_home_leaders(running), folder, {"zmqim": up})
         yield Hosts(running, cluster, options, clock, groups)
 
 

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 import re
 from math import ceil
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
-from zmqim.bench.day.plan import GROUP_SIZE, KINDS, MIX, USER_COUNTS
+from tools.bench.parts.command_line import Arguments, whole
+from zmqim.bench.day.plan import KINDS, MIX, USER_COUNTS
+from zmqim.bench.people import GROUP_SIZE
 from zmqim.errors import UsageError
 from zmqim.limits import MB, PARTITIONS_DEFAULT
 from zmqim.sizing.machine import Machine
@@ -76,14 +78,11 @@ class Options(NamedTuple):
         return for_three * self.cores * hosts // 3
 
 
-def options_of(arguments: dict[str, Any], machine_cores: int) -> Options:
+def options_of(arguments: Arguments, machine_cores: int) -> Options:
     """Return the options of the command line. Raise UsageError if an option is wrong."""
-
-    def whole(option: str, least: int = 1) -> int:
-        return _whole(option, arguments[option], least)
-
-    cores, users = whole("--cores"), whole("--users")
-    sizes = sorted({_whole("--hosts", one, REPLICAS) for one in arguments["--hosts"].split(",")})
+    cores, users = whole(arguments, "--cores"), whole(arguments, "--users")
+    hosts = arguments["--hosts"].split(",")
+    sizes = sorted({whole({"--hosts": one}, "--hosts", REPLICAS) for one in hosts})
     shapes = dict.fromkeys(_shape_of(one, cores) for one in arguments["--shapes"].split(","))
     rows = tuple(dict.fromkeys(arguments["--rows"].split(",")))
     if unknown := [row for row in rows if row not in TITLES]:
@@ -98,11 +97,11 @@ def options_of(arguments: dict[str, Any], machine_cores: int) -> Options:
             f"The largest cluster has {processes} processes, but the limit is {PROCESSES_MAX}. "
             "Lower --hosts, or choose smaller --shapes."
         )
-    partitions = whole("--partitions") if arguments["--partitions"] else 0
+    partitions = whole(arguments, "--partitions")
     if partitions & (partitions - 1):
         raise UsageError(f"--partitions must be a power of two, not {partitions}.")
     least_slower = ceil(sizes[-1] * cores / (MACHINE_SHARE * machine_cores))
-    slower = whole("--slower", least_slower) if arguments["--slower"] else least_slower
+    slower = whole(arguments, "--slower", least_slower) or least_slower
     if slower > SLOWER_MAX:
         raise UsageError(
             f"The hosts would be {slower} times slower, but the limit is {SLOWER_MAX}. "
@@ -117,9 +116,9 @@ def options_of(arguments: dict[str, Any], machine_cores: int) -> Options:
         partitions,
         arguments["--search"],
         not arguments["--no-teams"],
-        whole("--seconds"),
-        whole("--idle"),
-        whole("--rounds"),
+        whole(arguments, "--seconds"),
+        whole(arguments, "--idle"),
+        whole(arguments, "--rounds"),
         slower,
         machine_cores,
     )
@@ -169,12 +168,6 @@ def host_of(process: str, shape: Shape) -> int:
     kind, number = re.findall(r"[a-z]+|\d+", process)[:2]
     per_host = {"gateway": 1, "router": shape.routers, "storage": shape.storages}[kind]
     return (int(number) - 1) // per_host + 1
-
-
-def _whole(option: str, text: str, least: int) -> int:
-    if not text.isdecimal() or int(text) < least:
-        raise UsageError(f"{option} must be a whole number from {least} on, not {text!r}.")
-    return int(text)
 
 
 def _shape_of(text: str, cores: int) -> Shape:

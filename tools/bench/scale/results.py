@@ -7,7 +7,7 @@ from statistics import median
 
 from msgspec import Struct
 
-from zmqim.bench.day.report import Result
+from zmqim.bench.result import Result
 
 
 class Row(Struct, frozen=True, kw_only=True):

@@ -5,7 +5,7 @@ from __future__ import annotations
 from statistics import median
 from textwrap import fill
 
-from tools.bench.figures.tables import markdown
+from tools.bench.parts.output import cell, markdown
 from tools.bench.scale.apps import PRESENCE_SECONDS_OF_0_4
 from tools.bench.scale.hosts import COUNTERS, WAKE_UPS
 from tools.bench.scale.plan import APPS, TITLES
@@ -78,7 +78,7 @@ def costs_table(results: Results) -> str:
         for series in results.series:
             for hosts in results.sizes:
                 cells = [
-                    _cell(results.median_of(series, hosts, row, figure), form)
+                    cell(results.median_of(series, hosts, row, figure), form, "–")
                     for figure, form in columns.values()
                 ]
                 lines.append([TITLES[row], results.label_of(series), str(hosts), *cells])
@@ -135,7 +135,3 @@ def _heading(results: Results) -> str:
 
 def _count_of(name: str) -> Figure:
     return lambda one: one.per_action.get(name)
-
-
-def _cell(value: float | None, form: str) -> str:
-    return "–" if value is None else format(value, form)

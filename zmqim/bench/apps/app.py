@@ -14,11 +14,9 @@ from typing import Any, Final
 import aiohttp
 import msgspec
 
-from zmqim.bench.day.clients import Failure
+from zmqim.bench.clients import GROUP, PERSON, Failure
 from zmqim.ids import Channel
 
-PERSON: Final = 1
-GROUP: Final = 2
 WEB: Final = 1
 PAGE_MESSAGES: Final = 40
 PING_SECONDS: Final = 25

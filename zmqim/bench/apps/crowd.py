@@ -3,41 +3,38 @@
 from __future__ import annotations
 
 import asyncio
-import secrets
 from collections import deque
 from collections.abc import Awaitable, Callable, Iterable
-from itertools import count, cycle
+from functools import partial
+from itertools import count, cycle, islice
 from random import Random
 from time import perf_counter
 from typing import Final
 
 import aiohttp
 
-from zmqim.bench.apps.app import CHECK_SECONDS, GROUP, PERSON, PING_SECONDS, WEB, App, Params
-from zmqim.bench.day.actions import Action
-from zmqim.bench.day.clients import Backend, Failure
-from zmqim.bench.day.messages import Arrivals, Texts
-from zmqim.bench.day.people import People
-from zmqim.bench.day.plan import Target
+from zmqim.bench.apps.app import CHECK_SECONDS, PING_SECONDS, WEB, App, Params
+from zmqim.bench.clients import GROUP, PERSON, REUSE_SECONDS, Failure
+from zmqim.bench.pace import Action
+from zmqim.bench.population import Population
+from zmqim.bench.target import Target
 from zmqim.ids import Channel
 
 SHARES: Final = {"message": 30, "read": 25, "open": 25, "group": 10, "react": 5, "start": 5}
 """Percent of the actions. Like the shares of an ordinary day, these are assumptions."""
 GROUP_OPENS: Final = 0.2
 """Share of the group among the chats that a user opens."""
+_NEEDS = "Apps need a ws:// listener, and an http:// listener with me = true."
 _READ: Final = "read-"
 """Begins the `client_msg_no` of a message that its receivers read at once."""
 
 
-class Crowd:
+class Crowd(Population):
     """All users of a run, with their apps and their backend."""
 
-    def __init__(
-        self, users: int, target: Target, http: aiohttp.ClientSession, random: Random
-    ) -> None:
-        self.people = People(users, random)
-        self.arrivals = Arrivals()
+    def __init__(self, users: int, target: Target, random: Random) -> None:
         self.apps: dict[str, App] = {}
+        super().__init__(users, target, random, self.apps)
         actions: dict[str, Action] = {
             "message": self._write_to_contact,
             "read": self._write_to_reader,
@@ -47,11 +44,10 @@ class Crowd:
             "start": self._visit,
         }
         self._mix = [actions[name] for name, share in SHARES.items() for _ in range(share)]
-        self._random = random
-        self._http = http
-        self._texts = Texts(random)
-        self._token = secrets.token_hex(12)
-        self._backend = Backend(target.http, target.key)
+        self._http = aiohttp.ClientSession(
+            connector=aiohttp.TCPConnector(limit=0, keepalive_timeout=REUSE_SECONDS),
+            headers={"content-type": "application/json"},
+        )
         self._addresses = cycle(
             f"http://[{host}]:{port}" if ":" in host else f"http://{host}:{port}"
             for host, port in target.http
@@ -59,20 +55,14 @@ class Crowd:
         self._away = cycle(self.people.away)
         self._visitors: deque[App] = deque()
 
-    async def register(self, uid: str, due: float) -> None:
-        """Give a user a token."""
-        await self._backend.post("/user/token", uid=uid, token=self._token, device_flag=WEB)
-
-    async def create_group(self, group: str, members: list[str], due: float) -> None:
-        """Create a group with its members and its first message."""
-        channel = {"channel_id": group, "channel_type": GROUP}
-        await self._backend.post("/channel", **channel, subscribers=members)
-        await self._post(members[0], (GROUP, group))
-
-    async def introduce(self, one: str, other: str, due: float) -> None:
-        """Let two users write to each other, so that they see each other online."""
-        await self._post(one, (PERSON, other))
-        await self._post(other, (PERSON, one))
+    async def set_up(self) -> None:
+        """Register all users, and give them their groups and contacts."""
+        people = self.people
+        await self.complete(partial(self._register, uid) for uid in people.uids)
+        await self.complete([self._try_an_app], _NEEDS)  # This must fail before the long part.
+        await self.complete(partial(self._create_group, *group) for group in people.groups)
+        pairs = islice(people.new_pairs(), people.contact_pairs_count)
+        await self.complete(partial(self._introduce, *pair) for pair in pairs)
 
     async def come_online(self, uid: str, due: float) -> None:
         """Start a user's app for the rest of the run."""
@@ -93,6 +83,7 @@ class Crowd:
         """Close all connections."""
         self._backend.close()
         await asyncio.gather(*[app.close() for app in (*self.apps.values(), *self._visitors)])
+        await self._http.close()
 
     def any_action(self, due: float) -> Awaitable[None]:
         """Take one action of the mix."""
@@ -107,19 +98,30 @@ class Crowd:
         except (Failure, OSError) as error:
             self.arrivals.faults[str(error)] += 1
 
+    async def _register(self, uid: str, due: float) -> None:
+        await self._backend.post("/user/token", uid=uid, token=self._token, device_flag=WEB)
+
+    async def _try_an_app(self, due: float) -> None:
+        app = await self._start(self.people.online[0])
+        await app.close()
+
+    async def _create_group(self, group: str, members: list[str], due: float) -> None:
+        await self._backend.create_group(group, members, due)
+        await self._post(members[0], (GROUP, group))
+
+    async def _introduce(self, one: str, other: str, due: float) -> None:
+        """Let two users write to each other, so that they see each other online."""
+        await self._post(one, (PERSON, other))
+        await self._post(other, (PERSON, one))
+
     async def _post(self, sender: str, channel: Channel) -> None:
-        number, payload = self._texts.message_of(sender)
-        await self._backend.post(
-            "/message/send",
-            from_uid=sender,
-            channel_id=channel[1],
-            channel_type=channel[0],
-            client_msg_no=number,
-            payload=payload,
-        )
+        await self._backend.send(sender, channel, *self._texts.message_of(sender))
+
+    def _new_app(self, uid: str) -> App:
+        return App(self._http, next(self._addresses), uid, self._note_push)
 
     async def _start(self, uid: str) -> App:
-        app = App(self._http, next(self._addresses), uid, self._note_push)
+        app = self._new_app(uid)
         try:
             await app.start(self._token)
         except BaseException:
@@ -163,15 +165,8 @@ class Crowd:
     async def _write(
         self, sender: str, channel: Channel, members: Iterable[str], prefix: str, due: float
     ) -> None:
-        number, payload = self._texts.message_of(sender)
-        number = prefix + number
-        if receivers := {uid for uid in members if uid != sender and uid in self.apps}:
-            self.arrivals.awaited[number] = due, receivers
-        try:
+        with self._new_message(sender, members, due, prefix) as (number, payload):
             await self.apps[sender].send(channel, number, payload)
-        except BaseException:
-            self.arrivals.awaited.pop(number, None)
-            raise
 
     def _note_push(self, receiver: str, push: Params) -> bool:
         self.arrivals.check(push.client_msg_no, push.from_uid, bytes(push.payload))

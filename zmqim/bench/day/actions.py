@@ -3,19 +3,20 @@
 from __future__ import annotations
 
 import asyncio
-import secrets
-from collections.abc import Awaitable, Callable, Iterable, Iterator
-from contextlib import contextmanager
+from collections.abc import Awaitable
+from functools import partial
 from itertools import cycle, pairwise
 from random import Random
 from time import perf_counter
 
 import msgspec
 
-from zmqim.bench.day.clients import Backend, Failure, Phone
-from zmqim.bench.day.messages import EMPTY_PAGE, PAGE_WITH_GAP, SHORT_LIST, Arrivals, Texts
-from zmqim.bench.day.people import People
-from zmqim.bench.day.plan import KINDS, MIX, Target
+from zmqim.bench.clients import GROUP, PERSON, Failure, Phone
+from zmqim.bench.day.plan import KINDS, MIX
+from zmqim.bench.messages import EMPTY_PAGE, PAGE_WITH_GAP, SHORT_LIST
+from zmqim.bench.pace import Action
+from zmqim.bench.population import Population
+from zmqim.bench.target import Target
 from zmqim.wkproto.packets import Recv
 
 PING_SECONDS = 45
@@ -23,9 +24,6 @@ PAGE_MESSAGES = 20
 LOGIN_PAUSE_SECONDS = 0.02
 """Each login waits this long before its CONNECT. WuKongIM can leave a CONNECT unanswered
 that arrives together with its connection, and such failures would decide its rate."""
-_PERSON, _GROUP = 1, 2
-Action = Callable[[float], Awaitable[None]]
-"""Takes the time at which the action was due, and raises Failure if the action fails."""
 
 
 class _Message(msgspec.Struct):
@@ -48,13 +46,12 @@ _PAGE = msgspec.json.Decoder(_Page)
 _CONVERSATIONS = msgspec.json.Decoder(list[_Conversation])
 
 
-class Users:
+class Users(Population):
     """All users of a run, with their connections and their backend."""
 
     def __init__(self, count: int, target: Target, random: Random) -> None:
-        self.people = People(count, random)
-        self.arrivals = Arrivals()
         self.phones: dict[str, Phone] = {}
+        super().__init__(count, target, random, self.phones)
         self.actions: dict[str, Action] = {
             "login": self._visit,
             "first": self._write_first,
@@ -67,25 +64,20 @@ class Users:
             MIX: self._any_action,
         }
         self._mix = [self.actions[name] for name, kind in KINDS.items() for _ in range(kind.share)]
-        self._random = random
-        self._texts = Texts(random)
-        self._token = secrets.token_hex(12)
-        self._backend = Backend(target.http, target.key)
         self._addresses = cycle(target.tcp)
         self._new_pairs = self.people.new_pairs()
         self._visitors: asyncio.Queue[str] = asyncio.Queue()
         for uid in self.people.away:
             self._visitors.put_nowait(uid)
 
-    async def register(self, uid: str, due: float) -> None:
-        """Give a user a token."""
-        await self._backend.post("/user/token", uid=uid, token=self._token, device_level=1)
+    async def set_up(self) -> None:
+        """Register all users, and create their groups."""
+        await self.register(self.people.uids)
+        await self.complete(partial(self._backend.create_group, *one) for one in self.people.groups)
 
-    async def create_group(self, group: str, members: list[str], due: float) -> None:
-        """Create a group with its members."""
-        await self._backend.post(
-            "/channel", channel_id=group, channel_type=_GROUP, subscribers=members
-        )
+    async def register(self, uids: list[str]) -> None:
+        """Give each user a token."""
+        await self.complete(partial(self._backend.register, uid, self._token) for uid in uids)
 
     async def come_online(self, uid: str, due: float) -> None:
         """Log a user in for the rest of the run."""
@@ -93,9 +85,10 @@ class Users:
 
     async def keep_online(self) -> None:
         """Send the PINGs of all users, spread over time, until cancelled."""
-        for second in cycle(range(PING_SECONDS)):
+        every = PING_SECONDS * self._target.slower
+        for second in cycle(range(every)):
             await asyncio.sleep(1)
-            for phone in list(self.phones.values())[second::PING_SECONDS]:
+            for phone in list(self.phones.values())[second::every]:
                 phone.ping()
 
     def close(self) -> None:
@@ -125,7 +118,7 @@ class Users:
         sender, reader = self.people.contacts()
         await self._write(sender, reader, due)
         await self._backend.post(
-            "/conversations/clearUnread", uid=reader, channel_id=sender, channel_type=_PERSON
+            "/conversations/clearUnread", uid=reader, channel_id=sender, channel_type=PERSON
         )
 
     async def _write_over_http(self, due: float) -> None:
@@ -134,20 +127,13 @@ class Users:
     async def write_over_http(self, sender: str, receiver: str, due: float) -> None:
         """Let the backend send a message."""
         with self._new_message(sender, (receiver,), due) as (number, payload):
-            await self._backend.post(
-                "/message/send",
-                header={"red_dot": 1},
-                from_uid=sender,
-                channel_id=receiver,
-                channel_type=_PERSON,
-                client_msg_no=number,
-                payload=payload,
-            )
+            channel = PERSON, receiver
+            await self._backend.send(sender, channel, number, payload, header={"red_dot": 1})
 
     async def _write_to_group(self, due: float) -> None:
         sender, group, members = self.people.group_member()
         with self._new_message(sender, members, due) as (number, payload):
-            await self.phones[sender].send(group, _GROUP, number, payload)
+            await self.phones[sender].send(group, GROUP, number, payload)
 
     async def _list_conversations(self, due: float) -> None:
         uid, contact = self.people.contacts()
@@ -170,7 +156,7 @@ class Users:
             "/channel/messagesync",
             login_uid=uid,
             channel_id=contact,
-            channel_type=_PERSON,
+            channel_type=PERSON,
             limit=PAGE_MESSAGES,
         )
         messages = _PAGE.decode(body).messages
@@ -194,22 +180,7 @@ class Users:
 
     async def _write(self, sender: str, receiver: str, due: float) -> None:
         with self._new_message(sender, (receiver,), due) as (number, payload):
-            await self.phones[sender].send(receiver, _PERSON, number, payload)
-
-    @contextmanager
-    def _new_message(
-        self, sender: str, members: Iterable[str], due: float
-    ) -> Iterator[tuple[str, bytes]]:
-        """Yield a message, and await its pushes unless the send fails."""
-        number, payload = self._texts.message_of(sender)
-        receivers = {uid for uid in members if uid != sender and uid in self.phones}
-        if receivers:
-            self.arrivals.awaited[number] = due, receivers
-        try:
-            yield number, payload
-        except BaseException:
-            self.arrivals.awaited.pop(number, None)
-            raise
+            await self.phones[sender].send(receiver, PERSON, number, payload)
 
     def _note_push(self, receiver: str, push: Recv) -> None:
         self.arrivals.check(push.client_msg_no, push.from_uid, push.payload)

@@ -10,10 +10,11 @@ from itertools import product
 from random import Random
 from time import perf_counter
 
-from zmqim.bench.day.actions import PAGE_MESSAGES, Action, Users
-from zmqim.bench.day.clients import Failure
-from zmqim.bench.day.messages import SHORT_ANSWER
+from zmqim.bench.clients import Failure
+from zmqim.bench.day.actions import PAGE_MESSAGES, Users
 from zmqim.bench.day.plan import FULL_PAGE, LIST_CONVERSATIONS
+from zmqim.bench.messages import SHORT_ANSWER
+from zmqim.bench.pace import Action
 
 MESSAGES_PER_USER = 5
 """Number of messages that are written for such a kind, for each user of the day."""

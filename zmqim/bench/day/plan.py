@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from typing import Final, NamedTuple
 
+from zmqim.bench.people import GROUP_SIZE
+from zmqim.bench.target import Target as Target  # Scripts plan a run with this module alone.
 from zmqim.errors import UsageError
 
-P99_MS: Final = 200
-"""A server holds a rate if 99 % of the answers and of the pushes come within this time."""
 ACTION_EVERY_SECONDS: Final = 30
 """An active user acts this often. Like the shares, this is an assumption."""
-GROUP_SIZE: Final = 20
 USER_COUNTS: Final = range(2 * GROUP_SIZE, 100_001, GROUP_SIZE)
 MIX: Final = "mix"
 FULL_PAGE: Final = "full_page"
@@ -60,15 +59,6 @@ class Day(NamedTuple):
     """Actions per second of the mix. With 0, the run finds the highest rate."""
     lasting: float = 0
     """Seconds of full load, after which the run measures the mix again."""
-
-
-class Target(NamedTuple):
-    """A running server on this machine: zmqim or WuKongIM."""
-
-    tcp: list[tuple[str, int]]
-    http: list[tuple[str, int]]
-    key: str
-    pids: dict[str, int]
 
 
 def users_of(text: str) -> int:

@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import asyncio
-import gc
-import resource
 from collections.abc import Callable, Iterable
 from functools import partial
 from itertools import repeat
@@ -13,19 +11,17 @@ from random import Random
 
 import uvloop
 
-from zmqim.bench.day.actions import Action, Users
+from zmqim.bench.day.actions import Users
 from zmqim.bench.day.large_reads import LargeReads
-from zmqim.bench.day.meter import Meter
-from zmqim.bench.day.pace import Pacer, next_rate
-from zmqim.bench.day.plan import ALL_KINDS, KINDS, LARGE_READS, MIX, Day, Target
-from zmqim.bench.day.report import Capacity, Report, Result, capacity_of
-from zmqim.errors import UsageError, ZmqimError
+from zmqim.bench.day.plan import ALL_KINDS, KINDS, LARGE_READS, MIX, Day
+from zmqim.bench.day.report import Capacity, Report, capacity_of
+from zmqim.bench.meter import Meter
+from zmqim.bench.pace import Action, next_rate
+from zmqim.bench.population import prepare_process
+from zmqim.bench.result import Result
+from zmqim.bench.target import Target
 from zmqim.limits import MB
-from zmqim.system.process_limits import raise_soft_limits
 
-SPARE_FILES = 1_000
-"""Open files for HTTP calls and for users who log in for a moment."""
-SETUP_AT_ONCE = 64
 LASTING_FACTOR = 2
 """After the lasting load each try takes this many times as long, because compactions and sealing
 come in waves."""
@@ -35,20 +31,7 @@ def measure_day(day: Day, target: Target, tell: Callable[[str], None]) -> Report
     """Put the day's load on a server, and return the report. `tell` gets lines of progress."""
     users = Users(day.users, target, Random())
     prepare_process(day.users, len(users.people.online))
-    return uvloop.run(_Run(day, users, Meter(target.pids, users), tell).report())
-
-
-def prepare_process(users: int, online: int) -> None:
-    """Prepare this process for the connections of `online` users, or raise UsageError."""
-    raise_soft_limits()
-    files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
-    needed = online + SPARE_FILES
-    if files < needed:
-        raise UsageError(
-            f"{users:,} users need {needed:,} open files, but the limit is {files:,}.",
-            hint=f"Lower --users, or run `ulimit -n {needed}` first.",
-        )
-    gc.set_threshold(50_000, 20, 100)  # A collection in the client would look like a slow server.
+    return uvloop.run(_Run(day, users, Meter(target), tell).report())
 
 
 class _Run:
@@ -78,11 +61,10 @@ class _Run:
     async def _set_up(self) -> None:
         users, people, results = self._users, self._users.people, self._report.kinds
         self._tell(f"registering {len(people.uids):,} users and {len(people.groups):,} groups")
-        await complete(partial(users.register, uid) for uid in people.uids)
-        await complete(partial(users.create_group, *group) for group in people.groups)
+        await users.set_up()
         logins = {uid: partial(users.come_online, uid) for uid in people.online}
         results["login"] = await self._at_full_load("login", logins.values())
-        await complete(login for uid, login in logins.items() if uid not in users.phones)
+        await users.complete(login for uid, login in logins.items() if uid not in users.phones)
         self._tell(f"starting {people.contact_pairs_count:,} conversations")
         first_messages = repeat(users.actions["first"], people.contact_pairs_count)
         results["first"] = await self._at_full_load("first", first_messages)
@@ -108,9 +90,9 @@ class _Run:
     async def _measure_large_reads(self, kind: str) -> None:
         reads = LargeReads(kind, self._users, Random())
         self._tell(f"writing the messages of {len(reads.readers):,} further readers")
-        await complete(partial(self._users.register, uid) for uid in reads.readers)
-        await complete(reads.writes())
-        await complete(partial(reads.wait_until_full, uid) for uid in reads.readers)
+        await self._users.register(reads.readers)
+        await self._users.complete(reads.writes())
+        await self._users.complete(partial(reads.wait_until_full, uid) for uid in reads.readers)
         await self._meter.settle(0)
         result = await self._at_full_load(kind, repeat(reads.read), self._day.seconds)
         self._report.kinds[kind] = result
@@ -120,7 +102,7 @@ class _Run:
     ) -> Result:
         kind = ALL_KINDS[name]
         result = await self._meter.measure(
-            lambda pacer: pacer.at_full_load(actions, kind.at_once, seconds)
+            self._users, lambda pacer: pacer.at_full_load(actions, kind.at_once, seconds)
         )
         self._tell(f"{kind.title}: {result}")
         return result
@@ -139,20 +121,8 @@ class _Run:
         # After 2 % of late answers the p99 is lost, and more load only delays the next try.
         late_max = inf if self._day.rate else 0.02 * rate * seconds
         result = await self._meter.measure(
-            lambda pacer: pacer.at_rate(self._users.actions[MIX], rate, seconds, late_max)
+            self._users,
+            lambda pacer: pacer.at_rate(self._users.actions[MIX], rate, seconds, late_max),
         )
         self._tell(f"the mix, {rate:,} offered: {result}")
         return result
-
-
-async def complete(
-    actions: Iterable[Action], hint: str = "`zmqim status` may show the cause."
-) -> None:
-    """Run actions that the day depends on. Raise ZmqimError if an action fails."""
-    pacer = Pacer()
-    await pacer.at_full_load(actions, SETUP_AT_ONCE)
-    if pacer.failures:
-        raise ZmqimError(
-            f"The users could not be set up: {', '.join(pacer.failures)}.",
-            hint=hint,
-        )

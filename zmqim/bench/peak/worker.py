@@ -1,4 +1,4 @@
-"""One process of the load: ``python -m zmqim.bench.worker``.
+"""One process of the load: ``python -m zmqim.bench.peak.worker``.
 
 The worker reads a `Part` from stdin, opens its connections, and writes ``{"connected": seconds}``
 to stdout. After the next line on stdin it generates load. In the end it writes its `Figures`.
@@ -15,9 +15,9 @@ from time import perf_counter
 import msgspec
 import uvloop
 
-from zmqim.bench.connection import Connection, tail_bytes_of
 from zmqim.bench.histogram import Histogram
-from zmqim.bench.plan import Part, Plan, Shape, targets_of, uid_of
+from zmqim.bench.peak.connection import Connection, tail_bytes_of
+from zmqim.bench.peak.plan import Part, Plan, Shape, targets_of, uid_of
 
 CONNECTS_AT_ONCE = 256
 TICK_SECONDS = 0.001

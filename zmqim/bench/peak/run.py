@@ -9,11 +9,12 @@ from typing import Any, TypeVar
 
 import msgspec
 
-from zmqim.bench.plan import Part, Plan, Shape
-from zmqim.bench.prepare import prepare
-from zmqim.bench.report import report_of
+from zmqim.bench.peak.plan import Part, Plan, Shape
+from zmqim.bench.peak.prepare import prepare
+from zmqim.bench.peak.report import report_of
+from zmqim.bench.peak.worker import DRAIN_SECONDS, LOGIN_SECONDS, Connected, Failed, Figures
 from zmqim.bench.sampling import usages_of
-from zmqim.bench.worker import DRAIN_SECONDS, LOGIN_SECONDS, Connected, Failed, Figures
+from zmqim.bench.target import Target
 from zmqim.errors import DeadlinePassed, ZmqimError
 
 LINE_BYTES_MAX = 64 * 2**20
@@ -22,7 +23,7 @@ fails."""
 FAILED_START = b'{"failed"'
 SHOWN_BYTES = 100
 """Number of bytes of an invalid answer that the error message shows."""
-WORKER_MODULE = "zmqim.bench.worker"
+WORKER_MODULE = "zmqim.bench.peak.worker"
 SLACK_SECONDS = 60.0
 SETTLE_SECONDS = 1.0
 Syncs = Callable[[], tuple[int, int]]
@@ -85,23 +86,18 @@ class Worker:
 
 async def measure(
     plan: Plan,
-    targets: list[tuple[str, int]],
-    api: str,
-    key: str,
-    pids: dict[str, int],
+    target: Target,
     workers_count: int,
     syncs: Syncs,
     tell: Tell,
     gateways: Sequence[str] = (),
 ) -> dict[str, Any]:
-    """Register the users of `plan`, run the plan against the gateways at `targets` (host, port),
-    and return the report. `gateways` has their names in `pids`."""
+    """Register the users of `plan`, run the plan, and return the report. `gateways` names the
+    gateways among the target's processes."""
     tell(f"registering {plan.connections} users")
-    tokens, group_seconds = await prepare(plan, api, key)
+    tokens, group_seconds = await prepare(plan, target)
     await asyncio.sleep(SETTLE_SECONDS)
-    report = await run_plan(
-        plan, targets, tokens, pids, workers_count, syncs, tell, gateways=gateways
-    )
+    report = await run_plan(plan, target, tokens, workers_count, syncs, tell, gateways)
     if plan.shape is Shape.CROWD:
         report["create_seconds"] = round(group_seconds, 2)
     return report
@@ -109,22 +105,21 @@ async def measure(
 
 async def run_plan(
     plan: Plan,
-    targets: list[tuple[str, int]],
+    target: Target,
     tokens: list[str],
-    pids: dict[str, int],
-    workers_count: int,
-    syncs: Syncs,
-    tell: Tell,
+    workers_count: int = 1,
+    syncs: Syncs = lambda: (0, 0),
+    tell: Tell = lambda _: None,
     gateways: Sequence[str] = (),
 ) -> dict[str, Any]:
-    """Run `plan` with users who are registered, and return the report. `pids` are the processes of
-    the server by name, with 0 for a process that does not run. The field `ended` names the
+    """Run `plan` with users who are registered, and return the report. The field `ended` names the
     processes that did not run from the start to the end."""
+    pids = target.pids
     idle = usages_of(pids)
     workers = [await _start(WORKER_MODULE) for _ in range(workers_count)]
     try:
         tell(f"connecting {plan.connections} clients")
-        connect_seconds = await _connect(workers, plan, targets, tokens)
+        connect_seconds = await _connect(workers, plan, target.tcp, tokens)
         tell(f"connected in {connect_seconds:.2f} s; warming up {plan.warmup:g} s")
         loads = {f"load-{number}": each.process.pid for number, each in enumerate(workers, 1)}
         for worker in workers:

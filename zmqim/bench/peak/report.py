@@ -10,9 +10,12 @@ from rich.console import Console
 from rich.table import Table
 
 from zmqim.bench.histogram import Histogram
-from zmqim.bench.plan import Plan, Shape
+from zmqim.bench.peak.plan import Plan, Shape
+from zmqim.bench.peak.worker import Figures
 from zmqim.bench.sampling import Usage
-from zmqim.bench.worker import Figures
+
+FAULTS = ("refused", "unanswered", "lost_connections", "corrupt")
+"""The counts in a report that are 0 if all went well."""
 
 
 def report_of(

@@ -17,12 +17,14 @@ from typing import cast
 import httptools
 import msgspec
 
-from zmqim.bench.connection import VERSION
+from zmqim.bench.target import Target
 from zmqim.errors import WireError
+from zmqim.ids import Channel
 from zmqim.wkproto.codec import ClientCodec
 from zmqim.wkproto.packets import Connack, Connect, Ping, Recv, Recvack, Send, Sendack
 
-CALLS_AT_ONCE = 256
+VERSION = 5
+PERSON, GROUP = 1, 2
 REUSE_SECONDS = 3.0
 """The client closes a connection that was idle for longer, because the server may be closing it."""
 _SUCCESS = 1
@@ -34,6 +36,10 @@ _CLOSED = "lost connection"
 
 class Failure(Exception):
     """An action failed. The report counts the failures by their text."""
+
+    def __init__(self, text: str, answer: bytes = b"") -> None:
+        super().__init__(text)
+        self.answer = answer
 
 
 class _Client(asyncio.Protocol):
@@ -110,11 +116,11 @@ class Phone(_Client):
 class Backend:
     """Makes HTTP calls over connections that stay open, spread over all addresses."""
 
-    def __init__(self, addresses: list[tuple[str, int]], key: str) -> None:
-        self._addresses = cycle(addresses)
-        self._key = key
+    def __init__(self, target: Target) -> None:
+        self._addresses = cycle(target.http)
+        self._key = target.key
         self._idle: deque[_HttpConnection] = deque()
-        self._room = asyncio.Semaphore(CALLS_AT_ONCE)
+        self._room = asyncio.Semaphore(target.calls_at_once)
 
     async def post(self, path: str, **fields: object) -> bytes:
         """Return the body of the answer. Raise Failure unless the status is 200."""
@@ -127,8 +133,30 @@ class Backend:
                 raise
             self._idle.append(connection)
         if status != 200:
-            raise Failure(f"{path} answered {status}")
+            raise Failure(f"{path} answered {status}", body)
         return body
+
+    async def create_group(self, group: str, members: list[str], due: float) -> None:
+        """Create a group with its members."""
+        await self.post("/channel", channel_id=group, channel_type=GROUP, subscribers=members)
+
+    async def register(self, uid: str, token: str, due: float) -> None:
+        """Give a user a token for a phone."""
+        await self.post("/user/token", uid=uid, token=token, device_level=1)
+
+    async def send(
+        self, sender: str, channel: Channel, number: str, payload: bytes, **more: object
+    ) -> None:
+        """Send a message in the name of a user."""
+        await self.post(
+            "/message/send",
+            from_uid=sender,
+            channel_id=channel[1],
+            channel_type=channel[0],
+            client_msg_no=number,
+            payload=payload,
+            **more,
+        )
 
     def close(self) -> None:
         """Close the idle connections."""

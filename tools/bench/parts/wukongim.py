@@ -1,39 +1,21 @@
-"""Start zmqim or WuKongIM as the target of a load."""
+"""Start WuKongIM as the target of a load."""
 
 from __future__ import annotations
 
-import asyncio
 import json
 import urllib.request
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any
+from tempfile import TemporaryDirectory
 
-from tools.bench.parts.reports import checked
-from tools.bench.parts.servers import (
-    on_free_ports,
-    pids_of,
-    start_cluster,
-    started,
-    wait_until,
-)
+from tools.bench.parts.servers import started, wait_until
 from tools.ports import free_ports
-from zmqim.bench.day.plan import Target
-from zmqim.bench.plan import Plan
-from zmqim.bench.run import measure
-from zmqim.commands.bench import target_of
+from zmqim.bench.target import Target
 
 
-def start_zmqim(
-    topology: str, path: str, has_search: bool, stack: ExitStack, folder: Path
-) -> Target:
-    """Start a shipped topology on free ports. `path` is the PYTHONPATH with the build."""
-    text = on_free_ports(topology) + ("\n[search]\n" if has_search else "")
-    return target_of(start_cluster(text, path, stack, folder))
-
-
-def start_wukongim(program: Path, nodes: int, stack: ExitStack, folder: Path) -> Target:
+def start_wukongim(program: Path, nodes: int, stack: ExitStack) -> Target:
     """Start a cluster of WuKongIM with `nodes` nodes, which is its default but for the ports."""
+    folder = Path(stack.enter_context(TemporaryDirectory(prefix="zmqim-bench-")))
     buses, tcp, http, ws = (free_ports(nodes) for _ in range(4))
     running = {}
     for node in range(nodes):
@@ -69,7 +51,7 @@ def start_wukongim(program: Path, nodes: int, stack: ExitStack, folder: Path) ->
         [("127.0.0.1", port) for port in tcp],
         [("127.0.0.1", port) for port in http],
         "",
-        pids_of(folder),
+        {name: process.pid for name, process in running.items()},
     )
 
 
@@ -90,20 +72,3 @@ def is_ready(api: str) -> bool:
     except OSError:
         return False
     return all(node.get("api_server_addr") for node in nodes)
-
-
-def loaded(target: Target, plan: Plan) -> dict[str, Any]:
-    """Put the load of a plan on a server, and return the report."""
-    host, port = target.http[0]
-    api = f"http://{host}:{port}"
-    load = measure(plan, target.tcp, api, target.key, target.pids, 1, no_syncs, quiet)
-    return checked(asyncio.run(load))
-
-
-def no_syncs() -> tuple[int, int]:
-    """Return no counts of syncs, because only zmqim has them."""
-    return 0, 0
-
-
-def quiet(text: str) -> None:
-    """Print nothing. The rounds have their own lines."""

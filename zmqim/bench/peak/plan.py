@@ -6,7 +6,7 @@ from enum import StrEnum
 
 from msgspec import Struct
 
-UID_PREFIX = "bench"
+from zmqim.bench.people import UID_PREFIX
 
 
 class Shape(StrEnum):

@@ -4,18 +4,19 @@ from __future__ import annotations
 
 import asyncio
 from collections import Counter
-from collections.abc import Iterable
+from collections.abc import Awaitable, Callable, Iterable
 from math import inf, sqrt
 from random import Random
 from time import perf_counter
 
 import msgspec
 
-from zmqim.bench.day.actions import Action
-from zmqim.bench.day.clients import Failure
-from zmqim.bench.day.plan import P99_MS
+from zmqim.bench.clients import Failure
 from zmqim.bench.histogram import Histogram
+from zmqim.errors import ZmqimError
 
+P99_MS = 200
+"""A server holds a rate if 99 % of the answers and of the pushes come within this time."""
 ACTION_SECONDS_MAX = 20
 """Maximum time for one action of the load generator. When reached: the action counts as failed."""
 UNDER_WAY_MAX = 10_000
@@ -28,16 +29,22 @@ RATE_STEP = 1.2
 RATE_PRECISION = 1.06
 TIMER_SECONDS = 0.001
 """The resolution of uvloop's timers. Shorter sleeps would spin."""
+SETUP_AT_ONCE = 64
+SETUP_HINT = "`zmqim status` may show the cause."
+Action = Callable[[float], Awaitable[None]]
+"""Takes the time at which the action was due, and raises Failure if the action fails."""
 
 
 class Pacer:
     """Runs the actions of one measurement, and counts their times and failures."""
 
-    def __init__(self) -> None:
+    def __init__(self, action_seconds_max: float = ACTION_SECONDS_MAX) -> None:
         self.times = Histogram()
         self.failures: Counter[str] = Counter()
         self.late_count = 0
         self.last_answer_at = 0.0
+        self._action_seconds_max = action_seconds_max
+        self._last_refusal = b""
         self._failures_in_a_row = 0
 
     async def at_full_load(
@@ -74,15 +81,38 @@ class Pacer:
                 while (wait := min(due, end) - perf_counter()) > 0:
                     await asyncio.sleep(max(wait, TIMER_SECONDS))
 
+    async def at_intervals(self, actions: Iterable[Action], per_second: float) -> None:
+        """Start the actions at even intervals, whether earlier actions have ended or not."""
+        began = perf_counter()
+        async with asyncio.TaskGroup() as group:
+            for number, action in enumerate(actions):
+                due = began + number / per_second
+                await asyncio.sleep(due - perf_counter())
+                group.create_task(self._run(action, due))
+
+    async def complete(
+        self, actions: Iterable[Action], at_once: int = SETUP_AT_ONCE, hint: str = SETUP_HINT
+    ) -> None:
+        """Run actions that a load depends on. Raise ZmqimError if an action fails."""
+        await self.at_full_load(actions, at_once)
+        if self.failures:
+            text = f"The users could not be set up: {', '.join(self.failures)}."
+            if self._last_refusal:
+                text += f" The last answer: {self._last_refusal.decode(errors='replace')}"
+            raise ZmqimError(text, hint=hint)
+
     async def _run(self, action: Action, due: float) -> None:
         try:
-            async with asyncio.timeout(ACTION_SECONDS_MAX):
+            async with asyncio.timeout(self._action_seconds_max):
                 await action(due)
         except TimeoutError:
             self._fail("no answer")
         except msgspec.DecodeError:
             self._fail("invalid answer")
-        except (Failure, OSError) as error:
+        except Failure as error:
+            self._last_refusal = error.answer or self._last_refusal
+            self._fail(str(error))
+        except OSError as error:
             self._fail(str(error))
         else:
             self.last_answer_at = perf_counter()

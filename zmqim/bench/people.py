@@ -11,9 +11,8 @@ from collections.abc import Iterator
 from itertools import cycle
 from random import Random
 
-from zmqim.bench.day.plan import GROUP_SIZE
-from zmqim.bench.plan import UID_PREFIX
-
+UID_PREFIX = "bench"
+GROUP_SIZE = 20
 CONTACTS_ON_EACH_SIDE = 5
 AWAY_EVERY = 10
 _DISTANCES = [one for one in range(-CONTACTS_ON_EACH_SIDE, CONTACTS_ON_EACH_SIDE + 1) if one]

@@ -3,16 +3,16 @@
 from __future__ import annotations
 
 import asyncio
-import re
 from collections import defaultdict
 from collections.abc import Awaitable, Callable
 from time import perf_counter, process_time
-from typing import Protocol
 
-from zmqim.bench.day.messages import Arrivals
-from zmqim.bench.day.pace import Pacer
-from zmqim.bench.day.report import Result
-from zmqim.bench.sampling import Usage, children_of, usages_of
+from zmqim.bench.messages import Arrivals
+from zmqim.bench.pace import Pacer
+from zmqim.bench.population import Population
+from zmqim.bench.result import Result
+from zmqim.bench.sampling import Usage, kind_of, usages_of, with_indexers
+from zmqim.bench.target import Target
 from zmqim.errors import ZmqimError
 
 PUSH_SECONDS_MAX = 15
@@ -24,29 +24,23 @@ BUSY_CORES = 0.2
 """A server is busy while it uses this much more than before the load."""
 
 
-class Receivers(Protocol):
-    """The users of a run, who note each push."""
-
-    arrivals: Arrivals
-
-
 class Meter:
     """Watches the processes of a server, and the indexers that its storages have started."""
 
-    def __init__(self, pids: dict[str, int], users: Receivers) -> None:
-        self._users = users
-        indexers = children_of(set(pids.values()))
-        self._pids = pids | {f"indexer-{number}": pid for number, pid in enumerate(indexers, 1)}
+    def __init__(self, target: Target) -> None:
+        self.pids = with_indexers(target.pids)
+        self._target = target
 
-    async def measure(self, load: Callable[[Pacer], Awaitable[None]]) -> Result:
-        """Run a load, and return its result."""
-        idle_cores = await self._cores()
-        pacer = Pacer()
-        arrivals = self._users.arrivals = Arrivals()
+    async def measure(self, users: Population, load: Callable[[Pacer], Awaitable[None]]) -> Result:
+        """Run a load of these users, and return its result."""
+        idle_cores = await self._cores_by_kind(LOOK_SECONDS)
+        pacer = users.new_pacer()
+        arrivals = users.arrivals = Arrivals()
         before, client_before, began = self.usages(), process_time(), perf_counter()
         await load(pacer)
         answered = perf_counter()
-        while arrivals.awaited and perf_counter() < answered + PUSH_SECONDS_MAX:
+        deadline = answered + PUSH_SECONDS_MAX * self._target.slower
+        while arrivals.awaited and perf_counter() < deadline:
             await asyncio.sleep(LOOK_SECONDS / 10)
         # A server may answer first and push later. The wait for a failed action does not count,
         # because one timeout would decide the rate of a short load.
@@ -64,7 +58,7 @@ class Meter:
             push_p99_ms=arrivals.push_times.percentile_ms(99),
             processor_us={
                 kind: round(max(seconds - idle_cores[kind] * idle_seconds, 0) * to_us, 1)
-                for kind, seconds in self._seconds_since(before).items()
+                for kind, seconds in self.seconds_since(before).items()
             },
             client_us=round((process_time() - client_before) * to_us, 1),
             messages_read=arrivals.messages_read,
@@ -73,8 +67,8 @@ class Meter:
 
     def usages(self) -> dict[str, Usage]:
         """Return the usage of each process. Raise ZmqimError if a process has ended."""
-        usages = usages_of(self._pids)
-        if ended := sorted(self._pids.keys() - usages.keys()):
+        usages = usages_of(self.pids)
+        if ended := sorted(self.pids.keys() - usages.keys()):
             raise ZmqimError(
                 f"{', '.join(ended)} ended, so the figures would be wrong.",
                 hint="The server's log may show the cause.",
@@ -83,18 +77,24 @@ class Meter:
 
     async def settle(self, idle_cores: float) -> None:
         """Wait until the server uses hardly more than `idle_cores`."""
+        busy_cores = idle_cores + BUSY_CORES * self._target.size / self._target.slower
         for _ in range(round(SETTLE_SECONDS_MAX / LOOK_SECONDS)):
-            if sum((await self._cores()).values()) < idle_cores + BUSY_CORES:
+            if await self.cores(LOOK_SECONDS) < busy_cores:
                 return
 
-    async def _cores(self) -> dict[str, float]:
-        before, began = self.usages(), perf_counter()
-        await asyncio.sleep(LOOK_SECONDS)
-        seconds = perf_counter() - began
-        return {kind: used / seconds for kind, used in self._seconds_since(before).items()}
+    async def cores(self, seconds: float) -> float:
+        """Return the cores that the server uses in the next `seconds`."""
+        return sum((await self._cores_by_kind(seconds)).values())
 
-    def _seconds_since(self, before: dict[str, Usage]) -> dict[str, float]:
+    def seconds_since(self, before: dict[str, Usage]) -> dict[str, float]:
+        """Return the processor time since an earlier call of `usages`, by kind of process."""
         used: dict[str, float] = defaultdict(float)
         for name, usage in self.usages().items():
-            used[re.sub(r"[-.\d]+$", "", name)] += usage.cpu_seconds - before[name].cpu_seconds
+            used[kind_of(name)] += usage.cpu_seconds - before[name].cpu_seconds
         return used
+
+    async def _cores_by_kind(self, seconds: float) -> dict[str, float]:
+        before, began = self.usages(), perf_counter()
+        await asyncio.sleep(seconds)
+        passed = perf_counter() - began
+        return {kind: used / passed for kind, used in self.seconds_since(before).items()}

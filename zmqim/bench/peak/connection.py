@@ -14,15 +14,15 @@ from struct import Struct
 from time import perf_counter
 from typing import TYPE_CHECKING, cast
 
+from zmqim.bench.clients import VERSION
 from zmqim.errors import WireError
 from zmqim.wkproto.codec import ClientCodec
 from zmqim.wkproto.packets import Connack, Connect, Recv, Send
 
 if TYPE_CHECKING:
-    from zmqim.bench.worker import Load
+    from zmqim.bench.peak.worker import Load
 
 CHECK_EVERY = 256
-VERSION = 5
 _RECVACK_HEAD = b"\x60\x0c"
 _SENDACK, _RECV, _PONG, _DISCONNECT = 4, 5, 8, 9
 _CLIENT_SEQ_AT = 8

@@ -1,0 +1,1 @@
+"""The shapes `person`, `group`, `crowd` and `idle`: worker processes that only send."""
