@@ -12,8 +12,8 @@ Options:
 
 Without TOPOLOGY, the command checks the cluster that runs on the data folder: the time of a write
 to the disk, free space, memory, open files, the clock, the versions, the secrets, the file store,
-and the network and the clocks between the hosts. It writes to the disk for a second, which makes
-the cluster a little slower.
+and the round trips and the clocks between the hosts. It writes to the disk for a second, which
+makes the cluster a little slower.
 
 With TOPOLOGY, the command checks this machine before the first start of this cluster.
 
@@ -45,7 +45,7 @@ CLOCK: Final = "clock"
 ROUNDS: Final = 5
 """Number of questions to each other host. The fastest answer counts."""
 ANSWER_MS_MAX: Final = 20.0
-"""Another host should answer within this time, because a message waits for several answers."""
+"""The round trip to another host should be below this time, because a message waits for two."""
 CLOCK_MS_MAX: Final = 500
 """Maximum difference between the clocks of two hosts."""
 
@@ -195,7 +195,7 @@ def check_host(host: str, name: str, took_ms: float | None, ahead_ms: float) -> 
             f"Check whether {name} runs, and whether the network and the firewalls let this host"
             f" reach it.",
         )
-    found = f"{name} answers in {took_ms:.1f} ms, clocks differ by {abs(ahead_ms):.0f} ms"
+    found = f"round trip to {name} {took_ms:.1f} ms, clocks differ by {abs(ahead_ms):.0f} ms"
     if abs(ahead_ms) > CLOCK_MS_MAX:
         place = "ahead of" if ahead_ms > 0 else "behind"
         seconds = abs(ahead_ms) / 1_000
@@ -205,8 +205,9 @@ def check_host(host: str, name: str, took_ms: float | None, ahead_ms: float) -> 
         )
     elif took_ms > ANSWER_MS_MAX:
         change = (
-            f"Each message waits for {host} if both hosts have its replicas: connect them by a"
-            " faster network, or give the processes there more processor time."
+            f"The round trip to {host} is above {ANSWER_MS_MAX:.0f} ms, and a message can wait for"
+            " two round trips: connect the hosts by a faster network, or give the processes there"
+            ' more processor time. See "The network" in docs/operate/sizing.md.'
         )
     else:
         change = ""

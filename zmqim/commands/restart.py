@@ -33,6 +33,7 @@ from zmqim.formats.toml_tables import did_you_mean
 from zmqim.formats.words import listed
 from zmqim.ids import gateway_of
 from zmqim.node.cluster import Running, ask_all, running_cluster
+from zmqim.node.status.partition_problems import named
 from zmqim.node.supervising.supervision import STOP_ORDER, Condition
 from zmqim.node.supervising.supervisor import RENEW, restart_question
 from zmqim.ring.partitions import ranges
@@ -131,7 +132,7 @@ def _wait_until_replicated(running: Running, name: str, seconds: float) -> None:
     """Return once all processes are alive and all partitions are fully replicated, so that the
     process `name` may restart. Raise a ZmqimError if that takes too long."""
     deadline = time.monotonic() + seconds
-    while problem := _missing(running):
+    while problem := _missing(ask_all(running), name):
         if time.monotonic() > deadline:
             raise DeadlinePassed(
                 f"Stopped before the restart of {name}: {problem}.",
@@ -140,9 +141,8 @@ def _wait_until_replicated(running: Running, name: str, seconds: float) -> None:
         time.sleep(PARTITIONS_LOOK_SECONDS)
 
 
-def _missing(running: Running) -> str:
-    """Return what the cluster lacks now, as far as this host knows; empty if it lacks nothing."""
-    found = ask_all(running)
+def _missing(found: Mapping[str, Any], name: str) -> str:
+    """Return why the process `name` may not restart with the status `found`; empty if it may."""
     away = [one for one in found["processes"] if one["state"] != "alive"]
     if away:
         return ", ".join(f"{one['name']} is {one['state']}" for one in away)
@@ -152,7 +152,12 @@ def _missing(running: Running) -> str:
     numbers = [one for one in short if isinstance(one, int)]
     if numbers:
         return f"not fully replicated: partitions {ranges(numbers)}"
-    return "the meta group is not fully replicated" if short else ""
+    if short:
+        return "the meta group is not fully replicated"
+    # Only a storage takes a replica away. A host without one may be unable to ask the leaders.
+    is_storage = any(one["name"] == name for one in found["storages"])
+    unknown = [one["id"] for one in live if one["fully_replicated"] is None]
+    return f"no leader reports the replicas of {named(unknown)}" if unknown and is_storage else ""
 
 
 def _has_stopped(partition: Mapping[str, Any]) -> bool:

@@ -13,7 +13,8 @@ Options:
   --watch       Show everything again each second, until Ctrl-C.
   --json        For programs: {"processes": [{"name", "role", "pid", "state", "host", "version"}],
                 "feature_level": the level of the cluster,
-                "partitions": [{"id", "leader", "term", "voters": [{"name", "match_lag", "state"}],
+                "partitions": [{"id", "leader", "term", "voters": [{"name", "match_lag", "state",
+                "catching_up", "lag_bytes", "snapshot_bytes", "segments_lacking"}],
                 "learners", "replicas_wanted", "serving", "fully_replicated", "known_by",
                 "stopped": [{"name", "entry", "operation", "error"}]}],
                 "storages": [{"name", "leads", "leads_away", "follows", "learns", "lag_max"}],
@@ -25,7 +26,7 @@ supervisor knows the state until the process is ready. After that, and for proce
 the state is what the processes of this host see by gossip.
 
 A partition is fully replicated if it has as many voters as the topology wants, and each of them
-stores new entries and lacks fewer than 1,000 old ones. The command also asks the storages of other
+has all data but the entries of the last 2 seconds. The command also asks the storages of other
 hosts. If one does not answer, a note names the partitions of which this host knows too little.
 Gateways and routers report their problems only on their own host, so run --check on every host.
 
@@ -211,7 +212,9 @@ def _partitions(partitions: Iterable[Mapping[str, Any]]) -> Table:
 def _replica(replica: Mapping[str, Any]) -> Text:
     lag = replica["match_lag"]
     behind = f" -{lag:,}" if lag else ""
-    return Text.assemble(replica["name"], " ", _coloured(replica["state"]), behind)
+    is_late = replica["catching_up"] and replica["state"] == "replicating"
+    state = Text("catching up", "yellow") if is_late else _coloured(replica["state"])
+    return Text.assemble(replica["name"], " ", state, behind)
 
 
 def summary(found: Mapping[str, Any]) -> list[str]:

@@ -13,6 +13,7 @@ from typing import Any, Final
 import orjson
 
 from zmqim.errors import DeadlinePassed, NotRunning, ZmqimError
+from zmqim.limits import CONTROL_ANSWER_MS
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import QUESTION
 from zmqim.node.control import SUPERVISOR, ask
@@ -26,6 +27,11 @@ from zmqim.topology import Topology, load
 HANDOVER_SECONDS_MAX: Final = 15.0
 """Maximum time for which a question waits while `zmqim up` changes to the installed version. When
 reached: the supervisor counts as silent."""
+WAY_MS_MAX: Final = 4_000
+"""Maximum further time that a storage on a distant host gets for its status. When reached: a note
+names the partitions that the storage leads."""
+_ROUND_TRIPS: Final = 8
+"""Number of round trips for a new connection with its handshake, a question and a long answer."""
 _LOOK_SECONDS: Final = 0.05
 
 
@@ -137,16 +143,20 @@ class Running:
         answer."""
         return ask(self.folder.run, name, "status")
 
-    def storages_elsewhere(self, alive: Collection[str]) -> dict[str, dict[str, Any]]:
+    def storages_elsewhere(
+        self, alive: Collection[str], round_trip_ms: int = 0
+    ) -> dict[str, dict[str, Any]]:
         """Return the answer to `status` of each storage on another host. Storages that do not
         answer are missing. A storage in `alive` gets the full time for its answer."""
         storages = self.topology().storages if self.host else ()
         names = [one.name for one in storages if one.host != self.host]
         if not names:
             return {}
+        way_ms = min(_ROUND_TRIPS * round_trip_ms, WAY_MS_MAX)
+        seconds = (CONTROL_ANSWER_MS + way_ms) / 1_000
         try:
             with self.bus() as bus:
-                answers = bus.ask("status", names=names, awaited=alive)
+                answers = bus.ask("status", names=names, seconds=seconds, awaited=alive)
         except NotRunning:
             return {}
         return {name: answer for name, answer in answers.items() if "partitions" in answer}
@@ -198,10 +208,17 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     also the storages of all other hosts."""
     supervisor = cluster.supervisor()
     answers, silent = cluster.answers(supervisor)
-    elsewhere = cluster.storages_elsewhere(seen_alive(answers)) if is_whole else {}
+    elsewhere = ask_other_hosts(cluster, answers) if is_whole else {}
     found = merged(cluster.topology(), cluster.host, supervisor, answers, silent, elsewhere)
     details = {name: with_reach_problems(name, answer) for name, answer in answers.items()}
     return {**found, "details": details}
+
+
+def ask_other_hosts(cluster: Running, here: Mapping[str, Any]) -> dict[str, dict[str, Any]]:
+    """Return the answers of the storages of other hosts. The answers of this host, `here`, say
+    which storages are alive, and how far away they are."""
+    trips = [ms for one in here.values() for ms in one.get("round_trips_ms", {}).values()]
+    return cluster.storages_elsewhere(seen_alive(here), max(trips, default=0))
 
 
 def running_cluster(data: str | Path) -> Running:

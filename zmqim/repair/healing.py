@@ -18,10 +18,10 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 from zmqim.errors import DamagedData, ZmqimError
-from zmqim.node.cluster import Running
+from zmqim.node.cluster import Running, ask_other_hosts
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
-from zmqim.node.status.summary import merged
+from zmqim.node.status.partitions import partitions_of
 from zmqim.repair.checks.damage import Damage, Progress
 from zmqim.repair.checks.journal import check_journal
 from zmqim.repair.checks.segment_checks import check_segments
@@ -318,14 +318,13 @@ def _is_whole(path: Path) -> bool:
 
 
 def _is_replicated(cluster: Running, partition: int | None) -> bool:
+    """Return True if no replica of the partition lacks more than its damaged segments."""
     try:
-        supervisor = cluster.supervisor()
-        answers, silent = cluster.answers(supervisor)
+        answers, _ = cluster.answers(cluster.supervisor())
+        answers |= ask_other_hosts(cluster, answers)
     except ZmqimError:
         return False
-    found = merged(cluster.topology(), cluster.host, supervisor, answers, silent)
-    # Only the host of the partition's leader knows whether a replica is missing.
-    return any(
-        one["id"] == partition and one["fully_replicated"] is not False
-        for one in found["partitions"]
-    )
+    topology = cluster.topology()
+    storages = {one.name for one in topology.storages}
+    found = partitions_of(topology.partitions, storages, answers, storages - answers.keys())
+    return any(one.id == partition and one.is_up_to_date for one in found)

@@ -59,7 +59,9 @@ from zmqim.replicated.view import RowView
 from zmqim.ring.document import RingDocument, StorageLike, ring_of
 from zmqim.segments.segment import Segment
 from zmqim.segments.source import NO_SEGMENTS, SegmentSource
+from zmqim.storage.cluster.due_entries import DueEntries
 from zmqim.storage.cluster.meta_group import MetaGroup, Registry, boot_request
+from zmqim.storage.cluster.round_trips import RoundTrips
 from zmqim.storage.cluster.status import GroupStatus, error_sentence, status_of
 from zmqim.storage.effects import Effect, WriteJournal, WriteState
 from zmqim.storage.follower_backlog import FollowerBacklog
@@ -217,6 +219,8 @@ class StorageCore:
             self.partitions, self.multi_raft, journal, sizes.entries_kept
         )
         self._leader_hints = LeaderHints()
+        self._due_entries = DueEntries(self.multi_raft.cores)
+        self.round_trips = RoundTrips()
         self.damages: list[SegmentDamaged] = []
         """Damage that applying entries has met, for the auditor."""
         self._counters = dict.fromkeys(_COUNTED, 0)
@@ -243,6 +247,7 @@ class StorageCore:
             self.dispatcher.router_down(name)
         else:
             self.multi_raft.peer_down(now, name)
+            self.round_trips.forget(name)
             if self.registry.has_left(name):
                 self.multi_raft.peers.forget(name)
             self._birth.unlinked(name)
@@ -393,10 +398,10 @@ class StorageCore:
         for number in sorted(self.multi_raft.cores):
             replica, wanted = self.held_replicas.replica(number), self.registry.wanted_of(number)
             assert replica is not None
-            status = status_of(self.multi_raft, now, number, self._id_of(replica), wanted)
-            if replica.stop is not None:
-                entry, operation, error = replica.stop
-                status["stop"] = {"entry": entry, "operation": operation, "error": error}
+            due = self._due_entries.last(number)
+            status = status_of(self.multi_raft, now, replica, self._id_of(replica), wanted, due)
+            if number in self.snapshot_receiver.partitions:
+                status["snapshot_bytes"] = self.snapshot_receiver.arrived(number)
             found.append(status)
         return found
 
@@ -458,6 +463,7 @@ class StorageCore:
         self._deliver_inbox(now, turn.wall_ms, effects)
         effects += self.comparison.turn()
         self.multi_raft.tick(now, turn.wall_ms)
+        self._due_entries.tick(now)
         turn.stamp = self.multi_raft.peers.stamp(now, turn.wall_ms)
 
     def _propose(self, turn: _Turn) -> None:
@@ -488,7 +494,9 @@ class StorageCore:
         turn.partitions, turn.meta = self._take_touched()
         turn.replicas = {**turn.partitions, **turn.meta}
         effects += [Send(to, appends) for to, appends in self.multi_raft.early(now, turn.replicas)]
-        effects += [Send(to, beat) for to, beat in self.multi_raft.rounds(now, wall_ms)]
+        for name, beat in self.multi_raft.rounds(now, wall_ms):
+            effects.append(Send(name, beat))
+            self.round_trips.sent(now, name, beat.round)
         self.snapshot_sender.note(turn.replicas.values())
 
     def _persist(self, turn: _Turn) -> None:
@@ -579,6 +587,7 @@ class StorageCore:
                     self.mender.received(source, message)
                 case NodeHeartbeatEcho():
                     multi_raft.echo(now, source, message)
+                    self.round_trips.echoed(now, source, message.round)
                 case _:
                     self.registry.receive(now, wall_ms, source, message)
 

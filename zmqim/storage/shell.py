@@ -520,6 +520,7 @@ class _Shell:
             "problems": problems,
             "notes": remarks,
             "partitions": self._core.statuses(now_ms()),
+            "round_trips_ms": self._core.round_trips.known(now_ms()),
             "changes": progress(self._core, self._endpoint),
             "journal_syncs": counters["journal_syncs"],
             "journal_entries": counters["journal_entries"],

@@ -243,6 +243,14 @@ HELP: Final = {
     "`replicas` in the topology.",
     "problems": "Problems that `zmqim status` shows on this host.",
     "process_up": "1 if the process serves, 0 if it does not.",
+    "replicas_catching_up": "Replicas on the storage that are catching up with a leader on this "
+    "host.",
+    "replica_lag_bytes": "About the size of the log entries that the storage lacks, as far as the "
+    "leaders on this host know.",
+    "replica_snapshot_bytes": "Bytes that have arrived of the snapshots that the storage is "
+    "receiving. Only its own host knows them.",
+    "round_trip_seconds": "Shortest time from a heartbeat of `node` to the answer of `storage`, "
+    "among the last 16.",
     "replica_lag_entries": "Log entries that the storage's replica furthest behind lacks, as far "
     "as this host knows.",
 }

@@ -9,9 +9,9 @@ NAMES = ("storage-1", "storage-2", "storage-3")
 Answers = dict[str, dict[str, Any]]
 
 
-def voter(name: str, state: str = "replicating", lag: int = 0) -> dict[str, Any]:
+def voter(name: str, state: str = "replicating", lag: int = 0, **more: Any) -> dict[str, Any]:
     """Return the entry of a voter in the answer of its leader."""
-    return {"name": name, "replica": 1, "match_lag": lag, "state": state}
+    return {"name": name, "replica": 1, "match_lag": lag, "state": state, **more}
 
 
 def leads(partition: int | str, name: str, term: int = 1, **changes: Any) -> dict[str, Any]:

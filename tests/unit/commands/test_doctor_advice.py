@@ -41,7 +41,7 @@ def test_a_clock_that_nobody_sets_needs_a_change() -> None:
         (2.0, 100.0, ""),
         (2.0, 3_200.0, "The clock of right is 3.2 s ahead of the clock of this host"),
         (2.0, -900.0, "The clock of right is 0.9 s behind the clock of this host"),
-        (45.0, 0.0, "Each message waits for right"),
+        (45.0, 0.0, "The round trip to right is above 20 ms"),
         (None, 0.0, "Check whether storage-2 runs"),
     ],
 )

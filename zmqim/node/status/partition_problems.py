@@ -10,8 +10,10 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
+from math import ceil
 
 from zmqim.formats.words import listed
+from zmqim.limits import KB, MB
 from zmqim.node.status.partitions import META, Partition, Replica, Source
 
 NAMED_MAX = 5
@@ -53,6 +55,7 @@ def problems(partitions: Sequence[Partition], around: Surroundings) -> list[str]
         *_not_serving(partitions),
         *_short(partitions, around),
         *_damaged(partitions),
+        *_lacking_segments(partitions),
         *_behind(partitions),
         *_joining(partitions),
         *_unsure(partitions),
@@ -181,6 +184,18 @@ def _damaged(partitions: Sequence[Partition]) -> list[str]:
     return sentences
 
 
+def _lacking_segments(partitions: Sequence[Partition]) -> list[str]:
+    found: dict[str, list[int | str]] = {}
+    for one in partitions:
+        for voter in one.voters:
+            if voter.segments_lacking:
+                found.setdefault(voter.name, []).append(one.id)
+    return [
+        f"{name} waits for good copies of damaged segments of {named(ids)}."
+        for name, ids in sorted(found.items())
+    ]
+
+
 def _behind(partitions: Sequence[Partition]) -> list[str]:
     found: dict[str, list[Replica]] = {}
     for one in partitions:
@@ -201,12 +216,24 @@ def _joining(partitions: Sequence[Partition]) -> list[str]:
 
 
 def _way(replicas: Sequence[Replica]) -> str:
-    """Return, for example, ``5 partitions, 120,000 entries behind (2 by snapshot)``."""
+    """Return, for example, ``5 partitions, 120,000 entries behind (about 30.5 MB)``."""
     lag = sum(replica.match_lag or 0 for replica in replicas)
     snapshots = sum(replica.state == "snapshot" for replica in replicas)
-    by_snapshot = f" ({snapshots:,} by snapshot)" if snapshots else ""
+    sizes = [replica.lag_bytes for replica in replicas]
+    size = 0 if None in sizes else sum(filter(None, sizes))
+    arrived = sum(replica.snapshot_bytes for replica in replicas)
+    if snapshots and arrived:
+        more = f" ({snapshots:,} by snapshot, of which {_size(arrived)} have arrived)"
+    elif snapshots:
+        more = f" ({snapshots:,} by snapshot)"
+    else:
+        more = f" (about {_size(size)})" if size else ""
     entries = "1 entry" if lag == 1 else f"{lag:,} entries"
-    return f"{_count(len(replicas), 'partition')}, {entries} behind{by_snapshot}"
+    return f"{_count(len(replicas), 'partition')}, {entries} behind{more}"
+
+
+def _size(size: int) -> str:
+    return f"{size / MB:,.1f} MB" if size >= MB else f"{ceil(size / KB):,} KB"
 
 
 def _unsure(partitions: Sequence[Partition]) -> list[str]:

@@ -14,8 +14,8 @@ from enum import StrEnum
 from typing import Any
 
 CAUGHT_UP_ENTRIES_MAX = 1_000
-"""Maximum number of entries that a voter may lack and still count as a complete copy. When reached:
-`zmqim status` says that it is catching up."""
+"""Maximum number of new entries that a voter may lack and still count as a complete copy. When
+reached: `zmqim status` says that it is catching up."""
 
 
 META = "meta"
@@ -42,15 +42,31 @@ class Replica:
     """The state as the partition's leader sees it, or else the replica's own state."""
     match_lag: int | None
     """Number of missing entries; None if the partition's leader does not report."""
+    lag_bytes: int | None = None
+    """About the size of the missing entries; None if it is unknown."""
+    is_late: bool = False
+    """True if the replica lacks more than the entries of the last moments."""
+    snapshot_bytes: int = 0
+    """Bytes that have arrived of the snapshot that is on its way."""
+    segments_lacking: int = 0
+    """Number of segments that are damaged here, but not on all voters."""
 
     @property
     def is_behind(self) -> bool:
-        """True if the replica lacks too many entries to count as a full copy."""
-        is_far = self.match_lag is not None and self.match_lag >= CAUGHT_UP_ENTRIES_MAX
+        """True if the replica is catching up, and does not count as a complete copy yet."""
+        is_far = self.is_late or (self.match_lag or 0) >= CAUGHT_UP_ENTRIES_MAX
         return self.state == "snapshot" or (is_far and self.state in ("replicating", "probing"))
 
     def to_json(self) -> dict[str, Any]:
-        return {"name": self.name, "match_lag": self.match_lag, "state": self.state}
+        return {
+            "name": self.name,
+            "match_lag": self.match_lag,
+            "state": self.state,
+            "catching_up": self.is_behind,
+            "lag_bytes": self.lag_bytes,
+            "snapshot_bytes": self.snapshot_bytes,
+            "segments_lacking": self.segments_lacking,
+        }
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,13 +97,20 @@ class Partition:
 
     @property
     def fully_replicated(self) -> bool | None:
-        """True if there are enough voters and all of them are up to date. None if this
-        host does not know."""
+        """True if there are enough voters, and none of them lacks data. None if this host does not
+        know."""
+        return not any(voter.segments_lacking for voter in self.voters) and self.is_up_to_date
+
+    @property
+    def is_up_to_date(self) -> bool | None:
+        """True if there are enough voters, and each has the rows and the log. None if this host
+        does not know."""
         if self.source is not Source.LEADER:
             return None if self.leader or self.source is Source.NOBODY else False
         assert self.wanted is not None, "a leader knows it"
         return len(self.voters) >= self.wanted and all(
-            voter.state in _STORING and not voter.is_behind for voter in self.voters
+            voter.state in _STORING and not voter.is_behind and voter.name not in self.damaged
+            for voter in self.voters
         )
 
     def to_json(self) -> dict[str, Any]:
@@ -125,7 +148,8 @@ def partitions_of(
         return ()
     ids: list[int | str] = [*range(count), *([META] if META in told else [])]
     return tuple(
-        _with_stops(_partition(one, told.get(one, []), ended), told.get(one, [])) for one in ids
+        _with_own_reports(_partition(one, told.get(one, []), ended), told.get(one, []))
+        for one in ids
     )
 
 
@@ -133,22 +157,32 @@ _Told = tuple[str, Mapping[str, Any]]
 """A storage, and its report about its own replica."""
 
 
-def _with_stops(partition: Partition, told: Sequence[_Told]) -> Partition:
-    """Mark the stopped replicas. Their leader cannot tell them from damaged ones."""
+def _with_own_reports(partition: Partition, told: Sequence[_Told]) -> Partition:
+    """Add the facts that only each replica itself knows. For example, a leader cannot tell a
+    stopped replica from a damaged one."""
+    reports = dict(told)
     stopped = tuple(StoppedReplica(name, **one["stop"]) for name, one in told if "stop" in one)
-    if not stopped:
-        return partition
     names = {one.name for one in stopped}
 
-    def marked(replicas: Iterable[Replica]) -> tuple[Replica, ...]:
-        return tuple(
-            replace(one, state="stopped") if one.name in names else one for one in replicas
+    def damaged_segments(replica: Replica) -> Sequence[int]:
+        return list(reports.get(replica.name, {}).get("damaged_segments", ()))
+
+    def completed(replica: Replica) -> Replica:
+        return replace(
+            replica,
+            state="stopped" if replica.name in names else replica.state,
+            snapshot_bytes=reports.get(replica.name, {}).get("snapshot_bytes", 0),
+            # No wait brings back a segment that is damaged everywhere. The auditor reports it.
+            segments_lacking=sum(
+                any(number not in damaged_segments(voter) for voter in partition.voters)
+                for number in damaged_segments(replica)
+            ),
         )
 
     return replace(
         partition,
-        voters=marked(partition.voters),
-        learners=marked(partition.learners),
+        voters=tuple(map(completed, partition.voters)),
+        learners=tuple(map(completed, partition.learners)),
         damaged=partition.damaged - names,
         stopped=stopped,
     )
@@ -195,6 +229,9 @@ def _led(
                 one["name"],
                 "down" if one["name"] in ended else one["state"],
                 int(one["match_lag"]),
+                # Fallback for 0.5: its leaders report only the number of entries.
+                one.get("lag_bytes"),
+                one.get("is_late", False),
             )
             for one in entry[key]
         )

@@ -10,6 +10,7 @@ from __future__ import annotations
 import signal
 import socket
 import time
+from collections import Counter
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -146,6 +147,14 @@ def _facts_of_host(found: Mapping[str, Any]) -> Iterable[Metric]:
         if share["lag_max"] is not None:
             lag.add_metric((share["name"],), share["lag_max"])
     yield lag
+    yield from _facts_of_replicas(found)
+    trips = GaugeMetricFamily(
+        "zmqim_round_trip_seconds", HELP["round_trip_seconds"], labels=("node", "storage")
+    )
+    for node, answer in found["details"].items():
+        for storage, ms in answer.get("round_trips_ms", {}).items():
+            trips.add_metric((node, storage), ms / 1_000)
+    yield trips
     # A storage on a very slow disk gives no metrics in time, but others hear its heartbeats.
     sync = GaugeMetricFamily(
         "zmqim_disk_sync_median_seconds", HELP["disk_sync_median_seconds"], labels=("node",)
@@ -165,3 +174,20 @@ def _facts_of_host(found: Mapping[str, Any]) -> Iterable[Metric]:
         ("problems", len(found["problems"])),
     ):
         yield GaugeMetricFamily(f"zmqim_{name}", HELP[name], value=value)
+
+
+def _facts_of_replicas(found: Mapping[str, Any]) -> Iterable[Metric]:
+    """Yield what each storage lacks, as sums over its replicas."""
+    replicas = [each for one in found["partitions"] for each in (*one["voters"], *one["learners"])]
+    for name, field in (
+        ("replicas_catching_up", "catching_up"),
+        ("replica_lag_bytes", "lag_bytes"),
+        ("replica_snapshot_bytes", "snapshot_bytes"),
+    ):
+        sums: Counter[str] = Counter()
+        for replica in replicas:
+            sums[replica["name"]] += replica[field] or 0
+        family = GaugeMetricFamily(f"zmqim_{name}", HELP[name], labels=("storage",))
+        for storage, value in sums.items():
+            family.add_metric((storage,), value)
+        yield family

@@ -75,8 +75,10 @@ function showVerdict(verdict, problems, status) {
 /** Return one partition as a small box. Its colour says whether it serves and has all copies. */
 function partition(one) {
   const isStopped = one.stopped?.length && !one.serving;
-  const kind = one.leader === null || isStopped ? "bad" : one.fully_replicated === false ? "warn" : "";
-  const replicas = one.voters.map((replica) => replica.name).join(", ");
+  const kind = one.leader === null || isStopped ? "bad" : one.fully_replicated ? "" : "warn";
+  const replicas = one.voters
+    .map(({ name, catching_up, match_lag }) => (catching_up ? say("catchingUp", { name, entries: number(match_lag) }) : name))
+    .join(", ");
   const title = `${say("leader")}: ${one.leader ?? say("none")}\n${say("copies")}: ${replicas || "?"}`;
   return element("li", { class: kind, title }, String(one.id));
 }

@@ -35,6 +35,7 @@ export const say = textsOf({
   processes: ["Processes", "进程"],
   partitions: ["Partitions", "分区"],
   leader: ["Leader", "主副本"],
+  catchingUp: ["{name} (missing entries: {entries})", "{name}（缺少 {entries} 条日志）"],
   copies: ["Copies", "副本"],
   process: ["Process", "进程"],
   state: ["State", "状态"],

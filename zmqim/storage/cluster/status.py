@@ -12,7 +12,8 @@ from zmqim.raft.peers import Peers
 from zmqim.raft.progress import Sending
 from zmqim.raft.state import Role
 from zmqim.ring.partitions import ranges
-from zmqim.storage.partition.replica import Stop
+from zmqim.storage.partition.partition import Partition
+from zmqim.storage.partition.replica import Replica, Stop
 from zmqim.storage.rule_errors import text_of
 from zmqim.system.checked_clock import REWIND_MS_MIN
 
@@ -30,6 +31,10 @@ class ReplicaStatus(TypedDict):
     replica: int
     match_lag: int
     state: str
+    lag_bytes: int | None
+    """About the size of the missing entries; None if the leader does not know it."""
+    is_late: bool
+    """True if the replica lacks an entry that is due."""
 
 
 class GroupStatus(TypedDict, total=False):
@@ -45,6 +50,10 @@ class GroupStatus(TypedDict, total=False):
     conf_id: int
     stop: dict[str, int | str]
     """The `entry` that the replica cannot apply, its `operation`, and the `error`."""
+    snapshot_bytes: int
+    """Bytes that have arrived of the snapshot that is on its way here."""
+    damaged_segments: list[int]
+    """Numbers of the segments whose damage no other storage has mended yet."""
     serving: bool
     replicas_wanted: int
     voters: list[ReplicaStatus]
@@ -52,28 +61,35 @@ class GroupStatus(TypedDict, total=False):
 
 
 def status_of(
-    multi_raft: MultiRaft, now: int, partition: int, name: int | str, wanted: int
+    multi_raft: MultiRaft, now: int, held: Replica, name: int | str, wanted: int, due: int
 ) -> GroupStatus:
-    """Return the status of one group, which is called `name` and should have `wanted` voters."""
-    core = multi_raft.cores[partition]
+    """Return the status of one group, which is called `name` and should have `wanted` voters. Its
+    followers should have the entries up to the index `due`."""
+    core = held.raft
     status = GroupStatus(
         id=name,
         term=core.term,
         role=_role_of(core),
-        leader=multi_raft.leader_of(partition),
+        leader=multi_raft.leader_of(held.partition),
         last=core.last,
         commit=core.commit,
         applied=core.applied,
         conf_id=core.conf_id,
     )
+    if held.stop is not None:
+        entry, operation, error = held.stop
+        status["stop"] = {"entry": entry, "operation": operation, "error": error}
+    if isinstance(held, Partition) and held.state.sealed.damaged:
+        sealed = held.state.sealed
+        status["damaged_segments"] = sorted(sealed.damaged.intersection(sealed.infos))
     if core.lead is not None:
         status["serving"] = core.serving
         status["replicas_wanted"] = wanted
         status["voters"] = [
-            _replica(multi_raft, now, core, place.replica) for place in core.config.voters
+            _replica(multi_raft, now, held, place.replica, due) for place in core.config.voters
         ]
         status["learners"] = [
-            _replica(multi_raft, now, core, place.replica) for place in core.config.learners
+            _replica(multi_raft, now, held, place.replica, due) for place in core.config.learners
         ]
     return status
 
@@ -167,17 +183,25 @@ def _role_of(core: RaftCore) -> str:
     return "follower" if core.role is Role.FOLLOWER else "candidate"
 
 
-def _replica(multi_raft: MultiRaft, now: int, core: RaftCore, replica: int) -> ReplicaStatus:
+def _replica(
+    multi_raft: MultiRaft, now: int, held: Replica, replica: int, due: int
+) -> ReplicaStatus:
+    core = held.raft
     assert core.lead is not None
     name = core.places[replica].name
     if replica == core.replica:
-        return ReplicaStatus(name=name, replica=replica, match_lag=0, state="leader")
+        return ReplicaStatus(
+            name=name, replica=replica, match_lag=0, state="leader", lag_bytes=0, is_late=False
+        )
     progress = core.lead.progress[replica]
     state = _SENDING[progress.sending] if progress.has_rows else "damaged"
     is_there = multi_raft.peers.is_at(now, core, replica)
+    lag = core.last - progress.match
     return ReplicaStatus(
         name=name,
         replica=replica,
-        match_lag=core.last - progress.match,
+        match_lag=lag,
         state=state if is_there else "down",
+        lag_bytes=held.size.bytes_after(progress.match) if lag else 0,
+        is_late=progress.match < due,
     )

@@ -52,6 +52,7 @@ class _Attempt:
         "offer",
         "parts",
         "rows",
+        "size",
     )
 
     def __init__(
@@ -63,6 +64,8 @@ class _Attempt:
         """The keys under the snapshot's new install number."""
         self.after = b""
         self.rows: Rows = []
+        self.size = 0
+        """Bytes of rows and files that have arrived."""
         self.files = files
         self.parts: list[SegmentEffect] = []
         self.is_asking = True
@@ -106,6 +109,10 @@ class SnapshotReceiver:
     @property
     def open(self) -> int:
         return len(self._attempts)
+
+    def arrived(self, partition: int) -> int:
+        """Return how many bytes have arrived of a snapshot that is on its way."""
+        return self._attempts[partition].size
 
     def next_wake(self) -> int:
         wake = NEVER
@@ -160,6 +167,7 @@ class SnapshotReceiver:
             last = key
         prefix = attempt.keys.prefix
         for key, body in chunk.rows:
+            attempt.size += len(key) + len(body)
             if is_piece(key):
                 attempt.parts += attempt.files.take(key, body)
             else:

@@ -135,6 +135,23 @@ SENTENCES: list[tuple[Answers, Surroundings, str]] = [
         "storage-2 is catching up: 5 partitions, 120,000 entries behind.",
     ),
     (
+        led(voter("storage-2", lag=90, lag_bytes=3 << 19, is_late=True), THREE, ids=(0, 1)),
+        around(),
+        "storage-2 is catching up: 2 partitions, 180 entries behind (about 3.0 MB).",
+    ),
+    (
+        led(voter("storage-2", "snapshot", 9), THREE)
+        | answers(storage_2=[follows(0, "storage-1", snapshot_bytes=2_048)]),
+        around(),
+        "storage-2 is catching up: 1 partition, 9 entries behind (1 by snapshot, of which 2 KB have"
+        " arrived).",
+    ),
+    (
+        led(TWO, THREE, damaged_segments=[4]),
+        around(),
+        "storage-1 waits for good copies of damaged segments of partition 0.",
+    ),
+    (
         led(voter("storage-2", "snapshot", 1), THREE),
         around(),
         "storage-2 is catching up: 1 partition, 1 entry behind (1 by snapshot).",

@@ -15,7 +15,11 @@ from helpers.cores.replica_answers import (
     voter,
 )
 
+from zmqim.commands.restart import _missing
 from zmqim.node.status.partitions import Partition, Source, StorageShare, partitions_of, shares_of
+from zmqim.node.supervising.metrics_port import _facts_of_replicas
+
+NO_LAG = {"catching_up": False, "lag_bytes": None, "snapshot_bytes": 0, "segments_lacking": 0}
 
 
 def the_one(told: Answers, *ended: str) -> Partition:
@@ -29,9 +33,9 @@ def test_a_whole_partition_is_shown_as_the_issue_demands() -> None:
         "leader": "storage-1",
         "term": 4,
         "voters": [
-            {"name": "storage-1", "match_lag": 0, "state": "leader"},
-            {"name": "storage-2", "match_lag": 0, "state": "replicating"},
-            {"name": "storage-3", "match_lag": 0, "state": "replicating"},
+            {"name": "storage-1", "match_lag": 0, "state": "leader", **NO_LAG},
+            {"name": "storage-2", "match_lag": 0, "state": "replicating", **NO_LAG},
+            {"name": "storage-3", "match_lag": 0, "state": "replicating", **NO_LAG},
         ],
         "learners": [],
         "replicas_wanted": 3,
@@ -47,6 +51,7 @@ def test_a_whole_partition_is_shown_as_the_issue_demands() -> None:
     [
         (voter("storage-3", lag=999), True),
         (voter("storage-3", lag=1_000), False),
+        (voter("storage-3", lag=1, is_late=True), False),
         (voter("storage-3", "probing"), False),
         (voter("storage-3", "snapshot"), False),
         (voter("storage-3", "down"), False),
@@ -59,6 +64,40 @@ def test_fully_replicated_means_that_every_voter_stores_new_entries(
     voters = [voter("storage-1", "leader"), voter("storage-2"), third]
     told = led_by_storage_1(leads(0, "storage-1", voters=voters))
     assert the_one(told).fully_replicated is whole
+
+
+def test_a_replica_that_reports_damage_counts_as_damaged_before_its_leader_knows() -> None:
+    told = answers(storage_1=[leads(0, "storage-1")], storage_2=[follows(0, role="damaged")])
+    assert the_one(told).fully_replicated is False
+
+
+def test_a_damaged_segment_is_lacking_while_another_voter_may_have_a_copy() -> None:
+    told = led_by_storage_1(leads(0, "storage-1", damaged_segments=[4]))
+    assert (the_one(told).fully_replicated, the_one(told).is_up_to_date) == (False, True)
+    for report in told.values():
+        report["partitions"][0]["damaged_segments"] = [4]
+    assert the_one(told).fully_replicated
+
+
+def test_no_storage_restarts_while_the_replicas_are_unknown() -> None:
+    partition = the_one(answers(storage_1=[follows(0, "storage-3")])).to_json()
+    found = {"processes": [], "storages": [{"name": "storage-1"}], "partitions": [partition]}
+    assert _missing(found, "storage-1") == "no leader reports the replicas of partition 0"
+    assert _missing(found, "gateway-1") == ""
+
+
+def test_the_metrics_add_up_what_a_storage_lacks() -> None:
+    voters = [voter("storage-3", lag=5, lag_bytes=700, is_late=True)]
+    told = answers(
+        storage_1=[leads(0, "storage-1", voters=voters)],
+        storage_3=[follows(0, "storage-1", snapshot_bytes=20)],
+    )
+    families = _facts_of_replicas({"partitions": [the_one(told).to_json()] * 2})
+    assert {one.name: one.samples[0].value for one in families} == {
+        "zmqim_replicas_catching_up": 2,
+        "zmqim_replica_lag_bytes": 1_400,
+        "zmqim_replica_snapshot_bytes": 40,
+    }
 
 
 def test_fewer_voters_than_wanted_are_not_fully_replicated_and_learners_do_not_count() -> None:
@@ -100,8 +139,12 @@ def test_a_partition_led_on_another_host_has_a_leader_but_no_lags() -> None:
     )
     shown = the_one(told).to_json()
     assert (shown["leader"], shown["term"], shown["known_by"]) == ("storage-9", 7, "followers")
-    assert shown["voters"] == [{"name": "storage-1", "match_lag": None, "state": "follower"}]
-    assert shown["learners"] == [{"name": "storage-2", "match_lag": None, "state": "learner"}]
+    assert shown["voters"] == [
+        {"name": "storage-1", "match_lag": None, "state": "follower", **NO_LAG}
+    ]
+    assert shown["learners"] == [
+        {"name": "storage-2", "match_lag": None, "state": "learner", **NO_LAG}
+    ]
     assert shown["fully_replicated"] is None
 
 
