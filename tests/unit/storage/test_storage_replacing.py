@@ -455,6 +455,7 @@ def test_each_proposal_has_its_own_refusal(trio: Trio) -> None:
     trio.until(lambda: not registry.is_proposing)
     assert set(registry.refusals.keys()) == {proposal_id(first), proposal_id(second)}
     assert registry.refusals[proposal_id(second)] == "the layout does not fit this cluster"
+    assert registry.refusal == "the layout does not fit this cluster"
     registry.propose_layout(trio.now, first)
     assert registry.refusals.keys() == [proposal_id(second)]
 

@@ -91,6 +91,7 @@ def progress(core: StorageCore, endpoint: Endpoint) -> dict[str, object]:
     published = registry.published
     return {
         "version": endpoint.topology.version,
+        "refusal": registry.refusal,
         "refusals": dict(registry.refusals.items()),
         "moves_left": None if registry.group is None else registry.group.state.moves_left,
         "moves_version": 0 if published is None else published.layout.version,

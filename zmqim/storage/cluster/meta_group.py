@@ -231,6 +231,11 @@ class Registry:
         return self._proposal is not None
 
     @property
+    def refusal(self) -> str:
+        """The reason why the meta group refused the last layout that was proposed here."""
+        return self.refusals.get(self._last_proposed, "")
+
+    @property
     def feature_level(self) -> int:
         """The cluster's feature level, as the replica on this storage has applied it; 0 if there is
         no replica."""
