@@ -120,3 +120,5 @@ class ProcessContext:
     file."""
     pending: frozenset[Pending] = frozenset()
     """The changes in `topology` that this gateway can serve only after its restart."""
+    heartbeat: Callable[[], object] = tuple
+    """Tells the supervisor that this process does not hang."""

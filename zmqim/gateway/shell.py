@@ -99,7 +99,7 @@ TURN_PAUSE_MS_MAX: Final = 100
 """Maximum time between two turns. The file descriptor of a ZeroMQ socket is edge-triggered, so a
 wake-up can be lost. Then the messages on this socket wait for the next turn."""
 LOAD_PAUSE_MS: Final = 1_000
-"""Interval between two reports of the load."""
+"""Interval between two reports of the load, and between two heartbeats of a worker."""
 DRAIN_SHARE_MS: Final = limits.DRAIN_MS_MAX * 6 // 10
 """The part of DRAIN_MS_MAX for work in flight. The rest is for closing."""
 NOTIFICATIONS: Final = "notifications"
@@ -225,6 +225,7 @@ class Shell:
         )
         self._lag_ms = 0
         self._was_ready = False
+        self._sends_heartbeats = False
         self._started = now
 
     # ---- life --------------------------------------------------------------------------------
@@ -283,6 +284,7 @@ class Shell:
     async def _start_listeners(self, me: Gateway) -> None:
         # Imports take long, so they come before a worker takes its first connection.
         kinds = {one.scheme: make_listener(one.scheme) for one in me.listeners}
+        self._sends_heartbeats = me.worker > 0
         # The webhooks of a worker must not wait with the ports, nor miss the first sessions.
         first = [one for one in me.listeners if one.connects or not me.worker]
         shared = [one for one in me.listeners if one not in first]
@@ -497,6 +499,8 @@ class Shell:
 
     def _report_load(self, now: Milliseconds) -> None:
         self._load_at = Milliseconds(now + LOAD_PAUSE_MS)
+        if self._sends_heartbeats:
+            self.context.heartbeat()
         sizes = self._core.gauges()
         counters, durations = self._core.counters, self._core.durations
         self._turned_away.look(now, counters.by_name)

@@ -131,6 +131,7 @@ def _run(
         data=data.path,
         folder=folder,
         ready=reports.ready,
+        heartbeat=reports.heartbeat,
         stopping=stopping,
         control=control,
         logger=logger,

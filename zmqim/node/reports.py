@@ -4,6 +4,8 @@ The line ``ready`` says that the process serves. The line ``topology`` says that
 of the cluster is in the folder `run`. A line ``{…}`` is a log record of level warning or above, for
 the terminal of `zmqim up`. A process never waits for its supervisor. So while many records wait in
 the pipe, further records are only in the log file. The other lines always find room.
+
+A worker also writes ``heartbeat`` each second, unless many bytes wait in the pipe.
 """
 
 from __future__ import annotations
@@ -23,6 +25,7 @@ REPORT_LINE_BYTES_MAX = 4_096
 (PIPE_BUF). When reached: the line stands only in the log file."""
 
 _READY = b"ready"
+_HEARTBEAT = b"heartbeat"
 _TOPOLOGY = b"topology"
 RECORDS_BYTES_MAX: Final = 16_384
 """Maximum number of unread bytes in the pipe at which a process adds a log record. A pipe holds
@@ -47,6 +50,11 @@ class ReportWriter:
     def topology(self) -> None:
         self._write(_TOPOLOGY)
 
+    def heartbeat(self) -> None:
+        """Report that the event loop of the process still runs."""
+        if self._unread() < RECORDS_BYTES_MAX:
+            self._write(_HEARTBEAT)
+
     def record(self, _level: str, event: dict[str, Any]) -> None:
         event.pop("exception", None)
         line = json_line(event)
@@ -70,6 +78,8 @@ class ReportReader:
     def __init__(self, fd: int) -> None:
         self.fd = fd
         self._rest = b""
+        self.has_heartbeat = False
+        """True if the last `read` found a heartbeat."""
         self.has_topology = False
         """True if the process has learned a newer description of the cluster. The
         supervisor resets this."""
@@ -84,6 +94,7 @@ class ReportReader:
         except BlockingIOError:
             data = b""
         *lines, self._rest = (self._rest + data).split(b"\n")
+        self.has_heartbeat = _HEARTBEAT in lines
         for line in lines:
             if line == _READY:
                 ready = True
@@ -94,7 +105,7 @@ class ReportReader:
             try:
                 found = orjson.loads(line)
             except orjson.JSONDecodeError:
-                continue  # The process could write only a part of this line.
+                continue  # A heartbeat, or a line of which the process wrote only a part.
             if isinstance(found, dict):
                 records.append(found)
         return ready, records

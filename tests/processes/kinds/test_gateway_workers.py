@@ -8,6 +8,7 @@ import socket
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, suppress
+from pathlib import Path
 
 import pytest
 from helpers.clients.http_calls import Api
@@ -172,6 +173,22 @@ def test_people_chat_on_while_each_worker_is_killed(cluster, api, application):
     people.check()
     sent = {text for person in people.people for _, _, text in person.acknowledged}
     wait_for(lambda: all(one in str(application.texts()) for one in sent), 60, "all events")
+
+
+def test_a_hanging_worker_loses_its_port_and_its_webhook(cluster, api, application):
+    inode = (cluster.data / "run" / "gateway-1.webhook-im.lock").stat().st_ino
+    pids = [cluster.pid(worker) for worker in WORKERS]
+    holder = rf"WRITE ({pids[0]}|{pids[1]}) \S+:{inode} "
+    found = wait_for(lambda: re.search(holder, Path("/proc/locks").read_text()), 30, "the lock")
+    hanging = int(found[1])
+    os.kill(hanging, signal.SIGSTOP)
+    wait_for(lambda: not Path(f"/proc/{hanging}").exists(), 30, "the end of the worker")
+    texts = {f"after the hang {number}" for number in range(MANY)}
+    for text in texts:
+        api.sent("ann", "bob", text)
+    wait_for(lambda: texts <= set(application.texts()), 60, "the events")
+    cluster.wait_alive(90)
+    assert set(pids) - set(map(cluster.pid, WORKERS)) == {hanging}
 
 
 def test_apply_changes_the_workers_and_keeps_the_dead_letters(cluster, api, application):

@@ -38,6 +38,7 @@ from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_
 from zmqim.node.host_secrets import SECRETS_QUESTION, secrets_answer
 from zmqim.node.learned_topology import RETRY_MS
 from zmqim.node.reports import ReportReader
+from zmqim.node.supervising.hangs import HangWatch
 from zmqim.node.supervising.metrics_port import MetricsPort
 from zmqim.node.supervising.rights import is_port_forbidden, why_unreadable
 from zmqim.node.supervising.supervision import (
@@ -147,6 +148,7 @@ class Supervisor:
         self._logger = logger
         self._command = command or self._real_command
         self._children: dict[NodeName, _Running] = {}
+        self._hangs = HangWatch()
         self._started: set[NodeName] = set()
         self._errors: dict[NodeName, str] = {}
         """By process: the last error since the process was ready."""
@@ -427,6 +429,11 @@ class Supervisor:
         for record in records:
             if not self._is_repeated(name, record):
                 self._audience.say(readable(record))
+        if child.reports.has_heartbeat:
+            for hanging in self._hangs.heartbeat(name):
+                self._audience.say(f"{hanging} hangs. Killing it, so that other workers take over.")
+                self._logger.warning("a worker hangs", name=hanging)
+                self._perform([Kill(hanging)])
         if child.reports.has_topology:
             child.reports.has_topology = False
             self._follow(name)
@@ -538,6 +545,7 @@ class Supervisor:
         self._poll.unregister(child.reports.fd)
         child.reports.close()
         del self._children[name]
+        self._hangs.forget(name)
         try:
             self._data.pid(name).unlink(missing_ok=True)
         except OSError as error:
