@@ -10,7 +10,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.http_api.admission.memory import Holding
+from zmqim.http_api.admission.memory import AnswerMemory, Holding
 from zmqim.http_api.admission.public_calls import PublicRefusal
 from zmqim.http_api.admission.rates import TooManyRequests
 from zmqim.http_api.calls.problems import Problem, stopped, stopped_reading
@@ -54,6 +54,8 @@ class Dispatcher:
         self._calls = {(one.method, one.path): Call(one, given) for one in routes}
         self._guard = guard
         self._document = Document(routes)
+        self._document_memory = AnswerMemory()
+        """Readers of the document need no key, so they must not hold up the backends."""
         self._bench_is_on = bench_is_on
         self._key = port.context.api_key.encode() if needs_key else None
         self._wukongim_key = wukongim_key
@@ -118,7 +120,7 @@ class Dispatcher:
         holding = Holding(backends.memory) if route.scope is Scope.READ else None
         try:
             answer = await call.run(Caller(backends, holding=holding, key=key), request, values)
-            return _with_epoch(response_of(answer), route, backends)
+            return backends.memory.counted(_with_epoch(response_of(answer), route, backends))
         finally:
             if holding is not None:
                 backends.memory.release(holding)
@@ -129,7 +131,7 @@ class Dispatcher:
         methods = [one for one in ("GET", "POST") if (one, path) in self._calls]
         if path in DOCUMENT_PATHS:
             if method == "GET":
-                return self._document.response_to(path, request)
+                return self._document_memory.counted(self._document.response_to(path, request))
             methods = ["GET"]
         if not methods:
             raise _not_found(path)

@@ -125,3 +125,17 @@ def test_large_calls_of_backends_take_turns_and_small_calls_pass(monkeypatch):
         shared.release(one)
     assert first.keeps(size), "a read can outlast its call"
     assert (shared.held, shared.large) == ({}, None)
+
+
+def test_large_calls_wait_until_the_backends_take_their_answers():
+    shared, closed = memory.AnswerMemory(), []
+    taken = shared.keep_unsent("", memory.BACKLOG_BYTES_MAX, lambda: closed.append(True))
+    small, large = memory.Holding(shared), memory.Holding(shared)
+    assert small.keeps(memory.SMALL_CALL_BYTES)
+    assert not large.keeps(memory.SMALL_CALL_BYTES + 1)
+    shared.release(small)
+    assert not large.may_go_on.is_set()
+    taken()
+    assert large.may_go_on.is_set()
+    assert large.keeps(memory.SMALL_CALL_BYTES + 1)
+    assert closed == []

@@ -7,8 +7,8 @@ import json
 import socket
 import struct
 from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager, closing, suppress
-from http.client import HTTPConnection
+from contextlib import ExitStack, asynccontextmanager, closing, suppress
+from http.client import HTTPConnection, IncompleteRead
 from pathlib import Path
 from typing import Any
 
@@ -21,6 +21,7 @@ from zmqim.gateway.listeners import bounded_socket, entrance
 from zmqim.gateway.plugin import Answer
 from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.http_api import listener as http_listener
+from zmqim.http_api.admission import memory
 from zmqim.http_api.listener import HttpListener
 from zmqim.http_api.wire import connection as wire
 from zmqim.http_api.wire.exchange import (
@@ -485,3 +486,41 @@ def test_a_query_may_have_unescaped_letters(read_size) -> None:
         for one in reader.requests
     ]
     assert found == [("/群", b"uid=%E7%BE%A4%20a", "/群", body)] * 2
+
+
+def test_backends_that_take_no_answers_lose_the_oldest(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(memory, "BACKLOG_BYTES_MAX", 300_000)
+    rig = HttpRig()
+    for _ in range(4):
+        rig.done("/message/sendbatch", from_uid="ada", subscribers=["bob"], payload="A" * 60_000)
+    asked = json.dumps({"login_uid": "ada", "channel_id": "bob", "channel_type": 1, "limit": 9})
+
+    def whole_answers(address: tuple[str, int]) -> list[int]:
+        answers, whole = [], []
+        with ExitStack() as stack:
+            for _ in range(5):
+                client = stack.enter_context(closing(HTTPConnection(*address)))
+                client.sock = socket.socket()
+                client.sock.settimeout(DEADLINE_SECONDS)
+                client.sock.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 16_384)
+                client.sock.connect(address)
+                client.request("POST", "/channel/messagesync", asked, {"token": KEY})
+                answers.append(client.getresponse())
+            for number, answer in reversed(list(enumerate(answers))):
+                with suppress(IncompleteRead, ConnectionError):
+                    assert len(json.loads(answer.read())["messages"]) == 4
+                    whole.append(number)
+        return whole
+
+    async def serve() -> list[int]:
+        listener = HttpListener("http://127.0.0.1:0", rig.gateway_port, {})
+        await listener.start()
+        (listening,) = listener._entrance.sockets
+        listening.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 16_384)
+        try:
+            return await asyncio.to_thread(whole_answers, listening.getsockname())
+        finally:
+            await listener.close()
+
+    with rig:
+        assert asyncio.run(serve()) == [4, 3]

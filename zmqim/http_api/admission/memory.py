@@ -6,6 +6,9 @@ whole answer, and 300 large calls take turns.
 
 A user's large read waits for room before it leaves. A backend's read leaves at once. If its answer
 finds no room, the call drops the answer, waits for the large slot, and reads again.
+
+A finished answer counts as *unsent* until its client has taken it. Many unsent bytes first hold up
+further reads, and then cost a connection.
 """
 
 from __future__ import annotations
@@ -17,6 +20,7 @@ from contextlib import suppress
 from functools import partial
 from typing import Final
 
+from zmqim.http_api.wire.exchange import Response
 from zmqim.limits import KB, MB
 
 SHARED_BYTES_MAX = 24 * MB
@@ -36,6 +40,9 @@ wait."""
 UNSENT_BYTES_MAX: Final = 128 * MB
 """Maximum size of the answers that all users of a listener have not taken yet. When reached: the
 gateway closes a connection of the user with the most bytes."""
+BACKLOG_BYTES_MAX = 128 * MB
+"""Maximum size of the answers that backends have not taken yet, per listener. When reached: their
+large calls wait. At twice this size, the oldest answer's connection is closed."""
 
 
 class Holding:
@@ -52,7 +59,7 @@ class Holding:
     def keeps(self, size: int) -> bool:
         """Count a backend's answer and return True, or return False if it finds no room."""
         memory = self._memory
-        is_crowded = memory.held[self.uid] + size > SHARED_BYTES_MAX
+        is_crowded = memory.held[self.uid] + size > SHARED_BYTES_MAX or memory.is_behind(self.uid)
         if self.is_open and is_crowded and self.size + size > SMALL_CALL_BYTES:
             if not self.needs_large_slot:
                 self.needs_large_slot = True
@@ -84,6 +91,10 @@ class AnswerMemory:
         self._connections: dict[Callable[[], None], tuple[str, int]] = {}
         """By the function that closes a connection: its user, and the size of its answer."""
 
+    def is_behind(self, uid: str) -> bool:
+        """Return True if a user, or the backends, must first take their finished answers."""
+        return self._unsent[uid] >= (USER_UNSENT_BYTES_MAX if uid else BACKLOG_BYTES_MAX)
+
     def reserve(self, holding: Holding) -> bool:
         """Return True if the call may read now. Otherwise set its `may_go_on` later."""
         if self._make_room(holding):
@@ -113,11 +124,16 @@ class AnswerMemory:
             _add(self.held, uid, -holding.size)
             self._wake(uid)
 
+    def counted(self, response: Response, uid: str = "") -> Response:
+        """Return a response that counts as unsent while it waits for its client."""
+        return response._replace(on_unsent=partial(self.keep_unsent, uid, len(response.body)))
+
     def keep_unsent(self, uid: str, size: int, abort: Callable[[], None]) -> Callable[[], None]:
         """Count an answer until the returned function is called."""
         self._connections[abort] = uid, size
         _add(self._unsent, uid, size)
-        while self._unsent.total() > UNSENT_BYTES_MAX and len(self._connections) > 1:
+        bytes_max = UNSENT_BYTES_MAX if uid else 2 * BACKLOG_BYTES_MAX
+        while self._unsent.total() > bytes_max and len(self._connections) > 1:
             worst = max(self._connections, key=lambda one: self._unsent[self._connections[one][0]])
             self._forget_unsent(worst)
             worst()
@@ -132,7 +148,7 @@ class AnswerMemory:
     def _make_room(self, holding: Holding) -> bool:
         if holding is self.large:
             return True
-        if self._unsent[holding.uid] >= USER_UNSENT_BYTES_MAX:
+        if self.is_behind(holding.uid):
             return False
         if self.held[holding.uid] < HELD_BYTES_MAX and not holding.needs_large_slot:
             return True

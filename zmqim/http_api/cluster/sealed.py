@@ -118,13 +118,14 @@ class WithSealedCalls:
                 seal = Seal(key)
                 call = seal.open_call(text)
                 if call is not None and call.gateway == gateway_of(self._port.name):
-                    answer = seal.close_answer(await self._answer_to(call, request.origin))
-                    return Response(200, [(b"content-type", b"application/octet-stream")], answer)
+                    plain = await self._answer_to(call, request.origin)
+                    answer = seal.close_answer(SealedAnswer(plain.status, plain.body))
+                    headers = [(b"content-type", b"application/octet-stream")]
+                    return Response(200, headers, answer, plain.on_unsent)
         return await self._app(request)
 
-    async def _answer_to(self, call: SealedCall, origin: Origin) -> SealedAnswer:
+    async def _answer_to(self, call: SealedCall, origin: Origin) -> Response:
         """Let `app` serve a call, as if the caller had shown the API key."""
         headers = [(b"token", self._port.context.api_key.encode())]
         plain = Request("POST", call.path, b"", headers, Body.of(call.body), origin)
-        response = await self._app(plain)
-        return SealedAnswer(response.status, response.body)
+        return await self._app(plain)

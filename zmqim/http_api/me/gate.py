@@ -6,7 +6,6 @@ import asyncio
 from collections import Counter
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator
 from contextlib import asynccontextmanager, contextmanager
-from functools import partial
 from typing import Final
 from weakref import WeakValueDictionary
 
@@ -94,9 +93,7 @@ class Gate:
         try:
             answer = await call(Caller(self._shared, user, meter))
             if not meter.is_over:
-                response = response_of(answer)
-                keep = partial(memory.keep_unsent, uid, len(response.body))
-                return response._replace(on_unsent=keep)
+                return memory.counted(response_of(answer), uid)
         except Problem:
             if not meter.is_over:
                 raise
