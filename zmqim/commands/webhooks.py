@@ -3,11 +3,13 @@
 Usage:
   zmqim webhooks list [--json] [--data DIR]
   zmqim webhooks show LETTER [--json] [--data DIR]
-  zmqim webhooks (replay | drop) (--all | LETTER...) [--json] [--data DIR]
+  zmqim webhooks replay (--all | LETTER...) [--force] [--json] [--data DIR]
+  zmqim webhooks drop (--all | LETTER...) [--json] [--data DIR]
   zmqim webhooks forget NAME [--data DIR] [--api URL --key KEY]
 
 Options:
   --all       Every dead letter of this host.
+  --force     Post the letters as they are on the disk, even if their messages are deleted.
   --json      For programs. list: [{"letter", "webhook", "event", "why", "at", "bytes"}]; show: the
               same and "body", the JSON that was posted; replay and drop: {"done": [letter],
               "left": [{"letter", "why"}]}.
@@ -18,18 +20,18 @@ Options:
   -h --help   Show this.
 
 A dead letter is on the disk of the gateway that sent the event. So look on each host that has a
-gateway with the webhook. The cluster need not run.
+gateway with the webhook.
 
 `replay` posts each event with a new signature, and splits a batch that the application does not
 accept as a whole. A dead letter keeps only the refused items. Without such items it is dropped.
-Deleted messages lose their content first. If this host serves no HTTP API, `replay` warns instead.
+The letter's gateway first removes deleted content, and applies edits. So a letter with messages
+stays while that gateway does not run.
 
 `forget` removes the position that the cluster keeps for a webhook. Use it after you removed the
 webhook from the topology, and the gateways of all hosts have restarted. A gateway that still runs
 with the webhook stores the position again.
 
-The exit code is 8 if an application did not accept an event, or if another replay is posting it.
-docs/build/webhooks.md has more.
+The exit code is 8 if a letter stays. docs/build/webhooks.md has more.
 """
 
 from __future__ import annotations
@@ -44,15 +46,14 @@ from typing import Any, NamedTuple
 
 from rich.table import Table
 
+from zmqim.background.webhooks.check_socket import checked_by_gateway
 from zmqim.background.webhooks.letters import DeadLetters, Letter, all_letters
 from zmqim.background.webhooks.posters import AnyPoster
-from zmqim.background.webhooks.recipients import Unanswered
-from zmqim.background.webhooks.redaction import History
+from zmqim.background.webhooks.redaction import UNCHECKED
 from zmqim.background.webhooks.replay import post_letter, poster_of
 from zmqim.commands.output.tables import print_table
-from zmqim.commands.parts.access import Access, access_of
-from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError, ZmqimError
-from zmqim.limits import MESSAGES_BY_MAX
+from zmqim.commands.parts.access import access_of
+from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
 
@@ -95,7 +96,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if arguments["show"]:
         return _show(chosen[0], for_machines=arguments["--json"])
     if arguments["replay"]:
-        done, left = asyncio.run(_replay(data, chosen))
+        done, left = asyncio.run(_replay(data, chosen, is_forced=arguments["--force"]))
         return _report(done, left, arguments)
     for one in chosen:
         one.letters.drop(one.name)
@@ -178,11 +179,17 @@ def _report(done: list[str], left: list[tuple[str, str]], arguments: Mapping[str
         print(f"{'replayed' if arguments['replay'] else 'dropped'}: {len(done)}")
         for title, why in left:
             print(f"{title} stays: {why}", file=sys.stderr)
+        if any(why == UNCHECKED for _, why in left):
+            print(
+                "A letter's gateway must run the installed version, and reach the storages: see"
+                " `zmqim status`. With --force, `replay` posts without the check.",
+                file=sys.stderr,
+            )
     return EXIT_REFUSED if left else EXIT_OK
 
 
 async def _replay(
-    data: DataFolder, chosen: list[_Found]
+    data: DataFolder, chosen: list[_Found], *, is_forced: bool
 ) -> tuple[list[str], list[tuple[str, str]]]:
     """Post each letter once. Return the accepted letters, and the others with their reasons."""
     if not data.topology.exists():
@@ -191,14 +198,14 @@ async def _replay(
         )
     topology = load(data.topology, key_needed=False)
     posters: dict[tuple[str, str], AnyPoster] = {}
-    find_deleted = partial(_deleted_in, _access_or_warning(data) if chosen else None)
     done, left = [], []
     try:
         for one, letter in _still_there(chosen):
             place = (one.gateway, letter.webhook)
             if place not in posters:
                 posters[place] = poster_of(topology, *place)
-            why = await post_letter(posters[place].post, one.letters, one.name, find_deleted)
+            redact = _unchecked if is_forced else partial(checked_by_gateway, data.path, *place)
+            why = await post_letter(posters[place].post, one.letters, one.name, redact)
             if not why:
                 done.append(one.title)
             else:
@@ -209,33 +216,5 @@ async def _replay(
     return done, left
 
 
-def _access_or_warning(data: DataFolder) -> Access | None:
-    try:
-        return access_of({"--data": str(data.path), "--api": None, "--key": None})
-    except ZmqimError as error:
-        print(
-            f"Warning: {error.what} So recently deleted messages are posted with their content.",
-            file=sys.stderr,
-        )
-        return None
-
-
-async def _deleted_in(access: Access | None, history: History, sequences: set[int]) -> set[int]:
-    """Ask the HTTP API which of these messages are deleted. No call looks up commands, so only the
-    gateway checks them."""
-    if access is None or history.has_commands:
-        return set()
-    channel = {"channel_type": history.channel_type, "channel_id": history.channel_id}
-    deleted: set[int] = set()
-    left = sorted(sequences)
-    while asked := left[:MESSAGES_BY_MAX]:
-        try:
-            page = await access.ask("/messages", {**channel, "message_seqs": asked})
-        except ZmqimError:
-            raise Unanswered from None
-        messages = page["messages"]
-        deleted |= {one["message_seq"] for one in messages if one.get("is_deleted")}
-        reached = messages[-1]["message_seq"] if messages else asked[0]
-        last = reached if page["more"] else asked[-1]
-        left = [one for one in left if one > last]
-    return deleted
+async def _unchecked(body: bytes) -> bytes:
+    return body

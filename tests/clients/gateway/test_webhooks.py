@@ -235,6 +235,11 @@ def test_what_is_refused_becomes_a_dead_letter_that_can_be_shown_replayed_and_dr
         SECONDS,
         "status has forgotten the dead letters",
     )
+    cluster.down()
+    shutil.copytree(tmp_path / "copy", cluster.data, dirs_exist_ok=True)
+    assert "--force" in _webhooks(cluster, "replay", "--all", code=8).stderr
+    _webhooks(cluster, "replay", second["letter"], "--force")
+    assert application.texts() == ["the next goes on", "{}", "this one neither"]
 
 
 def _webhooks(

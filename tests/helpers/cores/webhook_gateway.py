@@ -14,7 +14,7 @@ from helpers.cores.storage_world import StorageWorld, ring
 
 from zmqim.background.webhooks.delivery import Delivery
 from zmqim.background.webhooks.follower import Cursor, WebhookFollower
-from zmqim.background.webhooks.redaction import History, deleted_in
+from zmqim.background.webhooks.redaction import redacted
 from zmqim.bus.effects import View
 from zmqim.bus.messages import OnlineSession, OutcomeCode
 from zmqim.chat.operations import decode_operation
@@ -30,8 +30,8 @@ OTHER_PARTITION = b"[]"
 ME, OTHER = NodeName("gateway-1"), NodeName("gateway-2")
 
 
-async def none_deleted(history: History, sequences: set[int]) -> set[int]:
-    return set()
+async def none_deleted(body: bytes) -> bytes:
+    return body
 
 
 class Gateway:
@@ -61,9 +61,9 @@ class Gateway:
         self.now = 10 * WEBHOOK_BOOK_MS
         settings = WebhookSettings("im", "s", "", events, 1, False)
         logger = structlog.wrap_logger(structlog.ReturnLogger())
-        self.find_deleted = partial(deleted_in, cast(GatewayPort, self))
+        self.redact = partial(redacted, cast(GatewayPort, self))
         self.delivery = Delivery(
-            "im", "", self.post, cast(Any, None), self, logger, self.find_deleted, self.pause
+            "im", "", self.post, cast(Any, None), self, logger, self.redact, self.pause
         )
         self.delivery.bury = self.bury  # type: ignore[method-assign]
         self.follower = WebhookFollower(

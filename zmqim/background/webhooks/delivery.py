@@ -21,7 +21,7 @@ from typing import TYPE_CHECKING, Protocol
 from zmqim.background.webhooks.batch import Batch, EncodedBatch, Item
 from zmqim.background.webhooks.letters import DeadLetters, letter_of
 from zmqim.background.webhooks.recipients import Unanswered
-from zmqim.background.webhooks.redaction import UNCHECKED, FindDeleted, redacted
+from zmqim.background.webhooks.redaction import UNCHECKED, Redact
 from zmqim.backoff import growing_pause
 from zmqim.errors import DiskError
 from zmqim.gateway.application.http_post import Taken, Verdict
@@ -90,7 +90,7 @@ class Delivery:
         letters: DeadLetters,
         port: Reporter,
         logger: FilteringBoundLogger,
-        find_deleted: FindDeleted,
+        redact: Redact,
         sleep: Pause = asyncio.sleep,
     ) -> None:
         self._webhook = webhook
@@ -99,7 +99,7 @@ class Delivery:
         self._letters = letters
         self._port = port
         self._logger = logger
-        self._find_deleted = find_deleted
+        self._redact = redact
         self._sleep = sleep
         self._failed_at = 0.0
         self._is_well = True
@@ -158,7 +158,7 @@ class Delivery:
         """Return a body without deleted content. While all POSTs succeed quickly, read nothing."""
         if read_at > max(self._failed_at, time.monotonic() - WEBHOOK_FRESH_MS_MAX / 1000):
             return body
-        return await redacted(self._find_deleted, body)
+        return await self._redact(body)
 
     async def offer(
         self, event: str, batch: Batch[Item], make_body: Callable[[list[Item]], Awaitable[bytes]]

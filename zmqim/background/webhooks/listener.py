@@ -7,11 +7,12 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
+from zmqim.background.webhooks.check_socket import serve_checks
 from zmqim.background.webhooks.delivery import Delivery
 from zmqim.background.webhooks.follower import WebhookFollower
 from zmqim.background.webhooks.letters import DeadLetters, letters_of
 from zmqim.background.webhooks.posters import AnyPoster, new_poster
-from zmqim.background.webhooks.redaction import deleted_in, keep_redacted
+from zmqim.background.webhooks.redaction import keep_redacted, redacted
 from zmqim.background.webhooks.statuses import Statuses
 from zmqim.background.webhooks.transients import Transients
 from zmqim.gateway.application.http_post import Poster
@@ -55,10 +56,8 @@ class WebhookListener:
         poster = self._poster = new_poster(self._url, settings)
         letters = letters_of(context.folder, settings.name)
         name, address = settings.name, poster.address
-        find_deleted = partial(deleted_in, self._port)
-        delivery = Delivery(
-            name, address, poster.post, letters, self._port, context.logger, find_deleted
-        )
+        redact = partial(redacted, self._port)
+        delivery = Delivery(name, address, poster.post, letters, self._port, context.logger, redact)
         if isinstance(poster, Poster):
             secret = watch_of(settings, poster, self._port, context.logger)
             self._watch(asyncio.create_task(secret.run()))
@@ -90,7 +89,8 @@ class WebhookListener:
     def _take_over(self, delivery: Delivery, letters: DeadLetters) -> None:
         """Begin to post the stored messages, and to look after their dead letters."""
         letters.take_over()
-        self._watch(asyncio.create_task(keep_redacted(partial(deleted_in, self._port), letters)))
+        self._watch(asyncio.create_task(serve_checks(self._port, self._settings.name)))
+        self._watch(asyncio.create_task(keep_redacted(partial(redacted, self._port), letters)))
         self._watch(asyncio.create_task(delivery.watch_letters()))
         for task in self._follower.tasks() if self._follower is not None else ():
             self._watch(task)

@@ -2,6 +2,7 @@
 
 An event is a copy of its messages, which no deletion, recall, erasure or retention reaches. So the
 gateway asks the partitions again before it posts an old event, and regularly for its dead letters.
+A replay arrives after later events, so it also follows edits and the expiry of messages.
 """
 
 from __future__ import annotations
@@ -15,15 +16,23 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
+from zmqim.background.webhooks.events import message_of
 from zmqim.background.webhooks.letters import DeadLetters, letter_of
 from zmqim.background.webhooks.recipients import Unanswered
 from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id, route_key_of_channel
 from zmqim.chat.features.changes.feed import is_deleted
-from zmqim.chat.features.messages.model import STREAM_SETTING, MessagesPage, MessagesQuery
+from zmqim.chat.features.messages.model import (
+    STREAM_SETTING,
+    MessageRow,
+    MessagesPage,
+    MessagesQuery,
+)
 from zmqim.errors import ZmqimError
 from zmqim.gateway.partitions.asking import try_read
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.stored_message import HeaderAnswer
+from zmqim.ids import expiry_of, is_over
+from zmqim.system.wall_clock import wall_ms
 
 REDACTION_PAUSE_MS_MIN: Final = 5_000
 """Minimum pause between two checks of all dead letters of a webhook."""
@@ -44,18 +53,21 @@ class History(NamedTuple):
     has_commands: bool
 
 
-FindDeleted = Callable[[History, set[int]], Awaitable[set[int]]]
-"""Returns the deleted messages among some sequences, or raises `Unanswered`."""
+Redact = Callable[[bytes], Awaitable[bytes]]
+"""Returns the body of an event without deleted content, or raises `Unanswered`."""
 
 
 class _Message(msgspec.Struct):
-    """The fields of an event that locate its message."""
+    """The fields of an event that the check of its message needs."""
 
     header: HeaderAnswer
+    message_id: int
     message_seq: int
     from_uid: str
     channel_id: str
     channel_type: int
+    setting: int
+    payload: msgspec.Raw
     is_deleted: int = 0
 
     @property
@@ -69,62 +81,90 @@ _decode: Final[Callable[[bytes], list[_Message] | _Message]] = msgspec.json.Deco
 ).decode
 
 
-async def redacted(find_deleted: FindDeleted, body: bytes) -> bytes:
+def has_content(body: bytes) -> bool:
+    """Return True if the body of an event has a message that can still be deleted."""
+    return not all(one.is_deleted for one in _messages_in(body))
+
+
+async def redacted(port: GatewayPort, body: bytes, *, is_replay: bool = False) -> bytes:
     """Return the body of an event without deleted content. Raise `Unanswered` if a partition does
     not answer."""
-    try:
-        found = _decode(body)
-    except msgspec.DecodeError:
-        return body  # The event has no messages.
-    messages = found if isinstance(found, list) else [found]
+    messages = _messages_in(body)
     wanted: dict[History, set[int]] = {}
     for message in messages:
         if not message.is_deleted:
             wanted.setdefault(message.history, set()).add(message.message_seq)
-    deleted = {history: await find_deleted(history, wanted[history]) for history in wanted}
-    if not any(deleted.values()):
+    if not wanted:
         return body
+    rows = {history: await _rows_of(port, history, wanted[history]) for history in wanted}
     event = msgspec.json.decode(body)
-    for message, fields in zip(messages, event if found is messages else [event], strict=True):
-        if message.message_seq in deleted.get(message.history, ()):
+    items = event if isinstance(event, list) else [event]
+    before = [dict(fields) for fields in items]
+    for message, fields in zip(messages, items, strict=True):
+        if message.is_deleted or message.message_seq not in rows[message.history]:
+            continue
+        row = rows[message.history][message.message_seq]
+        if row is None:
             _remove_content(fields)
-    return msgspec.json.encode(event)
+        elif is_replay and row.message_id == message.message_id:  # A restore reuses sequences.
+            _bring_up_to_date(fields, row)
+    return body if items == before else msgspec.json.encode(event)
 
 
-async def deleted_in(port: GatewayPort, history: History, sequences: set[int]) -> set[int]:
-    """Ask the partition which of these messages are deleted, or too old for the retention."""
-    deleted: set[int] = set()
+async def keep_redacted(redact: Redact, letters: DeadLetters) -> None:
+    """Check the dead letters again and again, until cancelled."""
+    while True:
+        began = monotonic()
+        await redact_letters(redact, letters)
+        pause_ms = max((monotonic() - began) * 1_000 * _PAUSE_FACTOR, REDACTION_PAUSE_MS_MIN)
+        await asyncio.sleep(min(pause_ms, REDACTION_PAUSE_MS_MAX) / 1_000)
+
+
+async def redact_letters(redact: Redact, letters: DeadLetters) -> None:
+    """Remove deleted content from all dead letters. A letter that fails waits for the next call."""
+    with suppress(OSError):  # `zmqim status` already names a folder that cannot be read.
+        for name in await asyncio.to_thread(letters.names):
+            with suppress(Unanswered, ZmqimError, ValueError):
+                letter = await asyncio.to_thread(letters.read, name)
+                body = await redact(letter.content)
+                if body != letter.content:
+                    await asyncio.to_thread(_replace, letters, name, letter.content, body)
+
+
+def _messages_in(body: bytes) -> list[_Message]:
+    try:
+        found = _decode(body)
+    except msgspec.DecodeError:
+        return []
+    return found if isinstance(found, list) else [found]
+
+
+async def _rows_of(
+    port: GatewayPort, history: History, sequences: set[int]
+) -> dict[int, MessageRow | None]:
+    """Return messages by their sequence. None stands for a deleted or too old message."""
+    rows: dict[int, MessageRow | None] = {}
     left = set(sequences)
     while left:
         first, count = min(left), 1
         while first + count in left:
             count += 1
         page = await _read(port, history, first, count)
-        deleted |= {one for one in left if one < page.first_sequence}
-        deleted |= {row.sequence for row in page.messages if is_deleted(row)}
+        rows |= {one: None for one in left if one < page.first_sequence}
+        rows |= {row.sequence: None if is_deleted(row) else row for row in page.messages}
         last = page.messages[-1].sequence if page.more else first + count - 1
         left = {one for one in left if one > last}
-    return deleted
+    return rows
 
 
-async def keep_redacted(find_deleted: FindDeleted, letters: DeadLetters) -> None:
-    """Check the dead letters again and again, until cancelled."""
-    while True:
-        began = monotonic()
-        await redact_letters(find_deleted, letters)
-        pause_ms = max((monotonic() - began) * 1_000 * _PAUSE_FACTOR, REDACTION_PAUSE_MS_MIN)
-        await asyncio.sleep(min(pause_ms, REDACTION_PAUSE_MS_MAX) / 1_000)
-
-
-async def redact_letters(find_deleted: FindDeleted, letters: DeadLetters) -> None:
-    """Remove deleted content from all dead letters. A letter that fails waits for the next call."""
-    with suppress(OSError):  # `zmqim status` already names a folder that cannot be read.
-        for name in await asyncio.to_thread(letters.names):
-            with suppress(Unanswered, ZmqimError, ValueError):
-                letter = await asyncio.to_thread(letters.read, name)
-                body = await redacted(find_deleted, letter.content)
-                if body != letter.content:
-                    await asyncio.to_thread(_replace, letters, name, letter.content, body)
+def _bring_up_to_date(fields: dict[str, Any], row: MessageRow) -> None:
+    present = message_of(row)
+    if is_over(expiry_of(row.hlc, present.expire), wall_ms()):
+        _remove_content(fields)
+    elif present.payload != fields["payload"]:
+        fields.update(
+            payload=present.payload, version=present.version, updated_at_ms=present.updated_at_ms
+        )
 
 
 def _remove_content(fields: dict[str, Any]) -> None:

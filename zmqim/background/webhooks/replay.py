@@ -10,7 +10,7 @@ from zmqim.background.webhooks.delivery import Post
 from zmqim.background.webhooks.letters import TAKEN_BY_ANOTHER, DeadLetters, letter_of
 from zmqim.background.webhooks.posters import AnyPoster, new_poster
 from zmqim.background.webhooks.recipients import Unanswered
-from zmqim.background.webhooks.redaction import UNCHECKED, FindDeleted, deleted_in, redacted
+from zmqim.background.webhooks.redaction import UNCHECKED, Redact, redacted
 from zmqim.errors import UsageError
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.ids import gateway_of
@@ -38,16 +38,16 @@ async def replay(port: GatewayPort, letters: DeadLetters, name: str) -> str:
     poster = poster_of(port.context.topology, gateway_of(port.name), letters.folder.name)
     try:
         async with asyncio.timeout(WEBHOOK_TIMEOUT_MS_MAX / 1_000):
-            return await post_letter(poster.post, letters, name, partial(deleted_in, port))
+            return await post_letter(
+                poster.post, letters, name, partial(redacted, port, is_replay=True)
+            )
     except TimeoutError:
         return "the application needs more time: use `zmqim webhooks replay`"
     finally:
         await poster.close()
 
 
-async def post_letter(
-    post: Post, letters: DeadLetters, name: str, find_deleted: FindDeleted
-) -> str:
+async def post_letter(post: Post, letters: DeadLetters, name: str, redact: Redact) -> str:
     """Post a dead letter, in parts if needed. The letter keeps only the items that the application
     did not accept. Return why the letter stays, or an empty string if it is dropped."""
     lock = await asyncio.to_thread(letters.lock, name)
@@ -55,11 +55,14 @@ async def post_letter(
         return TAKEN_BY_ANOTHER
     try:
         letter = await asyncio.to_thread(letters.read, name)
-        content = await redacted(find_deleted, letter.content)
+        content = await redact(letter.content)
         batch = EncodedBatch(letter.event, content, tries_each_uid=True)
         try:
             while batch.waiting:
-                batch.settle(await post(letter.event, batch.body_of(batch.part)))
+                part = batch.body_of(batch.part)  # The POSTs before this part may have taken long.
+                batch.settle(
+                    await post(letter.event, part if part is content else await redact(part))
+                )
         finally:
             left = batch.failed + batch.waiting
             if not left:

@@ -3,10 +3,14 @@
 import asyncio
 import json
 from base64 import b64decode
+from functools import partial
+from types import SimpleNamespace
 
 import pytest
 from helpers.cores.webhook_gateway import Gateway
 
+from zmqim.background.webhooks import redaction
+from zmqim.background.webhooks.check_socket import checked_by_gateway, serve_checks
 from zmqim.background.webhooks.letters import DeadLetters, letter_of
 from zmqim.background.webhooks.redaction import redact_letters
 from zmqim.background.webhooks.replay import post_letter
@@ -14,9 +18,9 @@ from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID, person_channel_id
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.changes.model import EditMessage, RecallMessage
 from zmqim.chat.features.deletions.model import EraseUser
-from zmqim.chat.operations import DeleteMessages, SendMessage
+from zmqim.chat.operations import DeleteMessages, Expire, SendMessage
 from zmqim.chat.results import decode_result
 from zmqim.gateway.application.http_post import judge
 
@@ -92,14 +96,80 @@ def test_a_dead_letter_loses_deleted_content_on_the_disk(buried):
     gateway, letters, name = buried
     (letters.folder / "0.json").write_text("damaged")
     (letters.folder / "00.json").write_text('{"webhook":"","event":"","why":"","at":1,"body":"a"}')
-    asyncio.run(redact_letters(gateway.find_deleted, letters))
+    asyncio.run(redact_letters(gateway.redact, letters))
     assert payloads(json.loads(letters.read(name).content)) == REDACTED
 
 
 def test_a_replay_posts_only_checked_messages(buried):
     gateway, letters, name = buried
     gateway.is_reachable = False
-    assert "deleted" in asyncio.run(post_letter(gateway.post, letters, name, gateway.find_deleted))
+    assert "deleted" in asyncio.run(post_letter(gateway.post, letters, name, gateway.redact))
     gateway.is_reachable = True
-    assert asyncio.run(post_letter(gateway.post, letters, name, gateway.find_deleted)) == ""
+    assert asyncio.run(post_letter(gateway.post, letters, name, gateway.redact)) == ""
+    assert [text.encode() for text in gateway.texts()] == REDACTED
+
+
+def replay_through_socket(gateway, data, events):
+    """Replay events as `zmqim webhooks replay` does, and return why each letter stays."""
+    (data / "run").mkdir()
+    gateway.context = SimpleNamespace(data=data)
+    letters = DeadLetters(data / "letters")
+    for event, body in events:
+        letters.keep(letter_of("im", event, "refused", 1, json.dumps(body).encode()))
+
+    async def replay():
+        serving = asyncio.create_task(serve_checks(gateway, "im"))
+        redact = partial(checked_by_gateway, data, gateway.name, "im")
+        reasons = [await post_letter(gateway.post, letters, one, redact) for one in letters.names()]
+        serving.cancel()
+        return reasons
+
+    return asyncio.run(replay())
+
+
+CHANGES = {
+    "recall": lambda sent: RecallMessage(*CHAT, sent.message_id, "ada"),
+    "deletion": lambda sent: DeleteMessages(*CHAT, [1]),
+    "cleared channel": lambda sent: DeleteMessages(*CHAT, [], upto=1),
+    "erasure": lambda sent: EraseUser("ada"),
+    "erased command": lambda sent: EraseUser("ada"),
+    "edit": lambda sent: EditMessage(*CHAT, sent.message_id, "ada", payload=b"new", edit_id="1"),
+}
+
+
+@pytest.mark.parametrize("kind", [*CHANGES, "retention", "expiry", "nothing"])
+def test_the_command_replays_only_the_present_text(kind, tmp_path, monkeypatch):
+    gateway = Gateway()
+    gateway.step()
+    flags = int(MessageFlag.SYNC_ONCE) if kind == "erased command" else 0
+    message = SendMessage(*CHAT, "ada", "1", b"old", flags=flags, expire=60, backend=True)
+    sent = write(gateway, message)
+    gateway.step()
+    events = gateway.take()
+    monkeypatch.setattr(redaction, "wall_ms", lambda: 1 << 50 if kind == "expiry" else 1)
+    if kind in CHANGES:
+        write(gateway, CHANGES[kind](sent))
+    elif kind == "retention":
+        world = gateway.world
+        world.core.partitions[0].raft.propose(encode(Expire(((0, sent.hlc),))), world.wall_ms)
+        world.core.multi_raft.touched.add(0)
+    assert replay_through_socket(gateway, tmp_path, events) == ["", ""]
+    (_, [stored]), (_, offline) = gateway.take()
+    assert payloads([stored, offline]) == [{"edit": b"new", "nothing": b"old"}.get(kind, b"{}")] * 2
+    assert offline["to_uids"] == ["bob"]
+
+
+def test_the_command_posts_nothing_while_the_gateway_reaches_no_storage(tmp_path):
+    gateway, _ = with_messages()
+    gateway.step()
+    gateway.is_reachable = False
+    assert replay_through_socket(gateway, tmp_path, gateway.take()[:1]) == [redaction.UNCHECKED]
+    assert gateway.told == []
+
+
+def test_a_replay_in_parts_notices_a_deletion_between_them(tmp_path):
+    gateway, remove = with_messages()
+    gateway.step()
+    gateway.refuses = lambda body: len(body) == 5 and not remove()
+    assert replay_through_socket(gateway, tmp_path, gateway.take()[:1]) == [""]
     assert [text.encode() for text in gateway.texts()] == REDACTED
