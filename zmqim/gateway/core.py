@@ -164,7 +164,6 @@ class GatewayCore:
             numbers,
             random,
             self.counters,
-            bounds,
             self._trail,
             self.budgets.usage,
             friends_only,

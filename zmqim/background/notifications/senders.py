@@ -17,6 +17,7 @@ from zmqim.background.notifications.reads import Reads
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.gateway.budgets.slowed import SENDS
+from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.plugin import GatewayPort
 
 NOTIFIED_PER_SECOND_MAX = 100
@@ -44,21 +45,22 @@ class Senders:
         self._reads = reads
         public = port.context.topology.public
         self._exempt_uids = frozenset(() if public is None else public.exempt_uids)
-        self._paid_at: LRU[str, float] = LRU(SENDERS_MAX)
+        self._buckets: LRU[str, TokenBucket] = LRU(SENDERS_MAX)
         self._bans: LRU[str, tuple[float, bool]] = LRU(SENDERS_MAX)
         """The time of the last look at a sender's row, and True if it had a ban."""
 
     def is_heavy(self, uid: str) -> bool:
         """Return True if the sender is over the budget."""
-        return self._paid_at.get(uid, 0.0) > _now() + NOTIFIED_AT_ONCE_MAX / NOTIFIED_PER_SECOND_MAX
+        return uid in self._buckets and self._buckets[uid].tokens(_now()) < 0
 
     def charge(self, uid: str, members: int) -> None:
         """Take the notifications of so many members from a sender's budget."""
         if uid in self._exempt_uids:
             return
-        now = _now()
-        paid_at = max(now, self._paid_at.get(uid, 0.0)) + members / NOTIFIED_PER_SECOND_MAX
-        self._paid_at[uid] = min(paid_at, now + SENDER_WAIT_SECONDS_MAX)
+        bucket = self._buckets.setdefault(
+            uid, TokenBucket(NOTIFIED_PER_SECOND_MAX, NOTIFIED_AT_ONCE_MAX)
+        )
+        bucket.charge(_now(), members, SENDER_WAIT_SECONDS_MAX * bucket.rate)
 
     def must_wait(self, uid: str, taken_at: float) -> bool:
         """Return True if the sender's messages, which wait since `taken_at`, must wait longer."""

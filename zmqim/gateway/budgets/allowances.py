@@ -21,6 +21,7 @@ from zmqim.chat.features.allowances.refusal import LIMIT_REACHED, Refusal
 from zmqim.chat.results import decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.budgets.slowed import SlowedUsers
+from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.words.word_list import WordList
 from zmqim.topology.public_settings import PublicSettings
@@ -73,29 +74,27 @@ _SWEEP_COUNT_MIN: Final = 1_024
 _WRITE: Final = int(ItemKind.WRITE)
 
 
-class _Bucket:
-    """One limit of one user. The times are those at which it, and its share, are full again."""
+class _Bucket(TokenBucket):
+    """One limit of one user. A token is a millisecond of the period."""
 
-    __slots__ = ("full_at", "period_ms", "share_full_at", "unit_ms")
+    __slots__ = ("share_full_at", "unit_ms")
 
     def __init__(self, period_ms: float, unit_ms: float) -> None:
-        self.period_ms = period_ms
+        super().__init__(1.0, period_ms)
         self.unit_ms = unit_ms
-        self.full_at = 0.0
         self.share_full_at = 0.0
 
     def missing_ms(self, now: float, amount: int) -> float:
         """Return the time until `amount` fits. The result is not above 0 if it fits now."""
-        wait_ms = self.full_at - now if self.full_at > now else 0.0
-        return wait_ms + amount * self.unit_ms - self.period_ms - _ROUNDING_MS
+        return amount * self.unit_ms - self.tokens(now) - _ROUNDING_MS
 
     def use(self, now: float, amount: int) -> bool:
         """Count `amount`. Return True if the process has now used more than its share."""
         used_ms = amount * self.unit_ms
-        self.full_at = (self.full_at if self.full_at > now else now) + used_ms
+        self.charge(now, used_ms)
         share_full_at = (self.share_full_at if self.share_full_at > now else now) + SHARES * used_ms
         self.share_full_at = share_full_at
-        return share_full_at > now + self.period_ms
+        return share_full_at > now + self.size
 
     def unreported_ms(self, now: float) -> float:
         return max(0.0, self.share_full_at - now) / SHARES
@@ -245,7 +244,7 @@ class Allowances:
         used = [min(int(one.unreported_ms(float(now))), WAIT_MS_END - 1) for one in account.buckets]
         for bucket in account.buckets:
             bucket.share_full_at = 0.0
-        period_ms, request_id = int(account.buckets[limit].period_ms), self._random.randbytes(16)
+        period_ms, request_id = int(account.buckets[limit].size), self._random.randbytes(16)
         return encode(Spend(account.uid, used, limit, wanted_ms, period_ms, request_id))
 
     def _report(self, now: int, account: _Account) -> None:
@@ -261,7 +260,7 @@ class Allowances:
         spent = _spent_in(code, result)
         if spent is not None:
             _learn(now, account, spent)
-        if any(one.share_full_at > now + one.period_ms for one in account.buckets):
+        if any(one.share_full_at > now + one.size for one in account.buckets):
             self._report(now, account)
 
 

@@ -19,6 +19,7 @@ from typing import Final
 from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.prices import LOGIN_WORK
 from zmqim.gateway.budgets.slowed import LOGINS, SlowedUsers
+from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.usage import Usage
 from zmqim.gateway.wheel import Wheel
 
@@ -75,15 +76,14 @@ class Budgets:
         self.audiences: dict[bytes, int] = {}
         """By route key: the number of sessions here that got the channel's last push."""
         self._wheel = wheel
-        self._paid_at: dict[str, int] = {}
-        """By uid: the time at which the budget is full again, multiplied by WORK_PER_MS."""
+        self._buckets: dict[str, TokenBucket] = {}
         self._sweep_count = _SWEEP_COUNT_MIN
         self._started: dict[Job, int] = {}
         self._own_work: dict[str, int] = {}
         self._shared_work = 0
         self._queues: dict[str, deque[Job]] = {}
         self._order: list[tuple[int, int, str]] = []
-        """A heap with one entry for each queue: the user's `_paid_at`, a number, and the uid."""
+        """A heap with one entry for each queue: the user's `full_at`, a number, and the uid."""
         self._last_number = 0
         self._light_uid = ""
         self._light_until = 0
@@ -98,7 +98,8 @@ class Budgets:
 
     def is_light(self, now: int, uid: str) -> bool:
         """Return True if the user is within the budget."""
-        return self._paid_at.get(uid, 0) < now * WORK_PER_MS + BUDGET_WORK_MAX
+        bucket = self._buckets.get(uid)
+        return bucket is None or bucket.tokens(now) > 0.0
 
     def window(self, now: int) -> int:
         """Return the unfinished work that heavy users may have now."""
@@ -126,18 +127,17 @@ class Budgets:
 
     def charge(self, now: int, uid: str, work: int) -> None:
         """Take work from the user's budget."""
-        present = now * WORK_PER_MS
-        paid_at = max(present, self._paid_at.get(uid, 0)) + work
-        self._paid_at[uid] = min(paid_at, present + RECENT_WORK_MAX)
-        if len(self._paid_at) > self._sweep_count:
-            self._paid_at = {name: at for name, at in self._paid_at.items() if at > present}
-            self._sweep_count = 2 * len(self._paid_at) + _SWEEP_COUNT_MIN
+        bucket = self._buckets.get(uid) or self._new_bucket(now, uid, BUDGET_WORK_MAX)
+        bucket.charge(now, work, RECENT_WORK_MAX)
 
     def login_pause(self, now: int, uid: str) -> int:
         """Charge a login with a right token, and return for how long it must wait. Only the
         user's other logins delay it, so a busy device does not keep another device out."""
         name = f"{uid}@logins"
-        excess = self._paid_at.get(name, 0) - now * WORK_PER_MS - LOGINS_AT_ONCE_MAX * LOGIN_WORK
+        bucket = self._buckets.get(name) or self._new_bucket(
+            now, name, LOGINS_AT_ONCE_MAX * LOGIN_WORK
+        )
+        excess = -int(bucket.tokens(now))
         self.charge(now, name, LOGIN_WORK)
         if excess < 0:
             return 0
@@ -168,12 +168,21 @@ class Budgets:
         self._start_own(now, job.uid)
         self._advance(now)
 
+    def _new_bucket(self, now: int, name: str, size: int) -> TokenBucket:
+        if len(self._buckets) >= self._sweep_count:
+            known = self._buckets.items()
+            self._buckets = {key: one for key, one in known if one.tokens(now) < one.size}
+            self._sweep_count = 2 * len(self._buckets) + _SWEEP_COUNT_MIN
+        bucket = self._buckets[name] = TokenBucket(WORK_PER_MS, size)
+        return bucket
+
     def _has_own_room(self, now: int, uid: str) -> bool:
         return self.is_light(now, uid) and self._own_work.get(uid, 0) < BUDGET_WORK_MAX
 
     def _line_up(self, uid: str) -> None:
         self._last_number += 1
-        heappush(self._order, (self._paid_at.get(uid, 0), self._last_number, uid))
+        full_at = int(self._buckets[uid].full_at) if uid in self._buckets else 0
+        heappush(self._order, (full_at, self._last_number, uid))
 
     def _start(self, now: int, job: Job) -> None:
         if job.is_over:

@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from zmqim import limits
 from zmqim.bus.messages import Item
+from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.requests.routers import ITEM_OVERHEAD_BYTES
 from zmqim.gateway.words.word_list import Finding
 from zmqim.ids import NodeName
@@ -105,6 +106,7 @@ class Inbound:
     """The rate limit and the lanes of one session."""
 
     __slots__ = (
+        "bucket",
         "has_full_backlog",
         "is_finishing",
         "lanes",
@@ -114,16 +116,13 @@ class Inbound:
         "send_bytes_done",
         "sends",
         "sends_done",
-        "tokens",
-        "tokens_at",
         "unapproved",
         "unapproved_bytes",
     )
 
-    def __init__(self, now: int, tokens: int) -> None:
-        self.tokens = 1_000 * tokens
-        """Thousandths of the SENDs that the rate limit allows now."""
-        self.tokens_at = now
+    def __init__(self, bucket: TokenBucket) -> None:
+        self.bucket = bucket
+        """A token is a thousandth of a SEND."""
         self.refused_in = -1
         """The last turn in which a new SEND was refused as RATE_LIMITED. Later SENDs in that turn
         are refused too, so that none overtakes another."""

@@ -71,7 +71,6 @@ from zmqim.gateway.usage import Usage
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName, without_era
 from zmqim.telemetry.durations import Durations
-from zmqim.topology.values import Limits
 from zmqim.wkproto.packets import BadSend, Send, Sendack
 
 if TYPE_CHECKING:
@@ -110,7 +109,6 @@ class Sender:
         numbers: Numbers,
         random: Random,
         counters: Counters,
-        bounds: Limits,
         trail: Trail,
         usage: Usage,
         friends_only: bool,
@@ -127,8 +125,6 @@ class Sender:
         self._trail = trail
         self._usage = usage
         self._friends_only = friends_only
-        self._per_second = bounds.sends_per_second
-        self._burst = 1_000 * bounds.send_burst
         self._waiting: dict[int, Waiting] = {}
         self._finishing: dict[int, Session] = {}
         self._ready: list[Lane] = []
@@ -177,7 +173,7 @@ class Sender:
             return True
         if reason == Reason.RATE_LIMITED:
             session.inbound.refused_in = self.turn
-            is_too_fast = session.inbound.tokens < 1_000
+            is_too_fast = session.inbound.bucket.tokens(now) < 1_000.0
             self._counters.count("sends_too_fast" if is_too_fast else "requests_turned_away")
         self.refuse(session, packet, reason)
         return False
@@ -231,14 +227,9 @@ class Sender:
 
     def _refusal(self, now: int, session: Session, packet: Send, lane: Lane | None) -> int:
         inbound = session.inbound
-        if now != inbound.tokens_at:
-            gained = (now - inbound.tokens_at) * self._per_second
-            inbound.tokens = min(self._burst, inbound.tokens + gained)
-            inbound.tokens_at = now
-        no_room = inbound.tokens < 1_000 or len(self._waiting) >= limits.GATEWAY_REQUESTS_MAX
-        if no_room or inbound.refused_in == self.turn:
+        no_room = len(self._waiting) >= limits.GATEWAY_REQUESTS_MAX
+        if no_room or inbound.refused_in == self.turn or not inbound.bucket.take(now, 1_000.0):
             return Reason.RATE_LIMITED
-        inbound.tokens -= 1_000
         if len(packet.payload) > _PAYLOAD_MAX:
             return Reason.PAYLOAD_DECODE_ERROR
         if session.send_ban:
@@ -248,7 +239,7 @@ class Sender:
     def refuse(self, session: Session, packet: Send | BadSend, reason: int) -> None:
         """Answer a SEND with a refusal."""
         self._counters.sends_refused += 1
-        self._usage.add(session.inbound.tokens_at, session.uid, 0, 0, 1)
+        self._usage.add(session.active_at, session.uid, 0, 0, 1)
         answer = Sendack(0, packet.client_seq, 0, reason, packet.client_msg_no, packet.flags)
         self._sessions.tell(session, answer)
 

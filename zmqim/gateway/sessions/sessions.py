@@ -14,6 +14,7 @@ from typing import Final
 from zmqim import limits
 from zmqim.chat.codes import Reason
 from zmqim.gateway.budgets.addresses import AddressPlaces
+from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.effects import CloseClient, Effect, SetReading, ToClient
 from zmqim.gateway.inbound.lanes import Inbound
 from zmqim.gateway.outbound.window import Outbound
@@ -86,7 +87,9 @@ class Session:
         "wants_reads",
     )
 
-    def __init__(self, now: int, number: int, origin: int, peer_address: str, tokens: int) -> None:
+    def __init__(
+        self, now: int, number: int, origin: int, peer_address: str, sends: TokenBucket
+    ) -> None:
         self.number = number
         self.origin = origin
         """The `SendMessage.origin` of this session's messages."""
@@ -133,7 +136,7 @@ class Session:
         self.packets_in = 0
         self.packets_out = 0
         self.reading = True
-        self.inbound = Inbound(now, tokens)
+        self.inbound = Inbound(sends)
         self.outbound = Outbound()
 
 
@@ -177,8 +180,9 @@ class Sessions:
 
     def open(self, now: int, number: int, peer_address: str) -> Session:
         """Add a session in phase NEW. End it at once if its address has too many such sessions."""
+        sends = TokenBucket(float(self._bounds.sends_per_second), 1_000.0 * self._bounds.send_burst)
         # With XOR, numbers beyond 32 bits also get different origins.
-        session = Session(now, number, self._origin ^ number, peer_address, self._bounds.send_burst)
+        session = Session(now, number, self._origin ^ number, peer_address, sends)
         self.by_number[number] = session
         self.connecting += 1
         if self.places is not None and not self.places.take(

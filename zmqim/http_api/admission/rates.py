@@ -9,12 +9,14 @@ from typing import Final
 
 from lru import LRU
 
+from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.workers.siblings import Siblings
 
 NAMES_MAX: Final = 50_000
 """Maximum number of users or addresses per limit. When reached: the limit forgets the name that it
 has not seen for the longest time."""
+_ROUNDING: Final = 1e-6
 
 
 class TooManyRequests(Problem):
@@ -33,8 +35,7 @@ class RateLimit:
         self._what = what
         self._per_second = per_second
         self._burst = burst
-        self._buckets: LRU[str, tuple[float, float]] = LRU(NAMES_MAX)
-        """The tokens of each name, and the time of this count."""
+        self._buckets: LRU[str, TokenBucket] = LRU(NAMES_MAX)
         self._siblings: Siblings | None = None
 
     def share_with(self, siblings: Siblings) -> None:
@@ -47,7 +48,8 @@ class RateLimit:
 
     def check(self, now: float, name: str) -> None:
         """Raise `TooManyRequests` if there is no token."""
-        missing = 1 - self._tokens(now, name)
+        tokens = self._buckets[name].tokens(now) if name in self._buckets else self._burst
+        missing = 1 - tokens - _ROUNDING
         if missing > 0:
             raise TooManyRequests(self._what, math.ceil(missing / self._per_second))
 
@@ -63,11 +65,9 @@ class RateLimit:
             self._siblings.tell(self._what, (name, count))
 
     def _charge(self, now: float, name: str, count: int) -> None:
-        self._buckets[name] = (self._tokens(now, name) - count, now)
-
-    def _tokens(self, now: float, name: str) -> float:
-        tokens, counted_at = self._buckets.get(name, (self._burst, now))
-        return min(self._burst, tokens + (now - counted_at) * self._per_second)
+        self._buckets.setdefault(name, TokenBucket(self._per_second, self._burst)).charge(
+            now, count
+        )
 
 
 def network_of(address: str) -> str:

@@ -187,7 +187,7 @@ def test_the_open_marks_of_a_user_are_bounded():
     group = Group(5)
     for _ in range(USER_OPEN_MARKS_MAX + 1):
         group.mark(CY, 1)
-        group.rig.core.budgets._paid_at.clear()
+        group.rig.core.budgets._buckets.clear()
     stored = [one["stored"] for one in group.settle()[CY]]
     assert stored == [False] + [True] * USER_OPEN_MARKS_MAX
 
