@@ -10,7 +10,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 from functools import reduce
 from operator import or_
-from typing import Final, TypeVar
+from typing import TYPE_CHECKING, Final, Generic, TypeVar
 
 import msgspec
 
@@ -22,16 +22,50 @@ class Value(msgspec.Struct, array_like=True, frozen=True, gc=False):
 encode: Final = msgspec.msgpack.Encoder().encode
 
 
-class Operation(Value, frozen=True):
+class Result(Value, frozen=True):
+    """The result of an operation, or the answer to a query."""
+
+
+class Done(Result, tag=3, frozen=True):
+    """The change is committed. If `outbox_upto` is not 0, outbox rows up to this number carry the
+    change to other partitions."""
+
+    log_index: int = 0
+    outbox_upto: int = 0
+
+
+if TYPE_CHECKING:
+    import typing_extensions
+
+    # With the default, a bare `Query` stands for any query. Python has defaults from 3.13 on.
+    Result_co = typing_extensions.TypeVar("Result_co", bound=Result, covariant=True, default=Result)
+else:
+    Result_co = TypeVar("Result_co", covariant=True)
+
+
+class Request(Value, Generic[Result_co], frozen=True):
+    """An operation or a query. Its class names its result, as in `class Probe(Query[Done])`. A
+    partition that refuses a request answers `Rejected` or `Decision` instead."""
+
+    def at(self, partition: int) -> Directed[Result_co]:
+        """Return this request for a certain partition. A request with `Route.ANY` needs one."""
+        return Directed(self, partition)
+
+
+class Operation(Request[Result_co], frozen=True):
     """The payload of a log entry."""
 
 
-class Query(Value, frozen=True):
+class Query(Request[Result_co], frozen=True):
     """A read of a partition's state."""
 
 
-class Result(Value, frozen=True):
-    """The result of an operation, or the answer to a query."""
+class Directed(msgspec.Struct, Generic[Result_co], frozen=True):
+    """A request whose asker chooses its partition, or the class that decodes its result."""
+
+    request: Request
+    partition: int | None = None
+    result: type[Result_co] | None = None
 
 
 _ValueT = TypeVar("_ValueT", bound=Value)

@@ -64,7 +64,10 @@ class NotifierStage(Stage):
         return self._finish(committing(operation))
 
     def register(self, uid, token="phone", service="apns", **fields):
-        calls, device = partition_calls(self._random), DeviceRow(service, token, **fields)
+        calls, device = (
+            partition_calls(self._random, self.plan.partitions),
+            DeviceRow(service, token, **fields),
+        )
         self._finish(handling(register_device(calls, self.plan.partitions, uid, device, 0)))
 
     def say(self, text, to="", kind=GROUP, sender="ann", flags=RED_DOT, **more):

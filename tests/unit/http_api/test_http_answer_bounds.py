@@ -5,9 +5,9 @@ import asyncio
 import pytest
 from helpers.cores.http_rig import HttpRig
 
+from zmqim.gateway.partitions import batch
 from zmqim.http_api.admission import memory
 from zmqim.http_api.calls import answer_room
-from zmqim.http_api.partitions import bundles
 
 PEERS = [f"peer{number}" for number in range(5)]
 CHANNELS = [{"channel_id": uid, "channel_type": 1} for uid in PEERS]
@@ -33,8 +33,8 @@ def rig(monkeypatch):
 @pytest.mark.parametrize("rounds", [0, 3], ids=["separate queries", "bundles"])
 @pytest.mark.parametrize("path", ["/conversation/sync", "/conversation/syncByChannels"])
 def test_each_conversation_keeps_its_newest_messages(rig, path, rounds, monkeypatch):
-    monkeypatch.setattr(bundles, "ROUNDS_TOGETHER", rounds)
-    monkeypatch.setattr(bundles, "LARGE_BYTES", -1)
+    monkeypatch.setattr(batch, "ROUNDS_TOGETHER", rounds)
+    monkeypatch.setattr(batch, "LARGE_BYTES", -1)
     rows = rig.done(path, ASKED)
     found = {row["channel_id"]: [one["message_seq"] for one in row["recents"]] for row in rows}
     assert found == {uid: [8, 7] for uid in PEERS}

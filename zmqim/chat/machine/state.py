@@ -30,6 +30,7 @@ from zmqim.chat.features.messages.model import (
     MessageRow,
     SendMessage,
     Sent,
+    SentBeforeErasure,
     Strangers,
     decode_send,
 )
@@ -37,7 +38,7 @@ from zmqim.chat.features.messages.permissions import are_strangers, is_friend, j
 from zmqim.chat.features.messages.rows import next_message_id
 from zmqim.chat.features.overview.mentions import MENTION_MARK, note_mentions
 from zmqim.chat.features.owners.floors import next_owner_reports
-from zmqim.chat.features.owners.model import SENDER_ERASED, SentBeforeErasure
+from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.apply import wake_reports
 from zmqim.chat.features.partition.model import (
@@ -58,7 +59,7 @@ from zmqim.chat.notices import EventNotice, MessageNotice
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.refusal_codes import CODED_UNDER_WAY
 from zmqim.chat.schema.catalog import OPERATIONS
-from zmqim.chat.schema.feature import Route, Sender
+from zmqim.chat.schema.feature import ROUTE_FIELDS, Route, Sender
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import DIGEST_ENTRIES
 from zmqim.releases import V0_4
@@ -423,7 +424,7 @@ class ChatState(Tables):
             has_code = self.version.number >= V0_4.log_version
             return Change(result=CODED_UNDER_WAY if has_code else UNDER_WAY)
         if OPERATIONS[type(operation)].route is Route.CHANNEL:
-            name = [getattr(operation, field) for field in Route.CHANNEL.value]
+            name = [getattr(operation, field) for field in ROUTE_FIELDS[Route.CHANNEL]]
             self.activity.note(name[0], name[1], self.applied.hlc)
         for hook in HOOKS_BEFORE[type(operation)]:
             hook(self, operation)

@@ -41,7 +41,7 @@ from zmqim.chat.features.search import model as search
 from zmqim.chat.features.send_bans import model as send_bans
 from zmqim.chat.features.streams import model as streams
 from zmqim.chat.features.users import model as users
-from zmqim.chat.schema.feature import Route
+from zmqim.chat.schema.feature import ROUTE_FIELDS, Route
 from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
 
 FEATURES: Final = (
@@ -104,9 +104,9 @@ def backup_tags(*treatments: Backup) -> list[bytes]:
 
 
 def route_key_of(operation: Operation) -> bytes | None:
-    """Return the declared route key of an operation, or None if every partition takes it."""
+    """Return the route key of an operation's one channel or user, or None for other routes."""
     route = OPERATIONS[type(operation)].route
-    fields = [getattr(operation, name) for name in route.value or ()]
+    fields = [getattr(operation, name) for name in ROUTE_FIELDS.get(route, ())]
     if route is Route.USER:
         return route_key_of_user(*fields)
     # No channel of another type can exist, so such an operation will change nothing.

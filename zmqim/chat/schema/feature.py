@@ -5,9 +5,9 @@ from __future__ import annotations
 from collections.abc import Callable
 from dataclasses import dataclass
 from enum import Enum, auto
-from typing import Any, Generic, TypeVar
+from typing import Any, Final, Generic, TypeVar
 
-from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.encoding import Operation, Query, Request, Result
 from zmqim.chat.schema.row_kinds import RowKind
 
 
@@ -22,11 +22,27 @@ class Sender(Enum):
 
 
 class Route(Enum):
-    """Which partition takes an operation. The value names the fields that decide."""
+    """Which partition takes a request. A storage checks only CHANNEL and USER of operations."""
 
-    CHANNEL = ("channel_type", "channel_id")
-    USER = ("uid",)
-    ANY = None
+    CHANNEL = auto()
+    USER = auto()
+    CHANNELS = auto()
+    """The request's first list has channels of one partition."""
+    USERS = auto()
+    """The request's first list has users of one partition."""
+    FILE = auto()
+    REPORTS = auto()
+    """The one partition with all reports and audit entries."""
+    ANY = auto()
+    """The asker chooses the partition, with `Request.at`."""
+
+
+ROUTE_FIELDS: Final[dict[Route, tuple[str, ...]]] = {
+    Route.CHANNEL: ("channel_type", "channel_id"),
+    Route.USER: ("uid",),
+    Route.FILE: ("file_id",),
+}
+"""The fields that a request needs for its route."""
 
 
 class Content(Enum):
@@ -62,12 +78,10 @@ class OperationKind(Generic[_OperationT]):
     may_be_late: bool = False
     """True if a late copy undoes nothing, as with a message. For each other operation of a gateway,
     the leader refuses a copy that follows a later change with the same route key
-    (`zmqim.chat.tickets`). `Route.ANY` counts as all route keys of the partition."""
+    (`zmqim.chat.tickets`). A route other than CHANNEL and USER counts as the whole partition."""
 
     def __post_init__(self) -> None:
-        for field in self.route.value or ():
-            if field not in self.struct.__struct_fields__:
-                raise ValueError(f"{self.struct.__name__} needs the field {field} for its route")
+        _check_route(self.struct, self.route)
 
 
 @dataclass(frozen=True)
@@ -75,6 +89,7 @@ class QueryKind(Generic[_QueryT]):
     """The declaration of a query."""
 
     struct: type[_QueryT]
+    route: Route
     check: Callable[[_QueryT], None]
     """Raises `WireError` if the query would read too much."""
     is_small: bool = False
@@ -87,6 +102,9 @@ class QueryKind(Generic[_QueryT]):
     reads_clock: bool = False
     """True if the answer has a watermark. An idle leader then logs an entry with a new stamp."""
 
+    def __post_init__(self) -> None:
+        _check_route(self.struct, self.route)
+
 
 @dataclass(frozen=True, kw_only=True)
 class Feature:
@@ -96,3 +114,9 @@ class Feature:
     operations: list[OperationKind[Any]]
     queries: list[QueryKind[Any]]
     results: list[type[Result]]
+
+
+def _check_route(struct: type[Request], route: Route) -> None:
+    for field in ROUTE_FIELDS.get(route, ()):
+        if field not in struct.__struct_fields__:
+            raise ValueError(f"{struct.__name__} needs the field {field} for its route")

@@ -1,1 +1,1 @@
-"""How the jobs of a gateway and the HTTP calls ask partitions, on the event loop."""
+"""How HTTP handlers, background jobs and the core ask partitions: bundles and refusals."""

@@ -11,14 +11,16 @@ retries at once with the leader's new ticket. Nothing renews the ticket of a req
 from __future__ import annotations
 
 from collections.abc import Callable, Container
-from typing import Any, Final
+from typing import Any, Final, TypeVar
 
 from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.backoff import growing_pause
 from zmqim.bus.messages import STOPPED, Item, ItemKind, OutcomeCode
+from zmqim.chat.encoding import Directed, Query, Request, Result, encode
 from zmqim.chat.results import UserRow, decode_result
+from zmqim.chat.schema.routing import routed
 from zmqim.chat.tickets import (
     NO_TICKET,
     Ticket,
@@ -27,6 +29,7 @@ from zmqim.chat.tickets import (
     with_ticket,
 )
 from zmqim.errors import WireError
+from zmqim.gateway.partitions.refusals import Problem, outcome_of
 from zmqim.gateway.requests.confirmations import Confirmations
 from zmqim.gateway.requests.routers import ITEM_OVERHEAD_BYTES, Routers
 from zmqim.gateway.wheel import Wheel
@@ -49,6 +52,9 @@ _READ: Final = int(ItemKind.READ)
 _LARGE_BYTES: Final = limits.LARGE_ANSWER_BYTES
 _DEFINITE: Final = (DONE, DISK_FULL, BAD_REQUEST)
 _LEADERLESS: Final = (int(OutcomeCode.NOT_LEADER), UNAVAILABLE, UNKNOWN)
+
+_ResultT = TypeVar("_ResultT", bound=Result)
+_ArgumentT = TypeVar("_ArgumentT")
 
 OnAnswer = Callable[[int, Any, int, bytes], None]
 """A function that gets `now`, the argument given to `ask`, an `OutcomeCode` and the result."""
@@ -147,6 +153,23 @@ class Requests:
 
     def __len__(self) -> int:
         return len(self._pending)
+
+    def send(
+        self,
+        now: int,
+        request: Request[_ResultT] | Directed[_ResultT],
+        deadline_ms: int,
+        then: Callable[[int, _ArgumentT, _ResultT | Problem], None],
+        argument: _ArgumentT,
+        retries_busy: bool = False,
+        user: str = "",
+    ) -> int:
+        """Send a request as `ask` does, by its declaration. `then` gets `now`, the argument, and
+        the result or its `Problem`."""
+        asked = routed(request, self._routers.partitions)
+        kind = _READ if isinstance(asked.request, Query) else _WRITE
+        key, body, call = asked.key, encode(asked.request), (asked, then, argument)
+        return self.ask(now, kind, key, body, deadline_ms, _call_back, call, retries_busy, user)
 
     def ask(
         self,
@@ -314,6 +337,11 @@ class Requests:
             if pending.router in (None, name):
                 pending.proposed = pending.proposed or pending.router is not None
                 self._launch(now, pending, name)
+
+
+def _call_back(now: int, call: Any, code: int, body: bytes) -> None:
+    asked, then, argument = call
+    then(now, argument, outcome_of(asked, code, body))
 
 
 def user_row(result: bytes) -> UserRow | None:

@@ -32,7 +32,7 @@ class Routers:
         """The live routers, without those that gossip suspects to be dead unless it suspects
         all."""
         self._suspected: tuple[NodeName, ...] = ()
-        self._partitions = ring.partitions
+        self.partitions = ring.partitions
         self._servants = Servants(ring.placement)
         self.linked: dict[NodeName, int] = {}
         """The linked routers, each with the number of gateways that it reaches."""
@@ -51,7 +51,7 @@ class Routers:
 
     def partition_of(self, key: bytes) -> PartitionId:
         """Return the partition of a route key."""
-        return partition_of(key, self._partitions)
+        return partition_of(key, self.partitions)
 
     def up(self, name: NodeName) -> None:
         """Take the news that a router is linked."""

@@ -12,7 +12,7 @@ import msgspec
 from zmqim.backoff import growing_pause
 from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListName
-from zmqim.chat.encoding import Query, Value
+from zmqim.chat.encoding import Query, Result
 from zmqim.chat.features.controls.model import ControlsPage, ControlsQuery
 from zmqim.chat.features.conversations.model import (
     ConversationRow,
@@ -40,7 +40,7 @@ from zmqim.http_api.partitions.caller import Caller, StorageTooOld
 from zmqim.http_api.users.profile_fields import extra_of
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 
-ResultT = TypeVar("ResultT", bound=Value)
+ResultT = TypeVar("ResultT", bound=Result)
 Json = dict[str, Any]
 
 PAGE_ROWS: Final = 100

@@ -303,6 +303,6 @@ async def whitelist(
     """Return the whitelist of a channel or user, in byte order. For a user, set channel_type to 1
     and channel_id to the uid."""
     key = _list_key(channel_type, channel_id)
-    await caller.wait_for_change(key, WorkQuery(channel_type, channel_id))
+    await caller.wait_for_change(WorkQuery(channel_type, channel_id))
     uids = await read_list(caller, key, ListQuery(channel_type, channel_id, ListName.ALLOW))
     return [ListRow(number, uid) for number, uid in enumerate(uids, 1)]

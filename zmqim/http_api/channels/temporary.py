@@ -74,5 +74,4 @@ async def make_list(caller: Caller, uids: Sequence[str]) -> str:
 
 
 async def _members_of(caller: Caller, channel_id: str) -> MembersPage:
-    key = route_key_of_channel(TEMPORARY, channel_id)
-    return await caller.members(key, MembersQuery(TEMPORARY, channel_id, "", SEND_UIDS_MAX))
+    return await caller.members(MembersQuery(TEMPORARY, channel_id, "", SEND_UIDS_MAX))

@@ -62,7 +62,7 @@ async def channel_state(data: MembersRequest, caller: GivenCaller) -> ChannelSta
     key = check_group(data.channel_type, data.channel_id)
     row = await caller.read(key, ChannelQuery(data.channel_type, data.channel_id), ChannelRow)
     query = MembersQuery(data.channel_type, data.channel_id, data.after_uid, data.limit)
-    page = await caller.members(key, query)
+    page = await caller.members(query)
     return ChannelState(
         int(row.exists),
         int(row.large),

@@ -87,7 +87,7 @@ async def _collect(caller: Caller, channel: Channel, sequence: int) -> dict[str,
     while True:
         async with caller.large_round() if after else nullcontext(caller) as reader:
             query = MembersQuery(*group, after, MEMBERS_AT_ONCE_MAX)
-            page = await reader.members(route_key_of_channel(*group), query)
+            page = await reader.members(query)
             if page.count > RECEIPT_MEMBERS_MAX:
                 raise bad_request(
                     f"a channel of more than {RECEIPT_MEMBERS_MAX} members has no receipts",

@@ -46,10 +46,10 @@ from zmqim.chat.features.profiles.model import (
     NAMED_UIDS_MAX,
     NO_PROFILE,
     ConsentQuery,
-    Decision,
     Unwilling,
 )
 from zmqim.gateway.partitions.grouping import portions
+from zmqim.gateway.partitions.refusals import Decided
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
 from zmqim.http_api.calls.example import DONE, TEAM, Example
@@ -139,11 +139,14 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
         key = route_key_of_channel(GROUP_TYPE, channel_id)
         change = replace(change, channel_id=channel_id, request_id=request_id())
         await count_first_members(caller, channel_id, change.uids)
-        decision = await caller.change(key, change, Decision)
-        if not decision.code or data.request_id:
-            await wait_for_lists(caller, key)
-            return ChannelKey(channel_id, GROUP_TYPE)
-        identity = channel_id.encode()  # The equal group is disbanded, so this call is no repeat.
+        try:
+            await caller.write(change)
+        except Decided:
+            if not data.request_id:  # The equal group is disbanded, so this call is no repeat.
+                identity = channel_id.encode()
+                continue
+        await wait_for_lists(caller, key)
+        return ChannelKey(channel_id, GROUP_TYPE)
     raise _too_many_groups(EQUAL_CALL_MS)
 
 
@@ -318,9 +321,7 @@ async def channel_members(data: ChannelMembersRequest, caller: GivenCaller) -> C
     """Return a page of a channel's members, with names and roles. `login_uid` must be a member."""
     channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
     key = route_key_of_channel(*channel)
-    page = await caller.members(
-        key, MembersQuery(*members_channel(*channel), data.cursor, data.limit)
-    )
+    page = await caller.members(MembersQuery(*members_channel(*channel), data.cursor, data.limit))
     found = await caller.read(key, RolesQuery(*channel, data.login_uid), Roles)
     if data.login_uid and not found.is_member:
         raise problem_of("channel_not_accessible", "the user is not a member of the channel")

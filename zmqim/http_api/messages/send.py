@@ -17,7 +17,8 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID, peer_of, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
-from zmqim.chat.features.owners.model import SENDER_ERASED, SentBeforeErasure
+from zmqim.chat.features.messages.model import SentBeforeErasure
+from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
@@ -143,15 +144,15 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
         channel = operation.channel_type, operation.channel_id
         if welcome := await welcome_in(caller, channel, operation.from_uid):
             operation = replace(operation, stranger=welcome)
-    result = await caller.send(key, operation, kind)
+    result = await caller.send(operation, kind)
     if isinstance(result, Rejected) and result.reason == SENDER_ERASED.reason:
         # Only a call that is still open learns the number. So a late copy is never stored.
         operation = replace(operation, owner=(await _user(caller, operation.from_uid)).owner)
-        result = await caller.send(key, operation, kind)
+        result = await caller.send(operation, kind)
     if isinstance(result, Strangers):
         receiver = await _user(caller, peer_of(operation.channel_id, operation.from_uid))
         says = Stranger.WELCOME if receiver.allow_stranger else Stranger.UNWELCOME
-        result = await caller.send(key, replace(operation, stranger=int(says)), kind)
+        result = await caller.send(replace(operation, stranger=int(says)), kind)
     if isinstance(result, Rejected):
         if operation.backend and result.reason in _CLOSED:
             return result

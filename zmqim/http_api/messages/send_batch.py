@@ -16,7 +16,7 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.owners.model import SentBeforeErasure
+from zmqim.chat.features.messages.model import SentBeforeErasure
 from zmqim.chat.operations import SendMessage
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected

@@ -16,7 +16,7 @@ from zmqim.background.notifications.reads import Reads
 from zmqim.background.notifications.records import NotificationState as State
 from zmqim.background.notifications.records import Record, RecordsCall, TrialCall
 from zmqim.bus.messages import CallKind
-from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.devices.model import DeviceRow, key_of, owner_of_token
 from zmqim.chat.features.members.model import MembersQuery
@@ -145,6 +145,6 @@ async def message_reports(
 
 async def _members(caller: Caller, name: tuple[int, str]) -> tuple[list[str], str]:
     query = MembersQuery(*members_channel(*name), limit=TRACED_MEMBERS_MAX)
-    page = await caller.members(route_key_of_channel(*name), query)
+    page = await caller.members(query)
     note = f"These are the first {TRACED_MEMBERS_MAX} members. Name a receiver to see another."
     return list(dict.fromkeys([*named_in(*name), *page.uids])), note if page.more else ""

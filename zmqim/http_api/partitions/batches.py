@@ -5,7 +5,6 @@ One entry with 100,000 members would stop every replica for seconds.
 
 from __future__ import annotations
 
-import secrets
 from collections.abc import Iterator, Sequence
 
 from msgspec.structs import replace
@@ -13,13 +12,9 @@ from msgspec.structs import replace
 from zmqim import limits
 from zmqim.chat.queries import ListQuery
 from zmqim.chat.results import MembersPage
+from zmqim.gateway.partitions.asker import request_id as request_id
 from zmqim.http_api.calls.answer_room import AnswerRoom
-from zmqim.http_api.partitions.caller import REQUEST_ID_BYTES, Caller
-
-
-def request_id() -> bytes:
-    """Return a new request id. A write that is repeated with the same id is done only once."""
-    return secrets.token_bytes(REQUEST_ID_BYTES)
+from zmqim.http_api.partitions.caller import Caller
 
 
 def slices(uids: Sequence[str]) -> Iterator[list[str]]:

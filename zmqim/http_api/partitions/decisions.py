@@ -14,41 +14,14 @@ from zmqim.chat.encoding import Operation, Query
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.gateway.partitions.refusals import problem_of as problem_of
 from zmqim.gateway.plugin import Draft, GatewayPort
 from zmqim.http_api.calls.problems import Problem, forbidden, refused
 from zmqim.http_api.partitions.caller import Caller, ResultT
 from zmqim.search.payloads import content_of, text_in
 from zmqim.topology.user_settings import UserFeature
 
-REFUSALS: Final = {
-    "channel_not_found": (404, "create it with /group/create"),
-    "channel_not_accessible": (403, ""),
-    "role_too_low": (403, "an owner or the backend gives roles with /group/set_role"),
-    "group_closed": (403, ""),
-    "cannot_add": (403, "nobody was added; send the call without these users"),
-    "last_owner": (409, "first make another member an owner with /group/set_role"),
-    "not_a_member": (409, "first add the user with /group/add"),
-    "group_full": (409, ""),
-    "muted": (403, "/group/info shows when the mute ends"),
-    "too_many_muted": (409, "first end a mute, or leave the right `send` to admins"),
-    "link_not_found": (404, "ask an admin of the group for a new link"),
-    "cannot_join": (403, "an admin of the group can add the user with /group/add"),
-    "too_many_links": (409, "use a link from /group/links, or first revoke one"),
-    "too_many_waiting": (409, "try again when the admins have answered"),
-    "too_many_files": (409, "use another client_msg_no; files without a message go after a day"),
-    "message_gone": (409, "upload the file for a new message"),
-    "quota_exceeded": (413, "recall or delete messages with files"),
-    "too_many_blocked": (409, "first unblock somebody"),
-    "too_many_settings": (409, "first unpin and unmute another conversation"),
-}
-"""The status and the hint for each code of a `Decision`."""
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
-
-
-def problem_of(code: str, text: str) -> Problem:
-    """Return the refusal with one of the codes in REFUSALS."""
-    status, hint = REFUSALS[code]
-    return Problem(status, code, text, hint=hint)
 
 
 async def granted_change(

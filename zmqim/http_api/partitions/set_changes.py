@@ -54,7 +54,7 @@ async def change_set(caller: Caller, key: bytes, change: ChangeSet) -> None:
 
 async def _wait_for_steps(caller: Caller, key: bytes, query: WorkQuery, begun: int) -> None:
     try:
-        await caller.wait_for_change(key, query, begun)
+        await caller.wait_for_change(query, begun)
     except Problem as problem:
         raise Problem(
             503,

@@ -132,7 +132,7 @@ class Phones:
             yield from committing(AddMembers(_GROUP, name, [uid, seller, FRIEND]))
         yield from committing(ChangeSettings(uid, _GROUP, muted, "none"))
         for owner in (seller, uid):
-            calls, device = partition_calls(random), DeviceRow(service, uid)
+            calls, device = partition_calls(random, self._partitions), DeviceRow(service, uid)
             yield from handling(register_device(calls, self._partitions, owner, device, 0))
         # A user's last message is the one that a lost notification cannot hide behind.
         for number in range(random.choice((2, 4, 8, 25))):

@@ -69,8 +69,8 @@ def writing(
     return result
 
 
-def partition_calls(random: Random, partitions: int = 0) -> Caller:
-    """Return the caller for `handling`. Only handlers that read many channels need `partitions`."""
+def partition_calls(random: Random, partitions: int) -> Caller:
+    """Return the caller for `handling`."""
     # These handlers use no other part of a gateway.
     return Caller(Shared(cast(GatewayPort, _Port(random)), partitions))
 

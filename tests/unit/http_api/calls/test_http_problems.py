@@ -4,11 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 from helpers.cores.http_rig import HttpRig
 from helpers.repository import ROOT
 
+from zmqim.gateway.partitions import refusals
 from zmqim.http_api.calls import problems
 from zmqim.http_api.calls.problems import REFUSALS
 from zmqim.http_api.not_built import NOT_BUILT
@@ -60,7 +62,7 @@ def test_a_channel_type_above_255_is_refused(rig: HttpRig) -> None:
 
 def test_the_table_of_codes_has_every_code() -> None:
     given = {code for code, _ in REFUSALS.values()} | {problems.OTHER}
-    for module in (ROOT / "zmqim" / "http_api").rglob("*.py"):
+    for module in (Path(refusals.__file__), *(ROOT / "zmqim" / "http_api").rglob("*.py")):
         given |= set(re.findall(r'Problem\(\s*\d+,\s*"([a-z_]+)"', module.read_text()))
     table = (ROOT / "docs/build/http.md").read_text()
     assert {code for code in given if f"`{code}`" not in table} == set()

@@ -7,44 +7,43 @@ import asyncio
 from types import SimpleNamespace
 from typing import cast
 
-import pytest
 from helpers.cores.chat_partition import Partition
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import HeadsQuery, HeadWanted, PartQuery, Together, decode_query
-from zmqim.chat.results import Answers, PackedHeads
+from zmqim.chat.results import Answers
+from zmqim.gateway.partitions.batch import ROUNDS_TOGETHER
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.bundles import ROUNDS_TOGETHER, RoutedQuery, read_bundled
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.limits import HEADS_PER_QUERY_MAX
+from zmqim.ring.partitions import partition_of
 
 
 class Storages:
-    """Partitions of several storages. The route key of a query is the number of its partition."""
+    """Partitions of several storages."""
 
     def __init__(self, leaders: dict[int, int]) -> None:
         self.leaders = leaders
-        self.name_of = "storage-{}".format
         self.asked: list[list[int]] = []
         """The partitions in each request."""
         self.partition = Partition()
         self.caller = Caller(Shared(cast(GatewayPort, SimpleNamespace(ask=self._ask)), 64))
 
     async def _ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
-        leader = self.leaders.get(int(key))
+        leader = self.leaders.get(partition_of(key, 64))
         if leader is None:
             return Answer(OutcomeCode.UNAVAILABLE, b"")
         query = decode_query(body)
         if not isinstance(query, Together):
-            self.asked.append([int(key)])
+            self.asked.append([partition_of(key, 64)])
             return Answer(OutcomeCode.DONE, encode(self.partition.query(query)))
         self.asked.append([part.partition for part in query.parts])
         assert sum(len(part.query.channels) for part in query.parts) <= HEADS_PER_QUERY_MAX
         results = [self._part(leader, part) for part in query.parts]
-        return Answer(OutcomeCode.DONE, encode(Answers(results, self.name_of(leader))))
+        return Answer(OutcomeCode.DONE, encode(Answers(results, f"storage-{leader}")))
 
     def _part(self, leader: int, part: PartQuery) -> bytes:
         is_here = self.leaders.get(part.partition) == leader
@@ -54,9 +53,8 @@ class Storages:
         """Return the number of heads in each answer, or -1 if there is none."""
         wanted = [HeadWanted(int(ChannelType.GROUP), str(one), 0) for one in range(channels)]
         query = HeadsQuery("ann", wanted)
-        queries = [RoutedQuery(one, b"%d" % one, query) for one in partitions]
         self.asked = []
-        pages = asyncio.run(read_bundled(self.caller, queries, PackedHeads))
+        pages = asyncio.run(self.caller.read_each(map(query.at, partitions)))
         return [-1 if isinstance(page, Problem) else len(page.heads) for page in pages]
 
 
@@ -73,12 +71,9 @@ def test_partitions_that_different_calls_have_met_share_a_bundle() -> None:
     assert storages.asked == [[0, 2, 4]]
 
 
-@pytest.mark.parametrize("has_names", [True, False])
-def test_the_gateway_learns_the_bundles_and_learns_again_when_leaders_move(has_names: bool) -> None:
+def test_the_gateway_learns_the_bundles_and_learns_again_when_leaders_move() -> None:
     leaders = {number: number % 3 for number in range(9)}
     storages = Storages(leaders)
-    if not has_names:
-        storages.name_of = "".format
     assert storages.read(list(range(9))) == [1] * 9
     assert storages.asked == [list(range(9)), [1, 2, 4, 5, 7, 8], [2, 5, 8]]
     assert storages.read(list(range(9))) == [1] * 9

@@ -52,7 +52,7 @@ def test_a_refusal_says_whether_the_outcome_is_known(
     code: OutcomeCode, status: int, name: str
 ) -> None:
     one = calls_through(Port(code, b"why"))
-    for call in (one.send(b"k", MESSAGE, ItemKind.WRITE), one.write(b"k", USER)):
+    for call in (one.send(MESSAGE, ItemKind.WRITE), one.write(USER)):
         with pytest.raises(Problem) as caught:
             asyncio.run(call)
         assert (caught.value.status, caught.value.code) == (status, name)
@@ -64,9 +64,9 @@ def test_only_a_message_says_that_nothing_was_stored(code: OutcomeCode) -> None:
     one = calls_through(Port(code))
     said = []
     for call in (
-        one.send(b"k", MESSAGE, ItemKind.WRITE),
-        one.write(b"k", USER),
-        one.read(b"k", Probe(), Done),
+        one.send(MESSAGE, ItemKind.WRITE),
+        one.write(USER),
+        one.read(Probe().at(0)),
     ):
         with pytest.raises(Problem) as caught:
             asyncio.run(call)
@@ -80,7 +80,7 @@ def test_a_refusal_does_not_keep_the_traceback_of_earlier_calls(code: OutcomeCod
     lengths = set()
     for _ in range(3):
         with pytest.raises(Problem) as caught:
-            asyncio.run(one.write(b"k", USER))
+            asyncio.run(one.write(USER))
         lengths.add(len(list(traceback.walk_tb(caught.value.__traceback__))))
     assert len(lengths) == 1
 
@@ -88,14 +88,14 @@ def test_a_refusal_does_not_keep_the_traceback_of_earlier_calls(code: OutcomeCod
 @pytest.mark.promise("P3")
 def test_the_hint_names_the_client_msg_no_for_a_safe_retry() -> None:
     with pytest.raises(Problem) as caught:
-        asyncio.run(calls_through(Port(OutcomeCode.UNKNOWN)).send(b"k", MESSAGE, ItemKind.WRITE))
+        asyncio.run(calls_through(Port(OutcomeCode.UNKNOWN)).send(MESSAGE, ItemKind.WRITE))
     assert "n-17" in caught.value.body()["hint"]
 
 
 def test_writes_have_the_deadline_of_a_send_and_reads_a_shorter_one() -> None:
     port = Port(OutcomeCode.DONE, encode(Sent(3, 9, 1)))
-    assert asyncio.run(calls_through(port).send(b"k", MESSAGE, ItemKind.WRITE)) == Sent(3, 9, 1)
+    assert asyncio.run(calls_through(port).send(MESSAGE, ItemKind.WRITE)) == Sent(3, 9, 1)
     assert port.asked == [(ItemKind.WRITE, encode(MESSAGE), limits.SEND_DEADLINE_MS)]
     port = Port(OutcomeCode.DONE, encode(Done()))
-    asyncio.run(calls_through(port).read(b"k", Probe(), Done))
+    asyncio.run(calls_through(port).read(Probe().at(0)))
     assert port.asked == [(ItemKind.READ, encode(Probe()), limits.READ_DEADLINE_MS)]

@@ -8,12 +8,12 @@ import msgspec
 
 from zmqim.chat.encoding import Query, Result
 from zmqim.chat.schema.checks import check_channel_type, check_count
-from zmqim.chat.schema.feature import Feature, QueryKind
+from zmqim.chat.schema.feature import Feature, QueryKind, Route
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
 
-class AccessQuery(Query, tag=26, frozen=True):
-    """Read the place of `uid` in channels, each with its type and id. Answer: `AccessPage`."""
+class AccessQuery(Query["AccessPage"], tag=26, frozen=True):
+    """Read the place of `uid` in channels, each with its type and id."""
 
     uid: str
     channels: list[tuple[int, str]]
@@ -50,6 +50,6 @@ def _check(query: AccessQuery) -> None:
 FEATURE: Final = Feature(
     rows=[],
     operations=[],
-    queries=[QueryKind(AccessQuery, _check, is_small=True)],
+    queries=[QueryKind(AccessQuery, Route.CHANNELS, _check, is_small=True)],
     results=[AccessPage],
 )

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
-from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
+from zmqim.chat.features.messages.model import SendMessage, Sent
 from zmqim.chat.schema.checks import check_channel_type, check_count
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -31,8 +31,8 @@ class AllowanceRow(Value, frozen=True):
     waits_ms: list[int]
 
 
-class Spend(Operation, tag=140, frozen=True):
-    """Add to the waits of `uid`. Result: `Spent`.
+class Spend(Operation["Spent"], tag=140, frozen=True):
+    """Add to the waits of `uid`.
 
     The user has already used `used_ms`. The user may also use `wanted_ms` of the limit with the
     number `limit`, but only if its wait then is at most `period_ms`.
@@ -53,7 +53,7 @@ class Spent(Result, tag=140, frozen=True):
     is_granted: bool
 
 
-class FirstAnswerQuery(Query, tag=140, frozen=True):
+class FirstAnswerQuery(Query[Sent | Done], tag=140, frozen=True):
     """Ask whether a SEND repeats a stored message. Answer: `Sent`, `Rejected` if the stored message
     has another payload, or `Done` for a new message."""
 
@@ -85,6 +85,6 @@ FEATURE: Final = Feature(
             may_be_late=True,
         )
     ],
-    queries=[QueryKind(FirstAnswerQuery, _check_query, is_small=True)],
+    queries=[QueryKind(FirstAnswerQuery, Route.ANY, _check_query, is_small=True)],
     results=[Spent],
 )

@@ -11,7 +11,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.encoding import Done, Operation, encode
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Sender
@@ -22,7 +22,7 @@ USER_UPDATED: Final = "user.updated"
 USER_ERASED: Final = "user.erased"
 
 
-class Announce(Operation, tag=100, frozen=True):
+class Announce(Operation[Done], tag=100, frozen=True):
     """Push the event `name` to the channel's members, or only to `uid`. `body` is a JSON object."""
 
     channel_type: int

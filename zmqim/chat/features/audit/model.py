@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.reports.model import (
     PAGE_ROWS_MAX,
     check_number,
@@ -50,16 +50,16 @@ class Action(Value, frozen=True):
     is_certain: bool = True
 
 
-class RecordAction(Operation, tag=205, frozen=True):
+class RecordAction(Operation[Done], tag=205, frozen=True):
     """Add an entry to the audit log."""
 
     action: Action
     request_id: bytes = b""
 
 
-class AuditQuery(Query, tag=205, frozen=True):
+class AuditQuery(Query["AuditPage"], tag=205, frozen=True):
     """Read entries with stamps below `before`, unless it is 0, newest first. With a `uid` or a
-    channel, read only the entries that name it. Answer: `AuditPage`."""
+    channel, read only the entries that name it."""
 
     uid: str = ""
     channel_type: int = 0
@@ -94,13 +94,13 @@ FEATURE: Final = Feature(
         OperationKind(
             RecordAction,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.REPORTS,
             Content.NONE,
             _check_record,
             log_version=5,
             may_be_late=True,
         )
     ],
-    queries=[QueryKind(AuditQuery, _check_query)],
+    queries=[QueryKind(AuditQuery, Route.REPORTS, _check_query)],
     results=[AuditPage],
 )

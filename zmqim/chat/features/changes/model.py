@@ -11,8 +11,8 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
-from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
+from zmqim.chat.features.messages.model import MessageRow, MessagesFound
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.schema.checks import check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -146,8 +146,8 @@ class Actor(IntEnum):
     """As USER, and in a person channel only a friend may send."""
 
 
-class MessageChange(Operation, frozen=True):
-    """Base class of the changes of one message by `uid`. Result: `Changed`."""
+class MessageChange(Operation["Changed"], frozen=True):
+    """Base class of the changes of one message by `uid`."""
 
     channel_type: int
     channel_id: str
@@ -192,7 +192,7 @@ class Pin(MessageChange, tag=93, frozen=True):
     actor: int = 0
 
 
-class CountChanges(Operation, tag=94, frozen=True):
+class CountChanges(Operation[Done], tag=94, frozen=True):
     """Raise the partition to CHANGES_VERSION."""
 
 
@@ -262,8 +262,8 @@ class Cursor(Value, frozen=True):
     change: int
 
 
-class ChangesQuery(Query, tag=60, frozen=True):
-    """Read the messages that changed after `cursor`. Answer: `ChangesPage`."""
+class ChangesQuery(Query["ChangesPage"], tag=60, frozen=True):
+    """Read the messages that changed after `cursor`."""
 
     channel_type: int
     channel_id: str
@@ -274,8 +274,8 @@ class ChangesQuery(Query, tag=60, frozen=True):
     """As in `MessagesQuery`."""
 
 
-class PinsQuery(Query, tag=61, frozen=True):
-    """Read the pinned messages of a channel. Answer: `MessagesFound`."""
+class PinsQuery(Query[MessagesFound], tag=61, frozen=True):
+    """Read the pinned messages of a channel."""
 
     channel_type: int
     channel_id: str
@@ -333,8 +333,8 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(ChangesQuery, no_check, reads_history=True),
-        QueryKind(PinsQuery, no_check, reads_history=True),
+        QueryKind(ChangesQuery, Route.CHANNEL, no_check, reads_history=True),
+        QueryKind(PinsQuery, Route.CHANNEL, no_check, reads_history=True),
     ],
     results=[Changed, ChangesPage],
 )

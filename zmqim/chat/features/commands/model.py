@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -42,7 +42,7 @@ class CommandPlace(Value, frozen=True):
     sequence: int
 
 
-class NoteCommands(Operation, tag=42, frozen=True):
+class NoteCommands(Operation[Done], tag=42, frozen=True):
     """Record that `uid` is shown these commands, and number them from `after` + 1 on.
 
     The operation is rejected if `after` is no longer the last number.
@@ -54,7 +54,7 @@ class NoteCommands(Operation, tag=42, frozen=True):
     request_id: bytes = b""
 
 
-class AcknowledgeCommands(Operation, tag=43, frozen=True):
+class AcknowledgeCommands(Operation[Done], tag=43, frozen=True):
     """Record that `uid` has received the commands with numbers up to
     `upto`, and the `pushed` ones."""
 
@@ -64,7 +64,7 @@ class AcknowledgeCommands(Operation, tag=43, frozen=True):
     pushed: list[CommandPlace] = msgspec.field(default_factory=list)
 
 
-class BindCommands(Operation, tag=44, frozen=True):
+class BindCommands(Operation[Done], tag=44, frozen=True):
     """Subscribe `uid` to the commands of a channel above `sequence`, or end this subscription.
 
     Members need no subscription.
@@ -93,9 +93,8 @@ class CommandsWanted(Value, frozen=True):
     uid: str = ""
 
 
-class CommandsQuery(Query, tag=22, frozen=True):
-    """Read the oldest commands of several channels, up to `limit` for
-    each. Answer: `CommandsPage`."""
+class CommandsQuery(Query["CommandsPage"], tag=22, frozen=True):
+    """Read the oldest commands of several channels, up to `limit` for each."""
 
     channels: list[CommandsWanted]
     limit: int = 200
@@ -103,9 +102,8 @@ class CommandsQuery(Query, tag=22, frozen=True):
     """True if the answer has `oldest` and `can_watch` in place of the commands."""
 
 
-class PendingQuery(Query, tag=23, frozen=True):
-    """Read the commands that `uid` was shown and has not acknowledged.
-    Answer: `PendingCommands`."""
+class PendingQuery(Query["PendingCommands"], tag=23, frozen=True):
+    """Read the commands that `uid` was shown and has not acknowledged."""
 
     uid: str
 
@@ -170,6 +168,9 @@ FEATURE: Final = Feature(
             BindCommands, Sender.GATEWAY, Route.USER, Content.NONE, _check_binding, log_version=0
         ),
     ],
-    queries=[QueryKind(CommandsQuery, _check_channels), QueryKind(PendingQuery, no_check)],
+    queries=[
+        QueryKind(CommandsQuery, Route.CHANNELS, _check_channels),
+        QueryKind(PendingQuery, Route.USER, no_check),
+    ],
     results=[CommandsPage, PendingCommands],
 )

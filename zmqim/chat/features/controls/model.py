@@ -8,7 +8,13 @@ import msgspec
 
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.groups.model import ADMIN, MEMBER, check_group_type
-from zmqim.chat.features.profiles.model import NO_PATCH, ProfilePatch, check_named, check_patch
+from zmqim.chat.features.profiles.model import (
+    NO_PATCH,
+    Decision,
+    ProfilePatch,
+    check_named,
+    check_patch,
+)
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 from zmqim.errors import WireError
@@ -57,9 +63,9 @@ class Controls(Value, frozen=True):
 NO_CONTROLS: Final = Controls()
 
 
-class SetControls(Operation, tag=180, frozen=True):
+class SetControls(Operation[Decision], tag=180, frozen=True):
     """Change the controls and the profile of a group, if `uid` has the right. None leaves a field
-    as it is. Result: `Decision`."""
+    as it is."""
 
     channel_type: int
     channel_id: str
@@ -72,8 +78,8 @@ class SetControls(Operation, tag=180, frozen=True):
     request_id: bytes = b""
 
 
-class MuteMembers(Operation, tag=181, frozen=True):
-    """Mute `uids` for `seconds` from now, if `uid` has a higher role. Result: `Decision`."""
+class MuteMembers(Operation[Decision], tag=181, frozen=True):
+    """Mute `uids` for `seconds` from now, if `uid` has a higher role."""
 
     channel_type: int
     channel_id: str
@@ -83,9 +89,9 @@ class MuteMembers(Operation, tag=181, frozen=True):
     request_id: bytes = b""
 
 
-class Expel(Operation, tag=182, frozen=True):
+class Expel(Operation[Decision], tag=182, frozen=True):
     """Remove `uids` as `ChangeGroup` does. With `for_good` no link lets them in again, and `recall`
-    deletes their messages. Result: `Decision`."""
+    deletes their messages."""
 
     channel_type: int
     channel_id: str
@@ -96,8 +102,8 @@ class Expel(Operation, tag=182, frozen=True):
     request_id: bytes = b""
 
 
-class ControlsQuery(Query, tag=180, frozen=True):
-    """Read a group's controls as `uid`, or as a backend. Answer: `ControlsPage` or `Decision`."""
+class ControlsQuery(Query["ControlsPage"], tag=180, frozen=True):
+    """Read a group's controls as `uid`, or as a backend."""
 
     channel_type: int
     channel_id: str
@@ -146,6 +152,6 @@ FEATURE: Final = Feature(
             Expel, Sender.GATEWAY, Route.CHANNEL, Content.DELETES, _check_users, log_version=5
         ),
     ],
-    queries=[QueryKind(ControlsQuery, check_group_type)],
+    queries=[QueryKind(ControlsQuery, Route.CHANNEL, check_group_type)],
     results=[ControlsPage],
 )

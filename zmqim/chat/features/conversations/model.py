@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Directed, Done, Operation, Query, Result, Value
 from zmqim.chat.features.groups.model import MEMBER
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.profiles.model import Profile
@@ -54,7 +54,7 @@ class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
 decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
 
 
-class DeriveConversations(Operation, tag=40, frozen=True):
+class DeriveConversations(Operation[Done], tag=40, frozen=True):
     """Record that `uids` joined or left the channel. All of these uids live in one partition.
 
     The channel's partition sends this operation. `version` is the log index there. An older or
@@ -71,7 +71,7 @@ class DeriveConversations(Operation, tag=40, frozen=True):
     commands: int = 0
 
 
-class MoveCursor(Operation, tag=41, frozen=True):
+class MoveCursor(Operation[Done], tag=41, frozen=True):
     """Move the positions up to which `uid` has read and deleted a
     channel. Positions never move back.
 
@@ -90,8 +90,8 @@ class MoveCursor(Operation, tag=41, frozen=True):
     request_id: bytes = b""
 
 
-class ConversationsQuery(Query, tag=20, frozen=True):
-    """Read a page of the conversations of `uid`. Answer: `ConversationsPage`.
+class ConversationsQuery(Query["ConversationsPage"], tag=20, frozen=True):
+    """Read a page of the conversations of `uid`.
 
     `after` is `next` of the page before, or empty.
     """
@@ -126,8 +126,8 @@ class HeadWanted(Value, frozen=True):
     since: int = 0
 
 
-class HeadsQuery(Query, tag=21, frozen=True):
-    """Read the latest state of several channels as `uid` sees them. Answer: `HeadsPage`."""
+class HeadsQuery(Query["HeadsPage"], tag=21, frozen=True):
+    """Read the latest state of several channels as `uid` sees them."""
 
     uid: str
     channels: list[HeadWanted]
@@ -141,10 +141,13 @@ class HeadsQuery(Query, tag=21, frozen=True):
     blocked: bytes = b""
     """The senders whose messages the views leave out (`blocked.py`)."""
 
+    def packed(self) -> Directed[PackedHeads]:
+        """Return this query for a reader who wants the heads still encoded."""
+        return Directed(self, result=PackedHeads)
 
-class ActivityQuery(Query, tag=27, frozen=True):
-    """Read the channels that may have changed from the stamp `since` on.
-    Answer: `ActiveChannels`."""
+
+class ActivityQuery(Query["ActiveChannels"], tag=27, frozen=True):
+    """Read the channels that may have changed from the stamp `since` on."""
 
     since: int
     limit: int
@@ -279,9 +282,9 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(ConversationsQuery, no_check, reads_clock=True),
-        QueryKind(HeadsQuery, _check_heads, reads_clock=True),
-        QueryKind(ActivityQuery, no_check, reads_clock=True),
+        QueryKind(ConversationsQuery, Route.USER, no_check, reads_clock=True),
+        QueryKind(HeadsQuery, Route.CHANNELS, _check_heads, reads_clock=True),
+        QueryKind(ActivityQuery, Route.ANY, no_check, reads_clock=True),
     ],
     results=[ConversationsPage, HeadsPage, ActiveChannels],
 )

@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -35,7 +35,7 @@ Bounds = tuple[tuple[int, int], ...]
 all other types."""
 
 
-class DeleteMessages(Operation, tag=24, frozen=True):
+class DeleteMessages(Operation[Done], tag=24, frozen=True):
     """Delete the messages `sequences` of a channel for everybody, and all messages up to `upto`."""
 
     channel_type: int
@@ -49,7 +49,7 @@ class DeleteMessages(Operation, tag=24, frozen=True):
     """Tells the channel of this sender's erasure, so that it counts a change and sends an event."""
 
 
-class EraseUser(Operation, tag=13, frozen=True):
+class EraseUser(Operation[Done], tag=13, frozen=True):
     """Delete all messages that `uid` has sent in this partition.
 
     In the partition of `uid`, also delete the person's tokens, bans and
@@ -60,7 +60,7 @@ class EraseUser(Operation, tag=13, frozen=True):
     request_id: bytes = b""
 
 
-class Erased(Operation, tag=83, frozen=True):
+class Erased(Operation[Done], tag=83, frozen=True):
     """Record that the finished segments have no content of messages that were deleted up to `upto`.
 
     Also delete the streams and other rows of the gone messages at the places `streams`. A place is
@@ -71,7 +71,7 @@ class Erased(Operation, tag=83, frozen=True):
     streams: list[bytes] = msgspec.field(default_factory=list)
 
 
-class Expire(Operation, tag=84, frozen=True):
+class Expire(Operation[Done], tag=84, frozen=True):
     """Let old messages expire.
 
     `bounds` has pairs of a channel type and a stamp: messages of these channels up to this stamp no
@@ -81,13 +81,12 @@ class Expire(Operation, tag=84, frozen=True):
     bounds: tuple[tuple[int, int], ...]
 
 
-class DropHashes(Operation, tag=85, frozen=True):
+class DropHashes(Operation[Done], tag=85, frozen=True):
     """Raise the partition to the log version whose markers keep no hash of the deleted payload."""
 
 
-class ErasureQuery(Query, tag=8, frozen=True):
-    """Ask whether the partition still has content of messages of an
-    erased user. Answer: `Erasure`."""
+class ErasureQuery(Query["Erasure"], tag=8, frozen=True):
+    """Ask whether the partition still has content of messages of an erased user."""
 
     uid: str
 
@@ -122,6 +121,6 @@ FEATURE: Final = Feature(
         OperationKind(Expire, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=1),
         OperationKind(DropHashes, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=3),
     ],
-    queries=[QueryKind(ErasureQuery, no_check)],
+    queries=[QueryKind(ErasureQuery, Route.ANY, no_check)],
     results=[Erasure],
 )

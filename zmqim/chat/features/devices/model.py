@@ -9,7 +9,7 @@ from __future__ import annotations
 from hashlib import blake2b
 from typing import Final
 
-from zmqim.chat.encoding import Operation, Query, Result, Value, encode
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value, encode
 from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -72,7 +72,7 @@ def owner_of_token(uid: str, token: str) -> bytes:
     return blake2b(f"{uid}#{token}".encode(), digest_size=_HASH_BYTES).digest()
 
 
-class ClaimToken(Operation, tag=123, frozen=True):
+class ClaimToken(Operation[Done], tag=123, frozen=True):
     """Give the token with the key `uid` to `owner`. Result: `Done` with the claim's serial."""
 
     uid: str
@@ -80,14 +80,14 @@ class ClaimToken(Operation, tag=123, frozen=True):
     request_id: bytes = b""
 
 
-class ReleaseToken(Operation, tag=122, frozen=True):
+class ReleaseToken(Operation[Done], tag=122, frozen=True):
     """Delete the claim of an ended device, unless the token was registered again."""
 
     key: str
     serial: int
 
 
-class PutDevice(Operation, tag=121, frozen=True):
+class PutDevice(Operation[Done], tag=121, frozen=True):
     """Store a device. Result: `Rejected` if `UserRow.endings` is no longer `endings`."""
 
     uid: str
@@ -96,7 +96,7 @@ class PutDevice(Operation, tag=121, frozen=True):
     request_id: bytes = b""
 
 
-class DropDevice(Operation, tag=120, frozen=True):
+class DropDevice(Operation[Done], tag=120, frozen=True):
     """End a device. With a `serial`, a later registration stays."""
 
     uid: str
@@ -105,7 +105,7 @@ class DropDevice(Operation, tag=120, frozen=True):
     request_id: bytes = b""
 
 
-class MarkDevice(Operation, tag=119, frozen=True):
+class MarkDevice(Operation[Done], tag=119, frozen=True):
     """Lower the `owed_ms` of a device, or clear it with 0."""
 
     uid: str
@@ -113,8 +113,8 @@ class MarkDevice(Operation, tag=119, frozen=True):
     owed_ms: int
 
 
-class DevicesQuery(Query, tag=123, frozen=True):
-    """Read the devices of users of one partition. Answer: `DevicesPage`."""
+class DevicesQuery(Query["DevicesPage"], tag=123, frozen=True):
+    """Read the devices of users of one partition."""
 
     uids: list[str]
 
@@ -125,8 +125,8 @@ class DevicesPage(Result, tag=123, frozen=True):
     rows: list[list[DeviceRow]]
 
 
-class DeviceListQuery(Query, tag=122, frozen=True):
-    """Read the devices of the users after the uid `after`. Answer: `DeviceList`."""
+class DeviceListQuery(Query["DeviceList"], tag=122, frozen=True):
+    """Read the devices of the users after the uid `after`."""
 
     after: str
     only_owed: bool
@@ -139,8 +139,8 @@ class DeviceList(Result, tag=122, frozen=True):
     next: str
 
 
-class ClaimsQuery(Query, tag=121, frozen=True):
-    """Read the claims of tokens of one partition. Answer: `Claims`."""
+class ClaimsQuery(Query["Claims"], tag=121, frozen=True):
+    """Read the claims of tokens of one partition."""
 
     keys: list[str]
 
@@ -193,9 +193,9 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(DevicesQuery, _check_users),
-        QueryKind(DeviceListQuery, no_check),
-        QueryKind(ClaimsQuery, _check_keys),
+        QueryKind(DevicesQuery, Route.USERS, _check_users),
+        QueryKind(DeviceListQuery, Route.ANY, no_check),
+        QueryKind(ClaimsQuery, Route.USERS, _check_keys),
     ],
     results=[DevicesPage, DeviceList, Claims],
 )

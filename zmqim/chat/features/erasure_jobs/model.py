@@ -61,16 +61,15 @@ class ErasureJob(Result, tag=150, frozen=True):
     """The number of the erasure whose end finishes the job, or 0."""
 
 
-class StartErasureJob(Operation, tag=150, frozen=True):
-    """Store a job, unless an open job does the same work. A purge bans the user at once.
-    Result: `ErasureJob`."""
+class StartErasureJob(Operation["ErasureJob"], tag=150, frozen=True):
+    """Store a job, unless an open job does the same work. A purge bans the user at once."""
 
     uid: str
     is_purge: bool
     request_id: bytes = b""
 
 
-class LeaseErasureJob(Operation, tag=151, frozen=True):
+class LeaseErasureJob(Operation["ErasureJob"], tag=151, frozen=True):
     """Renew the lease of `runner`, and store its progress. Result: `ErasureJob`, which names the
     runner that has the lease.
 
@@ -87,14 +86,14 @@ class LeaseErasureJob(Operation, tag=151, frozen=True):
     problem: str = ""
 
 
-class ErasureJobQuery(Query, tag=150, frozen=True):
-    """Read the open job of a user, or else the last purge. Answer: `ErasureJob`."""
+class ErasureJobQuery(Query["ErasureJob"], tag=150, frozen=True):
+    """Read the open job of a user, or else the last purge."""
 
     uid: str
 
 
-class OpenJobsQuery(Query, tag=151, frozen=True):
-    """Read the unfinished jobs of a partition. Answer: `OpenJobs`."""
+class OpenJobsQuery(Query["OpenJobs"], tag=151, frozen=True):
+    """Read the unfinished jobs of a partition."""
 
 
 class OpenJobs(Result, tag=151, frozen=True):
@@ -103,8 +102,8 @@ class OpenJobs(Result, tag=151, frozen=True):
     uids: list[str]
 
 
-class MadeGroupsQuery(Query, tag=152, frozen=True):
-    """Read a page of the groups in a partition that `uid` has made. Answer: `MadeGroups`."""
+class MadeGroupsQuery(Query["MadeGroups"], tag=152, frozen=True):
+    """Read a page of the groups in a partition that `uid` has made."""
 
     uid: str
     after: bytes = b""
@@ -136,9 +135,9 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(ErasureJobQuery, no_check, is_small=True),
-        QueryKind(OpenJobsQuery, no_check),
-        QueryKind(MadeGroupsQuery, no_check),
+        QueryKind(ErasureJobQuery, Route.USER, no_check, is_small=True),
+        QueryKind(OpenJobsQuery, Route.ANY, no_check),
+        QueryKind(MadeGroupsQuery, Route.ANY, no_check),
     ],
     results=[ErasureJob, OpenJobs, MadeGroups],
 )

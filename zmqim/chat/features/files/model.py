@@ -15,8 +15,9 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.files.ids import is_file_id, route_of
+from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -161,7 +162,7 @@ class Removal(Value, frozen=True):
     due: int
 
 
-class ReserveFile(Operation, tag=2, frozen=True):
+class ReserveFile(Operation[Decision], tag=2, frozen=True):
     """Begin an upload that may take `wait_ms`. Result: `Decision`, or `Rejected` as for a message.
 
     The user's files in this partition must stay within `quota`, unless it is 0. The last three
@@ -181,30 +182,29 @@ class ReserveFile(Operation, tag=2, frozen=True):
     owner: int = 0
 
 
-class ConfirmFile(Operation, tag=3, frozen=True):
-    """Record that the bytes are durable. The message may take `wait_ms` more. Result:
-    `Decision`."""
+class ConfirmFile(Operation[Decision], tag=3, frozen=True):
+    """Record that the bytes are durable. The message may take `wait_ms` more."""
 
     file_id: str
     info: FileInfo
     wait_ms: int
 
 
-class AbandonFile(Operation, tag=4, frozen=True):
+class AbandonFile(Operation[Done], tag=4, frozen=True):
     """End a file whose upload has failed. The clean-up removes its objects, also a second time."""
 
     file_id: str
 
 
-class SweepFiles(Operation, tag=5, frozen=True):
-    """Record finished removals, and make the rows of some ended files ENDED. Result: `CleanUp`."""
+class SweepFiles(Operation["CleanUp"], tag=5, frozen=True):
+    """Record finished removals, and make the rows of some ended files ENDED."""
 
     removed: list[Removal]
     until_ms: int = 0
     """The leader sets this time if it is unsure of a later one. Files that end later stay."""
 
 
-class HoldFiles(Operation, tag=203, frozen=True):
+class HoldFiles(Operation[Done], tag=203, frozen=True):
     """Keep the files of a reported message until `until_ms`, if the message is deleted before."""
 
     channel_type: int
@@ -213,16 +213,16 @@ class HoldFiles(Operation, tag=203, frozen=True):
     until_ms: int
 
 
-class MessageFilesQuery(Query, tag=203, frozen=True):
-    """Read the stored and held files of a message. Answer: `FilesPage`."""
+class MessageFilesQuery(Query["FilesPage"], tag=203, frozen=True):
+    """Read the stored and held files of a message."""
 
     channel_type: int
     channel_id: str
     sequence: int
 
 
-class FileQuery(Query, tag=11, frozen=True):
-    """Read a stored file that has not ended. Answer: `FilesPage`.
+class FileQuery(Query["FilesPage"], tag=11, frozen=True):
+    """Read a stored file that has not ended.
 
     With a `uid` the page is empty unless this user may read the file's message.
     """
@@ -232,31 +232,30 @@ class FileQuery(Query, tag=11, frozen=True):
     with_held: bool = False
 
 
-class FilesQuery(Query, tag=12, frozen=True):
-    """List the stored files of a partition that have not ended, or `every` row. Answer:
-    `FilesPage`."""
+class FilesQuery(Query["FilesPage"], tag=12, frozen=True):
+    """List the stored files of a partition that have not ended, or `every` row."""
 
     after: str = ""
     limit: int = FILES_PAGE_MAX
     every: bool = False
 
 
-class UploadsQuery(Query, tag=220, frozen=True):
-    """List the stored files of one user in a partition. Answer: `FilesPage`. `after` is
-    `next_after` of the page before."""
+class UploadsQuery(Query["FilesPage"], tag=220, frozen=True):
+    """List the stored files of one user in a partition. `after` is `next_after` of the page
+    before."""
 
     uid: str
     after: str = ""
 
 
-class UsageQuery(Query, tag=13, frozen=True):
-    """Read the bytes that the files of a user count in a partition. Answer: `Usage`."""
+class UsageQuery(Query["Usage"], tag=13, frozen=True):
+    """Read the bytes that the files of a user count in a partition."""
 
     uid: str
 
 
-class CleanUpQuery(Query, tag=14, frozen=True):
-    """Read the work that waits for the clean-up of a partition. Answer: `CleanUp`."""
+class CleanUpQuery(Query["CleanUp"], tag=14, frozen=True):
+    """Read the work that waits for the clean-up of a partition."""
 
 
 class FilesPage(Result, tag=12, frozen=True):
@@ -375,7 +374,7 @@ FEATURE: Final = Feature(
         OperationKind(
             ConfirmFile,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.FILE,
             Content.CARRIES,
             _check_confirm,
             log_version=4,
@@ -384,7 +383,7 @@ FEATURE: Final = Feature(
         OperationKind(
             AbandonFile,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.FILE,
             Content.NONE,
             _check_id,
             log_version=4,
@@ -401,12 +400,12 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(FileQuery, check_ids, is_small=True),
-        QueryKind(MessageFilesQuery, _check_message, is_small=True),
-        QueryKind(FilesQuery, no_check),
-        QueryKind(UploadsQuery, _check_uploads),
-        QueryKind(UsageQuery, check_ids, is_small=True),
-        QueryKind(CleanUpQuery, no_check),
+        QueryKind(FileQuery, Route.FILE, check_ids, is_small=True),
+        QueryKind(MessageFilesQuery, Route.CHANNEL, _check_message, is_small=True),
+        QueryKind(FilesQuery, Route.ANY, no_check),
+        QueryKind(UploadsQuery, Route.ANY, _check_uploads),
+        QueryKind(UsageQuery, Route.ANY, check_ids, is_small=True),
+        QueryKind(CleanUpQuery, Route.ANY, no_check),
     ],
     results=[FilesPage, Usage, CleanUp],
 )

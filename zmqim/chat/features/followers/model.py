@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_name, no_check
@@ -25,7 +25,7 @@ class FollowerRow(msgspec.Struct, array_like=True, frozen=True):
     position: int
 
 
-class Follow(Operation, tag=60, frozen=True):
+class Follow(Operation[Done], tag=60, frozen=True):
     """Let a reader such as a webhook follow the partition's messages under this `name`. The
     replicas then keep the log for this follower, within limits.
 
@@ -35,7 +35,7 @@ class Follow(Operation, tag=60, frozen=True):
     name: str
 
 
-class FollowerMoved(Operation, tag=61, frozen=True):
+class FollowerMoved(Operation[Done], tag=61, frozen=True):
     """Record that the follower `name` (`Follow`) needs the log only after index `upto`.
 
     Result: `Done` with the position, or with 0 for an unknown follower.
@@ -45,7 +45,7 @@ class FollowerMoved(Operation, tag=61, frozen=True):
     upto: int
 
 
-class Unfollow(Operation, tag=62, frozen=True):
+class Unfollow(Operation[Done], tag=62, frozen=True):
     """Remove the follower `name` (`Follow`).
 
     Result: `Done` with the index of this entry, or with 0 for an unknown follower.
@@ -57,9 +57,9 @@ class Unfollow(Operation, tag=62, frozen=True):
 FollowerChange = Follow | FollowerMoved | Unfollow
 
 
-class FollowQuery(Query, tag=40, frozen=True):
+class FollowQuery(Query["FollowedPage"], tag=40, frozen=True):
     """Read the messages that the log got after index `after`, or after the position of the follower
-    `name` if that is higher. Answer: `FollowedPage`.
+    `name` if that is higher.
 
     The leader answers without confirming its leadership, because the page has committed entries
     only.
@@ -113,6 +113,6 @@ FEATURE: Final = Feature(
         ),
         OperationKind(Unfollow, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0),
     ],
-    queries=[QueryKind(FollowQuery, no_check, reads_log=True)],
+    queries=[QueryKind(FollowQuery, Route.ANY, no_check, reads_log=True)],
     results=[FollowedPage],
 )

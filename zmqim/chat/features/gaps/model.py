@@ -12,11 +12,11 @@ import msgspec
 
 from zmqim.chat.encoding import Query, Result
 from zmqim.chat.schema.checks import no_check
-from zmqim.chat.schema.feature import Feature, QueryKind
+from zmqim.chat.schema.feature import Feature, QueryKind, Route
 
 
-class ProgressQuery(Query, tag=90, frozen=True):
-    """Ask how far the notices have come, and where the log was `age_ms` ago. Answer: `Progress`."""
+class ProgressQuery(Query["Progress"], tag=90, frozen=True):
+    """Ask how far the notices have come, and where the log was `age_ms` ago."""
 
     age_ms: int = 0
 
@@ -36,8 +36,8 @@ class Progress(Result, tag=90, frozen=True):
     age_ms: int
 
 
-class GapQuery(Query, tag=91, frozen=True):
-    """Name the messages of the entries after the index `after`, up to `upto`. Answer: `GapPage`.
+class GapQuery(Query["GapPage"], tag=91, frozen=True):
+    """Name the messages of the entries after the index `after`, up to `upto`.
 
     If the log lacks these entries, the leader looks at each channel after `after_channel` for the
     ids after `after_id`, up to `upto_id`. If `upto_id` is 0, the gap grows to the end of the log.
@@ -74,8 +74,8 @@ FEATURE: Final = Feature(
     rows=[],
     operations=[],
     queries=[
-        QueryKind(ProgressQuery, no_check, reads_log=True),
-        QueryKind(GapQuery, no_check, reads_log=True),
+        QueryKind(ProgressQuery, Route.ANY, no_check, reads_log=True),
+        QueryKind(GapQuery, Route.ANY, no_check, reads_log=True),
     ],
     results=[Progress, GapPage],
 )

@@ -11,6 +11,7 @@ from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.profiles.model import (
     NO_PATCH,
     NO_PROFILE,
+    Decision,
     Profile,
     ProfilePatch,
     check_named,
@@ -62,8 +63,8 @@ class GroupRow(msgspec.Struct, array_like=True):
     """The number of changes so far."""
 
 
-class ChangeGroup(Operation, tag=103, frozen=True):
-    """Make a change of one of the KINDS, if `uid` has the right. Result: `Decision`.
+class ChangeGroup(Operation[Decision], tag=103, frozen=True):
+    """Make a change of one of the KINDS, if `uid` has the right.
 
     An empty `uid` stands for a backend. `owner` is the first owner of a new group.
     """
@@ -87,9 +88,9 @@ class Reservation(Value, frozen=True):
     time_ms: int
 
 
-class ReserveGroup(Operation, tag=104, frozen=True):
+class ReserveGroup(Operation["Reserved"], tag=104, frozen=True):
     """Note `channel_id` as the id of a new group of `uid`, unless `key` got an id within the last
-    `repeat_ms`. Result: `Reserved`."""
+    `repeat_ms`."""
 
     uid: str
     key: bytes
@@ -106,8 +107,8 @@ class Reserved(Result, tag=105, frozen=True):
     wait_ms: int = 0
 
 
-class RolesQuery(Query, tag=106, frozen=True):
-    """Read the roles in a channel, and whether `uid` is a member. Answer: `Roles`."""
+class RolesQuery(Query["Roles"], tag=106, frozen=True):
+    """Read the roles in a channel, and whether `uid` is a member."""
 
     channel_type: int
     channel_id: str
@@ -158,6 +159,6 @@ FEATURE: Final = Feature(
             ReserveGroup, Sender.GATEWAY, Route.USER, Content.NONE, _check_reserve, log_version=4
         ),
     ],
-    queries=[QueryKind(RolesQuery, no_check, is_small=True)],
+    queries=[QueryKind(RolesQuery, Route.CHANNEL, no_check, is_small=True)],
     results=[Reserved, Roles],
 )

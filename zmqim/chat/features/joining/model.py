@@ -8,7 +8,7 @@ import msgspec
 
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.groups.model import check_group_type
-from zmqim.chat.features.profiles.model import check_named
+from zmqim.chat.features.profiles.model import Decision, check_named
 from zmqim.chat.schema.checks import check_count, check_ids
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -69,7 +69,7 @@ class JoinRequest(Value, frozen=True):
     asked_at: int
 
 
-class CreateLink(Operation, tag=183, frozen=True):
+class CreateLink(Operation["Links"], tag=183, frozen=True):
     """Store a link, if `uid` has the right. Result: `Links` with this link, or `Decision`."""
 
     channel_type: int
@@ -83,8 +83,8 @@ class CreateLink(Operation, tag=183, frozen=True):
     request_id: bytes = b""
 
 
-class RevokeLink(Operation, tag=184, frozen=True):
-    """Delete a link and its open requests, if `uid` has the right. Result: `Decision`."""
+class RevokeLink(Operation[Decision], tag=184, frozen=True):
+    """Delete a link and its open requests, if `uid` has the right."""
 
     channel_type: int
     channel_id: str
@@ -93,7 +93,7 @@ class RevokeLink(Operation, tag=184, frozen=True):
     request_id: bytes = b""
 
 
-class UseLink(Operation, tag=185, frozen=True):
+class UseLink(Operation["Preview"], tag=185, frozen=True):
     """Let `uid` join, or ask to join. Result: `Preview` afterwards, or `Decision`."""
 
     channel_type: int
@@ -103,8 +103,8 @@ class UseLink(Operation, tag=185, frozen=True):
     request_id: bytes = b""
 
 
-class DecideRequests(Operation, tag=186, frozen=True):
-    """Accept or decline the requests of `uids`, if `uid` has the right. Result: `Decision`."""
+class DecideRequests(Operation[Decision], tag=186, frozen=True):
+    """Accept or decline the requests of `uids`, if `uid` has the right."""
 
     channel_type: int
     channel_id: str
@@ -114,8 +114,8 @@ class DecideRequests(Operation, tag=186, frozen=True):
     request_id: bytes = b""
 
 
-class LinksQuery(Query, tag=183, frozen=True):
-    """Read the working links, if `uid` has the right. Answer: `Links` or `Decision`."""
+class LinksQuery(Query["Links"], tag=183, frozen=True):
+    """Read the working links, if `uid` has the right."""
 
     channel_type: int
     channel_id: str
@@ -128,8 +128,8 @@ class Links(Result, tag=183, frozen=True):
     links: list[Link]
 
 
-class PreviewQuery(Query, tag=185, frozen=True):
-    """Read what a link shows to `uid`. Answer: `Preview` or `Decision`."""
+class PreviewQuery(Query["Preview"], tag=185, frozen=True):
+    """Read what a link shows to `uid`."""
 
     channel_type: int
     channel_id: str
@@ -147,9 +147,8 @@ class Preview(Result, tag=185, frozen=True):
     standing: str
 
 
-class JoinRequestsQuery(Query, tag=186, frozen=True):
-    """Read the requests after `after_uid`, if `uid` has the right. Answer: `JoinRequests` or
-    `Decision`."""
+class JoinRequestsQuery(Query["JoinRequests"], tag=186, frozen=True):
+    """Read the requests after `after_uid`, if `uid` has the right."""
 
     channel_type: int
     channel_id: str
@@ -165,8 +164,8 @@ class JoinRequests(Result, tag=186, frozen=True):
     more: bool
 
 
-class OwnRequestsQuery(Query, tag=187, frozen=True):
-    """Read the open requests of `uid` in one partition. Answer: `OwnRequests`."""
+class OwnRequestsQuery(Query["OwnRequests"], tag=187, frozen=True):
+    """Read the open requests of `uid` in one partition."""
 
     uid: str
     after: bytes = b""
@@ -224,10 +223,10 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(LinksQuery, check_group_type, is_small=True),
-        QueryKind(PreviewQuery, check_group_type, is_small=True),
-        QueryKind(JoinRequestsQuery, check_group_type),
-        QueryKind(OwnRequestsQuery, check_ids),
+        QueryKind(LinksQuery, Route.CHANNEL, check_group_type, is_small=True),
+        QueryKind(PreviewQuery, Route.CHANNEL, check_group_type, is_small=True),
+        QueryKind(JoinRequestsQuery, Route.CHANNEL, check_group_type),
+        QueryKind(OwnRequestsQuery, Route.ANY, check_ids),
     ],
     results=[Links, Preview, JoinRequests, OwnRequests],
 )

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -34,13 +34,13 @@ class Sighting(Value, frozen=True):
     seconds: int
 
 
-class NoteSightings(Operation, tag=160, frozen=True):
+class NoteSightings(Operation[Done], tag=160, frozen=True):
     """Store when users of one partition were online."""
 
     sightings: list[Sighting]
 
 
-class HideLastSeen(Operation, tag=161, frozen=True):
+class HideLastSeen(Operation[Done], tag=161, frozen=True):
     """Hide the last seen of `uid`, or show it again."""
 
     uid: str
@@ -48,8 +48,8 @@ class HideLastSeen(Operation, tag=161, frozen=True):
     request_id: bytes = b""
 
 
-class LastSeenQuery(Query, tag=160, frozen=True):
-    """Read the last seen of users of one partition. Answer: `LastSeenPage`."""
+class LastSeenQuery(Query["LastSeenPage"], tag=160, frozen=True):
+    """Read the last seen of users of one partition."""
 
     uids: list[str]
 
@@ -76,7 +76,7 @@ FEATURE: Final = Feature(
         OperationKind(
             NoteSightings,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.USERS,
             Content.NONE,
             _check_sightings,
             log_version=5,
@@ -86,6 +86,6 @@ FEATURE: Final = Feature(
             HideLastSeen, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=5
         ),
     ],
-    queries=[QueryKind(LastSeenQuery, _check_query, is_small=True)],
+    queries=[QueryKind(LastSeenQuery, Route.USERS, _check_query, is_small=True)],
     results=[LastSeenPage],
 )

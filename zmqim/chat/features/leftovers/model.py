@@ -13,7 +13,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -38,17 +38,17 @@ class DeadChannel(Value, frozen=True):
     commands: int
 
 
-class TracesQuery(Query, tag=130, frozen=True):
-    """Look through the next heads after the chan16 `after`, for the erasure of `uid`.
-    Answer: `Traces`. Person channels count as dead only `with_persons`."""
+class TracesQuery(Query["Traces"], tag=130, frozen=True):
+    """Look through the next heads after the chan16 `after`, for the erasure of `uid`. Person
+    channels count as dead only `with_persons`."""
 
     uid: str
     after: bytes = b""
     with_persons: bool = False
 
 
-class DeadChannelsQuery(Query, tag=131, frozen=True):
-    """Ask which of these channels are dead. Answer: `Traces`."""
+class DeadChannelsQuery(Query["Traces"], tag=131, frozen=True):
+    """Ask which of these channels are dead."""
 
     channels: list[tuple[int, str]]
 
@@ -66,7 +66,7 @@ class Traces(Result, tag=130, frozen=True):
     read_upto: bytes = b""
 
 
-class DropLeftovers(Operation, tag=130, frozen=True):
+class DropLeftovers(Operation[Done], tag=130, frozen=True):
     """Take the dead channels out of their people's conversations, and end the empty groups.
 
     Also delete the rules of `uid` that have no effect from the person channels `ruled`. All rules
@@ -80,7 +80,7 @@ class DropLeftovers(Operation, tag=130, frozen=True):
     lists_upto: int = 0
 
 
-class DropConversations(Operation, tag=131, frozen=True):
+class DropConversations(Operation[Done], tag=131, frozen=True):
     """Delete the rows that `uid` has for dead channels, unless a row has a later `version`.
 
     The partition of the channels sends this operation. `version` is the log index there.
@@ -91,16 +91,15 @@ class DropConversations(Operation, tag=131, frozen=True):
     version: int
 
 
-class DropLeftGroups(Operation, tag=132, frozen=True):
+class DropLeftGroups(Operation[Done], tag=132, frozen=True):
     """Delete the conversation rows of these groups, if `uid` is no longer a member."""
 
     uid: str
     channel_ids: list[str]
 
 
-class ForgetLists(Operation, tag=133, frozen=True):
-    """Delete the next former entries after `after` from the list `which` of `uid`.
-    Result: `ListsForgotten`."""
+class ForgetLists(Operation["ListsForgotten"], tag=133, frozen=True):
+    """Delete the next former entries after `after` from the list `which` of `uid`."""
 
     uid: str
     which: int
@@ -175,6 +174,9 @@ FEATURE: Final = Feature(
             has_fallback=True,
         ),
     ],
-    queries=[QueryKind(TracesQuery, no_check), QueryKind(DeadChannelsQuery, _check_channels)],
+    queries=[
+        QueryKind(TracesQuery, Route.ANY, no_check),
+        QueryKind(DeadChannelsQuery, Route.CHANNELS, _check_channels),
+    ],
     results=[Traces, ListsForgotten],
 )

@@ -6,7 +6,7 @@ from typing import Final
 
 from zmqim.chat.encoding import Query, Result, Value
 from zmqim.chat.schema.checks import no_check
-from zmqim.chat.schema.feature import Feature, QueryKind
+from zmqim.chat.schema.feature import Feature, QueryKind, Route
 
 LISTING_ROWS_MAX: Final = 256
 """Maximum number of rows that one query reads. When reached: the answer has `read_upto`."""
@@ -15,18 +15,17 @@ MEMBER_LISTING_ROWS_MAX: Final = 1_024
 `read_upto`."""
 
 
-class UsersQuery(Query, tag=70, frozen=True):
-    """Read `rows` rows after the key `after`, of users whose uids begin with `prefix`. Answer:
-    `Listing`."""
+class UsersQuery(Query["Listing"], tag=70, frozen=True):
+    """Read `rows` rows after the key `after`, of users whose uids begin with `prefix`."""
 
     after: bytes
     rows: int
     prefix: str = ""
 
 
-class ChannelsQuery(Query, tag=71, frozen=True):
+class ChannelsQuery(Query["Listing"], tag=71, frozen=True):
     """Read `rows` heads after the key `after`, and keep the channels of this type. Type 0 stands
-    for all types. Answer: `Listing`."""
+    for all types."""
 
     after: bytes
     rows: int
@@ -60,6 +59,9 @@ class Listing(Result, tag=70, frozen=True):
 FEATURE: Final = Feature(
     rows=[],
     operations=[],
-    queries=[QueryKind(UsersQuery, no_check), QueryKind(ChannelsQuery, no_check)],
+    queries=[
+        QueryKind(UsersQuery, Route.ANY, no_check),
+        QueryKind(ChannelsQuery, Route.ANY, no_check),
+    ],
     results=[Listing],
 )

@@ -13,7 +13,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.codes import ListAction, ListName, Reason
-from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.joining.model import DecideRequests, UseLink
@@ -53,8 +53,8 @@ WORK: Final[RowKind] = RowKind(
 """The change of a channel that is under way."""
 
 
-class UploadPart(Operation, tag=110, frozen=True):
-    """Store the next uids of a long list. All uids of the list ascend. Answer: `Done`.
+class UploadPart(Operation[Done], tag=110, frozen=True):
+    """Store the next uids of a long list. All uids of the list ascend.
 
     The first part has `upload` 0, and the index in its answer names the upload. The index is 0 if
     the channel does not exist, and `creates` is false.
@@ -68,8 +68,8 @@ class UploadPart(Operation, tag=110, frozen=True):
     request_id: bytes = b""
 
 
-class ChangeSet(Operation, tag=111, frozen=True):
-    """Change the members or a list as one call, and set the `flags` with them. Answer: `OpenWork`.
+class ChangeSet(Operation["OpenWork"], tag=111, frozen=True):
+    """Change the members or a list as one call, and set the `flags` with them.
 
     The uids are those of the `upload`, if it is not 0, and then `uids`.
     """
@@ -84,20 +84,20 @@ class ChangeSet(Operation, tag=111, frozen=True):
     request_id: bytes = b""
 
 
-class TakeStep(Operation, tag=112, frozen=True):
+class TakeStep(Operation[Done], tag=112, frozen=True):
     """Carry out the next piece of the change that is under way in a channel."""
 
     chan16: bytes
 
 
-class DropUpload(Operation, tag=113, frozen=True):
+class DropUpload(Operation[Done], tag=113, frozen=True):
     """Delete an upload whose gateway has not come back."""
 
     chan16: bytes
     upload: int
 
 
-class Disband(Operation, tag=114, frozen=True):
+class Disband(Operation[Done], tag=114, frozen=True):
     """Disband a channel if it exists, and keep its other flags."""
 
     channel_type: int
@@ -124,9 +124,9 @@ Waiting = (
 """The operations that get UNDER_WAY during a long change of their channel or user."""
 
 
-class WorkQuery(Query, tag=115, frozen=True):
-    """Ask which change of a channel is under way, or without a channel for the oldest change in
-    the partition. Answer: `OpenWork`."""
+class WorkQuery(Query["OpenWork"], tag=115, frozen=True):
+    """Ask which change of a channel is under way, or without a channel for the oldest change in the
+    partition."""
 
     channel_type: int = 0
     channel_id: str = ""
@@ -231,6 +231,6 @@ FEATURE: Final = Feature(
         OperationKind(TakeStep, Sender.GATEWAY, Route.ANY, Content.NONE, no_check, log_version=3),
         OperationKind(DropUpload, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=3),
     ],
-    queries=[QueryKind(WorkQuery, no_check)],
+    queries=[QueryKind(WorkQuery, Route.CHANNEL, no_check)],
     results=[OpenWork],
 )

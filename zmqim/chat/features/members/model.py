@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.codes import ListAction
-from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.features.controls.model import Controls
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -83,7 +83,7 @@ class HeadRow(PlainHeadRow, frozen=True):
 decode_head_row: Final = msgspec.msgpack.Decoder(HeadRow).decode
 
 
-class UpsertChannel(Operation, tag=20, frozen=True):
+class UpsertChannel(Operation[Done], tag=20, frozen=True):
     """Create a channel or change its flags.
 
     A disbanded channel opens again only if `reopens` is true and `disband` is false.
@@ -100,7 +100,7 @@ class UpsertChannel(Operation, tag=20, frozen=True):
     reopens: bool = False
 
 
-class AddMembers(Operation, tag=21, frozen=True):
+class AddMembers(Operation[Done], tag=21, frozen=True):
     """Add up to MEMBERS_PER_ENTRY_MAX members, and create the channel if it does not exist.
 
     `reset` removes all other members. A disbanded channel rejects the operation
@@ -115,7 +115,7 @@ class AddMembers(Operation, tag=21, frozen=True):
     closed_too: bool = False
 
 
-class RemoveMembers(Operation, tag=22, frozen=True):
+class RemoveMembers(Operation[Done], tag=22, frozen=True):
     """Remove the members `uids`, or with `everyone` all members."""
 
     channel_type: int
@@ -125,7 +125,7 @@ class RemoveMembers(Operation, tag=22, frozen=True):
     request_id: bytes = b""
 
 
-class ChangeList(Operation, tag=23, frozen=True):
+class ChangeList(Operation[Done], tag=23, frozen=True):
     """Change the deny or allow list of a channel or of a person.
 
     For a person, `channel_type` is 1 and `channel_id` is the owner's uid.
@@ -139,7 +139,7 @@ class ChangeList(Operation, tag=23, frozen=True):
     request_id: bytes = b""
 
 
-class DerivePersonRule(Operation, tag=30, frozen=True):
+class DerivePersonRule(Operation[Done], tag=30, frozen=True):
     """Set a rule of `owner` in the person channel `channel_id`: the owner
     denies or allows the other side.
 
@@ -155,15 +155,15 @@ class DerivePersonRule(Operation, tag=30, frozen=True):
     owner_restricts: bool = False
 
 
-class ChannelQuery(Query, tag=3, frozen=True):
-    """Read the flags and counters of a channel. Answer: `ChannelRow`."""
+class ChannelQuery(Query["ChannelRow"], tag=3, frozen=True):
+    """Read the flags and counters of a channel."""
 
     channel_type: int
     channel_id: str
 
 
-class MembersQuery(Query, tag=4, frozen=True):
-    """Read the members after `after_uid`, in byte order. Answer: `MembersPage`.
+class MembersQuery(Query["MembersPage"], tag=4, frozen=True):
+    """Read the members after `after_uid`, in byte order.
 
     If `as_of` is not -1, the page has the members as of this member version. If the leader no
     longer remembers the changes since then, the page lacks the members who have left since.
@@ -180,7 +180,7 @@ class MembersQuery(Query, tag=4, frozen=True):
     may_be_short: bool = False
 
 
-class MembershipQuery(Query, tag=25, frozen=True):
+class MembershipQuery(Query[Done], tag=25, frozen=True):
     """Ask when `uid` last joined or left the members who get a channel's messages. Answer: `Done`
     with the log index of this change, or with 0."""
 
@@ -189,8 +189,8 @@ class MembershipQuery(Query, tag=25, frozen=True):
     uid: str
 
 
-class ListQuery(Query, tag=5, frozen=True):
-    """Read a deny or allow list after `after_uid`, in byte order. Answer: `MembersPage`."""
+class ListQuery(Query["MembersPage"], tag=5, frozen=True):
+    """Read a deny or allow list after `after_uid`, in byte order."""
 
     channel_type: int
     channel_id: str
@@ -279,10 +279,10 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(ChannelQuery, no_check),
-        QueryKind(MembersQuery, no_check),
-        QueryKind(MembershipQuery, no_check),
-        QueryKind(ListQuery, no_check),
+        QueryKind(ChannelQuery, Route.CHANNEL, no_check),
+        QueryKind(MembersQuery, Route.CHANNEL, no_check),
+        QueryKind(MembershipQuery, Route.CHANNEL, no_check),
+        QueryKind(ListQuery, Route.CHANNEL, no_check),
     ],
     results=[ChannelRow, MembersPage],
 )

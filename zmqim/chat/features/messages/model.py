@@ -6,7 +6,7 @@ from typing import Annotated, Final, TypeVar
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.encoding import Directed, Operation, Query, Result
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -53,8 +53,8 @@ _T = TypeVar("_T")
 _Few = Annotated[list[_T], msgspec.Meta(max_length=MESSAGES_BY_MAX)]
 
 
-class SendMessage(Operation, tag=1, frozen=True):
-    """Store one message. Result: `Sent`, `Strangers` or `Rejected`.
+class SendMessage(Operation["Sent | SentBeforeErasure | Strangers"], tag=1, frozen=True):
+    """Store one message.
 
     `channel_id` is canonical. A message with the flag SYNC_ONCE is a command, and is stored in the
     channel's command channel.
@@ -100,7 +100,7 @@ def decode_send(body: bytes) -> SendMessage:
         raise WireError(f"not a message: {error}") from None
 
 
-class MessagesQuery(Query, tag=6, frozen=True):
+class MessagesQuery(Query["MessagesPage"], tag=6, frozen=True):
     """Read a page of a channel's history as `login_uid` may see it.
     Answer: `MessagesPage`, ascending.
 
@@ -126,10 +126,13 @@ class MessagesQuery(Query, tag=6, frozen=True):
     past_removal: bool = False
     """True if a removed member sees the messages after the removal too."""
 
+    def packed(self) -> Directed[PackedMessages]:
+        """Return this query for a reader who wants the messages still encoded."""
+        return Directed(self, result=PackedMessages)
 
-class MessagesBy(Query, tag=10, frozen=True):
-    """Find messages of a channel by sequences, ids or client_msg_nos, as `login_uid` may see
-    them. Answer: `MessagesFound`.
+
+class MessagesBy(Query["MessagesFound"], tag=10, frozen=True):
+    """Find messages of a channel by sequences, ids or client_msg_nos, as `login_uid` may see them.
 
     If the channel has many senders, a search by client_msg_no takes several queries. Each answer
     has the `after_uid` for the next query.
@@ -157,6 +160,15 @@ class Sent(Result, tag=1, frozen=True):
     message_id: int
     hlc: int
     duplicate: bool = False
+
+
+class SentBeforeErasure(Result, tag=87, frozen=True):
+    """Nothing was stored, because an erased owner of the uid has used this client_msg_no. Only a
+    message with an `owner` and without an `origin` gets this result."""
+
+    sequence: int
+    message_id: int
+    hlc: int
 
 
 class Strangers(Result, tag=30, frozen=True):
@@ -245,8 +257,8 @@ FEATURE: Final = Feature(
         )
     ],
     queries=[
-        QueryKind(MessagesQuery, no_check, reads_history=True),
-        QueryKind(MessagesBy, no_check, reads_history=True),
+        QueryKind(MessagesQuery, Route.CHANNEL, no_check, reads_history=True),
+        QueryKind(MessagesBy, Route.CHANNEL, no_check, reads_history=True),
     ],
-    results=[Sent, Strangers, MessageRow, MessagesPage, MessagesFound],
+    results=[Sent, SentBeforeErasure, Strangers, MessageRow, MessagesPage, MessagesFound],
 )

@@ -10,14 +10,14 @@ from zmqim.chat.encoding import Query, Result, Value
 from zmqim.chat.features.devices.model import DEVICE_USERS_MAX, DeviceRow
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
-from zmqim.chat.schema.feature import Feature, QueryKind
+from zmqim.chat.schema.feature import Feature, QueryKind, Route
 
 NOTIFIER: Final = "zmqim-notifications"
 """The notifier's name as a follower of the logs."""
 
 
-class NewsQuery(Query, tag=120, frozen=True):
-    """Read the log as a `FollowQuery` of NOTIFIER does, but no payloads. Answer: `NewsPage`."""
+class NewsQuery(Query["NewsPage"], tag=120, frozen=True):
+    """Read the log as a `FollowQuery` of NOTIFIER does, but no payloads."""
 
     after: int
     counts_all: bool = False
@@ -60,8 +60,8 @@ class NewsPage(Result, tag=120, frozen=True):
     """The conversations that some of these users have read, with the uid first."""
 
 
-class ReceiversQuery(Query, tag=119, frozen=True):
-    """Read users of one partition for their notifications. Answer: `Receivers`."""
+class ReceiversQuery(Query["Receivers"], tag=119, frozen=True):
+    """Read users of one partition for their notifications."""
 
     uids: list[str]
     with_blocked: bool = False
@@ -108,8 +108,8 @@ class UnreadWanted(Value, frozen=True):
     """If not 0: the message that a device shows. A number above the last one stands for that."""
 
 
-class UnreadQuery(Query, tag=118, frozen=True):
-    """Count conversations of any users in channels of one partition. Answer: `UnreadPage`."""
+class UnreadQuery(Query["UnreadPage"], tag=118, frozen=True):
+    """Count conversations of any users in channels of one partition."""
 
     wanted: list[UnreadWanted]
     counts_all: bool
@@ -148,9 +148,9 @@ FEATURE: Final = Feature(
     rows=[],
     operations=[],
     queries=[
-        QueryKind(NewsQuery, no_check, reads_log=True),
-        QueryKind(ReceiversQuery, _check_receivers),
-        QueryKind(UnreadQuery, _check_unread),
+        QueryKind(NewsQuery, Route.ANY, no_check, reads_log=True),
+        QueryKind(ReceiversQuery, Route.USERS, _check_receivers),
+        QueryKind(UnreadQuery, Route.CHANNELS, _check_unread),
     ],
     results=[NewsPage, Receivers, UnreadPage],
 )

@@ -8,6 +8,7 @@ import msgspec
 
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_name
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -57,8 +58,8 @@ class Settings(Value, frozen=True):
 DEFAULT_SETTINGS: Final = Settings()
 
 
-class ChangeSettings(Operation, tag=105, frozen=True):
-    """Change `Settings`. None leaves a field as it is. Result: `Decision`."""
+class ChangeSettings(Operation[Decision], tag=105, frozen=True):
+    """Change `Settings`. None leaves a field as it is."""
 
     uid: str
     channel_type: int
@@ -68,8 +69,8 @@ class ChangeSettings(Operation, tag=105, frozen=True):
     request_id: bytes = b""
 
 
-class SettingsQuery(Query, tag=107, frozen=True):
-    """Read the settings of `uid`: all of them, or those of `channels`. Answer: `SettingsPage`."""
+class SettingsQuery(Query["SettingsPage"], tag=107, frozen=True):
+    """Read the settings of `uid`: all of them, or those of `channels`."""
 
     uid: str
     channels: list[tuple[int, str]]
@@ -102,6 +103,6 @@ FEATURE: Final = Feature(
             ChangeSettings, Sender.GATEWAY, Route.USER, Content.NONE, _check_change, log_version=4
         )
     ],
-    queries=[QueryKind(SettingsQuery, _check_query)],
+    queries=[QueryKind(SettingsQuery, Route.USER, _check_query)],
     results=[SettingsPage],
 )

@@ -12,7 +12,7 @@ import msgspec
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import Reason
-from zmqim.chat.encoding import Operation, Result
+from zmqim.chat.encoding import Done, Operation, Result
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.schema.checks import check_channel_type, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Sender
@@ -49,13 +49,13 @@ class OwnerRow(msgspec.Struct, array_like=True, frozen=True):
     stamps: tuple[int, ...] = ()
 
 
-class PrepareErasure(Operation, tag=89, frozen=True):
+class PrepareErasure(Operation[Done], tag=89, frozen=True):
     """Change no row. Logs of 0.3 have this operation before an erasure."""
 
 
-class BeginErasure(Operation, tag=86, frozen=True):
+class BeginErasure(Operation["Begun"], tag=86, frozen=True):
     """Delete the messages and reactions of `uid` in this partition. From now on, reject the
-    messages of `uid` with an owner number below `number`. Result: `Begun`."""
+    messages of `uid` with an owner number below `number`."""
 
     uid: str
     number: int
@@ -64,7 +64,7 @@ class BeginErasure(Operation, tag=86, frozen=True):
     """True if an operator removes an abuser, and False if a user asks to be forgotten."""
 
 
-class ForgetUser(Operation, tag=87, frozen=True):
+class ForgetUser(Operation[Done], tag=87, frozen=True):
     """Make `uid` a stranger to a channel, unless `uid` has joined after the log index `begun_at`.
 
     With `stays`, a member stays, and the channel reports the member as one who joins now.
@@ -79,7 +79,7 @@ class ForgetUser(Operation, tag=87, frozen=True):
     stays: bool = False
 
 
-class EndErasure(Operation, tag=88, frozen=True):
+class EndErasure(Operation[Done], tag=88, frozen=True):
     """Delete the tokens, bans and conversations of `uid`, and give the next owner `number`.
 
     `begun_at` and `stamps` have the `Begun` of each partition. Later changes of members and later
@@ -99,15 +99,6 @@ class Begun(Result, tag=86, frozen=True):
     """The position of a `BeginErasure` in its log."""
 
     log_index: int
-    hlc: int
-
-
-class SentBeforeErasure(Result, tag=87, frozen=True):
-    """Nothing was stored, because an erased owner of the uid has used this client_msg_no. Only a
-    message with an `owner` and without an `origin` gets this result."""
-
-    sequence: int
-    message_id: int
     hlc: int
 
 
@@ -142,7 +133,7 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[],
-    results=[Begun, SentBeforeErasure],
+    results=[Begun],
 )
 
 

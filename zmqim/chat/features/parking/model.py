@@ -17,8 +17,8 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.encoding import Operation, Query, Result, Value
-from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
+from zmqim.chat.features.conversations.model import ConversationRow, ConversationsPage
 from zmqim.chat.schema.checks import check_count, check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -85,14 +85,14 @@ class SeenList(Value, frozen=True):
     is_watched: bool = False
 
 
-class WatchLists(Operation, tag=45, frozen=True):
-    """Promise `uid` a `WakeList` for each list that is still as seen. Result: `AcceptedLists`."""
+class WatchLists(Operation["AcceptedLists"], tag=45, frozen=True):
+    """Promise `uid` a `WakeList` for each list that is still as seen."""
 
     uid: str
     lists: list[SeenList]
 
 
-class ParkLists(Operation, tag=46, frozen=True):
+class ParkLists(Operation["AcceptedLists"], tag=46, frozen=True):
     """Give the lists their places in the queue, and park the watched lists. Skip a list that is no
     longer as seen. Result: `AcceptedLists`, with the parked lists."""
 
@@ -100,15 +100,15 @@ class ParkLists(Operation, tag=46, frozen=True):
     lists: list[SeenList]
 
 
-class WakeList(Operation, tag=47, frozen=True):
+class WakeList(Operation[Done], tag=47, frozen=True):
     """Tell users of one partition that a list has a new message."""
 
     channel_id: str
     uids: list[str]
 
 
-class QueueQuery(Query, tag=28, frozen=True):
-    """Read a page of the queue of `uid`, after this stamp and id. Answer: `QueuePage`."""
+class QueueQuery(Query["QueuePage"], tag=28, frozen=True):
+    """Read a page of the queue of `uid`, after this stamp and id."""
 
     uid: str
     limit: int
@@ -116,8 +116,8 @@ class QueueQuery(Query, tag=28, frozen=True):
     after_id: str = ""
 
 
-class ListsQuery(Query, tag=29, frozen=True):
-    """Read the rows that `uid` has for these lists, parked or not. Answer: `ConversationsPage`."""
+class ListsQuery(Query[ConversationsPage], tag=29, frozen=True):
+    """Read the rows that `uid` has for these lists, parked or not."""
 
     uid: str
     channel_ids: list[str]
@@ -178,6 +178,9 @@ FEATURE: Final = Feature(
             WakeList, Sender.PARTITION, Route.ANY, Content.NONE, _check_wake, log_version=3
         ),
     ],
-    queries=[QueryKind(QueueQuery, no_check), QueryKind(ListsQuery, _check_names)],
+    queries=[
+        QueryKind(QueueQuery, Route.USER, no_check),
+        QueryKind(ListsQuery, Route.USER, _check_names),
+    ],
     results=[QueuePage, AcceptedLists],
 )

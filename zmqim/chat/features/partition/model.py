@@ -6,6 +6,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
+from zmqim.chat.encoding import Done as Done
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.changes.model import ChangesQuery
@@ -77,34 +78,34 @@ class Remembered(msgspec.Struct, array_like=True, frozen=True):
     result: bytes
 
 
-class OutboxDone(Operation, tag=31, frozen=True):
+class OutboxDone(Operation[Done], tag=31, frozen=True):
     """Remove the outbox rows up to and including `upto`, because other
     partitions have applied them."""
 
     upto: int
 
 
-class Notified(Operation, tag=32, frozen=True):
+class Notified(Operation[Done], tag=32, frozen=True):
     """Record that the notices up to and including log index `upto` are acknowledged."""
 
     upto: int
 
 
-class RaiseVersion(Operation, tag=33, frozen=True):
+class RaiseVersion(Operation[Done], tag=33, frozen=True):
     """Apply all later entries with the rules of log version `number`."""
 
     number: int
 
 
-class Rewind(Operation, tag=34, frozen=True):
+class Rewind(Operation[Done], tag=34, frozen=True):
     """Record that the era of this entry's stamp has begun (`zmqim.ids`)."""
 
 
-class Probe(Query, tag=1, frozen=True):
-    """Ask whether a leader serves this partition. Answer: `Done`."""
+class Probe(Query[Done], tag=1, frozen=True):
+    """Ask whether a leader serves this partition."""
 
 
-class OutboxQuery(Query, tag=7, frozen=True):
+class OutboxQuery(Query[Done], tag=7, frozen=True):
     """Wait until every outbox row up to `upto` is delivered, or every present row if
     `upto` is 0. Answer: `Done`, or an error after a timeout."""
 
@@ -140,8 +141,8 @@ def items_in(query: Bundled) -> int:
     return len(query.uids if isinstance(query, ProfilesQuery | LastSeenQuery) else query.channels)
 
 
-class Together(Query, tag=24, frozen=True):
-    """Queries for several partitions in one request to a storage. Answer: `Answers`.
+class Together(Query["Answers"], tag=24, frozen=True):
+    """Queries for several partitions in one request to a storage.
 
     The storage answers the parts for partitions that it leads, in their order.
     """
@@ -154,14 +155,6 @@ class Rejected(Result, tag=2, frozen=True):
 
     reason: int
     text: str = ""
-
-
-class Done(Result, tag=3, frozen=True):
-    """The change is committed. If `outbox_upto` is not 0, outbox rows up to this number carry the
-    change to other partitions."""
-
-    log_index: int = 0
-    outbox_upto: int = 0
 
 
 class Answers(Result, tag=24, frozen=True):
@@ -190,9 +183,9 @@ FEATURE: Final = Feature(
         OperationKind(Rewind, Sender.LEADER, Route.ANY, Content.NONE, no_check, log_version=5),
     ],
     queries=[
-        QueryKind(Probe, no_check),
-        QueryKind(OutboxQuery, no_check, is_small=True),
-        QueryKind(Together, _check_parts),
+        QueryKind(Probe, Route.ANY, no_check),
+        QueryKind(OutboxQuery, Route.ANY, no_check, is_small=True),
+        QueryKind(Together, Route.ANY, _check_parts),
     ],
     results=[Rejected, Done, Answers],
 )

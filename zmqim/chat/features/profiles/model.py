@@ -60,8 +60,8 @@ class ProfileRow(Value, frozen=True):
     is_chosen: bool = False
 
 
-class SetProfile(Operation, tag=101, frozen=True):
-    """Change the profile of `uid`. Result: `Decision`."""
+class SetProfile(Operation["Decision"], tag=101, frozen=True):
+    """Change the profile of `uid`."""
 
     uid: str
     patch: ProfilePatch
@@ -69,8 +69,8 @@ class SetProfile(Operation, tag=101, frozen=True):
     request_id: bytes = b""
 
 
-class Block(Operation, tag=102, frozen=True):
-    """Change the deny list of the user `channel_id`, within BLOCKED_MAX. Result: `Decision`."""
+class Block(Operation["Decision"], tag=102, frozen=True):
+    """Change the deny list of the user `channel_id`, within BLOCKED_MAX."""
 
     channel_type: int
     channel_id: str
@@ -89,8 +89,8 @@ class Decision(Result, tag=102, frozen=True):
 ACCEPTED: Final = Decision()
 
 
-class ProfilesQuery(Query, tag=103, frozen=True):
-    """Read the profiles of users of one partition. Answer: `Profiles`."""
+class ProfilesQuery(Query["Profiles"], tag=103, frozen=True):
+    """Read the profiles of users of one partition."""
 
     uids: list[str]
 
@@ -101,8 +101,8 @@ class Profiles(Result, tag=103, frozen=True):
     rows: list[ProfileRow]
 
 
-class ConsentQuery(Query, tag=104, frozen=True):
-    """Ask users of one partition whether `uid` may add them to a group. Answer: `Unwilling`."""
+class ConsentQuery(Query["Unwilling"], tag=104, frozen=True):
+    """Ask users of one partition whether `uid` may add them to a group."""
 
     uid: str
     friends_only: bool
@@ -153,6 +153,9 @@ FEATURE: Final = Feature(
             Block, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_block, log_version=4
         ),
     ],
-    queries=[QueryKind(ProfilesQuery, _check_query), QueryKind(ConsentQuery, _check_query)],
+    queries=[
+        QueryKind(ProfilesQuery, Route.USERS, _check_query),
+        QueryKind(ConsentQuery, Route.USERS, _check_query),
+    ],
     results=[Decision, Profiles, Unwilling],
 )

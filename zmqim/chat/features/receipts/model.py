@@ -32,8 +32,8 @@ class ReadMark(Value, frozen=True):
     """As in `SendMessage`."""
 
 
-class MarkRead(Operation, tag=170, frozen=True):
-    """Move the read positions of users of one partition. Result: `Marked`.
+class MarkRead(Operation["Marked"], tag=170, frozen=True):
+    """Move the read positions of users of one partition.
 
     The gateway has made sure that each user may see the message. A mark creates no row, and ends no
     "mark as unread". So a late copy undoes nothing.
@@ -48,15 +48,15 @@ class Marked(Result, tag=170, frozen=True):
     refused: list[int]
 
 
-class ReadableQuery(Query, tag=171, frozen=True):
+class ReadableQuery(Query["Positions"], tag=171, frozen=True):
     """Ask how far users may mark channels of one partition. Answer: `Positions`, with 0 for a user
     who never was a member."""
 
     marks: list[ReadMark]
 
 
-class PositionsQuery(Query, tag=100, frozen=True):
-    """Ask how far users of one partition have read a channel. Answer: `Positions`."""
+class PositionsQuery(Query["Positions"], tag=100, frozen=True):
+    """Ask how far users of one partition have read a channel."""
 
     channel_type: int
     channel_id: str
@@ -85,8 +85,8 @@ class ChannelReads(Value, frozen=True):
     floor: int = 0
 
 
-class AnnounceReads(Query, tag=170, frozen=True):
-    """Push the events of stored marks in channels of one partition. Answer: `ReadsAnnounced`.
+class AnnounceReads(Query["ReadsAnnounced"], tag=170, frozen=True):
+    """Push the events of stored marks in channels of one partition.
 
     This is a query because the channel's partition stores nothing.
     """
@@ -100,10 +100,9 @@ class ReadsAnnounced(Result, tag=171, frozen=True):
     notices: list[bytes]
 
 
-class PrepareMark(Query, tag=280, frozen=True):
+class PrepareMark(Query["PreparedMark"], tag=280, frozen=True):
     """Ask how far `uid` may mark a person channel, and for the event of the mark up to `upto`. With
-    `upto` 0 the mark covers all messages. `floor` is as in `ChannelReads`. Answer: `PreparedMark`.
-    """
+    `upto` 0 the mark covers all messages. `floor` is as in `ChannelReads`."""
 
     channel_type: int
     channel_id: str
@@ -140,9 +139,9 @@ class ReadDetails(Value, frozen=True):
     authors: dict[str, int]
 
 
-class AnnounceRead(Query, tag=101, frozen=True):
-    """`AnnounceReads` with one mark, and without events in a large channel. Only gateways in
-    other languages send this query. Answer: `Announced`."""
+class AnnounceRead(Query["Announced"], tag=101, frozen=True):
+    """`AnnounceReads` with one mark, and without events in a large channel. Only gateways in other
+    languages send this query."""
 
     channel_type: int
     channel_id: str
@@ -189,7 +188,7 @@ FEATURE: Final = Feature(
         OperationKind(
             MarkRead,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.USERS,
             Content.NONE,
             _check_marks,
             log_version=5,
@@ -198,11 +197,11 @@ FEATURE: Final = Feature(
         )
     ],
     queries=[
-        QueryKind(PositionsQuery, _check_positions, is_small=True),
-        QueryKind(ReadableQuery, _check_marks, is_small=True),
-        QueryKind(AnnounceReads, _check_reads, is_small=True),
-        QueryKind(AnnounceRead, _check_channel, is_small=True),
-        QueryKind(PrepareMark, _check_channel, is_small=True, reads_history=True),
+        QueryKind(PositionsQuery, Route.ANY, _check_positions, is_small=True),
+        QueryKind(ReadableQuery, Route.CHANNELS, _check_marks, is_small=True),
+        QueryKind(AnnounceReads, Route.CHANNELS, _check_reads, is_small=True),
+        QueryKind(AnnounceRead, Route.CHANNEL, _check_channel, is_small=True),
+        QueryKind(PrepareMark, Route.CHANNEL, _check_channel, is_small=True, reads_history=True),
     ],
     results=[Marked, Positions, ReadsAnnounced, Announced, PreparedMark],
 )

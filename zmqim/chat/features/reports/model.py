@@ -12,7 +12,7 @@ from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.encoding import Operation, Query, Result, Value, encode
 from zmqim.chat.features.files.model import HOLD
 from zmqim.chat.features.messages.model import MessageRow, decode_send
-from zmqim.chat.features.profiles.model import Profile
+from zmqim.chat.features.profiles.model import Decision, Profile
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.schema.checks import ID_CHARACTERS_MAX, check_channel_type, check_count, check_ids
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -102,8 +102,8 @@ class Report(Value, frozen=True):
     resolver_key: str = ""
 
 
-class FileReport(Operation, tag=200, frozen=True):
-    """Store a report, unless its reporter has already reported this version. Result: `Filed`.
+class FileReport(Operation["Filed"], tag=200, frozen=True):
+    """Store a report, unless its reporter has already reported this version.
 
     The owner numbers are as in `SendMessage`. So a late report brings back nothing of an erased
     user.
@@ -123,8 +123,8 @@ class Filed(Result, tag=200, frozen=True):
     text: str = ""
 
 
-class ResolveReport(Operation, tag=201, frozen=True):
-    """Give an open report its outcome. Result: `Decision`.
+class ResolveReport(Operation[Decision], tag=201, frozen=True):
+    """Give an open report its outcome.
 
     With a `uid`, an admin of the group `channel_id` acts. `key` names the API key of a backend.
     """
@@ -137,8 +137,8 @@ class ResolveReport(Operation, tag=201, frozen=True):
     key: str = ""
 
 
-class DropOldRecords(Operation, tag=202, frozen=True):
-    """Delete some reports, copies and audit entries that are too old. Result: `OldRecords`.
+class DropOldRecords(Operation["OldRecords"], tag=202, frozen=True):
+    """Delete some reports, copies and audit entries that are too old.
 
     The earlier of `now_ms` and the entry's stamp counts. `retention_days` are the topology's.
     """
@@ -147,8 +147,8 @@ class DropOldRecords(Operation, tag=202, frozen=True):
     retention_days: tuple[tuple[int, int], ...] = ()
 
 
-class OldRecordsQuery(Query, tag=202, frozen=True):
-    """Ask whether `DropOldRecords` has work. Answer: `OldRecords`."""
+class OldRecordsQuery(Query["OldRecords"], tag=202, frozen=True):
+    """Ask whether `DropOldRecords` has work."""
 
     now_ms: int
     retention_days: tuple[tuple[int, int], ...] = ()
@@ -160,9 +160,9 @@ class OldRecords(Result, tag=202, frozen=True):
     is_due: bool
 
 
-class EvidenceQuery(Query, tag=200, frozen=True):
+class EvidenceQuery(Query["Found"], tag=200, frozen=True):
     """Read what `uid` reports: a message, else the user `target_uid`, else a group. An empty `uid`
-    may see everything. Answer: `Found`."""
+    may see everything."""
 
     channel_type: int
     channel_id: str
@@ -180,8 +180,8 @@ class Found(Result, tag=203, frozen=True):
     text: str = ""
 
 
-class ReportsQuery(Query, tag=201, frozen=True):
-    """Read reports with ids below `before`, unless it is 0, newest first. Answer: `ReportsPage`.
+class ReportsQuery(Query["ReportsPage"], tag=201, frozen=True):
+    """Read reports with ids below `before`, unless it is 0, newest first.
 
     With a `uid`, the page has this user's own reports, or with a channel those for this admin.
     """
@@ -295,7 +295,7 @@ FEATURE: Final = Feature(
         OperationKind(
             FileReport,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.REPORTS,
             Content.CARRIES,
             _check_filing,
             log_version=5,
@@ -304,7 +304,7 @@ FEATURE: Final = Feature(
         OperationKind(
             ResolveReport,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.REPORTS,
             Content.CARRIES,
             _check_resolving,
             log_version=5,
@@ -313,7 +313,7 @@ FEATURE: Final = Feature(
         OperationKind(
             DropOldRecords,
             Sender.GATEWAY,
-            Route.ANY,
+            Route.REPORTS,
             Content.NONE,
             _check_ages,
             log_version=5,
@@ -321,9 +321,9 @@ FEATURE: Final = Feature(
         ),
     ],
     queries=[
-        QueryKind(EvidenceQuery, _check_evidence),
-        QueryKind(ReportsQuery, _check_page),
-        QueryKind(OldRecordsQuery, _check_ages, is_small=True),
+        QueryKind(EvidenceQuery, Route.CHANNEL, _check_evidence),
+        QueryKind(ReportsQuery, Route.REPORTS, _check_page),
+        QueryKind(OldRecordsQuery, Route.REPORTS, _check_ages, is_small=True),
     ],
     results=[Filed, Found, ReportsPage, OldRecords],
 )

@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation
+from zmqim.chat.encoding import Done, Operation
 from zmqim.chat.features.deletions.model import Bounds
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Sender
@@ -50,7 +50,7 @@ class Sealing(msgspec.Struct, array_like=True, frozen=True):
     expired: Bounds = ()
 
 
-class Seal(Operation, tag=80, frozen=True):
+class Seal(Operation[Done], tag=80, frozen=True):
     """Begin segment `number` of this partition, for messages that are in no segment yet.
 
     The segment ends when the message bodies reach `bytes_max` bytes.
@@ -60,7 +60,7 @@ class Seal(Operation, tag=80, frozen=True):
     bytes_max: int
 
 
-class Sealed(Operation, tag=81, frozen=True):
+class Sealed(Operation[Done], tag=81, frozen=True):
     """Record that the leader has finished segment `number`.
 
     The other fields are those of the `zmqim.segments.layout.SegmentInfo`, with which each replica
@@ -75,7 +75,7 @@ class Sealed(Operation, tag=81, frozen=True):
     is_last: bool
 
 
-class Merge(Operation, tag=82, frozen=True):
+class Merge(Operation[Done], tag=82, frozen=True):
     """Begin segment `number`, which replaces the finished segments `sources`.
 
     Without `sources`: give up the open merge `number`, because one of its segments is damaged, and

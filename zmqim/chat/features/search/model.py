@@ -8,7 +8,7 @@ from msgspec import Meta
 
 from zmqim.chat.encoding import Query, Result, Value
 from zmqim.chat.schema.checks import check_channel_type, check_count
-from zmqim.chat.schema.feature import Feature, QueryKind
+from zmqim.chat.schema.feature import Feature, QueryKind, Route
 from zmqim.ids import Channel
 
 SEARCH_CHARACTERS_MAX: Final = 200
@@ -37,8 +37,8 @@ class Filters(Value, frozen=True):
     channel_type: Number = 0
 
 
-class SearchQuery(Query, tag=110, frozen=True):
-    """Find the newest `count` matching messages that `uid` may read. Answer: `Hits`.
+class SearchQuery(Query["Hits"], tag=110, frozen=True):
+    """Find the newest `count` matching messages that `uid` may read.
 
     An empty `uid` may read everything, and may pass None for all channels.
     """
@@ -82,5 +82,8 @@ def _check(query: SearchQuery) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[], operations=[], queries=[QueryKind(SearchQuery, _check, is_small=True)], results=[Hits]
+    rows=[],
+    operations=[],
+    queries=[QueryKind(SearchQuery, Route.ANY, _check, is_small=True)],
+    results=[Hits],
 )

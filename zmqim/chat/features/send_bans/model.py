@@ -20,8 +20,8 @@ CHANNEL_BANS: Final = RowKind(
 ANY_VERSION: Final = -1
 
 
-class SetSendBan(Operation, tag=25, frozen=True):
-    """Set a send ban if it has the `expected` version. Result: `SendBan` or `Rejected`.
+class SetSendBan(Operation["SendBan"], tag=25, frozen=True):
+    """Set a send ban if it has the `expected` version.
 
     For a user, `channel_type` is 1 and `channel_id` is the uid.
     """
@@ -33,8 +33,8 @@ class SetSendBan(Operation, tag=25, frozen=True):
     request_id: bytes = b""
 
 
-class SendBanQuery(Query, tag=9, frozen=True):
-    """Read a send ban, named as in `SetSendBan`. Answer: `SendBan` or `Rejected`."""
+class SendBanQuery(Query["SendBan"], tag=9, frozen=True):
+    """Read a send ban, named as in `SetSendBan`."""
 
     channel_type: int
     channel_id: str
@@ -56,6 +56,6 @@ FEATURE: Final = Feature(
             SetSendBan, Sender.GATEWAY, Route.CHANNEL, Content.NONE, no_check, log_version=3
         )
     ],
-    queries=[QueryKind(SendBanQuery, no_check)],
+    queries=[QueryKind(SendBanQuery, Route.CHANNEL, no_check)],
     results=[SendBan],
 )

@@ -108,9 +108,9 @@ class EventRow(msgspec.Struct, array_like=True, frozen=True):
     index: int
 
 
-class AppendEvent(Operation, tag=70, frozen=True):
-    """Add an event to the stream of a stored message that `from_uid` sent. Result: `EventAppended`,
-    `EventRefused` or `Rejected`. A repeat with the same `event_id` gets the first answer.
+class AppendEvent(Operation["EventAppended | EventRefused"], tag=70, frozen=True):
+    """Add an event to the stream of a stored message that `from_uid` sent. A repeat with the same
+    `event_id` gets the first answer.
 
     - `client_msg_no`, `message_id` or both name the message.
     - `event_type` is an `EventType`, and `payload` is JSON text or empty.
@@ -138,9 +138,9 @@ class AppendEvent(Operation, tag=70, frozen=True):
     friends_only: bool = False
 
 
-class EventsQuery(Query, tag=50, frozen=True):
-    """Read the events of a message's stream after the number `after`, as `uid` may see them.
-    Answer: `EventsPage`. An empty `event_key` stands for all lanes."""
+class EventsQuery(Query["EventsPage"], tag=50, frozen=True):
+    """Read the events of a message's stream after the number `after`, as `uid` may see them. An
+    empty `event_key` stands for all lanes."""
 
     channel_type: int
     channel_id: str
@@ -247,6 +247,6 @@ FEATURE: Final = Feature(
             may_be_late=True,
         )
     ],
-    queries=[QueryKind(EventsQuery, no_check, reads_history=True)],
+    queries=[QueryKind(EventsQuery, Route.CHANNEL, no_check, reads_history=True)],
     results=[EventAppended, EventRefused, EventsPage],
 )

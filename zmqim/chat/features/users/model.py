@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -54,7 +54,7 @@ class Token(msgspec.Struct, array_like=True, frozen=True):
     token_hash: bytes
 
 
-class SetToken(Operation, tag=10, frozen=True):
+class SetToken(Operation[Done], tag=10, frozen=True):
     """Store the salt and the BLAKE2b hash of a login token for (uid, device_flag)."""
 
     uid: str
@@ -65,7 +65,7 @@ class SetToken(Operation, tag=10, frozen=True):
     request_id: bytes = b""
 
 
-class ClearToken(Operation, tag=11, frozen=True):
+class ClearToken(Operation[Done], tag=11, frozen=True):
     """Remove the token of (uid, device_flag) and end its sessions. -1 stands for every flag."""
 
     uid: str
@@ -73,7 +73,7 @@ class ClearToken(Operation, tag=11, frozen=True):
     request_id: bytes = b""
 
 
-class LogOut(Operation, tag=14, frozen=True):
+class LogOut(Operation[Done], tag=14, frozen=True):
     """Act as `ClearToken`, and store the time, so that earlier JWTs become invalid."""
 
     uid: str
@@ -83,7 +83,7 @@ class LogOut(Operation, tag=14, frozen=True):
     """The leader sets the true time if the time of the partition is ahead."""
 
 
-class NoteJwt(Operation, tag=15, frozen=True):
+class NoteJwt(Operation[Done], tag=15, frozen=True):
     """Note a login with a JWT whose `iat` lies in the future. The next `LogOut` then ends this JWT
     too, although the clock of its issuer is fast."""
 
@@ -91,7 +91,7 @@ class NoteJwt(Operation, tag=15, frozen=True):
     issued_ms: int
 
 
-class AddUser(Operation, tag=16, frozen=True):
+class AddUser(Operation[Done], tag=16, frozen=True):
     """Give a row to a user who has logged in with a JWT, so that lists show the user.
 
     `endings` is `UserRow.endings` at the login. If the count has grown, the operation does nothing.
@@ -103,7 +103,7 @@ class AddUser(Operation, tag=16, frozen=True):
     endings: int
 
 
-class SetUser(Operation, tag=12, frozen=True):
+class SetUser(Operation[Done], tag=12, frozen=True):
     """Set a person's bans.
 
     `ban` rejects CONNECT with reason 19, and `send_ban` rejects SEND with reason 25.
@@ -117,8 +117,8 @@ class SetUser(Operation, tag=12, frozen=True):
     request_id: bytes = b""
 
 
-class UserQuery(Query, tag=2, frozen=True):
-    """Read a person's bans and the login token for `device_flag`. Answer: `UserRow`."""
+class UserQuery(Query["UserRow"], tag=2, frozen=True):
+    """Read a person's bans and the login token for `device_flag`."""
 
     uid: str
     device_flag: int
@@ -184,6 +184,6 @@ FEATURE: Final = Feature(
         ),
         OperationKind(SetUser, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=0),
     ],
-    queries=[QueryKind(UserQuery, no_check, is_small=True)],
+    queries=[QueryKind(UserQuery, Route.USER, no_check, is_small=True)],
     results=[UserRow],
 )

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from xxhash import xxh3_64_hexdigest
 
 from zmqim import limits
+from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, Reason
 from zmqim.chat.features.streams.views import key_shown
@@ -132,8 +133,9 @@ async def _append(caller: Caller, event: AppendEvent) -> EventAppended:
     # The policy has checked a user's own call.
     if not (event.backend or caller.uid) and await is_blocked_in(caller, channel, event.from_uid):
         raise refused(Reason.IN_BLACKLIST)
-    key = route_key_of_channel(*channel)
-    result = await caller.append(key, await as_users_event(caller, event) if caller.uid else event)
+    result = await caller.send(
+        await as_users_event(caller, event) if caller.uid else event, ItemKind.WRITE
+    )
     if isinstance(result, Rejected):
         raise refused(result.reason, result.text)
     if isinstance(result, EventRefused):

@@ -114,7 +114,7 @@ class Deleter:
     def _erase(self) -> Steps:
         deletion = Deletion(self._world.now, sender=ERASED)
         self._history.deletions.append(deletion)
-        calls, leaves = partition_calls(self._random), self._random.random() < 0.5
+        calls, leaves = partition_calls(self._random, self._partitions), self._random.random() < 0.5
         yield from handling(erase(calls, self._partitions, ERASED, leaves=leaves))
         deletion.answered = self._world.now
         self._backend.add_members(GROUP, HOME[1], [ERASED])

@@ -50,7 +50,7 @@ class Editor:
         self._uids = ["ann", "bob", self._guest]
         self._calls = Calls(world, gateways)
         self._random = world.fork()
-        self._partitions = partition_calls(world.fork())
+        self._partitions = partition_calls(world.fork(), gateways[0].cluster.ring.partitions)
         self._sent: dict[int, tuple[int, str]] = {}
         """The id and the sender of each message, by sequence."""
         self._states: list[dict[int, Intended]] = [{}]

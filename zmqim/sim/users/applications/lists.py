@@ -75,7 +75,7 @@ class ListKeeper:
         self._requests: list[tuple[RuledSend, bytes]] = []
         self._calls = Calls(world, gateways)
         self._random = world.fork()
-        self._partitions = partition_calls(self._random)
+        self._partitions = partition_calls(self._random, cluster.ring.partitions)
         self._long_left = dict.fromkeys((PEOPLE[0], GROUP_ID), LONG_CHANGES_MAX) if is_long else {}
         self._owners = history.list_owners
         self._owners += [

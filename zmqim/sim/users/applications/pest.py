@@ -35,7 +35,7 @@ class Pest:
         self._history = history
         self._random = random
         self._partition_count = partition_count
-        self._partitions = partition_calls(random)
+        self._partitions = partition_calls(random, partition_count)
         self._turn = self._sent = 0
 
     def live(self, is_quiet: Callable[[], bool]) -> Steps:

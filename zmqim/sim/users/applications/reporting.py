@@ -45,7 +45,7 @@ class Reporters:
         self._incidents = history.incidents
         self._random = world.fork()
         self._partition_count = partitions
-        self._caller = partition_calls(self._random)
+        self._caller = partition_calls(self._random, partitions)
 
     def live(self) -> None:
         """Begin incidents until `is_quiet` is set."""

@@ -59,7 +59,7 @@ class UidReuser:
         self._calls = calls
         self._random = random
         self._partition_count = partition_count
-        self._partitions = partition_calls(random)
+        self._partitions = partition_calls(random, partition_count)
         self._turn = 0
 
     def live(self, is_quiet: Callable[[], bool]) -> Steps:

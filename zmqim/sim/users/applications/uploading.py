@@ -64,7 +64,7 @@ class Uploaders:
         self._history = history
         self._random = world.fork()
         self._keys = list(keys_of_partitions(partitions).values())
-        self._partitions = partition_calls(self._random)
+        self._partitions = partition_calls(self._random, partitions)
         self._rows = FileRows(self._partitions, partitions, UNSENT_US // MS, self._random.randbytes)
 
     def live(self) -> None:

@@ -1,0 +1,271 @@
+"""The typed way in which HTTP handlers and background jobs ask partitions.
+
+    user, page = await asker.read(UserQuery(uid, 0), ConversationsQuery(uid))
+    await asker.write(HideLastSeen(uid, True, request_id()))
+
+The declaration of a request gives its route and its result (`zmqim.chat.schema.routing`). An asker
+needs no event loop, so the simulator runs it too. The gateway's core has `Requests.send` instead.
+"""
+
+from __future__ import annotations
+
+import asyncio
+import secrets
+from collections.abc import Awaitable, Iterable, Sequence
+from typing import Any, Final, Protocol, TypeAlias, TypeVar, overload
+
+from msgspec.structs import replace
+
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import route_key_of_head, route_key_of_user
+from zmqim.chat.encoding import Directed, Done, Operation, Query, Request, Result, encode
+from zmqim.chat.features.long_changes.model import UNDER_WAY, OpenWork, Waiting, WorkQuery
+from zmqim.chat.features.members.model import MembersPage, MembersQuery
+from zmqim.chat.features.owners.model import BeginErasure
+from zmqim.chat.schema.routing import Routed, routed
+from zmqim.gateway.partitions.batch import Batch, Room
+from zmqim.gateway.partitions.bundles import Bundler
+from zmqim.gateway.partitions.grouping import by_partition
+from zmqim.gateway.partitions.refusals import (
+    UNKNOWN_OUTCOME,
+    ChangeUnderWay,
+    Problem,
+    Unreadable,
+    outcome_of,
+    refused,
+)
+from zmqim.gateway.plugin import Answer
+from zmqim.ids import Channel
+from zmqim.limits import READ_DEADLINE_MS, SEND_DEADLINE_MS
+from zmqim.ring.partitions import partition_of
+
+R = TypeVar("R", bound=Result)
+R2 = TypeVar("R2", bound=Result)
+R3 = TypeVar("R3", bound=Result)
+R4 = TypeVar("R4", bound=Result)
+_ItemT = TypeVar("_ItemT")
+Read: TypeAlias = Query[R] | Directed[R]
+Write: TypeAlias = Operation[R] | Directed[R]
+
+REQUEST_ID_BYTES: Final = 16
+CHANGES_AWAITED_MAX = 100
+"""Maximum number of long changes of a channel for which another change of this channel waits. When
+reached: the call is refused as busy."""
+VAIN_LOOKS_MAX = 2_000
+"""Maximum number of looks at a long change while its partition logs nothing, as with a full disk.
+When reached: the call ends, and the change goes on later."""
+
+
+class AskingPort(Protocol):
+    """The part of `GatewayPort` that an asker needs."""
+
+    def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]: ...
+
+    def count(self, counter: str, /) -> None: ...
+
+
+class Asker:
+    """Sends requests to partitions. A method raises `Problem` for a refusal or a failure, unless
+    it returns a `Problem` or None instead."""
+
+    def __init__(
+        self, port: AskingPort, partition_count: int, bundler: Bundler | None = None
+    ) -> None:
+        self.partition_count = partition_count
+        self.partitions = range(partition_count)
+        self._port = port
+        self._bundler = bundler or Bundler()
+
+    @overload
+    async def read(self, key: bytes, query: Query, kind: type[R], /) -> R: ...  # old
+    @overload
+    async def read(self, a: Read[R], /) -> R: ...
+    @overload
+    async def read(self, a: Read[R], b: Read[R2], /) -> tuple[R, R2]: ...
+    @overload
+    async def read(self, a: Read[R], b: Read[R2], c: Read[R3], /) -> tuple[R, R2, R3]: ...
+    @overload
+    async def read(
+        self, a: Read[R], b: Read[R2], c: Read[R3], d: Read[R4], /
+    ) -> tuple[R, R2, R3, R4]: ...
+    async def read(self, *queries: Any) -> object:
+        """Return the answer to one query, or the answers to several that travel together."""
+        if isinstance(queries[0], bytes):  # old
+            queries = (self.keyed(*queries),)  # old
+        found: list[Result] = await self.read_all(queries)
+        return found[0] if len(found) == 1 else tuple(found)
+
+    def keyed(self, key: bytes, request: Request, kind: type[R]) -> Directed[R]:
+        """Return a request for the partition of a route key."""
+        count = self.partition_count
+        return Directed(request, partition_of(key, count) if count else None, kind)
+
+    async def read_all(self, queries: Iterable[Read[R]]) -> list[R]:
+        """Return the answers to any number of queries that travel together."""
+        return [_granted(one) for one in await self.read_each(queries)]
+
+    @overload
+    async def read_each(
+        self, q: Sequence[tuple[bytes, Query]], k: type[R], /
+    ) -> list[R | Problem]: ...
+    @overload
+    async def read_each(
+        self, queries: Iterable[Read[R]], room: Room | None = None
+    ) -> list[R | Problem]: ...
+    async def read_each(self, queries: Any, room: Any = None) -> Any:
+        """Return an answer or a `Problem` for each query. The queries travel together, and a
+        partition answers the parts of a bundle in their order."""
+        if room is not None and not hasattr(room, "take"):  # old
+            queries, room = [self.keyed(one[0], one[1], room) for one in queries], None  # old
+        return await self._read_routed([self._routed(one) for one in queries], room)
+
+    @overload
+    async def write(self, key: bytes, operation: Operation, /) -> Done: ...  # old
+    @overload
+    async def write(self, operation: Write[R], /) -> R: ...
+    async def write(self, operation: Any, old: Any = None) -> Any:
+        """Commit a change, and return its result. Wait for long changes of its channel."""
+        operation = operation if old is None else self.keyed(operation, old, Done)  # old
+        asked = self._routed(operation)
+        for _ in range(CHANGES_AWAITED_MAX):
+            change, result = asked.request, await self._commit(asked)
+            if not (isinstance(result, ChangeUnderWay) and isinstance(change, Waiting)):
+                return _granted(result)
+            if isinstance(change, BeginErasure):
+                await self.wait_for_change(WorkQuery().at(asked.partition))
+            else:
+                await self.wait_for_change(WorkQuery(change.channel_type, change.channel_id))
+            # The partition remembers its refusal under the earlier id.
+            asked = asked._replace(request=replace(change, request_id=request_id()))
+        raise refused(UNDER_WAY.reason, UNDER_WAY.text)
+
+    def attempt(self, request: Read[R] | Write[R], deadline_ms: int) -> Awaitable[R | Problem]:
+        """Send one request at once, with a deadline of its own."""
+        asked = self._routed(request)
+        return self._awaited(asked, self._send(asked, deadline_ms))
+
+    async def try_read(self, query: Read[R], ms: int = READ_DEADLINE_MS) -> R | None:
+        """Return the answer, or None after a refusal or without an answer within `ms`."""
+        found = await self.attempt(query, ms)
+        return None if isinstance(found, Problem) else found
+
+    async def try_write(self, operation: Write[R], ms: int = SEND_DEADLINE_MS) -> R | None:
+        """Return the result, or None after a refusal or without a result within `ms`."""
+        found = await self.attempt(operation, ms)
+        return None if isinstance(found, Problem) else found
+
+    async def wait_for_change(self, query: Read[OpenWork], begun: int = 0) -> None:
+        """Wait for the end of the channel's present long change, or of the one that has `begun` at
+        this log index. The looks need no pause, because a read waits for the open step."""
+        index = vain = 0
+        while vain < VAIN_LOOKS_MAX:
+            # A change must outlast the faults that a write outlasts, such as a paused router.
+            progress = _granted(await self.attempt(query, SEND_DEADLINE_MS))
+            begun = begun or progress.begun
+            if not begun or progress.begun != begun:
+                return
+            vain = vain + 1 if progress.index == index else 0
+            index = progress.index
+        raise refused(UNDER_WAY.reason, UNDER_WAY.text)
+
+    async def members(self, query: MembersQuery) -> MembersPage:
+        """Return a full page of members. With many former members, this takes several queries."""
+        query = replace(query, may_be_short=True)
+        page = await self.read(query)
+        while page.read_upto:
+            # A full page also needs one more uid, which shows whether a page follows.
+            wanted = query.limit - len(page.uids)
+            rest = await self.read(replace(query, after_uid=page.read_upto, limit=max(wanted, 1)))
+            if rest.uids and not wanted:
+                return replace(page, read_upto="")
+            page = replace(rest, uids=page.uids + rest.uids)
+        return page
+
+    def partition_of_user(self, uid: str) -> int:
+        """Return the partition with the rows of a user."""
+        return partition_of(route_key_of_user(uid), self.partition_count)
+
+    def partition_of_channel(self, channel: Channel) -> int:
+        """Return the partition with the rows of a channel."""
+        return partition_of(route_key_of_head(*channel), self.partition_count)
+
+    def split_users(self, uids: Iterable[str], size: int) -> list[list[str]]:
+        """Return lists with at most `size` users of one partition each."""
+        return _cut(by_partition(uids, self.partition_of_user).values(), size)
+
+    def split_channels(self, channels: Iterable[Channel], size: int) -> list[list[Channel]]:
+        """Return lists with at most `size` channels of one partition each."""
+        return _cut(by_partition(channels, self.partition_of_channel).values(), size)
+
+    def count(self, counter: str) -> None:
+        """Add 1 to a counter of the gateway's metrics."""
+        self._port.count(counter)
+
+    def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
+        """Send an encoded request. All requests pass here, so a subclass can admit or retry."""
+        return self._port.ask(kind, key, body, deadline_ms)
+
+    def _routed(self, request: Request | Directed) -> Routed:
+        return routed(request, self.partition_count)
+
+    def _encoded(self, request: Request) -> bytes:
+        return encode(request)
+
+    def _send(self, asked: Routed, deadline_ms: int) -> Awaitable[Answer]:
+        kind = ItemKind.READ if isinstance(asked.request, Query) else ItemKind.WRITE
+        return self.ask(kind, asked.key, self._encoded(asked.request), deadline_ms)
+
+    async def _awaited(self, asked: Routed, answer: Awaitable[Answer]) -> Any:
+        return self._outcome(asked, await answer)
+
+    def _outcome(self, asked: Routed, answer: Answer | Problem) -> Any:
+        if isinstance(answer, Problem):
+            return answer
+        found = outcome_of(asked, answer.code, answer.result)
+        if isinstance(found, Unreadable):
+            self.count("wire_errors")
+        return found
+
+    async def _commit(self, asked: Routed) -> Any:
+        return self._outcome(asked, await self._send(asked, SEND_DEADLINE_MS))
+
+    async def _trip(self, queries: Sequence[Routed]) -> list[Answer | Problem]:
+        """Send all queries at the same time, and wait for their answers."""
+        return [await one for one in [self._send(one, READ_DEADLINE_MS) for one in queries]]
+
+    async def _read_routed(self, queries: Sequence[Routed], room: Room | None) -> list[Any]:
+        if len(queries) == 1 and room is None:
+            return [self._outcome(queries[0], *await self._trip(queries))]
+        batch = Batch(queries, self._bundler, room)
+        while requests := batch.next_trip():
+            batch.take(await self._trip(requests))
+        return [self._outcome(one, batch.answers.pop(at)) for at, one in enumerate(queries)]
+
+
+def request_id() -> bytes:
+    """Return a new request id. A write that is repeated with the same id is done only once."""
+    return secrets.token_bytes(REQUEST_ID_BYTES)
+
+
+async def write_together(writes: Iterable[Awaitable[object]]) -> None:
+    """Make several writes at the same time. Raise the `Problem` of a write that fails, above all
+    an unknown outcome.
+
+    A failure waits for the other writes. Otherwise the gateway would go on retrying them after the
+    answer, and they could undo the backend's next calls.
+    """
+    results = await asyncio.gather(*writes, return_exceptions=True)
+    errors = [one for one in results if isinstance(one, BaseException)]
+    if errors:
+        raise min(errors, key=lambda one: isinstance(one, Problem) and one.code != UNKNOWN_OUTCOME)
+
+
+def _granted(outcome: R | Problem) -> R:
+    if isinstance(outcome, Problem):
+        # The original would form a cycle with its traceback, and keep the other answers alive.
+        raise outcome.copy()
+    return outcome
+
+
+def _cut(groups: Iterable[list[_ItemT]], size: int) -> list[list[_ItemT]]:
+    return [one[first : first + size] for one in groups for first in range(0, len(one), size)]

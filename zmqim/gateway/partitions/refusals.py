@@ -1,0 +1,215 @@
+"""Turns each answer of a partition into its result or into a `Problem`, for all askers.
+
+| refusal | table |
+|---|---|
+| the request did not reach a rule (`OutcomeCode`) | `not_done` |
+| `Rejected`, with a reason code of WKProto | REFUSALS |
+| a `Decision` with a code | DECISIONS |
+
+If nobody knows whether a request was done, its problem has the code ``unknown_outcome``
+(docs/internals/replication.md 8).
+"""
+
+from __future__ import annotations
+
+from typing import Any, Final
+
+from zmqim.bus.messages import STOPPED, OutcomeCode
+from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import Request
+from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.features.reports.model import REPORT_DAYS_MAX
+from zmqim.chat.operations import AppendEvent, SendMessage
+from zmqim.chat.refusal_codes import CHANGE_UNDER_WAY, code_of_rejected, is_unknown_tag
+from zmqim.chat.refusals import sentence_of
+from zmqim.chat.results import Rejected, decode_answer
+from zmqim.chat.schema.routing import Routed
+from zmqim.errors import WireError
+
+UNKNOWN_OUTCOME: Final = "unknown_outcome"
+
+REFUSALS: Final[dict[int, tuple[str, str]]] = {
+    Reason.NOT_SUBSCRIBER: ("not_subscriber", "add the sender with /channel/subscriber_add"),
+    Reason.IN_BLACKLIST: ("in_blacklist", "remove the sender with /channel/blacklist_remove"),
+    Reason.CHANNEL_NOT_FOUND: ("channel_not_found", "create it with /channel"),
+    Reason.PAYLOAD_DECODE_ERROR: ("bad_payload", ""),
+    Reason.NOT_ALLOWED: (
+        "not_allowed",
+        "the channel is between two other users, or the receiver accepts no messages from "
+        "strangers",
+    ),
+    Reason.NOT_IN_WHITELIST: ("not_in_whitelist", "add the sender with /channel/whitelist_add"),
+    Reason.SYSTEM_ERROR: ("system_error", "try again later"),
+    Reason.CHANNEL_ID_ERROR: (
+        "bad_channel_id",
+        "docs/build/channels.md lists the ids of each type",
+    ),
+    Reason.BANNED: ("banned", "/channel/info with ban 0 ends the ban"),
+    Reason.RATE_LIMITED: ("busy", "try again"),
+    Reason.CHANNEL_TYPE_NOT_SUPPORTED: (
+        "channel_type_not_supported",
+        "docs/build/channels.md lists the types",
+    ),
+    Reason.DISBANDED: ("disbanded", "/channel/info with disband 0 opens it again"),
+    Reason.SEND_BANNED: (
+        "send_banned",
+        "/channel/info with send_ban 0 ends the ban; for a user, set channel_type 1",
+    ),
+    Reason.IDEMPOTENCY_CONFLICT: (
+        "idempotency_conflict",
+        "use a new client_msg_no for a new message",
+    ),
+    Reason.SEQUENCE_EXHAUSTED: ("sequence_exhausted", "use another channel_id"),
+}
+"""Code and hint for each reason. `zmqim.chat.refusals` has the sentences."""
+OTHER: Final = "refused"
+"""Code for all other reasons, which only the application of [before_send] uses."""
+
+
+DECISIONS: Final = {
+    "channel_not_found": (404, "create it with /group/create"),
+    "channel_not_accessible": (403, ""),
+    "role_too_low": (403, "an owner or the backend gives roles with /group/set_role"),
+    "group_closed": (403, ""),
+    "cannot_add": (403, "nobody was added; send the call without these users"),
+    "last_owner": (409, "first make another member an owner with /group/set_role"),
+    "not_a_member": (409, "first add the user with /group/add"),
+    "group_full": (409, ""),
+    "muted": (403, "/group/info shows when the mute ends"),
+    "too_many_muted": (409, "first end a mute, or leave the right `send` to admins"),
+    "link_not_found": (404, "ask an admin of the group for a new link"),
+    "cannot_join": (403, "an admin of the group can add the user with /group/add"),
+    "too_many_links": (409, "use a link from /group/links, or first revoke one"),
+    "too_many_waiting": (409, "try again when the admins have answered"),
+    "too_many_files": (409, "use another client_msg_no; files without a message go after a day"),
+    "message_gone": (409, "upload the file for a new message"),
+    "quota_exceeded": (413, "recall or delete messages with files"),
+    "too_many_blocked": (409, "first unblock somebody"),
+    "too_many_settings": (409, "first unpin and unmute another conversation"),
+    "report_not_found": (404, f"a report goes after {REPORT_DAYS_MAX} days"),
+    "already_resolved": (409, ""),
+}
+"""The status and the hint for each code of a `Decision`."""
+
+
+class Problem(Exception):
+    """A refusal or a failure. The caller of an HTTP call gets it as JSON (`body`)."""
+
+    def __init__(
+        self, status: int, code: str, msg: str, *, hint: str = "", reason: int | None = None
+    ) -> None:
+        super().__init__(msg)
+        self.status = status
+        self.code = code
+        self.msg = msg
+        self.hint = hint
+        self.reason = reason
+
+    def copy(self) -> Problem:
+        """Return an equal problem of the same class, without a traceback."""
+        twin = Exception.__new__(type(self), self.msg)
+        vars(twin).update(vars(self))
+        return twin
+
+    def body(self) -> dict[str, Any]:
+        """Return the JSON object for the caller."""
+        answer: dict[str, Any] = {"msg": self.msg, "status": self.status, "code": self.code}
+        if self.reason is not None:
+            answer["reason"] = self.reason
+        answer["hint"] = self.hint
+        return answer
+
+
+class StorageTooOld(Problem):
+    """The leader of a partition does not know this kind of request, or may not log it yet."""
+
+    def __init__(self) -> None:
+        super().__init__(
+            503,
+            "unavailable",
+            "the cluster still runs with an earlier version of zmqim, which lacks this call",
+            hint="finish the upgrade, and try again",
+        )
+
+
+class ChangeUnderWay(Problem):
+    """The partition has refused a `Waiting` operation during a long change."""
+
+
+class Decided(Problem):
+    """A rule has refused the request with one of the codes in DECISIONS."""
+
+
+class Unreadable(Problem):
+    """The partition's answer is not the declared result."""
+
+
+def outcome_of(asked: Routed, code: int, body: bytes) -> Any:
+    """Return the declared result of a request, or its `Problem`. `code` is an `OutcomeCode`."""
+    if code != OutcomeCode.DONE:
+        return not_done(asked.request, code, body)
+    try:
+        result = decode_answer(body, asked.result | Decision)
+    except WireError as error:
+        return Unreadable(500, "internal", f"a storage has answered wrongly: {error}")
+    if isinstance(result, Rejected):
+        problem = refused(result.reason, result.text)
+        if code_of_rejected(body) == CHANGE_UNDER_WAY:
+            return ChangeUnderWay(**problem.body())
+        return problem
+    if isinstance(result, Decision) and result.code:
+        return problem_of(result.code, result.text)
+    return result
+
+
+def not_done(request: Request | None, code: int, body: bytes) -> Problem:
+    """Return the problem for an `OutcomeCode` other than DONE."""
+    # Other refusals do not say this, because their call may have stored an earlier write.
+    ending = "; nothing was stored" if isinstance(request, SendMessage) else ""
+    match code:
+        case OutcomeCode.BAD_REQUEST if is_unknown_tag(body):
+            return StorageTooOld()
+        case OutcomeCode.BAD_REQUEST:
+            return bad_request(body.decode(errors="replace"))
+        case OutcomeCode.BUSY:
+            return refused(Reason.RATE_LIMITED, f"a queue bound was reached{ending}")
+        case OutcomeCode.DISK_FULL:
+            msg, hint = f"the storage has too little room{ending}", "free disk space; reads go on"
+            return Problem(400, "disk_full", msg, hint=hint, reason=Reason.SYSTEM_ERROR)
+        case OutcomeCode.UNAVAILABLE if body == STOPPED:
+            msg = f"a partition has stopped, because it cannot apply a log entry{ending}"
+            return Problem(503, "unavailable", msg, hint="try again later; see `zmqim status`")
+        case OutcomeCode.UNAVAILABLE | OutcomeCode.NOT_LEADER:
+            msg = f"no leader answered: it is down or too busy{ending}"
+            return Problem(503, "unavailable", msg, hint="try again")
+        case _:
+            msg = "no answer in time: the request may or may not have been done"
+            return Problem(503, UNKNOWN_OUTCOME, msg, hint=send_again(request))
+
+
+def send_again(request: Request | None) -> str:
+    """Return the hint for a request with an unknown outcome."""
+    if isinstance(request, SendMessage):  # The caller may not have chosen the number.
+        return f"send again with the same client_msg_no, {request.client_msg_no}"
+    if isinstance(request, AppendEvent):
+        return "send the event again with the same event_id"
+    return "send the same call again"
+
+
+def problem_of(code: str, text: str) -> Problem:
+    """Return the refusal with one of the codes in DECISIONS."""
+    status, hint = DECISIONS[code]
+    return Decided(status, code, text, hint=hint)
+
+
+def refused(reason: int, text: str = "", hint: str | None = None) -> Problem:
+    """Return the problem for a WKProto reason code. `text` and `hint` replace the usual sentence
+    and hint."""
+    code, usual = REFUSALS.get(reason, (OTHER, ""))
+    hint = usual if hint is None else hint
+    return Problem(400, code, text or sentence_of(reason), hint=hint, reason=reason)
+
+
+def bad_request(msg: str, hint: str = "") -> Problem:
+    """Return the problem for a request that is not valid."""
+    return Problem(400, "bad_request", msg, hint=hint)
