@@ -1,4 +1,4 @@
-"""Hosts as network namespaces on a bridge, and the ways to cut them off from each other.
+"""Hosts as network namespaces on a bridge, and the ways to cut or narrow their links.
 
 The hosts and the bridge are in namespaces that only this run uses. So the tool changes nothing in
 the machine's own network, and removes everything by deleting the namespaces. The clients are in the
@@ -11,6 +11,7 @@ gets no error, as behind a broken switch.
 
 from __future__ import annotations
 
+import json
 import os
 import secrets
 import shutil
@@ -92,6 +93,36 @@ class Net:
         """End all cuts."""
         for host in self.hosts:
             _run(*self.inside(host), "iptables", "-w", "-F", "INPUT")
+
+    def narrow(self, host: str, mbit: float) -> None:
+        """Limit the link of a host to this rate in each direction, also for its clients."""
+        limit = ("tbf", "rate", f"{mbit}mbit", "burst", "32kb", "latency", "50ms")
+        for inside, device in self._ends(host):
+            _run(*inside, "tc", "qdisc", "replace", "dev", device, "root", *limit)
+
+    def widen(self, host: str) -> None:
+        """End the limit of `narrow`."""
+        for inside, device in self._ends(host):
+            _run(*inside, "tc", "qdisc", "del", "dev", device, "root")
+
+    def _ends(self, host: str) -> list[tuple[list[str], str]]:
+        return [(self.inside(host), "eth0"), (self.clients, f"port{self.hosts.index(host)}")]
+
+    def carried(self, host: str) -> tuple[int, int]:
+        """Return how many bytes a host has received, and how many it has sent."""
+        (link,) = json.loads(_run(*self.inside(host), "ip", "-j", "-s", "link", "show", "eth0"))
+        return link["stats64"]["rx"]["bytes"], link["stats64"]["tx"]["bytes"]
+
+    def give_device(self, host: str, device: str) -> None:
+        """Move a network device that this process has made to a host."""
+        _run("ip", "link", "set", device, "netns", self._prefix + host)
+        _run(*self.inside(host), "ip", "addr", "add", f"{self.address(host)}/32", "dev", device)
+        _run(*self.inside(host), "ip", "link", "set", device, "up")
+
+    def route(self, links: Iterable[Link], device: str) -> None:
+        """In each pair of hosts, let the second host send to the first one through `device`."""
+        for target, source in links:
+            _run(*self.inside(source), "ip", "route", "add", self.address(target), "dev", device)
 
     def _make(self) -> None:
         clients = self._prefix + "clients"

@@ -26,6 +26,7 @@ from tools.chaos.cluster import (
 from tools.chaos.faults.disks import MAJORITY_NEEDS
 from tools.chaos.faults.nemeses import NEMESES
 from tools.chaos.faults.rig import Rig, Trouble, now_us
+from tools.chaos.long_link import TUN
 from tools.chaos.network import Net
 from tools.chaos.replicas import Replica, lags, read_storage
 from tools.chaos.report import report_of
@@ -41,7 +42,15 @@ CALM_SECONDS_MIN = 0.5
 """Minimum pause between two faults."""
 IMPATIENT = 0.25
 """Share of the faults after which the next fault comes before the cluster has recovered."""
-PATIENT = ("damage", "rot-journal", "rot-rows", "lose-disk", "rot-and-lose", "kill-all")
+PATIENT = (
+    "damage",
+    "rot-journal",
+    "rot-rows",
+    "lose-disk",
+    "rot-and-lose",
+    "kill-all",
+    "narrow-link",
+)
 """Faults that begin only when the cluster has recovered, and after which the run always waits for
 the recovery."""
 SMALL_DISK_BYTES = 1 << 30
@@ -102,6 +111,7 @@ def chosen(options: Options, voters: int) -> tuple[list[str], dict[str, str]]:
     it must leave out."""
     reasons = {
         "net": "" if options.netns else "needs --netns",
+        "tun": "" if options.netns and Path(TUN).exists() else f"needs --netns and {TUN}",
         "clock": _why_no_clock(options),
         "disk": "" if disk_can_be_small() else "needs root (tmpfs)",
         "voters": "" if voters >= MAJORITY_NEEDS else f"a partition has {voters} voter",

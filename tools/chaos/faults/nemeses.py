@@ -22,6 +22,7 @@ from tools.chaos.faults.disks import (
     rot_rows,
     rot_rows_and_lose_disk,
 )
+from tools.chaos.faults.links import long_link, narrow_link
 from tools.chaos.faults.rig import RECOVERY_SECONDS_MAX, Rig
 from tools.chaos.network import Link, both_ways, bridge, isolate
 from zmqim.errors import EXIT_ALREADY_RUNNING
@@ -34,7 +35,7 @@ CLOCK_JUMPS = ("+3600", "-3600", "+30", "-30", "+7200", "+2")
 
 @dataclass(frozen=True)
 class Nemesis:
-    """One kind of fault. `needs` names its condition: "net", "disk", "clock" or "voters".
+    """One kind of fault. `needs` names its condition: "net", "tun", "disk", "clock" or "voters".
     `tools.chaos.run.chosen` checks the conditions."""
 
     group: str
@@ -289,6 +290,8 @@ NEMESES: dict[str, Nemesis] = {
     "cut-bridge": Nemesis("cuts", cut_bridge, "net"),
     "cut-flapping": Nemesis("cuts", cut_flapping, "net"),
     "cut-and-kill": Nemesis("cuts", cut_and_kill, "net"),
+    "narrow-link": Nemesis("links", narrow_link, "net"),
+    "long-link": Nemesis("links", long_link, "tun"),
     "full-disk": Nemesis("full-disk", full_disk, "disk"),
     "clock-jump": Nemesis("clock", clock_jump, "clock"),
     "second-start": Nemesis("second-start", second_start, weight=1),
