@@ -101,6 +101,7 @@ look() {
             need systemd command -v systemd-analyze
             need libheif1 compgen -G '/usr/lib/*/libheif.so.1'
             need restic command -v restic
+            need nginx command -v nginx
             need rsync command -v rsync
             need jq command -v jq
             need debootstrap command -v debootstrap

@@ -43,6 +43,7 @@ def apply(items: list[pytest.Item]) -> None:
         "needs_node": (node_is_here, "needs Node.js with npm: sudo make test-all"),
         "needs_promtool": (promtool_is_here, "needs promtool: sudo make test-all"),
         "needs_libheif": (lambda: not heic_fault(), "needs libheif: sudo make test-all"),
+        "needs_nginx": (lambda: bool(shutil.which("nginx")), "needs nginx: sudo make test-all"),
         "needs_restic": (restic_is_here, "needs restic, rsync and jq: sudo make test-all"),
         "needs_chromium": (chromium.is_here, "needs Chromium: sudo make test-all"),
         "needs_seaweedfs": (seaweedfs.is_here, "needs SeaweedFS: make test-all, with micromamba"),
