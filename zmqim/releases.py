@@ -146,7 +146,14 @@ V0_5: Final = Release(
         "listeners.events": "user.erased report.created report.resolved",
     },
 )
-V0_6: Final = Release(name="0.6", log_version=6, feature_level=7, disk_mark=8, backup_format=4)
+V0_6: Final = Release(
+    name="0.6",
+    log_version=6,
+    feature_level=7,
+    disk_mark=8,
+    backup_format=4,
+    topology_keys={"files": "credentials credentials_url token_file role_arn"},
+)
 
 RELEASES: Final = (
     V0_1,

@@ -20,6 +20,9 @@ HARMLESS = {
     "listeners.key",
     "listeners.wukongim_key",
     "apns.key_id",
+    "files.credentials",
+    "files.credentials_url",
+    "files.token_file",  # The platform renews this file, so no copy of it is of use.
     "public.words_file",
 }
 

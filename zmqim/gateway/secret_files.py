@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Final, Generic, Protocol, TypeVar
 from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.saved_text import as_seen, read_secret_file
 from zmqim.system.paths import absolute_path
-from zmqim.topology.file_settings import FileSettings
+from zmqim.topology.file_settings import Credentials, FileSettings
 from zmqim.topology.http_settings import WukongimKey
 from zmqim.topology.notification_settings import ServiceSettings, VendorSettings
 from zmqim.topology.user_settings import JwtSettings
@@ -107,7 +107,7 @@ def watch_of(
 
 def secret_of(settings: SecretPlace) -> bytes:
     """Return the secret from the place that the topology names. Raise UsageError if it is missing
-    or too short. Return b"" for a webhook that is not signed."""
+    or too short. Return b"" for a webhook that is not signed, and for a bucket with a role."""
     if not (settings.secret_env or settings.secret_file):
         return b""
     if settings.secret_env:
@@ -126,11 +126,14 @@ def secret_of(settings: SecretPlace) -> bytes:
                 hint="Put the key there that your backends send: WuKongIM's managerToken.",
             )
     elif isinstance(settings, FileSettings):
-        if not re.fullmatch("[!-~]+:[!-~]+", secret):
+        parts = ["ACCESS_KEY_ID", "SECRET_ACCESS_KEY"]
+        if settings.credentials is Credentials.SESSION:
+            parts.append("SESSION_TOKEN")
+        if not re.fullmatch(":".join(["[!-~]+"] * len(parts)), secret):
             found = "has another form" if secret else "is empty or missing"
             raise UsageError(
                 f"{settings.title} needs the keys of the bucket, but {source} {found}.",
-                hint="Put one line there: ACCESS_KEY_ID:SECRET_ACCESS_KEY",
+                hint=f"Put one line there: {':'.join(parts)}",
             )
     elif len(secret) < WEBHOOK_SECRET_CHARACTERS_MIN:
         found = f"has {len(secret)} characters" if secret else "is empty or missing"

@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Callable
 from dataclasses import dataclass, fields
+from enum import StrEnum
 from typing import Final
 
 from zmqim.formats.toml_tables import Table
@@ -18,10 +19,29 @@ is refused."""
 _DAY_SECONDS: Final = 86_400
 _IDLE_SECONDS_MOST: Final = 50
 """An HTTP connection closes after 60 s of silence, and the refusal must come before."""
+_ROLE_KEYS: Final = ("credentials_url", "token_file", "role_arn")
 _BUCKET_KEYS: Final = (
-    "endpoint", "region", "prefix", "virtual_hosted", "secret_file", "secret_env",
+    "endpoint", "region", "prefix", "virtual_hosted", "secret_file", "secret_env", "credentials",
+    *_ROLE_KEYS,
 )  # fmt: skip
 _NAME: Final = r"\w[\w.-]{0,127}"
+
+
+class Credentials(StrEnum):
+    """The source of the keys of a bucket."""
+
+    KEYS = "keys"
+    SESSION = "session"
+    INSTANCE_ROLE = "instance_role"
+    POD_IDENTITY = "pod_identity"
+    WEB_IDENTITY = "web_identity"
+
+
+_KEYS_OF_ROLES: Final = {
+    Credentials.INSTANCE_ROLE: ("credentials_url",),
+    Credentials.POD_IDENTITY: ("credentials_url", "token_file"),
+    Credentials.WEB_IDENTITY: _ROLE_KEYS,
+}
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +70,17 @@ class FileSettings:
     """True if the operator has given the bucket a rule that deletes old versions."""
     secret_file: str = ""
     secret_env: str = ""
+    credentials: Credentials = Credentials.KEYS
+    credentials_url: str = ""
+    """The service that gives out the keys of a role. It has no default."""
+    token_file: str = ""
+    """The platform writes and renews this file on each host, so zmqim never copies it."""
+    role_arn: str = ""
+
+    @property
+    def has_role(self) -> bool:
+        """True if a service gives out the keys of the bucket, so that the cluster keeps none."""
+        return self.credentials in _KEYS_OF_ROLES
 
     @property
     def title(self) -> str:
@@ -100,10 +131,22 @@ def read_files(table: Table, hosts: int, read_url: Callable[[Table, str], str]) 
         versions_expire=table.flag("versions_expire", False),
         secret_file=table.text("secret_file", ""),
         secret_env=table.text("secret_env", ""),
+        credentials=_read_credentials(table),
+        credentials_url=url("credentials_url"),
+        token_file=table.text("token_file", ""),
+        role_arn=table.text("role_arn", ""),
     )
     _check_folder(table, settings, hosts)
     _check_bucket(table, settings)
     return settings
+
+
+def _read_credentials(table: Table) -> Credentials:
+    name = table.text("credentials", Credentials.KEYS.value)
+    if name in list(Credentials):
+        return Credentials(name)
+    table.fault("credentials", f"{name!r} is not one of {', '.join(Credentials)}")
+    return Credentials.KEYS
 
 
 def _check_folder(table: Table, settings: FileSettings, hosts: int) -> None:
@@ -134,5 +177,21 @@ def _check_bucket(table: Table, settings: FileSettings) -> None:
             table.fault(key, f"{value!r} is not a name of letters, digits, '.', '_' and '-'")
     if "endpoint" not in table:
         table.fault("", 'endpoint is missing, for example "https://s3.us-east-1.amazonaws.com"')
-    if bool(settings.secret_file) == bool(settings.secret_env):
+    _check_credentials(table, settings)
+
+
+def _check_credentials(table: Table, settings: FileSettings) -> None:
+    choice = f'credentials = "{settings.credentials}"'
+    needed = _KEYS_OF_ROLES.get(settings.credentials, ())
+    for key in (*_ROLE_KEYS, "secret_file", "secret_env") if needed else _ROLE_KEYS:
+        if key in needed and not getattr(settings, key):
+            table.fault("", f"{choice} needs {key}: see docs/operate/files.md")
+        elif key not in needed and key in table:
+            table.fault(key, f"has no use with {choice}: remove it, or change credentials")
+    if settings.token_file and not settings.token_file.startswith("/"):
+        table.fault("token_file", f"{settings.token_file!r} is not an absolute path")
+    is_plain = settings.credentials_url.startswith("http:")
+    if is_plain and settings.credentials is Credentials.WEB_IDENTITY:
+        table.fault("credentials_url", f"must begin with https:// for {choice}")
+    if not needed and bool(settings.secret_file) == bool(settings.secret_env):
         table.fault("", "needs exactly one of secret_file, secret_env for the keys of the bucket")

@@ -232,7 +232,7 @@ def _of_gateway(topology: Topology, gateway: Gateway) -> Iterator[Secret]:
             yield Secret(JWT_PUBLIC_KEY, hosts, file, label=file)
     if hook := topology.before_send:
         yield Secret(BEFORE_SEND_SECRET, hosts, hook.secret_file, hook.secret_env)
-    if (files := topology.files) and files.bucket:
+    if (files := topology.files) and files.bucket and not files.has_role:
         yield Secret(BUCKET_KEYS, hosts, files.secret_file, files.secret_env)
     for name, one in topology.notifications.services.items() if topology.notifications else ():
         kind = _OF_SERVICES[name]

@@ -33,6 +33,7 @@ def test_the_test_below_replaces_each_file_that_a_topology_can_name():
         ("listeners", "secret_file"),
         ("listeners", "wukongim_key_file"),
         ("files", "secret_file"),
+        ("files", "token_file"),  # without_network.py replaces it.
         ("jwt", "secret_file"),
         ("jwt", "public_key_files"),
         ("public", "words_file"),  # test_public_limits_on_the_wire.py replaces it.

@@ -23,6 +23,8 @@ class FaultyS3(ThreadingHTTPServer):
         self.objects = {}
         self.requests = []
         """The kind and the headers of each request."""
+        self.tokens = []
+        """The session token of each request, or None."""
         self.fault = lambda kind, key: None
         self.versions = {}
         """The version in the answer to each kind of request."""
@@ -54,6 +56,8 @@ class _Request(BaseHTTPRequestHandler):
         source = unquote(self.headers.get("x-amz-copy-source", ""))
         kind = "COPY" if source else self.command if key else "LIST"
         server.requests.append((kind, self.headers))
+        signed = dict(parse_qsl(url.query)).get("X-Amz-Security-Token")
+        server.tokens.append(self.headers.get("x-amz-security-token", signed))
         fault = server.fault(kind, key)
         if fault == HANG:
             server.has_ended.wait()

@@ -219,6 +219,9 @@ def test_a_foreign_backup_gets_no_folder_and_no_keys_of_this_machine():
     assert for_files(EVERY_SECRET) == b"old:keys"
     with pytest.raises(UsageError, match="it is foreign"):
         for_files(EVERY_SECRET.replace("[files]", '[files]\nfolder = "/elsewhere"'))
+    role = 'credentials = "instance_role"\ncredentials_url = "http://127.0.0.1:1"'
+    with pytest.raises(UsageError, match="it is foreign"):
+        for_files(EVERY_SECRET.replace('secret_file = "keys/s3"', role))
 
 
 def test_damaged_secrets_fail_the_check_and_the_restore_takes_older_ones(capsys):

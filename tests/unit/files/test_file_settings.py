@@ -15,6 +15,7 @@ from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import read_learned
 
 BUCKET = 'bucket = "chat"\nendpoint = "http://127.0.0.1:1"\n'
+SERVICE = f'{BUCKET}credentials_url = "http://127.0.0.1:2"\n'
 
 
 def with_files(keys):
@@ -30,6 +31,15 @@ def with_files(keys):
         ('bucket = "chat"', "endpoint is missing"),
         (BUCKET, "exactly one of secret_file, secret_env"),
         (f'{BUCKET}prefix = "a/../b"', "is not a name"),
+        (f'{BUCKET}credentials = "auto"', "is not one of keys, session, instance_role"),
+        (f'{BUCKET}credentials = "session"', "exactly one of secret_file, secret_env"),
+        (f'{BUCKET}credentials = "instance_role"', "needs credentials_url"),
+        (f'{SERVICE}secret_env = "KEYS"', 'has no use with credentials = "keys"'),
+        (f'{SERVICE}credentials = "instance_role"\nsecret_env = "KEYS"', "has no use with"),
+        (f'{SERVICE}credentials = "pod_identity"', "needs token_file"),
+        (f'{SERVICE}credentials = "pod_identity"\ntoken_file = "t"', "is not an absolute path"),
+        (f'{SERVICE}credentials = "web_identity"\ntoken_file = "/t"', "needs role_arn"),
+        (f'{SERVICE}credentials = "web_identity"', "must begin with https"),
         ('public_url = "chat.example.com"', "must begin with http"),
         ('public_url = "https://chat.example.com/?a"', "must have no query"),
         ("file_bytes_max = 0", "is not between 1 and"),
@@ -76,6 +86,13 @@ def test_services_may_write_the_folder_and_get_the_keys():
     assert pod["volumes"][-1]["persistentVolumeClaim"] == {"claimName": "test-uploads"}
     with pytest.raises(UsageError, match="hides /home"):
         files_for_systemd(with_files('folder = "/home/ann/files"'))
+
+
+def test_pods_with_a_role_need_no_secret_for_the_bucket():
+    topology = with_files(f'{SERVICE}credentials = "pod_identity"\ntoken_file = "/run/eks/token"')
+    *_, pods = yaml.safe_load_all(files_for_kubernetes(topology, "im")["zmqim.yaml"])
+    assert "/run/eks" not in str(pods)
+    assert variables_of(topology) == []
 
 
 def test_the_doctor_names_the_cause_and_leaves_a_new_data_folder_alone(tmp_path):

@@ -85,7 +85,9 @@ class SecretRestorer:
             self._values_of(keys) if keys and (self._refusal or not self._present(keys)) else []
         )
         has_folder = topology.files is not None and topology.files.has_own_folder
-        if self._refusal and (has_folder or (keys and not values)):
+        # A role would send the content of `token_file` to an address that the backup names.
+        has_role = topology.files is not None and topology.files.has_role
+        if self._refusal and (has_folder or has_role or (keys and not values)):
             raise UsageError(
                 f"The backup names a place for its files, but {self._refusal}. Nothing was"
                 " restored.",

@@ -9,16 +9,18 @@ from datetime import timedelta
 from typing import TYPE_CHECKING, Final, TypeVar
 
 import obstore
+from obstore.exceptions import GenericError
 from obstore.store import S3Store
 from yarl import URL
 
 from zmqim.files.errors import ObjectMissing, StoreDown, StoreError
 from zmqim.files.objects import CHUNK_BYTES, PUT_SECONDS_MAX, Listed, Reading, Say, key_at, path_of
+from zmqim.files.s3.credentials import credential_options
 from zmqim.files.s3.environment import hidden_variables, proxy_for
-from zmqim.files.s3.failures import RequestFailed
+from zmqim.files.s3.failures import RequestFailed, failure_in_obstore
 from zmqim.files.s3.retries import Retries
 from zmqim.files.s3.uploader import Uploader
-from zmqim.topology.file_settings import FileSettings
+from zmqim.topology.file_settings import Credentials, FileSettings
 
 if TYPE_CHECKING:
     from obstore.store import ClientConfig
@@ -60,8 +62,7 @@ class Bucket:
         self.use_secret(secret)
 
     def use_secret(self, secret: bytes) -> None:
-        """Sign further requests with ``ACCESS_KEY_ID:SECRET_ACCESS_KEY``."""
-        key_id, _, key = secret.decode().partition(":")
+        """Sign further requests with the content of `secret_file` or `secret_env`."""
         self.secret = secret
         options: ClientConfig = {
             "allow_http": self._endpoint.startswith("http:"),
@@ -69,15 +70,13 @@ class Bucket:
             # This time includes the whole download of a slow client.
             "timeout": timedelta(seconds=TRANSFER_SECONDS_MAX),
         }
-        if self._proxy:
-            options["proxy_url"] = str(self._proxy)
+        options.update(self._proxy_options())
         with hidden_variables():
             self._store = S3Store(
                 self._settings.bucket,
                 endpoint=self._endpoint,
                 region=self._settings.region,
-                access_key_id=key_id,  # With keys, obstore asks no metadata service.
-                secret_access_key=key,
+                config=credential_options(self._settings, secret),
                 virtual_hosted_style_request=self._settings.virtual_hosted,
                 disable_bulk_delete=True,
                 client_options=options,
@@ -149,7 +148,7 @@ class Bucket:
 
         async def step(verb: str, attempt: Callable[[], Awaitable[_ResultT]]) -> _ResultT:
             try:
-                return await self._retries.run(attempt, PROBE_SECONDS_MAX)
+                return await self._run(attempt, PROBE_SECONDS_MAX)
             except RequestFailed as failure:
                 reason = f"{verb} fails: {failure.reason}"
                 raise self._down(reason, self._hint_about_endpoint()) from None
@@ -204,11 +203,45 @@ class Bucket:
     ) -> _ResultT:
         """Make a request with its retries. Raise StoreDown, or ObjectMissing for `key`."""
         try:
-            return await self._retries.run(attempt, seconds or S3_SILENT_SECONDS_MAX)
+            return await self._run(attempt, seconds or S3_SILENT_SECONDS_MAX)
         except RequestFailed as failure:
             if key and failure.is_missing_object:
                 raise ObjectMissing(key) from None
             raise self._down(failure.reason) from None
+
+    async def _run(self, attempt: Callable[[], Awaitable[_ResultT]], seconds: float) -> _ResultT:
+        """Return the result of an attempt or of its retries, or raise `RequestFailed`."""
+
+        async def with_role() -> _ResultT:
+            try:
+                return await attempt()
+            except GenericError as error:
+                raise await self._failure_with_role(error) from None
+
+        return await self._retries.run(with_role if self._settings.has_role else attempt, seconds)
+
+    async def _failure_with_role(self, error: GenericError) -> RequestFailed:
+        """Return the failure of the bucket or of the role's service. obstore reports both alike."""
+        failure, source = failure_in_obstore(str(error)), ""
+        try:
+            await obstore.sign_async(self._store, "GET", self._prefix, timedelta(seconds=1))
+        except GenericError as lack:
+            failure = failure_in_obstore(str(lack))
+            source = f"the role gets no keys from {self._settings.credentials_url}: "
+        # A machine without a role gets status 404. A missing object is no GenericError.
+        status = 0 if failure.is_missing_object else failure.status
+        return RequestFailed(source + failure.reason, status, is_temporary=failure.is_temporary)
+
+    def _proxy_options(self) -> ClientConfig:
+        """Return the one proxy that obstore has for the bucket and the role's service."""
+        ways = {self._endpoint: self._proxy}
+        if url := self._settings.credentials_url:
+            # Only the machine itself can ask for its own role, or for that of its pod.
+            is_remote = self._settings.credentials is Credentials.WEB_IDENTITY
+            ways[url] = proxy_for(url) if is_remote else None
+        proxy = next(filter(None, ways.values()), None)
+        direct = ",".join(URL(one).raw_host or "" for one, way in ways.items() if way is None)
+        return {"proxy_url": str(proxy), "proxy_excludes": direct} if proxy else {}
 
     async def _upload(self, path: str, size: int, body: _Body) -> None:
         url = await obstore.sign_async(self._store, "PUT", path, timedelta(seconds=PUT_SECONDS_MAX))
