@@ -24,6 +24,7 @@ from zmqim.errors import UsageError, ZmqimError
 from zmqim.http_api.named_keys import NamedKey, text_of
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.store.folder.files import create_folder
+from zmqim.system.memory_file import memory_file
 from zmqim.topology import Topology
 from zmqim.topology.secrets import BUCKET_KEYS, NAMED_KEYS, Secret, secrets_in
 
@@ -97,9 +98,7 @@ class SecretRestorer:
         if topology.files is None or not values:
             yield topology
             return
-        with open(os.memfd_create("bucket keys"), "wb", buffering=0) as file:
-            file.write(values[0].content)
-            path = f"/proc/self/fd/{file.fileno()}"
+        with memory_file(values[0].content) as path:
             yield replace(topology, files=replace(topology.files, secret_file=path, secret_env=""))
 
     def put_back(self) -> None:

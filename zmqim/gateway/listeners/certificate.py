@@ -22,6 +22,7 @@ from typing import Final
 from zmqim.errors import UsageError
 from zmqim.gateway.listeners.certificate_chain import Chain, chain_in, key_in
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.system.memory_file import memory_file
 from zmqim.system.paths import absolute_path
 from zmqim.topology.values import Gateway, Process, host_in, is_any_address
 
@@ -296,11 +297,8 @@ def _certificate_of(chain: Chain, key: bytes) -> Certificate:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     context.options |= ssl.OP_NO_RENEGOTIATION
-    # `ssl` reads only files. A file in memory keeps the key off the disk.
-    with open(os.memfd_create("certificate"), "wb") as file:
-        file.write(chain.pem + key)
-        file.flush()
-        context.load_cert_chain(f"/proc/self/fd/{file.fileno()}", password="")
+    with memory_file(chain.pem + key) as path:
+        context.load_cert_chain(path, password="")
     leaf = chain.leaf
     return Certificate(
         context, chain, leaf.not_valid_before_utc, leaf.not_valid_after_utc, chain.names

@@ -1,0 +1,15 @@
+"""A file in memory works on each Python."""
+
+import os
+from pathlib import Path
+
+from zmqim.system.memory_file import memory_file
+
+
+def test_a_python_without_memfd_create_reads_the_content_and_leaves_no_file(monkeypatch):
+    monkeypatch.delattr(os, "memfd_create", raising=False)
+    with memory_file(b"a secret") as path:
+        assert [Path(path).read_bytes() for _ in range(2)] == [b"a secret"] * 2
+        assert str(Path(path).readlink()).startswith("/memfd:")
+        assert not os.get_inheritable(int(Path(path).name))
+    assert not Path(path).exists()
