@@ -53,7 +53,7 @@ setup: $(ALL)  ## Install all tools now. Each target also installs its own.
 build/for-tests/.installed: OPTIMIZATION := g
 .compiled/.installed build/for-tests/.installed: .venv/.compiler setup.py setup.cfg $(wildcard topology/*.toml) $(shell find zmqim -name '*.py' -o -name '*.c' -o -path 'zmqim/pages/*' -type f)
 	@echo "Compiling what runs for each message into $(@D); this takes some minutes ..."
-	@rm -rf $(@D).new build/lib* build/bdist*
+	@rm -rf $(@D).new
 	@PYTHONPATH= ZMQIM_COMPILE=1 ZMQIM_OPTIMIZATION=$(OPTIMIZATION) $(BIN)/python -m pip install \
 	    --quiet --disable-pip-version-check --no-build-isolation --no-deps --target $(@D).new .
 	@PYTHONPATH=$(@D).new $(BIN)/python -P -m zmqim.cli --version | grep compiled
@@ -64,7 +64,7 @@ compiled: .compiled/.installed  ## Compile zmqim to C. `make up COMPILED=1` then
 
 wheel: .venv/.compiler  ## Build a compiled and a plain package for pip in dist/.
 	@echo "Compiling what runs for each message; this takes some minutes ..."
-	@rm -rf build/lib* build/bdist* dist/*.whl
+	@rm -rf dist/*.whl
 	@for compile in 0 1; do \
 	    PYTHONPATH= ZMQIM_COMPILE=$$compile $(BIN)/python -m pip wheel --quiet \
 	        --disable-pip-version-check --no-build-isolation --no-deps --wheel-dir dist . || exit; \

@@ -12,12 +12,14 @@ from __future__ import annotations
 
 import os
 import shlex
+import shutil
 import subprocess
 import sys
 import sysconfig
 from collections.abc import Mapping
 from configparser import ConfigParser
 from importlib.util import find_spec
+from pathlib import Path
 from typing import Any
 
 from setuptools import build_meta
@@ -86,11 +88,20 @@ def build_wheel(
             os.environ[VARIABLE] = "1"
             os.nice(NICENESS)
             try:
-                return build_meta.build_wheel(wheel_directory, config_settings, metadata_directory)
+                return build_afresh(wheel_directory, config_settings, metadata_directory)
             except SystemExit as error:
                 say(f"{error}\nzmqim is not compiled, because this failed. {PLAIN}")
         os.environ[VARIABLE] = "0"
-    return build_meta.build_wheel(wheel_directory, config_settings, metadata_directory)
+    return build_afresh(wheel_directory, config_settings, metadata_directory)
+
+
+def build_afresh(wheel_directory: str, settings: Settings, metadata_directory: str | None) -> str:
+    """Write a wheel without the files of an earlier build. setuptools would keep a removed module,
+    and each copy that is newer than its source."""
+    for pattern in ("lib", "lib.*", "bdist.*"):
+        for folder in Path("build").glob(pattern):
+            shutil.rmtree(folder)
+    return build_meta.build_wheel(wheel_directory, settings, metadata_directory)
 
 
 def has_compiler() -> bool:

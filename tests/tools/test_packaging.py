@@ -32,6 +32,10 @@ def wheel(tmp_path_factory: pytest.TempPathFactory) -> Path:
     link = source / "zmqim/topologies"
     link.unlink()
     link.write_text("../topology")  # Git writes this file where it cannot make symbolic links.
+    stale = source / "build/lib/zmqim"
+    stale.mkdir(parents=True)
+    for name in ("cli.py", "removed.py"):
+        (stale / name).write_text("# of an earlier build")
     out = tmp_path_factory.mktemp("wheel")
     done = subprocess.run(
         [
@@ -54,6 +58,12 @@ def test_the_wheel_holds_every_topology_and_module(wheel: Path) -> None:
     assert {f"zmqim/pages/{path}" for path in pages()} <= names
     assert {"zmqim/py.typed", "zmqim/cli.py", "zmqim/node/main.py"} <= names
     assert not [name for name in names if name.startswith(("tests/", "topology/"))]
+
+
+def test_the_wheel_has_nothing_of_an_earlier_build(wheel: Path) -> None:
+    with zipfile.ZipFile(wheel) as files:
+        assert files.read("zmqim/cli.py") == (ROOT / "zmqim/cli.py").read_bytes()
+        assert "zmqim/removed.py" not in files.namelist()
 
 
 def pages() -> list[str]:
