@@ -2,35 +2,37 @@
 # zmqim-data:/srv/zmqim-data zmqim`. docs/operate/deploy.md says how to run it in production.
 # `--target wukongim` builds an image for WuKongIM's compose files: docs/start/move-from-wukongim.md.
 # `--target backup` adds restic and the script for nightly backups: docs/operate/backup.md.
+# `--build-arg ZMQIM_COMPILE=0` skips the compiler: the build is quicker, and the server slower.
 
-FROM debian:12-slim AS build
+# PyPI has no wheel of plyvel for this Python. The libheif decodes HEIC without the encoder x265,
+# which has the GPL and 16 MB.
+FROM debian:13-slim AS libraries
 RUN apt-get update -qq \
- && apt-get install -y -qq --no-install-recommends binutils gcc libc6-dev python3-dev python3-venv
+ && apt-get install -y -qq --no-install-recommends ca-certificates python3 python3-plyvel \
+    libheif1 libheif-plugin-dav1d libheif-plugin-libde265 \
+ && rm -rf /var/lib/apt/lists/* \
+ && useradd --uid 10001 --home-dir /srv --no-create-home zmqim \
+ && install -d -o zmqim -g zmqim -m 0700 /srv/zmqim-data
+
+FROM libraries AS build
+ARG ZMQIM_COMPILE=1
+RUN apt-get update -qq \
+ && apt-get install -y -qq --no-install-recommends binutils python3-venv \
+    $([ "$ZMQIM_COMPILE" = 0 ] || echo gcc libc6-dev python3-dev)
 COPY setup.py setup.cfg pyproject.toml README.md LICENSE deploy/constraints.txt /source/
 COPY tools/build_backend.py /source/tools/
 COPY topology /source/topology
 COPY zmqim /source/zmqim
 # ZMQIM_COMPILE=1 ends the build if zmqim cannot be compiled to C. compileall writes the .pyc files
 # here, because a container cannot write into its image.
-RUN python3 -m venv /opt/zmqim \
+RUN python3 -m venv --system-site-packages /opt/zmqim \
  && export PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt \
- && ZMQIM_COMPILE=1 /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile \
-    '/source[notifications]' \
- && /opt/zmqim/bin/pip uninstall --quiet --yes setuptools pip \
+ && /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile '/source[notifications]' \
+ && /opt/zmqim/bin/pip uninstall --quiet --yes pip \
  && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \
  && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim
 
-# The libheif of the backports decodes HEIC without the encoder x265, which has the GPL and 16 MB.
-FROM debian:12-slim AS installed
-RUN echo 'deb http://deb.debian.org/debian bookworm-backports main' \
-    > /etc/apt/sources.list.d/backports.list \
- && apt-get update -qq \
- && apt-get install -y -qq --no-install-recommends ca-certificates python3 \
-    libheif1/bookworm-backports libheif-plugin-dav1d libheif-plugin-libde265 \
- && rm /etc/apt/sources.list.d/backports.list \
- && rm -rf /var/lib/apt/lists/* \
- && useradd --uid 10001 --home-dir /srv --no-create-home zmqim \
- && install -d -o zmqim -g zmqim -m 0700 /srv/zmqim-data
+FROM libraries AS installed
 COPY --from=build /opt/zmqim /opt/zmqim
 
 # Like WuKongIM's image, this one runs as root in /home, so that relative paths mean the same. Health

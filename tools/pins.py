@@ -14,7 +14,7 @@ from packaging.utils import canonicalize_name
 
 ROOT = Path(__file__).parents[1]
 PINS = ROOT / "deploy" / "constraints.txt"
-PYTHON_OF_IMAGE = "3.11"
+PYTHON_OF_IMAGE = "3.13"
 HEAD = "# The versions with which the Dockerfile builds and runs zmqim. `make pins` renews them.\n"
 
 

@@ -105,6 +105,7 @@ look() {
             need rsync command -v rsync
             need jq command -v jq
             need debootstrap command -v debootstrap
+            need buildah command -v buildah
             ;;
     esac
 }

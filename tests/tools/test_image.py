@@ -1,8 +1,10 @@
-"""The steps of the Dockerfile give a small image, in which a cluster runs without any right."""
+"""The Dockerfile gives a small image, in which a cluster runs without any right.
+
+With ZMQIM_COMPILE=0 in the environment, the build skips the compiler.
+"""
 
 from __future__ import annotations
 
-import json
 import os
 import shlex
 import signal
@@ -10,12 +12,12 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from helpers.machine.image_root import ImageRoot
+from helpers.machine.images import Image, Images
 from helpers.real.running_cluster import wait_for
-from helpers.repository import ROOT
 
 pytestmark = [pytest.mark.soak, pytest.mark.needs_root, pytest.mark.timeout(1_800)]
 
+COMPILES = os.environ.get("ZMQIM_COMPILE", "1")
 IMAGE_BYTES_MAX = 275_000_000
 START = """
 mount --bind "$1" "$1"
@@ -42,28 +44,36 @@ HEALTH_CHECKS = (
 )
 
 
-def in_container(image: ImageRoot, data: Path, command: str) -> list[str]:
+def in_container(image: Image, data: Path, command: str) -> list[str]:
     """Return the command for a container with a read-only root, its own network and no rights."""
-    user = image.settings["USER"].partition(":")[0]
-    (program,) = json.loads(image.settings["ENTRYPOINT"])
+    user = image.settings["User"].partition(":")[0]
+    (program,) = image.settings["Entrypoint"]
     words = [str(image.path), str(data), user, program, command]
     return ["unshare", "--mount", "--net", "sh", "-ec", START, "sh", *words]
 
 
 @pytest.fixture(scope="module")
-def image(tmp_path_factory: pytest.TempPathFactory) -> ImageRoot:
-    return ImageRoot(ROOT / "Dockerfile", tmp_path_factory.mktemp("stages"))
+def build(tmp_path_factory):
+    images = Images(tmp_path_factory.mktemp("images"))
+    return lambda target: images.build(target, f"--build-arg=ZMQIM_COMPILE={COMPILES}")
 
 
-def test_the_image_is_small_and_runs_a_cluster_as_an_ordinary_user(
-    image: ImageRoot, tmp_path: Path
-) -> None:
+def test_the_target_for_backups_has_restic_and_the_script(build):
+    image = build("backup")
+    script = "restic version && command -v zmqim-backup && zmqim --version"
+    command = ["/usr/sbin/chroot", image.path, "sh", "-c", script]
+    printed = subprocess.check_output(command, env=image.environment, text=True)
+    assert ("compiled" in printed.splitlines()[-1]) == (COMPILES == "1")
+
+
+def test_the_image_is_small_and_runs_a_cluster_as_an_ordinary_user(build, tmp_path):
+    image = build("server")
     assert image.size < IMAGE_BYTES_MAX
     data = tmp_path / "data"
     data.mkdir(mode=0o700)
-    user = int(image.settings["USER"].partition(":")[0])
+    user = int(image.settings["User"].partition(":")[0])
     os.chown(data, user, user)
-    (words,) = json.loads(image.settings["CMD"])
+    (words,) = image.settings["Cmd"]
     output = tmp_path / "output"
     with output.open("w") as file:
         cluster = subprocess.Popen(
@@ -91,12 +101,12 @@ def test_the_image_is_small_and_runs_a_cluster_as_an_ordinary_user(
         cluster.wait()
 
 
-def test_the_second_target_fits_a_compose_file_of_wukongim(image, tmp_path):
-    target = image.stages["wukongim"]
-    assert "USER" not in target.settings
+def test_the_second_target_fits_a_compose_file_of_wukongim(build, tmp_path):
+    target = build("wukongim")
+    assert not target.settings["User"]
     (tmp_path / "wk.yaml").write_text("managerToken: short\n")
-    words = json.loads(target.settings["ENTRYPOINT"]) + json.loads(target.settings["CMD"])
-    start = f"cd {target.settings['WORKDIR']} && exec {shlex.join(words)}"
+    words = target.settings["Entrypoint"] + target.settings["Cmd"]
+    start = f"cd {target.settings['WorkingDir']} && exec {shlex.join(words)}"
     shell = ["sh", "-ec", START_AS_WUKONGIM, "sh", target.path, tmp_path, start]
     output = tmp_path / "output"
     with output.open("w") as file:

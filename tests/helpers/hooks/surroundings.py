@@ -6,6 +6,7 @@ from __future__ import annotations
 import os
 
 TEST_SETTINGS = (
+    "ZMQIM_COMPILE",
     "ZMQIM_COMPILED",
     "ZMQIM_DAMAGES",
     "ZMQIM_EXAMPLES",
