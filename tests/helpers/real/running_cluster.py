@@ -48,15 +48,21 @@ LOOK_SECONDS_MAX = 0.3
 SCHEMES = ("wkproto", "ws", "http")
 
 
-def wait_for(condition: Callable[[], Any], seconds: float, what: str | Callable[[], str]) -> Any:
+def wait_for(
+    condition: Callable[[], Any],
+    seconds: float,
+    what: str | Callable[[], str],
+    *,
+    is_promised: bool = False,
+) -> Any:
     """Return the first true value of `condition`. If there is none in time, fail with the text
-    `what`. A busy machine gets more time."""
+    `what`. A busy machine gets more time, unless the test promises this time."""
     start = time.monotonic()
     while True:
         began = time.monotonic()
         if value := condition():
             return value
-        if (now := time.monotonic()) - start > stretched(seconds):
+        if (now := time.monotonic()) - start > (seconds if is_promised else stretched(seconds)):
             raise AssertionError(
                 f"not within {now - start:.0f} s: {what if isinstance(what, str) else what()}"
             )

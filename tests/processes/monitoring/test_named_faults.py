@@ -290,5 +290,6 @@ def test_each_fault_is_named_by_its_cause_within_a_minute(tmp_path: Path) -> Non
                     wait_for(
                         lambda read=read: is_named(read), left,
                         lambda read=read, fault=fault: f"{fault.sentence}\n{read(fault.host)}",
+                        is_promised=True,
                     )  # fmt: skip
                     print(f"{time.monotonic() - began:5.1f} s  {read.__name__}  {fault.sentence}")
