@@ -26,7 +26,7 @@ from helpers.repository import ROOT, TESTS
 from tools.ports import free_port
 from zmqim import __version__
 from zmqim.client import BlockingBackend, text_payload
-from zmqim.releases import PREVIOUS
+from zmqim.releases import PREVIOUS, RELEASES
 from zmqim.topology.user_settings import UserFeature
 
 pytestmark = pytest.mark.needs_node
@@ -165,8 +165,9 @@ def test_the_client_works_during_an_upgrade(project, new_cluster, tmp_path, monk
     except NoHistory as reason:
         pytest.skip(str(reason))
     monkeypatch.setenv("PYTHONPATH", str(installed.folder))
-    server = new_cluster(topology(tmp_path, PREVIOUS.topology_values["me.features"].split())).up()
-    run(project, "node", "presence.mjs", "polled", env=environment(server))
+    features = " ".join(one.topology_values.get("me.features", "") for one in RELEASES[:-1]).split()
+    server = new_cluster(topology(tmp_path, features)).up()
+    run(project, "node", "presence.mjs", "pushed", env=environment(server))
     run(project, "node", "faults.mjs", "previous", env=environment(server))
     installed.install(ROOT)
     server.kill("gateway-1")

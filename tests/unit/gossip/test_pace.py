@@ -6,7 +6,6 @@ from collections import Counter
 from random import Random
 
 import pytest
-from msgspec.structs import replace
 
 from zmqim.bus.messages import Load, Member, Role
 from zmqim.gossip import membership
@@ -14,7 +13,6 @@ from zmqim.gossip.membership import Expected, Membership
 from zmqim.gossip.pace import BUSY_LAG_MS, CALM_AFTER_MS, SMALL_PROCESSES
 from zmqim.ids import NodeName
 from zmqim.limits import HEARTBEAT_MS
-from zmqim.releases import V0_4
 
 ONE, TWO, THREE = NAMES = [NodeName(f"storage-{number}") for number in (1, 2, 3)]
 ALL, HALF = 8, 4
@@ -40,7 +38,6 @@ class Cluster:
         }
         self.now = 0
         self.stopped: set[NodeName] = set()
-        self.old: set[NodeName] = set()
         self.load = Load()
         self.run(2 * CALM_AFTER_MS)
 
@@ -54,8 +51,6 @@ class Cluster:
                 if said is None:
                     continue
                 counts[name] += 1
-                if name in self.old:
-                    said = replace(said, level=V0_4.feature_level)
                 for one in self.all.values():
                     one.heartbeat_heard(self.now, said)
         return counts
@@ -90,13 +85,6 @@ def test_a_detector_that_learns_the_longer_interval_is_found(
 ) -> None:
     monkeypatch.setattr(membership, "skipped_ms", lambda flags: 0)
     assert Cluster().time_to_suspect() >= Cluster(3).time_to_suspect() + HEARTBEAT_MS - 50
-
-
-def test_nobody_skips_beside_a_process_of_the_last_release() -> None:
-    cluster = Cluster()
-    cluster.old.add(THREE)
-    cluster.run(1_000)
-    assert cluster.run(2_000)[ONE] == ALL
 
 
 def test_a_busy_process_skips_nothing_until_it_is_calm_again() -> None:

@@ -125,9 +125,7 @@ async function comparePresence(chat) {
   const places = chat.conversations.filter((one) => one.time);
   await chat.readPresence();
   const rows = await chat.call("/online", { channels: places.map((one) => named(undefined, one)) });
-  // A server that pushes nothing has no presence for groups.
-  const isShown = (_, index) => seed !== "previous" || places[index].type !== GROUP;
-  assert.deepEqual(places.map((one) => [...one.onlineUids].sort()).filter(isShown), rows.map((row) => row.uids).filter(isShown));
+  assert.deepEqual(places.map((one) => [...one.onlineUids].sort()), rows.map((row) => row.uids));
 }
 
 /** A start without a network must show what the client shows. */
