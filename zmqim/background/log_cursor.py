@@ -9,10 +9,11 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
-from zmqim.chat.encoding import Result
+from zmqim.chat.codes import Reason
 from zmqim.chat.features.followers.model import Follow, FollowerMoved
-from zmqim.gateway.partitions.asking import AnyCaller, try_write
-from zmqim.limits import WEBHOOK_POLL_MS
+from zmqim.gateway.partitions.asker import Asker
+from zmqim.gateway.partitions.refusals import Problem
+from zmqim.limits import SEND_DEADLINE_MS, WEBHOOK_POLL_MS
 
 POLLS_PER_SECOND_MAX: Final = 250
 """Maximum number of requests for new entries per second, follower and gateway. When reached: each
@@ -25,20 +26,24 @@ BEHIND_THE_LOG: Final = 1 << 60
 
 
 class LogCursor:
-    """The position of the follower `name` in the partition of `key`."""
+    """The position of the follower `name` in one partition."""
 
-    def __init__(self, caller: AnyCaller, name: str, key: bytes) -> None:
-        self.key = key
+    def __init__(self, asker: Asker, name: str, partition: int) -> None:
+        self.partition = partition
         self.upto = -1
         """The log index from which the next page continues; -1 for the stored position."""
         self.stored = 0
         """The stored position, as far as this cursor knows."""
-        self._caller = caller
+        self._asker = asker
         self._name = name
 
-    async def register(self) -> Result | None:
-        """Let the partition keep its log from now on. Return None if no answer comes."""
-        return await try_write(self._caller, self.key, Follow(self._name))
+    async def register(self) -> str | None:
+        """Let the partition keep its log from now on. Return why it takes no further follower, or
+        an empty string. Return None if the request needs a retry."""
+        result = await self._asker.attempt(Follow(self._name).at(self.partition), SEND_DEADLINE_MS)
+        if not isinstance(result, Problem):
+            return ""
+        return result.msg if result.reason == Reason.NOT_ALLOWED else None
 
     def advance(self, upto: int, stored: int) -> None:
         """Move behind a page that ends at `upto` and names the stored position."""
@@ -50,7 +55,7 @@ class LogCursor:
 
     async def store(self, index: int) -> bool:
         """Store the position in the partition's log. Return False if no answer comes."""
-        if await try_write(self._caller, self.key, FollowerMoved(self._name, index)) is None:
+        if await self._asker.try_write(FollowerMoved(self._name, index).at(self.partition)) is None:
             return False
         self.stored = max(self.stored, index)
         return True

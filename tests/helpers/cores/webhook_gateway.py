@@ -7,6 +7,7 @@ import base64
 import json
 from collections.abc import Callable, Sequence
 from functools import partial
+from types import SimpleNamespace
 from typing import Any, cast
 
 import structlog
@@ -45,6 +46,7 @@ class Gateway:
     ) -> None:
         self.world = world or StorageWorld(ring(partitions), sizes=Sizes(rows_wait_ms=0))
         self.name = ME
+        self.context = SimpleNamespace(topology=SimpleNamespace(partitions=partitions))
         self.told: list[tuple[str, Any]] = []
         self.buried: list[Any] = []
         self.refuses: Callable[[Any], bool] = lambda body: False

@@ -68,7 +68,7 @@ class NotifierStage(Stage):
             partition_calls(self._random, self.plan.partitions),
             DeviceRow(service, token, **fields),
         )
-        self._finish(handling(register_device(calls, self.plan.partitions, uid, device, 0)))
+        self._finish(handling(register_device(calls, uid, device, 0)))
 
     def say(self, text, to="", kind=GROUP, sender="ann", flags=RED_DOT, **more):
         name = canonical_channel_id(kind, to or self.group, sender)

@@ -13,9 +13,9 @@ from typing import Final
 from zmqim.background.clean_up.steps import clean_partition, share_of
 from zmqim.chat.features.files.model import CleanUp, CleanUpQuery, Removal, SweepFiles
 from zmqim.files.errors import StoreError
-from zmqim.gateway.partitions.asking import try_read, try_write
+from zmqim.gateway.partitions.asker import Asker
+from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.limits import READ_DEADLINE_MS
 
 CLEAN_QUESTION: Final = "clean_up"
@@ -35,7 +35,7 @@ class Cleaner:
     def __init__(self, port: GatewayPort, remove: Callable[[str], Awaitable[None]]) -> None:
         self._port = port
         self._remove_file = remove
-        self._keys = keys_of_partitions(port.context.topology.partitions)
+        self._asker = Asker(port, port.context.topology.partitions)
         self._is_wanted = asyncio.Event()
         self._turns = asyncio.Semaphore(REMOVALS_AT_ONCE)
         self._problem = ""
@@ -55,7 +55,7 @@ class Cleaner:
                     await self._is_wanted.wait()
             live = () if self._is_wanted.is_set() else port.view().gateways
             self._is_wanted.clear()
-            await self.clean(share_of(port.name, live, len(self._keys), int(number)))
+            await self.clean(share_of(port.name, live, self._asker.partition_count, int(number)))
 
     async def clean(self, partitions: Iterable[int]) -> None:
         """Do all work that is possible in these partitions now, and report a failure."""
@@ -66,14 +66,12 @@ class Cleaner:
     async def _clean_each(self, queue: deque[int]) -> None:
         while queue:
             partition = queue.popleft()
-            if await clean_partition(partial(self._ask, self._keys[partition]), self._remove):
+            if await clean_partition(partial(self._ask, partition), self._remove):
                 queue.append(partition)
 
-    async def _ask(self, key: bytes, request: CleanUpQuery | SweepFiles) -> CleanUp | None:
-        if isinstance(request, CleanUpQuery):
-            return await try_read(self._port, key, request, CleanUp)
-        result = await try_write(self._port, key, request, READ_DEADLINE_MS)
-        return result if isinstance(result, CleanUp) else None
+    async def _ask(self, partition: int, request: CleanUpQuery | SweepFiles) -> CleanUp | None:
+        result = await self._asker.attempt(request.at(partition), READ_DEADLINE_MS)
+        return None if isinstance(result, Problem) else result
 
     async def _remove(self, removals: list[Removal]) -> list[Removal]:
         left = iter(removals)

@@ -6,13 +6,8 @@ import asyncio
 from time import monotonic
 from typing import Final
 
-from zmqim.chat.features.reports.model import (
-    REPORTS_KEY,
-    DropOldRecords,
-    OldRecords,
-    OldRecordsQuery,
-)
-from zmqim.gateway.partitions.asking import try_read, try_write
+from zmqim.chat.features.reports.model import DropOldRecords, OldRecordsQuery
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.system.wall_clock import CLOCK
 
@@ -33,6 +28,7 @@ async def drop_old_records(port: GatewayPort) -> None:
 async def drop_records_at(port: GatewayPort, now_ms: int) -> None:
     """Delete all records that are too old at `now_ms`. A failure waits for the next round."""
     days = port.context.topology.retention_days
-    left: object = await try_read(port, REPORTS_KEY, OldRecordsQuery(now_ms, days), OldRecords)
-    while left == OldRecords(is_due=True):
-        left = await try_write(port, REPORTS_KEY, DropOldRecords(now_ms, days))
+    asker = Asker(port, port.context.topology.partitions)
+    left = await asker.try_read(OldRecordsQuery(now_ms, days))
+    while left is not None and left.is_due:
+        left = await asker.try_write(DropOldRecords(now_ms, days))

@@ -29,7 +29,7 @@ class Follower:
     ) -> None:
         self._is_storing = False
         self._partition = partition
-        self._cursor = LogCursor(tools.port, NOTIFIER, tools.reads.keys[partition])
+        self._cursor = LogCursor(tools.reads, NOTIFIER, partition)
         self._tools = tools
         self._audience = audience
         self._delivery = delivery
@@ -78,7 +78,7 @@ class Follower:
     async def _next_page(self) -> NewsPage | None:
         cursor, reads, sweeps = self._cursor, self._tools.reads, self._delivery.sweeps
         query = NewsQuery(cursor.upto, reads.counts_all, reads.hides_blocked)
-        page = await reads.page(cursor.key, query, NewsPage)
+        page = await reads.try_read(query.at(self._partition))
         if page is not None and page.position < 0 and cursor.upto < 0:
             # A process died after it had told only some partitions to keep their logs.
             await cursor.register()
@@ -88,12 +88,12 @@ class Follower:
         if page.position > cursor.upto:
             # An earlier notifier may have sent badges, and left work items in device rows.
             self._delivery.forget_badges()
-            for partition in reads.keys:
+            for partition in reads.partitions:
                 sweeps.add((partition, OWED), WorkItem(now))
         if page.has_gap:
             self._tools.port.count("notifications_gaps")
             gap = WorkItem(now, gaps={self._partition: max(self._last_ms, 1)})
-            for partition in reads.keys:
+            for partition in reads.partitions:
                 sweeps.add((partition, EVERY_LANE), gap)
         cursor.advance(page.upto, page.position)
         self._last_ms = max(self._last_ms, page.last_ms)

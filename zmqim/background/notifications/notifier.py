@@ -10,7 +10,7 @@ import asyncio
 from itertools import cycle
 from typing import Final
 
-from zmqim.background.log_cursor import BEHIND_THE_LOG
+from zmqim.background.log_cursor import BEHIND_THE_LOG, LogCursor
 from zmqim.background.notifications.port import candidates, notifier_of
 from zmqim.background.notifications.records import NotificationState, Record, RecordsCall
 from zmqim.background.notifications.screens import Screens
@@ -19,8 +19,7 @@ from zmqim.background.notifications.shift import Shift
 from zmqim.background.notifications.stages.plans import Planner
 from zmqim.background.notifications.tools import Tools
 from zmqim.background.notifications.work_items import WorkItem, target_of
-from zmqim.chat.features.followers.model import Follow
-from zmqim.chat.features.news.model import NOTIFIER, NewsPage, NewsQuery
+from zmqim.chat.features.news.model import NOTIFIER, NewsQuery
 
 LOOK_SECONDS: Final = 0.5
 """Interval at which a process looks whether it should notify. A notifier that steps down has this
@@ -60,12 +59,12 @@ class Notifier:
 
     async def _wait_for_turn(self) -> None:
         reads, looks = self._tools.reads, 0
-        for key in cycle(reads.keys.values()):
+        for partition in cycle(reads.partitions):
             await asyncio.sleep(LOOK_SECONDS)
             looks = looks + 1 if self._is_chosen() else 0
             # Another process may need time to step down.
             if looks > (3 if len(candidates(self._tools.port)) > 1 else 0):
-                page = await reads.page(key, NewsQuery(BEHIND_THE_LOG), NewsPage)
+                page = await reads.try_read(NewsQuery(BEHIND_THE_LOG).at(partition))
                 if page is not None and page.position >= 0:
                     return
                 if page is not None and page.should_move:
@@ -73,8 +72,8 @@ class Notifier:
 
     async def _follow_again(self) -> None:
         """Follow the logs for devices that have outlasted `zmqim webhooks forget`."""
-        for key in self._tools.reads.keys.values():
-            while not await self._tools.reads.write(key, Follow(NOTIFIER)):
+        for partition in self._tools.reads.partitions:
+            while await LogCursor(self._tools.reads, NOTIFIER, partition).register() is None:
                 await asyncio.sleep(LOOK_SECONDS)
 
     async def _work(self, shift: Shift) -> None:

@@ -14,8 +14,7 @@ from typing import Final
 from lru import LRU
 
 from zmqim.background.notifications.reads import Reads
-from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.budgets.slowed import SENDS
 from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.plugin import GatewayPort
@@ -84,7 +83,7 @@ class Senders:
             return False
         if now - looked_at >= BAN_LOOK_SECONDS:
             self._bans[uid] = now, is_banned
-            row = await self._reads.page(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+            row = await self._reads.try_read(UserQuery(uid, 0))
             is_banned = is_banned if row is None else row.ban
             self._bans[uid] = now, is_banned
         return is_banned

@@ -19,7 +19,6 @@ from zmqim.background.notifications.stages.audience import Audience
 from zmqim.background.notifications.stages.delivery import Delivery
 from zmqim.background.notifications.tools import Tools
 from zmqim.background.notifications.work_items import Target, WorkItem
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import MarkDevice
 from zmqim.limits import WEBHOOK_BOOK_MS
 
@@ -41,7 +40,7 @@ class Shift:
         self._acknowledgements = Acknowledgements(tasks, tools, self._delivery)
         self._audience = Audience(tasks, tools.reads, tools.senders, self._acknowledgements.add)
         self._followers = [
-            Follower(one, tools, self._audience, self._delivery) for one in tools.reads.keys
+            Follower(one, tools, self._audience, self._delivery) for one in tools.reads.partitions
         ]
         for follower in self._followers:
             tasks.create_task(self._follow(follower))
@@ -106,7 +105,7 @@ class Shift:
 
     async def _mark(self, target: Target, ms: int) -> None:
         mark = MarkDevice(target.uid, target.key, ms)
-        if not await self._tools.reads.write(route_key_of_user(target.uid), mark):
+        if await self._tools.reads.try_write(mark) is None:
             return
         if ms:
             self._delivery.marks[target] = ms

@@ -19,7 +19,6 @@ from zmqim.background.notifications.services.values import (
     Outcome,
 )
 from zmqim.background.notifications.work_items import Name, Target, device_of
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import DeviceRow, DropDevice
 from zmqim.chat.features.news.model import Run
 
@@ -84,5 +83,4 @@ class Tools:
 
     async def drop(self, target: Target, row: DeviceRow) -> None:
         """End this registration. After a failure, the next notification tries again."""
-        drop = DropDevice(target.uid, target.key, row.serial)
-        await self.reads.write(route_key_of_user(target.uid), drop)
+        await self.reads.try_write(DropDevice(target.uid, target.key, row.serial))

@@ -21,28 +21,17 @@ from collections.abc import Sequence
 from functools import partial
 from time import monotonic
 
-from zmqim.background.log_cursor import (
-    BEHIND_THE_LOG,
-    LogCursor,
-    poll_pause_ms,
-    wait_for_poll,
-)
+from zmqim.background.log_cursor import BEHIND_THE_LOG, LogCursor, poll_pause_ms, wait_for_poll
 from zmqim.background.webhooks.delivery import Delivery
 from zmqim.background.webhooks.events import announced_body, gap_body, offline_body, stored_body
 from zmqim.background.webhooks.recipients import Unanswered, offline_of
 from zmqim.backoff import growing_pause
 from zmqim.chat.queries import FollowQuery
-from zmqim.chat.results import FollowedPage, MessageRow, Rejected
-from zmqim.gateway.partitions.asking import try_read
+from zmqim.chat.results import FollowedPage, MessageRow
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.ids import NodeName, PartitionId, gateway_of
-from zmqim.limits import (
-    FOLLOWED_MESSAGES_MAX,
-    WEBHOOK_BOOK_MS,
-    WEBHOOK_POLL_MS,
-    WEBHOOK_POSTS_MAX,
-)
+from zmqim.limits import FOLLOWED_MESSAGES_MAX, WEBHOOK_BOOK_MS, WEBHOOK_POLL_MS, WEBHOOK_POSTS_MAX
 from zmqim.ring.routers import owner_of
 from zmqim.topology.webhook_settings import (
     ANNOUNCED,
@@ -62,9 +51,8 @@ letter."""
 class Cursor(LogCursor):
     """The webhook's position in one partition, while the partition belongs to this gateway."""
 
-    def __init__(self, port: GatewayPort, name: str, partition: int, key: bytes) -> None:
-        super().__init__(port, name, key)
-        self.partition = partition
+    def __init__(self, asker: Asker, name: str, partition: int) -> None:
+        super().__init__(asker, name, partition)
         self.is_dirty = False
         """True if the application has got events that come after the stored position, or if the
         log no longer reaches back to this position."""
@@ -95,8 +83,8 @@ class WebhookFollower:
         self._settings = settings
         self._sharing = sharing
         self._delivery = delivery
-        keys = keys_of_partitions(partitions)
-        self._cursors = [Cursor(port, settings.name, one, keys[one]) for one in range(partitions)]
+        self._asker = Asker(port, partitions)
+        self._cursors = [Cursor(self._asker, settings.name, one) for one in range(partitions)]
         self._unfollowed = set(range(partitions))
         self._working = asyncio.Semaphore(WEBHOOK_POSTS_MAX)
         self._is_stopping = False
@@ -148,7 +136,7 @@ class WebhookFollower:
         query = FollowQuery(self._settings.name, BEHIND_THE_LOG, 1)
         retries = 0
         while self.is_mine(cursor.partition) and not self._is_stopping:
-            page = await try_read(self._port, cursor.key, query, FollowedPage)
+            page = await self._asker.try_read(query.at(cursor.partition))
             if page is not None and (page.position >= 0 or await self._begin(cursor)):
                 return
             await asyncio.sleep(growing_pause(retries, WEBHOOK_POLL_MS, self._pause_ms()) / 1_000)
@@ -161,7 +149,7 @@ class WebhookFollower:
         query = FollowQuery(
             self._settings.name, cursor.upto, FOLLOWED_MESSAGES_MAX, with_changes, with_events
         )
-        page = await try_read(self._port, cursor.key, query, FollowedPage)
+        page = await self._asker.try_read(query.at(cursor.partition))
         if page is None:
             return False
         if page.position < 0:
@@ -186,11 +174,11 @@ class WebhookFollower:
 
     async def _begin(self, cursor: Cursor) -> bool:
         """Register the webhook as a follower of the partition. Return False if no answer comes."""
-        result = await cursor.register()
-        if isinstance(result, Rejected):
+        refusal = await cursor.register()
+        if refusal:
             name = self._settings.name
-            self._port.report(f"webhook {name}, following", f"webhook {name}: {result.text}")
-        return result is not None
+            self._port.report(f"webhook {name}, following", f"webhook {name}: {refusal}")
+        return refusal is not None
 
     async def _tell(self, cursor: Cursor, page: FollowedPage) -> None:
         name, events = self._settings.name, self._settings.events

@@ -6,13 +6,13 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator, Mapping, Sequence
 
-from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
 from zmqim.chat.codes import MASTER, ChannelType
 from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import MembersQuery
-from zmqim.chat.results import MembersPage, MessageRow
+from zmqim.chat.results import MessageRow
 from zmqim.errors import DeadlinePassed
-from zmqim.gateway.partitions.asking import try_read
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.limits import MEMBERS_PAGE_MAX
 
@@ -51,17 +51,18 @@ class Offline:
 async def offline_of(port: GatewayPort, rows: Sequence[MessageRow]) -> Offline:
     """Return the offline members of these messages' channels. Raise `Unanswered` if a partition or
     router does not answer."""
+    asker = Asker(port, port.context.topology.partitions)
     members: dict[_Name, list[str]] = {}
     for row in rows:
         message = decode_send(row.operation)
         name = (message.channel_type, message.channel_id)
         if name not in members:
-            members[name] = await _members(port, *name)
+            members[name] = await _members(asker, *name)
     wanted = sorted({uid for uids in members.values() for uid in uids})
     return Offline(members, await _online(port, wanted))
 
 
-async def _members(port: GatewayPort, channel_type: int, channel_id: str) -> list[str]:
+async def _members(asker: Asker, channel_type: int, channel_id: str) -> list[str]:
     # Users whose uids are part of the channel's id, such as a visitor, count as members. The other
     # party of an agent channel is a program, and a topic has the members of its community.
     if channel_type == ChannelType.AGENT:
@@ -69,18 +70,17 @@ async def _members(port: GatewayPort, channel_type: int, channel_id: str) -> lis
     named = [uid for uid in dict.fromkeys(named_in(channel_type, channel_id)) if uid != SYSTEM_UID]
     if channel_type == ChannelType.PERSON:
         return sorted(named)
-    key = route_key_of_channel(channel_type, channel_id)
     channel_type, channel_id = members_channel(channel_type, channel_id)
     limit = min(MEMBERS_PAGE_MAX, WEBHOOK_OFFLINE_MEMBERS_MAX)
     uids: list[str] = []
     after, more = "", True
     while more:
         query = MembersQuery(channel_type, channel_id, after, limit, may_be_short=True)
-        page = await try_read(port, key, query, MembersPage)
+        page = await asker.try_read(query)
         if page is None:
             raise Unanswered
         if page.count > WEBHOOK_OFFLINE_MEMBERS_MAX:
-            port.count("webhook_offline_too_many")
+            asker.count("webhook_offline_too_many")
             return []
         uids += page.uids
         after, more = page.next_after, page.more

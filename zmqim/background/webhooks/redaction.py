@@ -19,7 +19,7 @@ import msgspec
 from zmqim.background.webhooks.events import message_of
 from zmqim.background.webhooks.letters import DeadLetters, letter_of
 from zmqim.background.webhooks.recipients import Unanswered
-from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id
 from zmqim.chat.features.changes.feed import is_deleted
 from zmqim.chat.features.messages.model import (
     STREAM_SETTING,
@@ -28,7 +28,7 @@ from zmqim.chat.features.messages.model import (
     MessagesQuery,
 )
 from zmqim.errors import ZmqimError
-from zmqim.gateway.partitions.asking import try_read
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.stored_message import HeaderAnswer
 from zmqim.ids import expiry_of, is_over
@@ -183,7 +183,7 @@ async def _read(port: GatewayPort, history: History, first: int, count: int) -> 
         pull_mode=1,
         command=history.has_commands,
     )
-    page = await try_read(port, route_key_of_channel(*name), query, MessagesPage)
+    page = await Asker(port, port.context.topology.partitions).try_read(query)
     if page is None:
         raise Unanswered
     return page

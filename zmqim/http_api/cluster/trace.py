@@ -163,7 +163,7 @@ async def trace_message(
     if row is not None and wanted.channel_type == ChannelType.PERSON:
         await _add_offline(port, wanted, found)
     if row is not None:
-        reports = await message_reports(caller, row, data.receiver)
+        reports = await message_reports(caller, port, row, data.receiver)
         found.notifications, found.notifications_note = reports
     return found
 

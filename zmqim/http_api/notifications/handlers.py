@@ -9,10 +9,10 @@ from zmqim.background.notifications.records import RecordsCall, TrialCall
 from zmqim.background.notifications.services.keys import public_vapid_key
 from zmqim.background.notifications.services.tokens import checked_device
 from zmqim.background.notifications.services.values import Device
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.devices.model import DeviceRow, DropDevice, key_of
-from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.features.users.model import UserQuery
 from zmqim.errors import UsageError, WireError
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, Example
@@ -29,7 +29,6 @@ from zmqim.http_api.notifications.shapes import (
     ServicesRequest,
     UnregisterRequest,
 )
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import User
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
@@ -90,10 +89,10 @@ async def notification_services(data: ServicesRequest, port: GivenPort) -> Notif
         {**_PHONE, "app": "huawei", "device_id": "phone"}, DONE, "The device is registered."
     ),
 )
-async def register(data: RegisterRequest, caller: GivenCaller) -> Ok:
+async def register(data: RegisterRequest, caller: GivenCaller, port: GivenPort) -> Ok:
     """Let a device get notifications. Call this after each login. An earlier user of the token
     gets no more notifications on this device. Under /me/, `device_flag` is that of the login."""
-    uid, port, user = data.uid, caller.port, caller.user
+    uid, user = data.uid, caller.user
     check_uid(uid)
     given = Device(
         data.service,
@@ -110,7 +109,7 @@ async def register(data: RegisterRequest, caller: GivenCaller) -> Ok:
         raise bad_request(str(error), "docs/build/notifications.md lists the fields") from None
     if user is None:
         query = UserQuery(uid, data.device_flag)
-        found = await caller.read(route_key_of_user(uid), query, UserRow)
+        found = await caller.read(query)
         user = User(uid, data.device_flag, found.send_ban, found.endings)
     row = DeviceRow(
         **asdict(device),
@@ -118,7 +117,7 @@ async def register(data: RegisterRequest, caller: GivenCaller) -> Ok:
         device_id=data.device_id,
         language=data.language,
     )
-    await register_device(caller, caller.partition_count, uid, row, user.endings)
+    await register_device(caller, uid, row, user.endings)
     return Ok()
 
 
@@ -167,7 +166,7 @@ async def unregister(data: UnregisterRequest, caller: GivenCaller) -> Ok:
     check_uid(data.uid)
     token = data.token.lower() if data.service == "apns" else data.token
     drop = DropDevice(data.uid, key_of(data.service, token), request_id=request_id())
-    await caller.write(route_key_of_user(data.uid), drop)
+    await caller.write(drop)
     return Ok()
 
 

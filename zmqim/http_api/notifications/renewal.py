@@ -11,25 +11,23 @@ from msgspec.structs import replace
 
 from zmqim.background.notifications.services.tokens import checked_device
 from zmqim.background.notifications.services.values import Device
-from zmqim.chat.channels import is_valid_uid, route_key_of_user
+from zmqim.chat.channels import is_valid_uid
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.devices.model import (
-    Claims,
     ClaimsQuery,
     DeviceRow,
-    DevicesPage,
     DevicesQuery,
     DropDevice,
     key_of,
     owner_of_token,
 )
-from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.features.users.model import UserQuery
 from zmqim.errors import WireError
 from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.shapes import Text, about
 from zmqim.http_api.notifications.registration import register_device
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller, User
 
 
@@ -47,7 +45,7 @@ class RenewRequest(JsonObject):
 async def subscriber_of(caller: Caller, data: RenewRequest) -> User:
     """Return the user of the old subscription. Raise `Problem` if it has none."""
     flag = (await _old_device(caller, data)).device_flag
-    row = await caller.read(route_key_of_user(data.uid), UserQuery(data.uid, flag), UserRow)
+    row = await caller.read(UserQuery(data.uid, flag))
     if row.ban:
         raise Problem(403, "banned", "the user is banned", reason=Reason.BANNED)
     return User(data.uid, flag, row.send_ban, row.endings)
@@ -59,25 +57,25 @@ async def renew_subscription(caller: Caller, data: RenewRequest) -> None:
     old = await _old_device(caller, data)  # A logout may have come before the read of the user.
     given = Device("webpush", data.token, p256dh=data.p256dh, auth=data.auth)
     try:
-        new = checked_device(given, caller.port.context.topology.notifications)
+        new = checked_device(given, caller.topology.notifications)
     except WireError as error:
         raise bad_request(str(error), "docs/build/notifications.md lists the fields") from None
     row = replace(old, token=new.token, p256dh=new.p256dh, auth=new.auth)
-    await register_device(caller, caller.partition_count, data.uid, row, caller.user.endings)
+    await register_device(caller, data.uid, row, caller.user.endings)
     if new.token != old.token:
         drop = DropDevice(data.uid, key_of(old.service, old.token), request_id=request_id())
-        await caller.write(route_key_of_user(data.uid), drop)
+        await caller.write(drop)
 
 
 async def _old_device(caller: Caller, data: RenewRequest) -> DeviceRow:
     uid, auth = data.uid, data.old_auth.rstrip("=").encode(errors="replace")
     if is_valid_uid(uid):
-        page = await caller.read(route_key_of_user(uid), DevicesQuery([uid]), DevicesPage)
+        page = await caller.read(DevicesQuery([uid]))
         for row in page.rows[0]:
             is_named = (row.service, row.token) == ("webpush", data.old_token)
             if is_named and hmac.compare_digest(row.auth.encode(), auth):
                 key = key_of(row.service, row.token)
-                claims = await caller.read(route_key_of_user(key), ClaimsQuery([key]), Claims)
+                claims = await caller.read(ClaimsQuery([key]))
                 if claims.rows[0].owner == owner_of_token(uid, row.token):
                     return row
     hint = "log in, and call /me/notifications/register"

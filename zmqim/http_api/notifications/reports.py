@@ -114,10 +114,10 @@ def _report(record: Record, row: DeviceRow | None) -> DeviceReport:
 
 
 async def message_reports(
-    caller: Caller, message: MessageRow, receiver: str
+    caller: Caller, port: GatewayPort, message: MessageRow, receiver: str
 ) -> tuple[list[DeviceReport], str]:
     """Return the reports about a stored message, and a sentence about missing reports."""
-    port, send = caller.port, decode_send(message.operation)
+    send = decode_send(message.operation)
     if port.context.topology.notifications is None:
         return [], "The topology has no table [notifications]."
     name = send.channel_type, send.channel_id

@@ -4,13 +4,12 @@ from __future__ import annotations
 
 from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.chat.operations import Unfollow
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.shapes import WebhookForgetAnswer, WebhookForgetRequest
-from zmqim.http_api.serving.dependencies import GivenCaller, GivenPort
+from zmqim.http_api.serving.dependencies import GivenCaller
 
 
 @post(
@@ -24,12 +23,10 @@ from zmqim.http_api.serving.dependencies import GivenCaller, GivenPort
         "The cluster stores nothing more for this webhook.",
     ),
 )
-async def forget_webhook(
-    data: WebhookForgetRequest, caller: GivenCaller, port: GivenPort
-) -> WebhookForgetAnswer:
+async def forget_webhook(data: WebhookForgetRequest, caller: GivenCaller) -> WebhookForgetAnswer:
     """Stop keeping messages for a webhook that you removed from the topology. If you add a webhook
     with this name later, it starts with new messages."""
-    topology = port.context.topology
+    topology = caller.topology
     if data.name == NOTIFIER and topology.notifications is not None:
         raise bad_request(
             "[notifications] is still in the topology",
@@ -41,6 +38,5 @@ async def forget_webhook(
                 f"webhook {data.name[:64]!r} is still in the topology",
                 "remove it there, and restart the gateways first",
             )
-    keys = keys_of_partitions(topology.partitions).values()
-    results = [await caller.write(key, Unfollow(data.name)) for key in keys]
+    results = [await caller.write(Unfollow(data.name).at(one)) for one in caller.partitions]
     return WebhookForgetAnswer(200, was_known=any(done.log_index for done in results))

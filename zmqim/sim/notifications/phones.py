@@ -133,7 +133,7 @@ class Phones:
         yield from committing(ChangeSettings(uid, _GROUP, muted, "none"))
         for owner in (seller, uid):
             calls, device = partition_calls(random, self._partitions), DeviceRow(service, uid)
-            yield from handling(register_device(calls, self._partitions, owner, device, 0))
+            yield from handling(register_device(calls, owner, device, 0))
         # A user's last message is the one that a lost notification cannot hide behind.
         for number in range(random.choice((2, 4, 8, 25))):
             if self.is_quiet:

@@ -328,7 +328,7 @@ def test_a_forgotten_follower_registers_again() -> None:
     gateway.world.add("g", "ada")
     gateway.step()
     gateway.step()
-    gateway.world.write(gateway.place.key, Unfollow("im"))
+    gateway.world.write(b"", Unfollow("im"))
     gateway.world.send(message("ada", "g", "1", b"nobody follows"))
     gateway.step()
     gateway.world.send(message("ada", "g", "2", b"again"))

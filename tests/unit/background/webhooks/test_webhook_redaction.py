@@ -4,7 +4,6 @@ import asyncio
 import json
 from base64 import b64decode
 from functools import partial
-from types import SimpleNamespace
 
 import pytest
 from helpers.cores.webhook_gateway import Gateway
@@ -112,7 +111,7 @@ def test_a_replay_posts_only_checked_messages(buried):
 def replay_through_socket(gateway, data, events):
     """Replay events as `zmqim webhooks replay` does, and return why each letter stays."""
     (data / "run").mkdir()
-    gateway.context = SimpleNamespace(data=data)
+    gateway.context.data = data
     letters = DeadLetters(data / "letters")
     for event, body in events:
         letters.keep(letter_of("im", event, "refused", 1, json.dumps(body).encode()))

@@ -10,10 +10,10 @@ from zmqim.background.notifications.reads import Reads
 from zmqim.background.notifications.senders import Senders
 from zmqim.background.notifications.stages.stage import RETRY_SECONDS, Stage
 from zmqim.background.notifications.work_items import Name, WorkItem
-from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
+from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.devices.model import DeviceRow
-from zmqim.chat.features.members.model import MembersPage, MembersQuery
+from zmqim.chat.features.members.model import MembersQuery
 
 BULK_MEMBERS_MIN = 200
 """Number of members above which the notifications of a channel give way to all others."""
@@ -77,7 +77,7 @@ class Audience:
         is_heavy = False
         while True:
             query = MembersQuery(*members_channel(*name), after, _PAGE, may_be_short=True)
-            page = await self._reads.page(route_key_of_channel(*name), query, MembersPage)
+            page = await self._reads.try_read(query)
             if page is None and not after:
                 self.channels.done(name, work_item, RETRY_SECONDS)
                 return

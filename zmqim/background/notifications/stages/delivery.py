@@ -29,8 +29,7 @@ from zmqim.background.notifications.work_items import (
     target_of,
 )
 from zmqim.backoff import growing_pause
-from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.features.devices.model import DeviceList, DeviceListQuery, DeviceRow
+from zmqim.chat.features.devices.model import DeviceListQuery, DeviceRow
 
 LANE_CALLS_MAX: Final = 64
 """Maximum number of open calls per service. When reached: other devices wait. Large channels get
@@ -94,7 +93,7 @@ class Delivery:
             stage.add(target, work_item)
             return
         self._tools.port.count("notifications_put_off")
-        partition = self._tools.reads.partition_of(route_key_of_user(target.uid))
+        partition = self._tools.reads.partition_of_user(target.uid)
         gaps = {EVERY_PARTITION: work_item.since_ms(self._tools.wall_ms())}
         self.sweeps.add((partition, target.lane), WorkItem(work_item.taken_at, gaps=gaps))
 
@@ -122,7 +121,7 @@ class Delivery:
             return
         while True:
             query = DeviceListQuery(after, only_owed=lane == OWED)
-            page = await reads.page(reads.keys[partition], query, DeviceList)
+            page = await reads.try_read(query.at(partition))
             if page is None:
                 self.sweeps.done(key, work_item, RETRY_SECONDS)
                 return

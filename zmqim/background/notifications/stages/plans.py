@@ -25,22 +25,13 @@ from zmqim.background.notifications.work_items import (
     device_of,
     joined,
 )
-from zmqim.chat.channels import (
-    TYPES_WITHOUT_CONVERSATION,
-    is_topic,
-    route_key_of_channel,
-    route_key_of_user,
-)
+from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, is_topic
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.conversations.model import (
-    ConversationRow,
-    ConversationsPage,
-    ConversationsQuery,
-)
+from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery
 from zmqim.chat.features.devices.model import Claim, DeviceRow, key_of, owner_of_token
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
 from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted
-from zmqim.chat.features.overview.model import SettingsPage, SettingsQuery
+from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.ids import ms_of
@@ -263,13 +254,12 @@ class Planner:
 
     async def _list(self, uid: str, receiver: Receiver) -> _Rows | None:
         """Return the user's rows that the badge counts. Return None without an answer."""
-        key = route_key_of_user(uid)
         rows, after = _decode_rows(receiver.conversations), receiver.next
         while after and len(rows) < BADGE_ROWS_MAX:
             if sum(row.present for row in rows) >= BADGE_CONVERSATIONS_MAX:
                 break
             query = ConversationsQuery(uid, after, skips_parked=True)
-            page = await self._reads.page(key, query, ConversationsPage)
+            page = await self._reads.try_read(query)
             if page is None:
                 return None
             rows, after = rows + page.rows, page.next
@@ -281,10 +271,10 @@ class Planner:
         """Return the user's rows, and a row for each run. Return None without an answer."""
         if listed is None:
             return None
-        uid, key, rows = plan.target.uid, route_key_of_user(plan.target.uid), listed.rows
+        uid, rows = plan.target.uid, listed.rows
         if listed.is_cut and (names := [*plan.work_item.runs, *plan.screen.shown]):
             named = SettingsQuery(uid, list(dict.fromkeys(names))[:HEADS_PER_QUERY_MAX])
-            more = await self._reads.page(key, named, SettingsPage)
+            more = await self._reads.try_read(named)
             if more is None:
                 return None
             rows = rows + more.rows
@@ -326,7 +316,7 @@ class Planner:
 
     def _gap_ms(self, plan: DevicePlan, name: Name) -> int:
         """Return the time from which all unread messages of a channel are due, or `_NEWEST`."""
-        gaps, partition = plan.work_item.gaps, self._reads.partition_of(route_key_of_channel(*name))
+        gaps, partition = plan.work_item.gaps, self._reads.partition_of_channel(name)
         return min(gaps.get(partition, _NEWEST), gaps.get(EVERY_PARTITION, _NEWEST))
 
     def _count(self, asked: _Asked, unread: Unread | None) -> None:
@@ -345,7 +335,7 @@ class Planner:
             if run is not None:
                 plan.later_runs[name] = run
             if wanted.last == _NEWEST:
-                partition = self._reads.partition_of(route_key_of_channel(*name))
+                partition = self._reads.partition_of_channel(name)
                 plan.later_gaps[partition] = self._gap_ms(plan, name)
         elif unread.message is not None and is_listed:
             self._add_due(plan, name, unread.message, unread)
