@@ -11,6 +11,7 @@ from helpers.cores.http_rig import KEY, ORIGIN, HttpRig
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.gateway.plugin import Answer
+from zmqim.http_api.account import own_data
 from zmqim.http_api.wire.exchange import Body, Request
 from zmqim.limits import MB
 
@@ -37,7 +38,8 @@ def failing_after(ask, count, code):
     return ask_or_fail
 
 
-def test_no_refusal_leaves_a_cycle_with_its_request():
+def test_no_refusal_leaves_a_cycle_with_its_request(monkeypatch):
+    monkeypatch.setattr(own_data, "growing_pause", lambda *_: 0)  # An export retries its reads.
     rig = HttpRig(bench_is_on=True)
     ask, examples = rig.port.ask, list(examples_of(rig))
     group = {"channel_id": "other", "channel_type": 2}

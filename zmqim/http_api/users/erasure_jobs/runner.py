@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 import time
+from contextlib import suppress
 from functools import partial
 from typing import Final
 
@@ -99,4 +100,6 @@ class ErasureJobs:
         del self._runs[uid]
         if not run.cancelled():
             self._take([])
-            run.result()  # The event loop logs an error.
+        # The event loop logs an error. A cancelled task keeps its frames until somebody asks it.
+        with suppress(asyncio.CancelledError):
+            run.result()
