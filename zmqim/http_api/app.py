@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+from zmqim.background.erasure.runner import ErasureJobs
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.account.rates import AccountRates
 from zmqim.http_api.cluster.sealed import WithSealedCalls
@@ -18,7 +19,6 @@ from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.serving.signer import Signer
-from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.wire.exchange import Application
 from zmqim.http_api.workers.load_history import LoadHistory
 from zmqim.http_api.workers.siblings import Siblings

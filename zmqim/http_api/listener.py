@@ -12,6 +12,7 @@ from urllib.parse import urlsplit
 
 import aiofastnet
 
+from zmqim.background.erasure.runner import ErasureJobs
 from zmqim.errors import PortInUse
 from zmqim.gateway.listeners.bounded_socket import SHARED, BoundedSocket, bound_sockets
 from zmqim.gateway.listeners.entrance import Entrance, Server
@@ -21,7 +22,6 @@ from zmqim.gateway.secret_files import secret_of, watch_of
 from zmqim.http_api.app import make_app
 from zmqim.http_api.page_files import page_files
 from zmqim.http_api.serving.cors import WithCors
-from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, Connections, HttpConnection
 from zmqim.http_api.workers.load_history import LoadHistory
 from zmqim.http_api.workers.siblings import Siblings

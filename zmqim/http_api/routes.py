@@ -27,7 +27,7 @@ _PAGE_ORDER: Final = (
     "messages.changes.handlers",
     "messages.changes.feed",
     "messages.deletion",
-    "users.erasure_jobs.handlers",
+    "users.purge",
     "files.handlers",
     "files.avatars",
     "search.handlers",

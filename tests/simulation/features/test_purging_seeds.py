@@ -5,9 +5,11 @@ from dataclasses import replace
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, seeds
 
+from zmqim.background.erasure import run as job_run
+from zmqim.chat.codes import ListAction
 from zmqim.chat.features.erasure_jobs import rows
+from zmqim.chat.features.long_changes.model import ChangeSet
 from zmqim.chat.features.users.model import SetUser
-from zmqim.http_api.users.erasure_jobs import run as job_run
 from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
@@ -37,8 +39,8 @@ def test_a_purge_leaves_only_its_ban_although_processes_crash(seed):
     assert not report.violations, report
 
 
-async def do_nothing(*_):
-    return None
+def remove_nobody(kind, name, which, action, uids, request_id):
+    return ChangeSet(kind, name, which, ListAction.REMOVE, [], request_id=request_id)
 
 
 async def ignore_the_lease(self, key):
@@ -53,7 +55,7 @@ async def ignore_the_lease(self, key):
     ("mistake", "complaint"),
     [
         ((job_run.JobRun, "_may_send", ignore_the_lease), "instead of ['a next owner'"),
-        ((job_run, "change_set", do_nothing), "lists spam-"),
+        ((job_run, "ChangeSet", remove_nobody), "lists spam-"),
         ((rows, "SetUser", lambda uid, *_: SetUser(uid, False, False)), "[] instead of ['a ban']"),
     ],
     ids=["a run ignores its lease", "a group keeps its members", "the erasure lifts the ban"],

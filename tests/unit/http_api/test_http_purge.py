@@ -1,11 +1,15 @@
 """A purge bans a user and removes what the user caused. The server finishes it by itself."""
 
 import asyncio
+import weakref
 
 import pytest
 from helpers.clients.group_rig import GroupRig
 from helpers.real.running_cluster import wait_for
 
+from zmqim.background.erasure import runner
+from zmqim.background.erasure.run import JobRun
+from zmqim.background.erasure.runner import ErasureJobs
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.features.erasure_jobs import apply as rules
 from zmqim.chat.features.erasure_jobs.model import (
@@ -15,10 +19,7 @@ from zmqim.chat.features.erasure_jobs.model import (
     MadeGroupsQuery,
     StartErasureJob,
 )
-from zmqim.http_api.partitions.caller import Shared
-from zmqim.http_api.users.erasure_jobs import runner
-from zmqim.http_api.users.erasure_jobs.run import JobRun
-from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
+from zmqim.gateway.partitions.asker import Asker
 
 ONE, OTHER = b"1" * 16, b"2" * 16
 
@@ -29,7 +30,8 @@ async def no_pause(ms):
 
 @pytest.fixture
 def rig(monkeypatch):
-    monkeypatch.setattr(runner, "_TOOLS", runner._TOOLS._replace(sleep_ms=no_pause))
+    tools_of = runner.tools_of
+    monkeypatch.setattr(runner, "tools_of", lambda port: tools_of(port)._replace(sleep_ms=no_pause))
     with GroupRig() as rig:
         yield rig
 
@@ -59,8 +61,8 @@ def make_group(rig, name):
 
 
 def run_once(rig):
-    shared = Shared(rig.gateway_port, rig.port.context.topology.partitions)
-    return asyncio.run(JobRun(shared, "eve", OTHER, runner._TOOLS).run())
+    asker = Asker(rig.gateway_port, rig.port.context.topology.partitions)
+    return asyncio.run(JobRun(asker, "eve", OTHER, runner.tools_of(rig.gateway_port)).run())
 
 
 def test_a_purge_gives_the_victim_the_list_back_and_keeps_the_ban(rig):
@@ -178,3 +180,13 @@ def test_a_run_that_fails_says_why_and_the_next_run_finishes(rig, monkeypatch):
 @pytest.mark.parametrize("uid", ["____system", "a@b"])
 def test_only_a_user_can_be_purged(rig, uid):
     assert rig.post("/user/purge", uid=uid)[0] == 400
+
+
+def test_a_finished_run_needs_no_garbage_collection(rig):
+    rig.port.partition.apply(StartErasureJob("eve", is_purge=True))
+    asker = Asker(rig.gateway_port, rig.port.context.topology.partitions)
+    run = JobRun(asker, "eve", OTHER, runner.tools_of(rig.gateway_port))
+    assert asyncio.run(run.run()) == ""
+    left = weakref.ref(run)
+    del run
+    assert left() is None

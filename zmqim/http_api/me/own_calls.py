@@ -5,6 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Annotated, Final
 
+from zmqim.background.erasure.logout import end_logins
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.http_api.account.rates import AccountRates
 from zmqim.http_api.calls.audit import Audit
@@ -18,8 +19,8 @@ from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.notifications.renewal import RenewRequest, renew_subscription
 from zmqim.http_api.scopes import Cost, Scope
 from zmqim.http_api.serving.dependencies import Given, GivenCaller
-from zmqim.http_api.users.erasure_jobs.handlers import GivenErasureJobs
-from zmqim.http_api.users.logout import end_logins, log_out
+from zmqim.http_api.users.logout import log_out
+from zmqim.http_api.users.purge import GivenErasureJobs
 from zmqim.topology.user_settings import UserFeature
 
 PREFIX: Final = "/me"
@@ -105,7 +106,7 @@ async def erase_account(
     account_rates.admit_erasure(caller.uid)
     await erasure_jobs.start(caller, caller.uid, is_purge=False)
     with suppress(Problem):  # The job logs the user out too, a moment later.
-        await end_logins(caller, caller.uid, EVERY_FLAG)
+        await end_logins(caller, caller.topology, caller.uid, EVERY_FLAG)
     return Ok()
 
 

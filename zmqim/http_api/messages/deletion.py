@@ -8,6 +8,8 @@ from __future__ import annotations
 import asyncio
 from typing import Final
 
+from zmqim.background.erasure.eraser import Eraser
+from zmqim.background.erasure.logout import end_logins
 from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DeleteMessages
@@ -26,8 +28,7 @@ from zmqim.http_api.partitions.caller import Caller, write_together
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
-from zmqim.http_api.users.eraser import Eraser
-from zmqim.http_api.users.logout import end_logins, wait_for_new_jwts
+from zmqim.http_api.users.logout import wait_for_new_jwts
 from zmqim.http_api.users.shapes import ErasureAnswer, Uid, UserRequest
 
 ID_DEADLINE_MS: Final = 500
@@ -126,9 +127,8 @@ async def erase_user(data: UserRequest, caller: GivenCaller) -> Ok:
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
-    count = caller.partition_count
-    eraser = Eraser(caller, count, data.uid, write_together, leaves=bool(data.leave_channels))
-    await eraser.erase(await end_logins(caller, data.uid, EVERY_FLAG))
+    eraser = Eraser(caller, data.uid, write_together, leaves=bool(data.leave_channels))
+    await eraser.erase(await end_logins(caller, caller.topology, data.uid, EVERY_FLAG))
     await wait_for_new_jwts(caller, data.uid)
     return Ok()
 

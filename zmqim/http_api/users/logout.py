@@ -6,10 +6,10 @@ import asyncio
 from contextlib import suppress
 from typing import Final
 
+from zmqim.background.erasure.logout import end_logins
 from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.features.users.model import ClearToken, LogOut, UserQuery, UserRow
+from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 
 ISSUER_BEHIND_MS_MAX: Final = 100
@@ -19,16 +19,8 @@ JWT that the issuer signs right after a logout."""
 
 async def log_out(caller: Caller, uid: str, device_flag: int) -> None:
     """End the logins of a device flag. Return when the user can log in again."""
-    await end_logins(caller, uid, device_flag)
+    await end_logins(caller, caller.topology, uid, device_flag)
     await wait_for_new_jwts(caller, uid)
-
-
-async def end_logins(caller: Caller, uid: str, device_flag: int) -> int:
-    """End the token, the JWTs, the access tokens and the sessions of a device flag. Return the log
-    index of the change."""
-    kind = ClearToken if caller.port.context.topology.jwt is None else LogOut
-    done = await caller.write(route_key_of_user(uid), kind(uid, device_flag, request_id()))
-    return done.log_index
 
 
 async def wait_for_new_jwts(caller: Caller, uid: str) -> None:

@@ -4,6 +4,7 @@ import pytest
 from helpers.cores.http_rig import HttpRig
 
 from zmqim import limits
+from zmqim.background.erasure.eraser import Eraser
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.leftovers.model import DeadChannel, DropConversations, DropLeftovers
@@ -15,7 +16,6 @@ from zmqim.chat.operations import decode_operation
 from zmqim.chat.queries import ConversationsQuery
 from zmqim.http_api.conversations import tidying
 from zmqim.http_api.partitions.caller import Caller, Shared
-from zmqim.http_api.users.eraser import Eraser
 from zmqim.releases import V0_4, V0_5
 
 pytestmark = pytest.mark.promise("P22")
@@ -92,7 +92,7 @@ def test_only_a_clearing_erasure_drops_a_person_conversation(rig):
     rig.say("eve", "bob", 1)
     rig.done("/user/erase", uid="eve")
     assert rig.unread() == {"eve": 0}
-    eraser = Eraser(Caller(Shared(rig.port, 1)), 1, "eve", one_by_one, leaves=True, clears=True)
+    eraser = Eraser(Caller(Shared(rig.port, 1)), "eve", one_by_one, leaves=True, clears=True)
     with pytest.raises(StopIteration):
         eraser.erase(99).send(None)
     assert rig.stored() == []

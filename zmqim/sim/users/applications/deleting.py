@@ -115,7 +115,7 @@ class Deleter:
         deletion = Deletion(self._world.now, sender=ERASED)
         self._history.deletions.append(deletion)
         calls, leaves = partition_calls(self._random, self._partitions), self._random.random() < 0.5
-        yield from handling(erase(calls, self._partitions, ERASED, leaves=leaves))
+        yield from handling(erase(calls, ERASED, leaves=leaves))
         deletion.answered = self._world.now
         self._backend.add_members(GROUP, HOME[1], [ERASED])
 

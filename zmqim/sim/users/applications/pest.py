@@ -34,7 +34,6 @@ class Pest:
     def __init__(self, history: History, random: Random, partition_count: int) -> None:
         self._history = history
         self._random = random
-        self._partition_count = partition_count
         self._partitions = partition_calls(random, partition_count)
         self._turn = self._sent = 0
 
@@ -54,7 +53,7 @@ class Pest:
         channel = self._random.choice((own, (int(ChannelType.AGENT), f"{pest}@{victim}")))
         reason = await self._send(pest, channel)
         self._note(f"the reason for {pest} in {channel}", int(Reason.IN_BLACKLIST), reason)
-        await erase(self._partitions, self._partition_count, pest, leaves=True)
+        await erase(self._partitions, pest, leaves=True)
         self._note(f"the list of {victim}", {shared: 1}, await self._unread(victim))
         await self._send(HELPER, own)
         await self._partitions.read(route_key_of_channel(*own), OutboxQuery(0), Done)

@@ -12,6 +12,7 @@ from contextlib import suppress
 from types import coroutine
 from typing import Final
 
+from zmqim.background.erasure.run import JobRun, RunTools
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.erasure_jobs.model import (
@@ -27,9 +28,8 @@ from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DELETED_FLAG, ClearToken, SendMessage, SetUser, decode_send
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery, OutboxQuery, UserQuery
 from zmqim.chat.results import ConversationsPage, Done, MessagesPage, Result, UserRow
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.http_api.messages.send import commit
-from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.users.erasure_jobs.run import JobRun, RunTools
 from zmqim.sim.checks.history import History
 from zmqim.sim.users.applications.uid_reuser import one_by_one
 from zmqim.sim.users.calls import Call, Steps, handling, partition_calls, reading
@@ -49,7 +49,7 @@ def _sleep(ms: int) -> Generator[int, None, None]:
     yield ms * MS
 
 
-async def _log_out(caller: Caller, uid: str) -> int:
+async def _log_out(caller: Asker, uid: str) -> int:
     return (await caller.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))).log_index
 
 
@@ -113,7 +113,7 @@ class Purger:
         uid, stopped = self._spammer, list[_StoppedRun]()
         while uid in (yield from reading(route_key_of_user(uid), OpenJobsQuery(), OpenJobs)).uids:
             runner = self._random.randbytes(RUNNER_BYTES)
-            run = handling(JobRun(self._caller.shared, uid, runner, self._tools).run())
+            run = handling(JobRun(self._caller, uid, runner, self._tools).run())
             if len(stopped) == STOPPED_RUNS_MAX:
                 yield from run
                 continue

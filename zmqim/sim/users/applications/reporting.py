@@ -44,7 +44,6 @@ class Reporters:
         self.calls = Calls(world, gateways)
         self._incidents = history.incidents
         self._random = world.fork()
-        self._partition_count = partitions
         self._caller = partition_calls(self._random, partitions)
 
     def live(self) -> None:
@@ -94,7 +93,7 @@ class Reporters:
         yield self._random.randint(0, 800) * MS
         if self._random.random() < 0.5:
             self._incidents[troll].is_erased = True
-            yield from handling(erase(self._caller, self._partition_count, troll, leaves=True))
+            yield from handling(erase(self._caller, troll, leaves=True))
         else:
             recall = RecallMessage(GROUP, troll, sent.message_id, troll)
             key = route_key_of_channel(GROUP, troll)

@@ -11,6 +11,7 @@ from collections.abc import Awaitable, Callable, Iterable
 from random import Random
 from typing import Final
 
+from zmqim.background.erasure.eraser import Eraser
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.users.rows import EVERY_FLAG
@@ -19,7 +20,6 @@ from zmqim.chat.queries import ConversationsQuery, MessagesQuery, OutboxQuery, U
 from zmqim.chat.results import ConversationsPage, Done, MessagesPage, UserRow
 from zmqim.http_api.messages.send import commit
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.users.eraser import Eraser
 from zmqim.sim.checks.history import History
 from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, reading, writing
 from zmqim.sim.world import MS
@@ -31,9 +31,9 @@ _GROUP: Final = (int(ChannelType.GROUP), "reusers")
 _HOME: Final = route_key_of_user(UID)
 
 
-async def erase(partitions: Caller, partition_count: int, uid: str, *, leaves: bool) -> None:
+async def erase(partitions: Caller, uid: str, *, leaves: bool) -> None:
     """Erase a user as /user/erase does, with one request at a time."""
-    eraser = Eraser(partitions, partition_count, uid, one_by_one, leaves=leaves)
+    eraser = Eraser(partitions, uid, one_by_one, leaves=leaves)
     logout = await partitions.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))
     await eraser.erase(logout.log_index)
 
@@ -58,7 +58,6 @@ class UidReuser:
         self._history = history
         self._calls = calls
         self._random = random
-        self._partition_count = partition_count
         self._partitions = partition_calls(random, partition_count)
         self._turn = 0
 
@@ -70,7 +69,7 @@ class UidReuser:
             user = yield from reading(_HOME, UserQuery(UID, 0), UserRow)
             self._calls.run(self._send_late(self._message(UID, "late", user.owner)))
             leaves = self._random.random() < 0.5
-            yield from handling(erase(self._partitions, self._partition_count, UID, leaves=leaves))
+            yield from handling(erase(self._partitions, UID, leaves=leaves))
             yield self._random.choice((0, 1_500)) * MS
             yield from handling(self._expect([] if leaves else [_group_after(self._turn)]))
 

@@ -144,7 +144,7 @@ class Uploaders:
     async def _end_message(self, uid: str, sent: Sent, fate: str) -> None:
         partitions, key = self._partitions, route_key_of_channel(GROUP, uid)
         if fate == "erase":
-            await erase(partitions, len(self._keys), uid, leaves=True)
+            await erase(partitions, uid, leaves=True)
         elif fate == "recall":
             await partitions.change(key, RecallMessage(GROUP, uid, sent.message_id, uid), Changed)
         elif fate == "delete":

@@ -10,22 +10,17 @@ from functools import partial
 from typing import Final
 
 from zmqim.background.clean_up.steps import share_of
-from zmqim.chat.channels import route_key_of_user
+from zmqim.background.erasure.logout import end_logins
+from zmqim.background.erasure.run import JobRun, RunTools
 from zmqim.chat.features.erasure_jobs.model import (
     RUNNER_BYTES,
     ErasureJob,
-    OpenJobs,
     OpenJobsQuery,
     StartErasureJob,
 )
 from zmqim.chat.features.users.rows import EVERY_FLAG
-from zmqim.gateway.partitions.asking import try_read
+from zmqim.gateway.partitions.asker import Asker, request_id, write_together
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import Caller, Shared, write_together
-from zmqim.http_api.users.erasure_jobs.run import JobRun, RunTools
-from zmqim.http_api.users.logout import end_logins
 
 LOOK_SECONDS: Final = 15
 """Interval at which one of the gateways looks for a partition's unfinished jobs."""
@@ -35,31 +30,33 @@ WAITING_JOBS_MAX: Final = 1_000
 """Maximum number of erasure jobs in a listener's queue. When reached: a later look finds the
 others."""
 
-_TOOLS: Final = RunTools(
-    clock_ms=lambda: time.monotonic_ns() // 1_000_000,
-    sleep_ms=lambda ms: asyncio.sleep(ms / 1_000),
-    together=write_together,
-    log_out=lambda caller, uid: end_logins(caller, uid, EVERY_FLAG),
-)
+
+def tools_of(port: GatewayPort) -> RunTools:
+    """Return the tools for a run in a real gateway."""
+    return RunTools(
+        clock_ms=lambda: time.monotonic_ns() // 1_000_000,
+        sleep_ms=lambda ms: asyncio.sleep(ms / 1_000),
+        together=write_together,
+        log_out=lambda asker, uid: end_logins(asker, port.context.topology, uid, EVERY_FLAG),
+    )
 
 
 class ErasureJobs:
     """The runner of one listener. Its requests pass no budget of a user."""
 
     def __init__(self, port: GatewayPort) -> None:
-        topology = port.context.topology
         self._port = port
-        self._shared = Shared(port, topology.partitions, topology.chat)
+        self._asker = Asker(port, port.context.topology.partitions)
         self._waiting: dict[str, None] = {}
         self._runs: dict[str, asyncio.Task[None]] = {}
 
-    async def start(self, caller: Caller, uid: str, *, is_purge: bool) -> ErasureJob:
+    async def start(self, asker: Asker, uid: str, *, is_purge: bool) -> ErasureJob:
         """Store a job, and begin its work. Raise `Problem` unless the partition confirms the job.
 
         Without `is_purge`, the job does the work of /user/erase with `leave_channels`.
         """
         start = StartErasureJob(uid, is_purge, request_id())
-        job = await caller.change(route_key_of_user(uid), start, ErasureJob)
+        job = await asker.write(start)
         self._take([uid])
         return job
 
@@ -77,9 +74,9 @@ class ErasureJobs:
     async def look(self, round_number: int) -> None:
         """Begin a run for each job in this gateway's share of the partitions. A run ends if the
         job's gateway renews its lease."""
-        port, keys = self._port, keys_of_partitions(self._shared.partition_count)
-        share = share_of(port.name, port.view().gateways, len(keys), round_number)
-        reads = [try_read(port, keys[one], OpenJobsQuery(), OpenJobs) for one in share]
+        port, asker = self._port, self._asker
+        share = share_of(port.name, port.view().gateways, asker.partition_count, round_number)
+        reads = [asker.try_read(OpenJobsQuery().at(one)) for one in share]
         self._take([uid for jobs in await asyncio.gather(*reads) if jobs for uid in jobs.uids])
 
     def _take(self, uids: list[str]) -> None:
@@ -91,7 +88,8 @@ class ErasureJobs:
             self._runs[uid].add_done_callback(partial(self._ended, uid))
 
     async def _run(self, uid: str) -> None:
-        problem = await JobRun(self._shared, uid, secrets.token_bytes(RUNNER_BYTES), _TOOLS).run()
+        runner = secrets.token_bytes(RUNNER_BYTES)
+        problem = await JobRun(self._asker, uid, runner, tools_of(self._port)).run()
         if problem:
             logger = self._port.context.logger
             logger.warning("the erasure of a user has paused, and goes on soon", problem=problem)

@@ -14,35 +14,16 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Final
 
-from zmqim.chat.channels import (
-    SYSTEM_UIDS,
-    route_key_of_channel,
-    route_key_of_user,
-)
+from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.leftovers.model import (
-    DropLeftovers,
-    ForgetLists,
-    ListsForgotten,
-    Traces,
-    TracesQuery,
-)
-from zmqim.chat.features.owners.model import (
-    BeginErasure,
-    Begun,
-    EndErasure,
-    ForgetUser,
-)
+from zmqim.chat.features.leftovers.model import DropLeftovers, ForgetLists, TracesQuery
+from zmqim.chat.features.owners.model import BeginErasure, Begun, EndErasure, ForgetUser
 from zmqim.chat.operations import BindCommands, ChangeList, DeleteMessages
 from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
-from zmqim.chat.results import ConversationsPage, Done, MembersPage
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import Caller
+from zmqim.gateway.partitions.asker import Asker, request_id
+from zmqim.gateway.partitions.refusals import Problem
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
-from zmqim.ring.partitions import partition_of
 
 LOOKS_AT_ONCE_MAX: Final = 8
 """Maximum number of partitions whose channels an erasure looks through at the same time. When
@@ -61,8 +42,7 @@ class Eraser:
 
     def __init__(
         self,
-        caller: Caller,
-        partition_count: int,
+        asker: Asker,
         uid: str,
         together: Together,
         *,
@@ -71,7 +51,7 @@ class Eraser:
     ) -> None:
         self.channel_count = 0
         """Number of channels that the erasure has dealt with so far."""
-        self._caller = caller
+        self._asker = asker
         self._uid = uid
         self._together = together
         self._leaves = leaves
@@ -79,54 +59,52 @@ class Eraser:
         self._forgotten: set[tuple[int, str]] = set()
         self._lists_upto = 0
         """The log index in the user's partition at which the lists were empty, or 0."""
-        self._home = route_key_of_user(uid)
-        self._keys = keys_of_partitions(partition_count)
-        self._begun = [Begun(0, 0)] * partition_count
-        self._last_index = [0] * partition_count
+        self._begun = [Begun(0, 0)] * asker.partition_count
+        self._last_index = [0] * asker.partition_count
         """The log index of this erasure's last step in each partition."""
 
     async def erase(self, number: int) -> None:
         """Erase the logged-out user, or raise `Problem`. `number` is the logout's log index."""
-        await self._together(self._begin(partition, number) for partition in self._keys)
+        partitions = self._asker.partitions
+        await self._together(self._begin(partition, number) for partition in partitions)
         if self._leaves:
             await self._empty_list(ListName.DENY)
             await self._empty_list(ListName.ALLOW)
         await self._wait_for_outboxes()
         await self._for_each_conversation(self._forget)
-        keys = list(self._keys.values())
-        for first in range(0, len(keys), LOOKS_AT_ONCE_MAX):
-            await self._together(map(self._look_through, keys[first : first + LOOKS_AT_ONCE_MAX]))
+        for first in partitions[::LOOKS_AT_ONCE_MAX]:
+            await self._together(map(self._look_through, partitions[first:][:LOOKS_AT_ONCE_MAX]))
         await self._wait_for_outboxes()
         begun_at = tuple(one.log_index for one in self._begun)
         stamps = tuple(one.hlc for one in self._begun)
         end = EndErasure(self._uid, number, begun_at, stamps, request_id(), tuple(self._last_index))
-        await self._caller.write(self._home, end)
+        await self._asker.write(end)
 
     async def _begin(self, partition: int, number: int) -> None:
         begin = BeginErasure(self._uid, number, request_id(), self._clears)
-        self._begun[partition] = await self._caller.change(self._keys[partition], begin, Begun)
+        self._begun[partition] = await self._asker.write(begin.at(partition))
         self._last_index[partition] = self._begun[partition].log_index
 
     async def _empty_list(self, which: int) -> None:
         uid, after = self._uid, ""
         while True:
             query = ListQuery(_PERSON, uid, which, after, MEMBERS_PER_ENTRY_MAX)
-            page = await self._caller.read(self._home, query, MembersPage)
+            page = await self._asker.read(query)
             if page.uids:
                 change = ChangeList(_PERSON, uid, which, ListAction.REMOVE, page.uids, request_id())
-                await self._caller.write(self._home, change)
+                await self._asker.write(change)
             if not (after := page.next_after):
                 break
         while True:
             forget = ForgetLists(uid, which, after)
-            done = await self._caller.change(self._home, forget, ListsForgotten)
+            done = await self._asker.write(forget)
             self._lists_upto = done.log_index
             if not (after := done.read_upto):
                 return
 
     async def _wait_for_outboxes(self) -> None:
-        queries = [(key, OutboxQuery(0)) for key in self._keys.values()]
-        if any(isinstance(one, Problem) for one in await self._caller.read_each(queries, Done)):
+        queries = [OutboxQuery(0).at(one) for one in self._asker.partitions]
+        if any(isinstance(one, Problem) for one in await self._asker.read_each(queries)):
             raise Problem(
                 503,
                 "not_yet_everywhere",
@@ -141,17 +119,17 @@ class Eraser:
         after = b""
         while True:
             query = ConversationsQuery(self._uid, after, HTTP_SENDS_AT_ONCE_MAX)
-            page = await self._caller.read(self._home, query, ConversationsPage)
+            page = await self._asker.read(query)
             await self._together(map(change, page.rows))
             if not (after := page.next):
                 return
 
-    async def _look_through(self, key: bytes) -> None:
+    async def _look_through(self, partition: int) -> None:
         """Let the other channels of one partition forget the user, and delete the leftovers."""
         after = b""
         while True:
             query = TracesQuery(self._uid, after, self._clears)
-            found = await self._caller.read(key, query, Traces)
+            found = await self._asker.read(query.at(partition))
             for channel in found.known_in:
                 if channel not in self._forgotten:
                     await self._forget(ConversationRow(*channel))
@@ -159,7 +137,7 @@ class Eraser:
             ruled = found.ruled if upto else []
             if found.dead or found.empty_groups or ruled:
                 drop = DropLeftovers(found.dead, found.empty_groups, self._uid, ruled, upto)
-                await self._caller.write(key, drop)
+                await self._asker.write(drop.at(partition))
                 self.channel_count += len(found.dead)
             if not (after := found.read_upto):
                 return
@@ -173,14 +151,13 @@ class Eraser:
         if row.bound:
             # A bound row would keep its position among the commands when the report arrives.
             unbind = BindCommands(self._uid, *channel, False, 0, request_id())
-            await self._caller.write(self._home, unbind)
-        key = route_key_of_channel(*channel)
-        partition = partition_of(key, len(self._keys))
+            await self._asker.write(unbind)
+        partition = self._asker.partition_of_channel(channel)
         begun_at = self._begun[partition].log_index
         stays = not self._leaves and row.channel_type != _TEMPORARY
         forget = ForgetUser(*channel, self._uid, begun_at, request_id(), stays)
-        done = await self._caller.write(key, forget)
+        done = await self._asker.write(forget)
         self._last_index[partition] = max(self._last_index[partition], done.log_index)
         if row.channel_type != _TEMPORARY:
             # The channel counts a change, for open screens and conversation lists.
-            await self._caller.write(key, DeleteMessages(*channel, [], erased_uid=self._uid))
+            await self._asker.write(DeleteMessages(*channel, [], erased_uid=self._uid))

@@ -11,8 +11,8 @@ from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from typing import Final, NamedTuple
 
+from zmqim.background.erasure.eraser import Eraser, Together
 from zmqim.bus.messages import OutcomeCode
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ListAction
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.erasure_jobs.model import (
@@ -25,19 +25,15 @@ from zmqim.chat.features.erasure_jobs.model import (
     ErasureJob,
     ErasureJobQuery,
     LeaseErasureJob,
-    MadeGroups,
     MadeGroupsQuery,
 )
 from zmqim.chat.features.groups.model import GROUP_TYPE
-from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband
-from zmqim.chat.features.members.model import ChannelQuery, ChannelRow
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
+from zmqim.chat.features.members.model import ChannelQuery
+from zmqim.gateway.partitions.asker import Asker, request_id
+from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.plugin import Answer
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import Caller, Shared
-from zmqim.http_api.partitions.set_changes import change_set
-from zmqim.http_api.users.eraser import Eraser, Together
+from zmqim.ring.partitions import partition_of
 
 LEASE_MS: Final = 20_000
 """Time without a renewal after which another gateway takes a job."""
@@ -55,7 +51,7 @@ class RunTools(NamedTuple):
     clock_ms: Callable[[], int]
     sleep_ms: Callable[[int], Awaitable[object]]
     together: Together
-    log_out: Callable[[Caller, str], Awaitable[int]]
+    log_out: Callable[[Asker, str], Awaitable[int]]
     """Ends all logins of a user, and returns the number for the erasure."""
     lease_ms: int = LEASE_MS
 
@@ -67,16 +63,16 @@ class _Progress(NamedTuple):
     number: int = 0
 
 
-class _RetryingCaller(Caller):
+class _RetryingAsker(Asker):
     """Retries each request, because one timeout must not end a long run."""
 
     def __init__(
         self,
-        shared: Shared,
+        asker: Asker,
         tools: RunTools,
         may_send: Callable[[bytes], Awaitable[bool]] | None = None,
     ) -> None:
-        super().__init__(shared)
+        super().__init__(asker, asker.partition_count)
         self._tools = tools
         self._may_send = may_send
 
@@ -86,7 +82,7 @@ class _RetryingCaller(Caller):
         for _ in range(JOB_ATTEMPTS_MAX):
             if self._may_send is not None and not await self._may_send(key):
                 break
-            answer = await self.port.ask(kind, key, body, deadline_ms)
+            answer = await super().ask(kind, key, body, deadline_ms)
             if answer.code in _DEFINITE:
                 break
             await self._tools.sleep_ms(RETRY_MS)
@@ -96,13 +92,13 @@ class _RetryingCaller(Caller):
 class JobRun:
     """Does the job of `uid`, if no other run has its lease. `runner` is a new random name."""
 
-    def __init__(self, shared: Shared, uid: str, runner: bytes, tools: RunTools) -> None:
+    def __init__(self, asker: Asker, uid: str, runner: bytes, tools: RunTools) -> None:
         self._uid = uid
         self._runner = runner
         self._tools = tools
-        self._key = route_key_of_user(uid)
-        self._lease_caller = _RetryingCaller(shared, tools)
-        self._caller = _RetryingCaller(shared, tools, self._may_send)
+        self._home = asker.partition_of_user(uid)
+        self._lease_asker = _RetryingAsker(asker, tools)
+        self._asker = asker
         self._eraser: Eraser | None = None
         self._step = WAITING
         self._groups: set[str] = set()
@@ -117,7 +113,7 @@ class JobRun:
     async def run(self) -> str:
         """Do all steps. Return the reason of a failure, or an empty string."""
         try:
-            job = await self._lease_caller.read(self._key, ErasureJobQuery(self._uid), ErasureJob)
+            job = await self._lease_asker.read(ErasureJobQuery(self._uid))
             if job.step in (NO_JOB, DONE):
                 return ""
             self._last_renewal = job.renewed
@@ -130,26 +126,27 @@ class JobRun:
             if self._step != WAITING and not self._is_lost:
                 await self._renew(problem.msg[:PROBLEM_CHARACTERS_MAX])
                 return problem.msg
+        finally:
+            self._eraser = None  # Its asker refers back to this run.
         return ""
 
     async def _work(self, *, is_purge: bool) -> None:
-        caller, uid, tools = self._caller, self._uid, self._tools
+        uid, tools = self._uid, self._tools
+        asker = _RetryingAsker(self._asker, tools, self._may_send)
         if is_purge:  # The erasure deletes the rows that name the maker of a group.
             self._step = GROUPS
-            keys = keys_of_partitions(caller.partition_count).values()
-            await tools.together(map(self._end_groups_in, keys))
+            await tools.together(self._end_groups_in(asker, one) for one in asker.partitions)
         self._step = ERASURE
-        self._number = await tools.log_out(caller, uid)
-        count = caller.partition_count
-        self._eraser = Eraser(caller, count, uid, tools.together, leaves=True, clears=is_purge)
+        self._number = await tools.log_out(asker, uid)
+        self._eraser = Eraser(asker, uid, tools.together, leaves=True, clears=is_purge)
         await self._eraser.erase(self._number)
 
-    async def _end_groups_in(self, key: bytes) -> None:
+    async def _end_groups_in(self, asker: Asker, partition: int) -> None:
         after = b""
         while True:
-            page = await self._caller.read(key, MadeGroupsQuery(self._uid, after), MadeGroups)
+            page = await asker.read(MadeGroupsQuery(self._uid, after).at(partition))
             for channel_id in page.channel_ids:
-                await _end_group(self._caller, channel_id)
+                await _end_group(asker, channel_id)
                 self._groups.add(channel_id)
             if not (after := page.next):
                 return
@@ -158,7 +155,8 @@ class JobRun:
         """Return True if the run may send a request now. Renew the lease when that is due."""
         clock_ms, half = self._tools.clock_ms, self._tools.lease_ms // 2
         # The entry that finishes the job goes to the user's partition, and needs the last progress.
-        has_news = key == self._key and self._progress() != self._stored
+        is_home = partition_of(key, self._asker.partition_count) == self._home
+        has_news = is_home and self._progress() != self._stored
         if not self._is_lost and (has_news or clock_ms() >= self._renews_at):
             await self._renew()
         while not self._is_lost and clock_ms() >= self._leased_at + half:
@@ -177,19 +175,20 @@ class JobRun:
         lease = LeaseErasureJob(self._uid, self._runner, self._last_renewal, *progress, problem)
         job = ErasureJob()
         with suppress(Problem):
-            job = await self._lease_caller.change(self._key, lease, ErasureJob)
+            job = await self._lease_asker.write(lease)
         self._is_lost |= job.runner != self._runner
         self._stored = progress
         self._leased_at = max(self._leased_at, asked_at)
         return job
 
 
-async def _end_group(caller: Caller, channel_id: str) -> None:
+async def _end_group(asker: Asker, channel_id: str) -> None:
     """Close a group, delete all its messages, and remove all its members."""
     group = GROUP_TYPE, channel_id
-    key = route_key_of_channel(*group)
-    await caller.write(key, Disband(*group, request_id()))
-    last = (await caller.read(key, ChannelQuery(*group), ChannelRow)).last_sequence
+    await asker.write(Disband(*group, request_id()))
+    last = (await asker.read(ChannelQuery(*group))).last_sequence
     if last:
-        await caller.write(key, DeleteMessages(*group, [], last, request_id()))
-    await change_set(caller, key, ChangeSet(*group, MEMBERS, ListAction.REMOVE_ALL, []))
+        await asker.write(DeleteMessages(*group, [], last, request_id()))
+    change = ChangeSet(*group, MEMBERS, ListAction.REMOVE_ALL, [], request_id=request_id())
+    if begun := (await asker.write(change)).begun:
+        await asker.wait_for_change(WorkQuery(*group), begun)

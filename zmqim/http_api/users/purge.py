@@ -6,7 +6,7 @@ from typing import Annotated, Final, Literal, cast
 
 from msgspec import Struct
 
-from zmqim.chat.channels import route_key_of_user
+from zmqim.background.erasure.runner import ErasureJobs
 from zmqim.chat.features.erasure_jobs.model import ErasureJob, ErasureJobQuery
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.audit import Audit
@@ -17,7 +17,6 @@ from zmqim.http_api.calls.shapes import Text, about
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import Given, GivenCaller
-from zmqim.http_api.users.erasure_jobs.runner import ErasureJobs
 from zmqim.http_api.users.shapes import Uid
 
 Step = Literal["none", "waiting", "groups", "erasure", "done"]
@@ -73,7 +72,7 @@ async def purge_user(
     The call does not wait for this work, which also goes on after a crash. The ban stays.
     """
     check_uid(data.uid)
-    if data.uid in caller.port.system_uids:
+    if data.uid in caller.system_uids:
         hint = "use another uid, or first call /user/systemuids_remove"
         raise bad_request(f"{data.uid} is a system account, not a user", hint)
     return _progress_of(await erasure_jobs.start(caller, data.uid, is_purge=True))
@@ -91,7 +90,7 @@ async def purge_progress(uid: Uid, caller: GivenCaller) -> PurgeProgress:
     """Return the progress of a user's last purge. After the step `done`, GET /user/erase says when
     the content has also left the disks."""
     check_uid(uid)
-    job = await caller.read(route_key_of_user(uid), ErasureJobQuery(uid), ErasureJob)
+    job = await caller.read(ErasureJobQuery(uid))
     return _progress_of(job if job.is_purge else ErasureJob())
 
 
