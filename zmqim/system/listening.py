@@ -9,8 +9,11 @@ from __future__ import annotations
 
 import errno
 import socket
+import struct
+from collections.abc import Iterable, Iterator
 from concurrent.futures import wait
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
+from itertools import islice
 from typing import Any, Final
 
 from zmqim.system.resolver import RESOLVER, is_host_name
@@ -21,6 +24,8 @@ FRESH_ANSWER_S_MAX: Final = 0.2
 """Maximum wait for newer addresses of a name. When reached: the last addresses count."""
 _NOT_HERE: Final = (errno.EADDRNOTAVAIL, errno.EAFNOSUPPORT)
 """The errors for ::1 on a machine without IPv6."""
+_LISTENS: Final = "0A"
+"""The state of a listening socket in the tables of /proc."""
 
 
 def listening_sockets(
@@ -43,6 +48,43 @@ def check_free(host: str, port: int) -> None:
     """Raise OSError if anybody listens at this address, even on a shared port."""
     for probe in _bound_sockets(host, port, is_shared=False):
         probe.close()
+
+
+def has_other_listener(host: str, port: int, own_hosts: Iterable[str]) -> bool:
+    """Return True if a listener would share this address with a socket at none of `own_hosts`.
+
+    A trial bind cannot tell this: our own listener on 127.0.0.1 refuses a bind to 0.0.0.0 too.
+    """
+    others = set(_listening_at(port)) - _numbers_of(own_hosts)
+    return any(
+        _covers(one, other) or _covers(other, one)
+        for one in _numbers_of([host])
+        for other in others
+    )
+
+
+def _numbers_of(hosts: Iterable[str]) -> set[str]:
+    found: set[str] = set()
+    for host in hosts:
+        with suppress(socket.gaierror):
+            found.update(address[0] for _, address in _addresses_of(host, 0))
+    return found
+
+
+def _covers(wide: str, address: str) -> bool:
+    return wide in (address, "::") or (wide == "0.0.0.0" and ":" not in address)
+
+
+def _listening_at(port: int) -> Iterator[str]:
+    """Yield the address of each socket that listens on this port."""
+    for family, name in ((socket.AF_INET, "tcp"), (socket.AF_INET6, "tcp6")):
+        with suppress(OSError), open(f"/proc/self/net/{name}", encoding="ascii") as table:
+            for line in islice(table, 1, None):
+                _, local, _, state, *_ = line.split()
+                digits, _, number = local.partition(":")
+                if state == _LISTENS and int(number, 16) == port:
+                    words = [int(digits[at : at + 8], 16) for at in range(0, len(digits), 8)]
+                    yield socket.inet_ntop(family, struct.pack(f"={len(words)}I", *words))
 
 
 def _bound_sockets(host: str, port: int, is_shared: bool) -> list[socket.socket]:

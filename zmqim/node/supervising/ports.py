@@ -4,17 +4,19 @@ from __future__ import annotations
 
 import errno
 import socket
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
 from zmqim.bus.messages import Role
 from zmqim.errors import PortInUse
-from zmqim.ids import gateway_of
-from zmqim.system.listening import listening_sockets
+from zmqim.ids import NodeName, gateway_of
+from zmqim.system.listening import has_other_listener, listening_sockets
 from zmqim.system.resolver import is_host_name
 from zmqim.topology import Gateway, Process
 
 PRIVILEGED_PORTS = 1_024
 """Only a process with a capability may listen on lower ports."""
+_PUB = "bus PUB"
+_IN_USE = "the port is in use"
 
 
 def check_ports(
@@ -26,20 +28,18 @@ def check_ports(
     process that is not in `processes`, because that one ends. `metrics` is the address of the
     metrics.
     """
-    staying = {process.name for process in processes}
-    owners = {port: one.name for one in running for _, _, port in _addresses(one)}
+    staying = {gateway_of(process.name) for process in processes}
+    owners: dict[int, list[tuple[NodeName, str]]] = {}
+    for one in running:
+        for _, host, number in _addresses(one):
+            owners.setdefault(number, []).append((one.name, host))
     faults = []
     port = 0
     for process in processes:
         for what, host, number in _addresses(process):
-            owner = owners.get(number)
-            if owner is None:
-                why = _why_not(host, number)
-            elif gateway_of(owner) != gateway_of(process.name) and owner in staying:
-                why = f"{owner} has the port now, so free it with a change before this one"
-            else:
-                why = _why_not(host, 0)  # The port will be free, but the address may be wrong.
-            if why:
+            if isinstance(process, Gateway) and process.worker > 1 and what != _PUB:
+                continue  # All workers have the same listeners.
+            if why := _why_not_for(process, host, number, owners.get(number, ()), staying):
                 shown = f"[{host}]" if ":" in host else host
                 faults.append(f"  {shown}:{number} ({process.name}, {what}): {why}")
                 port = port or number
@@ -68,14 +68,37 @@ def _addresses(process: Process) -> list[tuple[str, str, int]]:
     found = []
     if process.role is not Role.GATEWAY:
         found.append(("bus", process.bus_host, process.bus_port))
-    found.append(("bus PUB", process.bus_host, process.bus_port + 1))
-    if isinstance(process, Gateway) and process.worker <= 1:  # All workers have the same ports.
+    found.append((_PUB, process.bus_host, process.bus_port + 1))
+    if isinstance(process, Gateway):
         found += [
             (listener.scheme, listener.host, listener.port)
             for listener in process.listeners
             if not listener.connects
         ]
     return found
+
+
+def _why_not_for(
+    process: Process,
+    host: str,
+    port: int,
+    owners: Sequence[tuple[NodeName, str]],
+    staying: Collection[NodeName],
+) -> str:
+    """Return why a process cannot get this address, or an empty string. `owners` has our processes
+    that use the port now, each with its address."""
+    if not owners:
+        return _why_not(host, port)
+    given_up = [
+        address
+        for name, address in owners
+        if gateway_of(name) == gateway_of(process.name) or gateway_of(name) not in staying
+    ]
+    if not given_up:
+        return f"{owners[0][0]} has the port now, so free it with a change before this one"
+    if host not in given_up and has_other_listener(host, port, given_up):
+        return _IN_USE
+    return _why_not(host, 0)  # The port will be free, but the address may be wrong.
 
 
 def _why_not(host: str, port: int) -> str:
@@ -87,7 +110,7 @@ def _why_not(host: str, port: int) -> str:
         return f"the host name is unknown ({error.strerror})"
     except OSError as error:
         if error.errno == errno.EADDRINUSE:
-            return "the port is in use"
+            return _IN_USE
         if error.errno == errno.EADDRNOTAVAIL:
             return "this machine does not have that address"
         if error.errno == errno.EACCES and 0 < port < PRIVILEGED_PORTS:

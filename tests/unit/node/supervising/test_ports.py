@@ -56,6 +56,18 @@ def test_a_wrong_address_is_refused_although_the_port_stays(taken: list[int]) ->
         check_ports(gateways("192.0.2.1", a=taken[0]), present)
 
 
+@pytest.mark.parametrize("host", ["127.0.0.2", "0.0.0.0", "[::]"])
+def test_a_listener_cannot_move_to_the_shared_port_of_another_cluster(
+    taken: list[int], host: str
+) -> None:
+    present, moved = gateways(a=taken[0]), gateways(host, a=taken[0])
+    with socket.create_server(("127.0.0.2", taken[0]), reuse_port=True):
+        check_ports(gateways("127.0.0.3", a=taken[0]), present)
+        with pytest.raises(PortInUse, match="the port is in use"):
+            check_ports(moved, present)
+    check_ports(moved, present)
+
+
 @pytest.mark.needs_root
 def test_a_user_who_may_not_use_a_low_port_learns_how_to_allow_it() -> None:
     processes = gateways("0.0.0.0", a=443)
