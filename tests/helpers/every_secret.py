@@ -17,6 +17,7 @@ storage = [{ name = "storage-1", host = "host-3" }]
 [search]
 [me]
 [public]
+words_file = "keys/words"
 [datasource]
 url = "http://127.0.0.1:9000/uids"
 [[gateway]]

@@ -1,4 +1,4 @@
-"""The list of all secrets knows each topology key that names one."""
+"""The list of all secrets knows each topology key that names a secret or a file."""
 
 import re
 from pathlib import Path
@@ -14,7 +14,9 @@ from zmqim.process import NAMED_KEYS_FILE
 from zmqim.topology import load, parse, shipped
 from zmqim.topology.secrets import KINDS, secrets_in
 
-SUSPECT = re.compile(r"secret|key|cert|token|password|credential|_env$|_files?$")
+SUSPECT = re.compile(
+    r"secret|key|cert|token|password|credential|_env$|files?$|path|folder|dir$|pem$"
+)
 HARMLESS = {
     "check_tokens",
     "listeners.key",
@@ -23,11 +25,14 @@ HARMLESS = {
     "files.credentials",
     "files.credentials_url",
     "files.token_file",  # The platform renews this file, so no copy of it is of use.
-    "public.words_file",
+    "files",
+    "data.folder",
+    "files.folder",
+    "files.shared_folder",
 }
 
 
-def test_each_key_that_the_parser_knows_for_a_secret_is_in_the_list(monkeypatch):
+def test_each_key_that_the_parser_knows_for_a_secret_or_a_file_is_in_the_list(monkeypatch):
     known = set()
     only = Table.only
 
@@ -68,6 +73,7 @@ def test_a_topology_with_everything_has_each_kind_with_its_place_and_hosts():
         ("wukongim_key:keys/manager", "keys/manager", "", first),
         ("tls_cert:keys/cert", "keys/cert", "", both),
         ("tls_key:keys/key", "keys/key", "", both),
+        ("words", "keys/words", "", both),
     ]
     text = EVERY_SECRET.replace('secret_file = "keys/jwt"', 'public_key_files = ["a", "b"]')
     public = secrets_in(parse(text.replace("HS256", "RS256"), "t.toml"))

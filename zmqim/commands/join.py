@@ -38,13 +38,7 @@ import msgspec
 
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.secret_checks import check_copied_secrets, secrets_to_copy
-from zmqim.commands.parts.start_checks import (
-    check_hook_secrets,
-    check_search,
-    check_stored_data,
-    check_words,
-    hooks_of,
-)
+from zmqim.commands.parts.start_checks import check_settings, check_stored_data
 from zmqim.errors import (
     EXIT_OK,
     AlreadyRunning,
@@ -54,7 +48,6 @@ from zmqim.errors import (
     ZmqimError,
 )
 from zmqim.formats.toml_tables import did_you_mean
-from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.ids import ClusterId, NodeName
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import given_bus_key
@@ -200,11 +193,8 @@ def _check_machine(topology: Topology, host: str, data: DataFolder) -> None:
             )
     processes = topology.processes(host)
     check_stored_data(topology, data, processes)
-    check_search(topology, processes)
-    check_words(topology, processes)
     check_copied_secrets(topology, host, data.path)
-    check_hook_secrets(hooks_of(topology, processes))
-    check_certificates(processes)
+    check_settings(topology, processes)
     check_ports(processes, metrics=topology.metrics)
 
 

@@ -38,17 +38,10 @@ from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.cluster_contact import ask_cluster, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.notification_checks import library_warnings
-from zmqim.commands.parts.start_checks import (
-    check_hook_secrets,
-    check_search,
-    check_stored_data,
-    check_words,
-    hooks_of,
-)
+from zmqim.commands.parts.start_checks import check_settings, check_stored_data
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.formats.words import listed
-from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.ids import NodeName
 from zmqim.layout import joined
 from zmqim.meta.next_layout import MOVE_HOST_HINT, with_moved_host
@@ -129,11 +122,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     wait_for_own_name(topology.processes(host))
     topology, named_keys = _learn_from_cluster(topology, host, data)
     processes = topology.processes(host)
-    check_search(topology, processes)
-    check_words(topology, processes)
-    check_hook_secrets(hooks_of(topology, processes))
-    if any(listener.has_tls for one in topology.gateways for listener in one.listeners):
-        check_certificates(processes)
+    check_settings(topology, processes)
     if not data.locked():
         check_stored_data(topology, data, processes)
     if not data.run.exists():

@@ -28,8 +28,9 @@ SUPERVISOR = "supervisor"
 
 CONTROL_CLIENTS_MAX = 16
 """Maximum number of open requests per control socket. When reached: the oldest is closed."""
-CONTROL_BYTES_MAX = 4 * MB
-"""Maximum size of an answer on a control socket. When reached: the command gives up."""
+CONTROL_BYTES_MAX = 16 * MB
+"""Maximum size of an answer on a control socket. The largest answer has all files that a
+topology names. When reached: the command gives up."""
 
 Answer = Callable[[], Mapping[str, object]]
 AnswerAbout = Callable[[str], Mapping[str, object]]

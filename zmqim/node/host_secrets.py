@@ -14,7 +14,7 @@ import msgspec
 
 from zmqim.errors import UsageError
 from zmqim.topology import Topology
-from zmqim.topology.secrets import SECRET_BYTES_MAX, Secret, secrets_in
+from zmqim.topology.secrets import Secret, secrets_in
 
 SECRETS_QUESTION: Final = "secrets"
 
@@ -40,9 +40,9 @@ def read_secret(secret: Secret, data: Path) -> HostSecret:
         content = secret.content(data)
     except UsageError as error:
         return HostSecret(secret.name, b"", f"{secret.title}: {error.what}")
-    if len(content) > SECRET_BYTES_MAX:
-        fault = f"has more than {SECRET_BYTES_MAX:,} bytes"
-    elif secret.is_required and not content.strip():
+    if len(content) > secret.kind.bytes_max:
+        fault = f"has more than {secret.kind.bytes_max:,} bytes"
+    elif secret.is_required and not secret.kind.bare(content):
         fault = "is empty or missing"
     else:
         return HostSecret(secret.name, content, "")

@@ -62,7 +62,7 @@ def file_folders(topology: Topology) -> dict[str, list[str]]:
     Raise UsageError if a service could not find a file, or if its folder has other files too.
     """
     folders: dict[str, list[str]] = {}
-    files = [*(one.file for one in secrets_in(topology)), topology.words_file]
+    files = [one.file for one in secrets_in(topology)]
     for name in dict.fromkeys(filter(None, files)):
         path = PurePosixPath(name)
         if not path.is_absolute():

@@ -1,7 +1,9 @@
-"""The list of all secrets: where each one is, who needs it, and what fails without it.
+"""The list of all secrets, and of all other files that a topology names: where each one is, who
+needs it, and what fails without it.
 
-`join`, `backup`, `doctor`, `check`, `render` and the table in docs/operate/secure.md follow this
-list. It also has the certificates and public keys, because a cluster cannot start without them.
+`check`, `apply`, `join`, `backup`, `doctor`, `render` and the table in docs/operate/secure.md
+follow this list. Certificates, public keys and the list of words count as secrets here, because a
+cluster cannot start without them.
 
 The keys that sign access tokens and file addresses follow from the API key and the cluster's id.
 So they are not in the list.
@@ -17,7 +19,7 @@ from typing import Final
 
 from zmqim.errors import UsageError
 from zmqim.formats.saved_text import as_seen, read_secret_file
-from zmqim.limits import KB
+from zmqim.limits import KB, MB
 from zmqim.system.paths import absolute_path
 from zmqim.topology.http_settings import wukongim_key_of
 from zmqim.topology.parser import API_KEY_VARIABLE
@@ -26,6 +28,8 @@ from zmqim.topology.values import Gateway, Listener, Topology
 BUS_KEY_VARIABLE: Final = "ZMQIM_BUS_KEY"
 SECRET_BYTES_MAX: Final = 256 * KB
 """Maximum size of one secret. When reached: the secret counts as unreadable."""
+WORDS_FILE_BYTES_MAX: Final = 8 * MB
+"""Maximum size of the file of words. When reached: the file counts as unreadable."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -43,6 +47,13 @@ class SecretKind:
     """The functions that stop working without the old value."""
     data_file: str = ""
     """Its file in the data folder, if the topology names no other place."""
+    bytes_max: int = SECRET_BYTES_MAX
+    may_be_blank: bool = False
+    """True if a file with only white space is valid."""
+
+    def bare(self, content: bytes) -> bytes:
+        """Return the part of a content that counts. It is empty if the secret is missing."""
+        return content if self.may_be_blank else content.strip()
 
 
 def _keys(table: str) -> tuple[str, str]:
@@ -119,11 +130,20 @@ TLS_CERTIFICATE: Final = SecretKind(
 TLS_KEY: Final = SecretKind(
     "tls_key", "TLS key", ("listeners.tls_key",), False, "clients cannot connect with TLS"
 )
+WORDS: Final = SecretKind(
+    "words",
+    "list of words",
+    ("public.words_file",),
+    False,
+    "the gateways do not start",
+    bytes_max=WORDS_FILE_BYTES_MAX,
+    may_be_blank=True,
+)
 
 KINDS: Final = (
     API_KEY, NAMED_KEYS, BUS_KEY, JWT_SECRET, JWT_PUBLIC_KEY, WEB_PUSH_KEY, APNS_KEY, FCM_KEY,
     VENDOR_SECRET, WEBHOOK_SECRET, BEFORE_SEND_SECRET, BUCKET_KEYS, WUKONGIM_KEY, TLS_CERTIFICATE,
-    TLS_KEY,
+    TLS_KEY, WORDS,
 )  # fmt: skip
 _OF_SERVICES: Final = {
     "webpush": WEB_PUSH_KEY,
@@ -189,7 +209,8 @@ class Secret:
             return os.fsencode(self._given())
         try:
             with path.open("rb") as file:
-                return file.read(SECRET_BYTES_MAX + 1)
+                blank = b"\n" if self.kind.may_be_blank else b""  # No bytes would mean no file.
+                return file.read(self.kind.bytes_max + 1) or blank
         except FileNotFoundError:
             return b""
         except OSError as error:
@@ -230,6 +251,8 @@ def _of_gateway(topology: Topology, gateway: Gateway) -> Iterator[Secret]:
             yield Secret(JWT_SECRET, hosts, jwt.secret_file, jwt.secret_env)
         for file in jwt.public_key_files:
             yield Secret(JWT_PUBLIC_KEY, hosts, file, label=file)
+    if topology.words_file:
+        yield Secret(WORDS, hosts, topology.words_file)
     if hook := topology.before_send:
         yield Secret(BEFORE_SEND_SECRET, hosts, hook.secret_file, hook.secret_env)
     if (files := topology.files) and files.bucket and not files.has_role:

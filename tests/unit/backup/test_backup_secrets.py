@@ -18,10 +18,12 @@ from zmqim.commands.parts.secret_checks import check_copied_secrets, secrets_bef
 from zmqim.errors import UsageError
 from zmqim.gateway.secret_files import secret_of
 from zmqim.http_api.named_keys import NamedKey, read_keys, text_of
+from zmqim.node.control import CONTROL_BYTES_MAX
 from zmqim.node.folders import DataFolder
 from zmqim.node.host_secrets import secrets_answer, secrets_in_answer
+from zmqim.telemetry.json_line import json_line
 from zmqim.topology import parse
-from zmqim.topology.secrets import SECRET_BYTES_MAX, secrets_in
+from zmqim.topology.secrets import SECRET_BYTES_MAX, WORDS_FILE_BYTES_MAX, secrets_in
 
 FOLDER = Path("backups")
 WITHOUT_BUCKET = EVERY_SECRET.replace(
@@ -80,6 +82,19 @@ def test_a_restore_puts_each_secret_back_byte_for_byte_and_closes_it(capsys):
     assert {name: path.read_bytes() for name, path in places.items()} == ALL
     assert {path.stat().st_mode & 0o777 for path in places.values()} == {0o600}
     assert Path("new/topology.toml").read_text() == TOPOLOGY.text
+
+
+@pytest.mark.parametrize("size", [0, WORDS_FILE_BYTES_MAX])
+def test_a_list_of_words_of_any_valid_size_comes_back(capsys, size):
+    words = Path("keys/words")
+    words.parent.mkdir()
+    words.write_bytes(b"x" * size)
+    line = json_line(secrets_answer(TOPOLOGY, "host-1", Path("data")))
+    assert len(line) < CONTROL_BYTES_MAX
+    save({one.name: one.content for one in secrets_in_answer(json.loads(line)) if not one.fault})
+    words.unlink()
+    assert restore(capsys)["words"]["state"] == "restored"
+    assert len(words.read_bytes().strip()) == size
 
 
 def test_a_restore_names_each_missing_secret_and_what_stops_working(capsys):
@@ -275,8 +290,9 @@ def test_join_and_doctor_name_the_secrets_that_a_host_lacks():
     with pytest.raises(UsageError) as refusal:
         check_copied_secrets(TOPOLOGY, "host-2", Path("data"))
     titles = [line.partition(":")[0] for line in refusal.value.what.splitlines()]
-    assert titles == ["JWT secret", "before_send secret"]
+    assert titles == ["JWT secret", "before_send secret", "list of words"]
+    Path("keys/words").touch()
     checks = secrets_before_start(TOPOLOGY, "host-2", Path("data"))
     [change] = [one.change for one in checks if one.change]
     assert change.endswith("Copy it from another host or a backup, or logins with JWTs fail.")
-    assert sum(one.found == "found" for one in checks) == 3
+    assert sum(one.found == "found" for one in checks) == 4

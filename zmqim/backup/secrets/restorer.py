@@ -119,13 +119,13 @@ class SecretRestorer:
             values = [one for one in values if abs(one.at - values[0].at) <= STALE_AFTER]
         else:
             values = [one for one in values if one.host in secret.hosts] or values
-        values = [one for one in values if one.content.strip()]
+        values = [one for one in values if secret.kind.bare(one.content)]
         return _merged_keys(values) if secret.kind is NAMED_KEYS else values
 
     def _present(self, secret: Secret) -> bytes:
         """Return the value that this machine has."""
         with suppress(UsageError):
-            return secret.content(self._data.path).strip()
+            return secret.kind.bare(secret.content(self._data.path))
         return b""
 
     def _put(self, secret: Secret, values: list[SavedValue]) -> RestoredSecret:
@@ -156,7 +156,7 @@ class SecretRestorer:
                 self._write_outside(path, content)
             except ZmqimError as error:
                 return error.what.removesuffix(".")
-        if (present := self._present(secret)) == content.strip():
+        if (present := self._present(secret)) == secret.kind.bare(content):
             return ""
         if present:
             return "that place has another value"

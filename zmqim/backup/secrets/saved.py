@@ -118,7 +118,7 @@ def values_for(main: Manifest, files: Sequence[SavedSecrets], *, is_named: bool)
 def is_missing(secret: Secret, saved: SavedValues) -> bool:
     """Return True if the backup lacks a secret that the old cluster had, or may have had."""
     if secret.is_required:
-        return not any(one.content.strip() for one in saved.get(secret.name, ()))
+        return not any(secret.kind.bare(one.content) for one in saved.get(secret.name, ()))
     # A single host loses nothing with a new bus key.
     return secret.name not in saved and secret.kind is not BUS_KEY
 

@@ -27,8 +27,7 @@ from zmqim.render.pods import cluster_name, has_pods
 from zmqim.ring.document import ring_of
 from zmqim.system.paths import absolute_path
 from zmqim.topology import API_KEY_VARIABLE, Gateway, Topology
-from zmqim.topology.secrets import BUS_KEY_VARIABLE
-from zmqim.topology.user_settings import JwtSettings
+from zmqim.topology.secrets import API_KEY, BUS_KEY_VARIABLE, secrets_in
 
 
 def check_this_host(running: Running, present: Topology, wanted: Topology) -> None:
@@ -39,9 +38,11 @@ def check_this_host(running: Running, present: Topology, wanted: Topology) -> No
     check_words(wanted, here)
     check_own_place(wanted, running.data)
     _check_secrets(running, hooks_of(wanted, here))
+    for secret in secrets_in(wanted, running.host):
+        if secret.kind is not API_KEY:  # A variable can take the place of its file.
+            _check_readable(running, secret.file)
     if any(isinstance(process, Gateway) for process in here):
         _check_api_key(running, present, wanted)
-        _check_readable(running, wanted.words_file)
         check_new_store(present, wanted, running.data)
     has_new_port = wanted.metrics.rpartition(":")[2] != present.metrics.rpartition(":")[2]
     metrics = wanted.metrics if has_new_port else ""
@@ -55,9 +56,6 @@ def check_this_host(running: Running, present: Topology, wanted: Topology) -> No
 def _check_listeners(running: Running, gateways: Sequence[Gateway]) -> None:
     """Raise UsageError if the gateways lack a right that their listeners need."""
     for listener in (one for gateway in gateways for one in gateway.listeners):
-        settings = dict(listener.settings)
-        for key in ("tls_cert", "tls_key"):
-            _check_readable(running, settings.get(key, ""))
         if listener.connects or listener.port >= PRIVILEGED_PORTS:
             continue
         if _answer(running, f"{PORT} {listener.port}").get("is_forbidden"):
@@ -108,11 +106,6 @@ def _check_secrets(running: Running, hooks: Sequence[SecretPlace]) -> None:
                     hint="Use secret_file. Or run `zmqim down`, set the variable, and run `zmqim"
                     " up` and this command again.",
                 )
-        else:
-            _check_readable(running, one.secret_file)
-        if isinstance(one, JwtSettings):
-            for file in one.public_key_files:
-                _check_readable(running, file)
 
 
 def check_hosts(running: Running, present: Topology, wanted: Topology) -> None:

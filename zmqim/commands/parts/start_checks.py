@@ -10,6 +10,7 @@ from zmqim.bus.messages import Role
 from zmqim.commands.parts.notification_checks import check_service_key, services_of
 from zmqim.errors import DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.gateway.jwts.keys import local_keys
+from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.secret_files import SecretPlace, secret_of
 from zmqim.gateway.words.word_file import read_words
 from zmqim.ids import ClusterId
@@ -60,6 +61,15 @@ def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[
                 hint=f"Move {folder} away. Put back the folder that `zmqim recover` made, or let "
                 "the storage start with nothing: the others give it their data.",
             )
+
+
+def check_settings(topology: Topology, processes: Sequence[Process]) -> None:
+    """Raise UsageError if these processes could not use a file, secret or library that the topology
+    names."""
+    check_search(topology, processes)
+    check_words(topology, processes)
+    check_hook_secrets(hooks_of(topology, processes))
+    check_certificates(processes)
 
 
 def check_search(topology: Topology, processes: Sequence[Process]) -> None:

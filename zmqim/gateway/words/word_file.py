@@ -4,15 +4,12 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
-from typing import Final
 
 from zmqim.errors import UsageError
 from zmqim.gateway.words.word_list import WordList
-from zmqim.limits import MB
 from zmqim.system.paths import absolute_path
+from zmqim.topology.secrets import WORDS_FILE_BYTES_MAX
 
-WORDS_FILE_BYTES_MAX: Final = 8 * MB
-"""Maximum size of the file of words. When reached: the file counts as unreadable."""
 LOOK_SECONDS = 2.0
 """Interval between two looks at the file of words."""
 
