@@ -390,7 +390,7 @@ RESTART_PAUSE_REPLICATED_MS = 1_000
 RESTART_PAUSE_MS_MAX = 5_000
 """Maximum pause before the supervisor restarts a process."""
 HOST_TURN_MS = 30_000
-"""Time that each host has to restart its processes after a change, before the next host begins."""
+"""Time for the restarts of each host after a change, if a host does not report its progress."""
 CRASH_LOOP_DEATHS = 5
 """Maximum number of crashes in a row of a process that was not ready yet. When reached: the
 supervisor gives it up."""

@@ -14,7 +14,7 @@ exit code.
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import TYPE_CHECKING, Protocol
@@ -115,6 +115,8 @@ class ProcessContext:
     """Returns the fingerprints of the secrets that this host must share with the other hosts."""
     cluster_status: Callable[[], Mapping[str, object]] = dict
     """Returns what `zmqim status --json` prints. It blocks, so call it in a thread."""
+    board: Callable[[int, str, Topology, Sequence[str]], dict[str, object]] | None = None
+    """Answers a post to a router's board (`zmqim.node.changes.board.Board.answer`)."""
     reads_files: bool = False
     """True if the last life of this storage ended because the disk could not read a memory-mapped
     file."""

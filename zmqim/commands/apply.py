@@ -16,15 +16,16 @@ Options:
   -h --help   Show this.
 
 TOPOLOGY is the whole file with your changes: storages, routers and gateways that come or go, other
-replicas, weights, zones, listeners, limits, webhooks or days of retention. The command shows what
-these changes mean, warns of bad zones and of webhooks that can lose events, and asks. Then it shows
-the progress until all replicas have moved and this host is done. It names the processes that other
-hosts start or restart, but does not wait for them.
+replicas, weights, zones, listeners, limits, webhooks or days of retention. Each host that runs
+first checks its files, secrets and ports. The command shows what the changes mean, warns of bad
+zones and of webhooks that can lose events, and asks. Then it shows the progress until all replicas
+have moved and the hosts have restarted their processes, one host after the other.
 
 The work is done by the cluster: it goes on if you interrupt the command, and after the restart of
 any process. If a new host must join first, the command says how, and ends. If the change makes a
-process of this host fail, the command says why, and ends with exit code 1. With an unchanged file
-it shows the rest of the last change.
+process fail, no further process restarts until the cause is gone. The command then names the host
+and the cause, and ends with exit code 1. With an unchanged file it shows the rest of the last
+change.
 """
 
 from __future__ import annotations
@@ -45,11 +46,10 @@ from zmqim.commands.parts.change_checks import (
 from zmqim.commands.parts.change_progress import (
     LOOK_SECONDS,
     ChangeProgress,
-    about_other_hosts,
-    topology_before,
 )
 from zmqim.commands.parts.change_warnings import warnings_of
 from zmqim.commands.parts.confirmation import confirm
+from zmqim.commands.parts.other_hosts import check_all_hosts
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
@@ -58,6 +58,7 @@ from zmqim.meta.next_layout import next_topology, paused
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.change_sentences import plan_of
+from zmqim.node.changes.process_changes import topology_before
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.folders import CHANGED_API_KEY
 from zmqim.render.pods import has_pods
@@ -86,6 +87,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     plan += about_silent_storages(running, present, wanted)
     is_changed = bool(plan) or arguments["--pause"] or arguments["--resume"]
     warnings = warnings_of(running, present, wanted) if is_changed else _old_api_keys(running)
+    if plan:
+        warnings += check_all_hosts(running, present, wanted)
     if arguments["--undo"] and plan:
         _explain_undo(running)
     if is_json:
@@ -95,8 +98,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         for sentence in plan:
             print(sentence)
         if not is_changed:
-            fits = "already has" if about_other_hosts(present, running.host) else "fits"
-            print(f"Nothing to change: the cluster {fits} this topology.")
+            print("Nothing to change: the cluster fits this topology.")
         elif arguments["--dry-run"] and not plan:
             print(f"The moves of replicas would {'pause' if arguments['--pause'] else 'go on'}.")
         for warning in warnings:
@@ -180,7 +182,7 @@ def _show_rest(running: Running, present: Topology, *, is_quiet: bool) -> None:
         progress = ChangeProgress(running, bus, present.version, is_quiet=is_quiet)
         if not progress.has_rest():
             if not is_quiet:
-                for line in about_other_hosts(present, running.host):
+                for line in progress.unseen:
                     print(line)
             return
         is_paused = present.layout.is_paused

@@ -38,7 +38,7 @@ from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.cluster_contact import ask_cluster, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.notification_checks import library_warnings
-from zmqim.commands.parts.start_checks import check_settings, check_stored_data
+from zmqim.commands.parts.start_checks import check_change, check_settings, check_stored_data
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.formats.words import listed
@@ -66,7 +66,8 @@ from zmqim.node.folders import (
 from zmqim.node.handover import Handover, taken_over
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.service_manager import tell_ready
-from zmqim.node.supervising.supervisor import REPLICAS_TO_GO_ON, Supervisor
+from zmqim.node.supervising.supervision import REPLICAS_TO_GO_ON
+from zmqim.node.supervising.supervisor import Supervisor
 from zmqim.process import NAMED_KEYS_FILE
 from zmqim.ring.document import birth_hash_of, key_digests
 from zmqim.ring.guarantee import guarantee, warnings
@@ -194,6 +195,7 @@ def _supervise(
             elsewhere=_elsewhere(topology, host),
             is_replicated=topology.replicas >= REPLICAS_TO_GO_ON,
             topology=topology,
+            check=check_change,
             host=host,
             before=before,
         ).run()

@@ -59,6 +59,9 @@ class BusClient:
         return self
 
     def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
         self._sockets.close()
 
     def ask(

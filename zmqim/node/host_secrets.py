@@ -28,9 +28,9 @@ class HostSecret(msgspec.Struct, frozen=True):
     """A sentence if the secret is unreadable, or if it is missing although the host needs it."""
 
 
-def secrets_answer(topology: Topology | None, host: str, data: Path) -> dict[str, object]:
+def secrets_answer(topology: Topology, host: str, data: Path) -> dict[str, object]:
     """Return the supervisor's answer to SECRETS_QUESTION."""
-    wanted = secrets_in(topology, host) if topology else []
+    wanted = secrets_in(topology, host)
     return {"secrets": msgspec.to_builtins([read_secret(one, data) for one in wanted])}
 
 

@@ -36,6 +36,7 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_OK, DamagedData, ZmqimError
 from zmqim.ids import Incarnation, NodeUuid, gateway_of
 from zmqim.node.bus_keys import QUESTION, BusKeys
+from zmqim.node.changes.board import Board
 from zmqim.node.cluster import ask_all, running_cluster
 from zmqim.node.control import Answer, ControlServer
 from zmqim.node.folders import DataFolder, api_key_notes, api_key_path, read_api_key
@@ -142,6 +143,7 @@ def _run(
         secrets=partial(secrets_of, data, bus_keys),
         fingerprints=_fingerprints(topology, me, data, key, bus_keys),
         cluster_status=partial(_cluster_status, data),
+        board=Board().answer,
         reads_files=reads_files,
         keep_topology=LearnedTopology(data.learned(me.name), reports, logger).keep,
     )

@@ -12,7 +12,7 @@ from time import monotonic_ns, time_ns
 from typing import Final
 
 from zmqim.bus.endpoint import Endpoint, feed, perform_send
-from zmqim.bus.messages import Load
+from zmqim.bus.messages import Load, MemberState
 from zmqim.bus.sockets import Sockets
 from zmqim.ids import Milliseconds, WallMilliseconds
 from zmqim.limits import MB
@@ -48,12 +48,19 @@ def run(context: ProcessContext) -> None:
         build_text(),
     )
     endpoint.answers["join"] = lambda _: endpoint.introduce(context.secrets())
+    endpoint.answers["rollout"] = partial(_answer_of_board, context, endpoint)
     try:
         core = RouterCore(context.me.name, ring, random)
         core.presence.public = context.topology.public
         _Shell(context, endpoint, core).run()
     finally:
         endpoint.close()
+
+
+def _answer_of_board(context: ProcessContext, endpoint: Endpoint, post: str) -> dict[str, object]:
+    assert context.board is not None
+    alive = [one.name for one in endpoint.members() if one.state <= MemberState.SUSPECT]
+    return context.board(_now(), post, endpoint.topology, alive)
 
 
 class _Shell:

@@ -45,13 +45,16 @@ def supervisor_of(data: DataFolder) -> Supervisor:
             str(data.path),
         ]
 
+    topology = parse(TOPOLOGY, "plain.toml")
     return Supervisor(
-        parse(TOPOLOGY, "plain.toml").processes(),
+        topology.processes(),
         data,
         data.lock(),
         Printer(),
         file_logger(data.log("supervisor"), "supervisor"),
         command,
+        topology=topology,
+        check=lambda _: None,  # The topology never changes.
     )
 
 

@@ -211,7 +211,7 @@ def test_all_routers_are_replaced_at_once_only_if_they_are_lost(new_cluster: Clu
     assert backend.send("ann", "bob", "hello").message_seq == 1
 
 
-def test_a_process_that_fails_with_its_new_settings_ends_the_command_and_the_restarts(
+def test_a_check_that_fails_in_the_supervisor_ends_the_command_and_the_restarts(
     new_cluster: ClusterMaker, tmp_path: Path
 ) -> None:
     """The gateways look for the key in the folder of `zmqim up`, and the command in its own."""
@@ -226,11 +226,11 @@ def test_a_process_that_fails_with_its_new_settings_ends_the_command_and_the_res
         words = "apply", str(cluster.topology), "--yes", "--data", str(cluster.data)
         failed = zmqim(*words, cwd=tmp_path, timeout=APPLY_SECONDS_MAX)
         assert failed.returncode == 1
-        assert "failed: There is no API key in" in failed.stderr
+        assert "halted at this host: There is no API key in" in failed.stderr
     killed = cluster.kill("router-1")
     wait_for(lambda: cluster.pid("router-1") not in (0, killed), 30, "the router runs again")
     wait_for(lambda: cluster.states()["router-1"] == "alive", 30, "the router is ready")
-    assert sum(cluster.pid(name) == pid for name, pid in pids.items()) == 1
+    assert sum(cluster.pid(name) == pid for name, pid in pids.items()) == 2
     apply(cluster, text)
     cluster.wait_alive()
 
@@ -254,7 +254,7 @@ def test_the_plan_names_a_silent_storage_and_the_same_file_shows_the_rest(
 def test_undo_works_while_a_gateway_still_has_its_old_port(
     new_cluster: ClusterMaker, tmp_path: Path
 ) -> None:
-    """The first gateway fails with its new settings, so the second one does not restart."""
+    """The check of the supervisor fails, so no gateway restarts."""
     cluster = new_cluster(topology_text(gateways=2))
     cluster.up(cwd=cluster.folder)
     ports = iter(free_ports(2))
@@ -273,28 +273,47 @@ def test_undo_works_while_a_gateway_still_has_its_old_port(
     cluster.wait_alive()
 
 
-def test_the_command_names_the_processes_of_other_hosts_that_it_does_not_wait_for(
+def test_a_mistake_on_one_host_reaches_no_other_host(
     new_cluster: ClusterMaker, tmp_path: Path
 ) -> None:
+    """The first host has only a gateway, so no process there can report or learn a change."""
     (tmp_path / "key").write_text("k" * 40)
     text = on_hosts(
         topology_text(gateways=2, extra=f'api_key_file = "{tmp_path / "key"}"\npartitions = 2'),
-        left=["gateway-1", "router-1", "storage-1"],
-        right=["gateway-2"],
+        edge=["gateway-2"],
+        main=["gateway-1", "router-1", "storage-1"],
     )
-    new_cluster(text, "right").up(wait=False)
-    left = new_cluster(text, "left").up()
-    left.wait_alive()
-    text = f"replace_after = 5\n{text}"
-    assert apply(left, text).endswith("\nDone.\n"), "no process restarts"
+    edge, main = new_cluster(text, "edge"), new_cluster(text, "main")
+    edge.up(wait=False, cwd=edge.folder)
+    main.up(cwd=main.folder).wait_alive()
+    pids = edge.pid("gateway-2"), main.pid("gateway-1")
 
-    text = text.replace("[limits]\n", "[limits]\nsends_per_second = 5\n")
-    others = [
-        "Other hosts follow the last change by themselves. This command does not check them:",
-        "  right restarts gateway-2, beginning about 30 s after the change",
-        "A restart takes some seconds. Then run `zmqim status` on each of these hosts.",
-    ]
-    assert apply(left, text).splitlines()[1:] == ["Done on left.", *others]
-    again = apply(left, text).splitlines()
-    assert again == ["Nothing to change: the cluster already has this topology.", *others]
-    assert json.loads(apply(left, text, "--yes", "--json"))["changes"] == []
+    def change(tables: str) -> tuple[int, str]:
+        main.topology.write_text(text + tables)
+        words = "apply", str(main.topology), "--yes", "--data", str(main.data)
+        done = zmqim(*words, cwd=main.folder, timeout=APPLY_SECONDS_MAX)
+        return done.returncode, done.stdout + done.stderr
+
+    public = '[public]\nwords_file = "words.txt"\n'
+    (main.folder / "words.txt").write_text("casino\n")
+    code, said = change(public)
+    assert (code, "edge: words_file of [public]" in said) == (2, True), said
+    assert (edge.pid("gateway-2"), main.pid("gateway-1")) == pids
+
+    # No check looks at the place of a control socket. Either host may get the first turn.
+    (edge.folder / "words.txt").write_text("casino\n")
+    blocked = edge.data / "run" / "gateway-2.sock"
+    blocked.unlink()
+    blocked.mkdir()
+    code, said = change(public)
+    assert (code, "halted at edge: gateway-2 failed" in said) == (1, True), said
+    pid = main.pid("gateway-1")
+    code, said = change(f"{public}messages_per_minute = 5\n")
+    assert (code, "halted at edge: gateway-2 failed" in said) == (1, True), said
+    wait_for(lambda: "halted at edge" in str(main.status()["problems"]), 20, main.output)
+    assert main.pid("gateway-1") == pid
+
+    blocked.rmdir()
+    wait_for(lambda: main.pid("gateway-1") != pid, 60, main.output)
+    assert change(f"{public}messages_per_minute = 5\n")[0] == 0
+    main.wait_alive()

@@ -12,6 +12,7 @@ from zmqim.commands.parts.start_checks import (
     check_search,
     check_words,
     hooks_of,
+    new_metrics_address,
 )
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.gateway.listeners.certificate import check_certificates
@@ -44,12 +45,10 @@ def check_this_host(running: Running, present: Topology, wanted: Topology) -> No
     if any(isinstance(process, Gateway) for process in here):
         _check_api_key(running, present, wanted)
         check_new_store(present, wanted, running.data)
-    has_new_port = wanted.metrics.rpartition(":")[2] != present.metrics.rpartition(":")[2]
-    metrics = wanted.metrics if has_new_port else ""
     # A process that waits for its restart still has the ports of an earlier topology.
     waiting = running.supervisor().get("renewals", ()) if present.layout is not None else ()
     owners = [*present.processes(running.host), *(one for one in here if one.name in waiting)]
-    check_ports(here, owners, metrics)
+    check_ports(here, owners, new_metrics_address(present, wanted))
     _check_listeners(running, [one for one in here if isinstance(one, Gateway)])
 
 

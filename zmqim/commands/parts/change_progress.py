@@ -5,19 +5,20 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Iterable, Mapping
-from contextlib import suppress
+from contextlib import closing, suppress
 from functools import cached_property
 from itertools import count
 from typing import Any
 
 from zmqim.commands.output.progress import redraw_line
+from zmqim.commands.parts.other_hosts import other_hosts
 from zmqim.errors import NotRunning, ZmqimError
-from zmqim.limits import HOST_TURN_MS
 from zmqim.node.bus_client import BusClient
-from zmqim.node.changes.process_changes import host_changes, hosts_before
+from zmqim.node.changes.board import Post
+from zmqim.node.changes.board_client import BoardClient
+from zmqim.node.changes.process_changes import last_changes
 from zmqim.node.cluster import Running
 from zmqim.node.supervising.supervision import Condition
-from zmqim.topology import Topology, read_learned, without_layout
 
 LOOK_SECONDS = 0.3
 SLOW_LOOK_SECONDS = 1.0
@@ -26,37 +27,6 @@ some time."""
 QUICK_LOOKS = 15
 _SETTLED = (Condition.READY, Condition.FAILED)
 """Conditions in which a process stays. A process may have failed for another reason."""
-
-
-def topology_before(present: Topology) -> Topology:
-    """Return the topology before the last change, or `present` if there was no change."""
-    layout = present.layout
-    return read_learned(layout.before) if layout is not None and layout.before else present
-
-
-def about_other_hosts(present: Topology, here: str) -> list[str]:
-    """Return lines about the processes that the last change starts or restarts on other hosts.
-
-    Only the supervisor of a host knows whether its processes have the new settings.
-    """
-    before, after = topology_before(present), without_layout(present)
-    lines = []
-    for host in [one.name for one in after.hosts if here and one.name != here]:
-        changes = host_changes(before, after, host)
-        if changes.started:
-            lines.append(f"  {host} starts {', '.join(one.name for one in changes.started)}")
-        if changes.restarted:
-            seconds = hosts_before(before, after, host) * HOST_TURN_MS // 1_000
-            when = f"about {seconds} s" if seconds else "right"
-            names = ", ".join(changes.restarted)
-            lines.append(f"  {host} restarts {names}, beginning {when} after the change")
-    if not lines:
-        return []
-    return [
-        "Other hosts follow the last change by themselves. This command does not check them:",
-        *lines,
-        "A restart takes some seconds. Then run `zmqim status` on each of these hosts.",
-    ]
 
 
 def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | None, str]:
@@ -74,7 +44,7 @@ def moves_in(answers: Iterable[Mapping[str, Any]], version: int) -> tuple[int | 
 
 
 class ChangeProgress:
-    """Shows the progress of a change until the replicas have moved and this host is done."""
+    """Shows the progress of a change until the replicas have moved and the hosts are done."""
 
     def __init__(self, running: Running, bus: BusClient, version: int, *, is_quiet: bool) -> None:
         self._running = running
@@ -83,19 +53,27 @@ class ChangeProgress:
         self._is_quiet = is_quiet
         self._is_terminal = sys.stderr.isatty()
         self._said = ""
+        self._boards = BoardClient()
+        self._topology = running.topology()
+        self._keys = running.bus_keys() if len(self._topology.hosts) > 1 else ()
+        self.unseen: list[str] = []
+        """A sentence for each host whose progress is unknown."""
 
     def has_rest(self) -> bool:
         """Return True if replicas must still move, or processes must still get new settings. Raise
-        ZmqimError if the change has made a process here fail."""
+        ZmqimError if the change has halted."""
         supervisor = self._running.supervisor()
         self._check_processes(supervisor)
-        if supervisor.get("renewals") or supervisor.get("renewed"):
+        with closing(self._boards):
+            others = self._left_elsewhere()
+        starting = supervisor.get("rollout", {}).get("left") or supervisor.get("renewed")
+        if others or starting or supervisor.get("renewals"):
             return True
         is_leaving = any(one.is_leaving for one in self._running.topology().storages)
         return is_leaving or bool(self._moves()[0])
 
     def watch(self) -> None:
-        """Return when nothing is left to do here. Raise the same error as `has_rest`."""
+        """Return when nothing is left to do. Raise the same error as `has_rest`."""
         try:
             for looks in count():
                 left = self._left()
@@ -107,28 +85,33 @@ class ChangeProgress:
             self._clear()
             print("The cluster goes on with the change. `zmqim status` shows it.", file=sys.stderr)
             raise
+        finally:
+            self._boards.close()
         self._clear()
         if not self._is_quiet:
-            host = self._running.host
-            others = about_other_hosts(self._running.topology(), host)
-            print(f"Done on {host}." if others else "Done.", *others, sep="\n")
+            print("Done on the hosts that report." if self.unseen else "Done.")
+            for sentence in self.unseen:
+                print(sentence)
 
     def _left(self) -> str:
         """Return what is left to do; empty if everything is done."""
         supervisor = self._running.supervisor()
         self._check_processes(supervisor)
+        others = self._left_elsewhere()
         moves, waits = self._moves()
         if moves:
             why = f" ({waits})" if waits else ""
             return f"{moves} replica{'' if moves == 1 else 's'} left to move{why}"
         # Reading the topology takes processor time from the cluster, so it waits for the moves.
-        topology = self._running.topology()
+        topology = self._topology = self._running.topology()
         names = [process.name for process in topology.processes(self._running.host)]
         conditions = {name: child["condition"] for name, child in supervisor["processes"].items()}
         if topology.layout is not None and topology.layout.leaving:
             return f"{', '.join(one.name for one in topology.layout.leaving)} leaves"
         if awaited := supervisor.get("awaited"):
             return f"no storage restarts until these storages are back: {', '.join(awaited)}"
+        if waits := supervisor.get("rollout", {}).get("waits"):
+            return f"{self._running.host} {waits}"
         pending = [
             *[name for name in names if conditions.get(name) not in _SETTLED],
             *[name for name in conditions if name not in names],
@@ -136,10 +119,34 @@ class ChangeProgress:
         ]
         if moves is None and not pending:
             return "waits for an answer of the meta group; `zmqim status` shows the storages"
-        return f"waits for {', '.join(dict.fromkeys(pending))}" if pending else ""
+        return f"waits for {', '.join(dict.fromkeys(pending))}" if pending else others
+
+    def _left_elsewhere(self) -> str:
+        """Return what other hosts have left to do. Raise ZmqimError if one of them has failed."""
+        if not self._keys:
+            return ""
+        view = self._boards.post(self._topology, self._keys, Post())
+        failures, left, self.unseen = other_hosts(view, self._topology, self._running.host)
+        if failures:
+            raise self._halt(failures)
+        return left[0] if left else ""
+
+    def _halt(self, failures: Mapping[str, str]) -> ZmqimError:
+        self._clear()
+        return ZmqimError(
+            "\n".join(f"The change has halted at {host}: {why}" for host, why in failures.items()),
+            hint="No further process restarts. Remove the cause, and the change goes on by itself;"
+            " a failed storage also needs `zmqim restart`. Or apply a corrected file, or go back"
+            " with `zmqim apply --undo`.",
+        )
 
     def _check_processes(self, supervisor: Mapping[str, Any]) -> None:
-        """Raise ZmqimError if a process of this host has failed with the settings of a change."""
+        """Raise ZmqimError if this host has halted the change."""
+        if "rollout" in supervisor:
+            if failure := supervisor["rollout"].get("failure"):
+                raise self._halt({self._running.host or "this host": failure})
+            return
+        # Fallback for 0.5: its supervisor has no report, and names its last restart in `renewed`.
         for name, child in supervisor["processes"].items():
             if child["condition"] != Condition.FAILED or name in supervisor.get("renewals", ()):
                 continue
@@ -156,10 +163,7 @@ class ChangeProgress:
     @cached_property
     def _joining(self) -> set[str]:
         """The processes that the change adds to this host."""
-        present = self._running.topology()
-        changes = host_changes(
-            topology_before(present), without_layout(present), self._running.host
-        )
+        changes = last_changes(self._topology, self._running.host)
         return {process.name for process in changes.started}
 
     def _moves(self) -> tuple[int | None, str]:

@@ -14,7 +14,11 @@ from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.secret_files import SecretPlace, secret_of
 from zmqim.gateway.words.word_file import read_words
 from zmqim.ids import ClusterId
-from zmqim.node.folders import DataFolder
+from zmqim.node.bus_keys import read_bus_keys
+from zmqim.node.changes.rollout_shell import HostChange
+from zmqim.node.folders import DataFolder, api_key_path, read_api_key
+from zmqim.node.host_secrets import read_secret
+from zmqim.node.supervising.ports import check_ports
 from zmqim.ring.document import ring_of
 from zmqim.storage.birth_check import check_birth
 from zmqim.store.folder.identity import cluster_of, read_birth
@@ -23,6 +27,7 @@ from zmqim.system.sqlite_support import SQLITE_ADVICE, sqlite_fault
 from zmqim.topology import Gateway, Process, Topology, load
 from zmqim.topology.http_settings import wukongim_key_of
 from zmqim.topology.notification_settings import ServiceSettings
+from zmqim.topology.secrets import secrets_in
 from zmqim.topology.user_settings import JwtSettings
 from zmqim.topology.webhook_settings import settings_of
 
@@ -70,6 +75,45 @@ def check_settings(topology: Topology, processes: Sequence[Process]) -> None:
     check_words(topology, processes)
     check_hook_secrets(hooks_of(topology, processes))
     check_certificates(processes)
+
+
+def check_change(change: HostChange) -> None:
+    """Raise a ZmqimError if this host could not follow a change. The supervisor runs this check,
+    because it has the user, the variables and the working folder of the processes."""
+    present, wanted, host, data, starting, running = change
+    processes = [one for one in wanted.processes(host) if one.name in starting]
+    has_gateway = any(one.role is Role.GATEWAY for one in processes)
+    check_settings(wanted, processes)
+    if has_gateway or wanted.api_key_file != present.api_key_file:
+        read_api_key(api_key_path(wanted, data))
+    if processes or wanted.needs_bus_key != present.needs_bus_key:
+        read_bus_keys(wanted, data)
+    for secret in secrets_in(wanted, host) if has_gateway else ():
+        is_new = secret not in secrets_in(present, host)
+        if is_new and (fault := read_secret(secret, data.path).fault):
+            raise UsageError(fault)
+    if processes:  # The processes that go on keep their ports.
+        kept = {one.name for one in wanted.processes(host)}.difference(starting)
+        processes += [one for one in running if one.name in kept]
+    check_ports(processes, running, new_metrics_address(present, wanted))
+    if wanted.files and not (present.files and present.files.store == wanted.files.store):
+        check_own_place(wanted, data.path)
+        if has_gateway:
+            _check_store(wanted, data)
+
+
+def _check_store(topology: Topology, data: DataFolder) -> None:
+    # The libraries for files are large, and `zmqim up` needs them only here.
+    from zmqim.commands.parts.file_checks import check_file_store  # noqa: PLC0415
+
+    if fault := check_file_store(topology, data.path)[0].change:
+        raise UsageError(fault)
+
+
+def new_metrics_address(present: Topology, wanted: Topology) -> str:
+    """Return the address of the metrics if a change gives them another port, or else ""."""
+    has_new_port = wanted.metrics.rpartition(":")[2] != present.metrics.rpartition(":")[2]
+    return wanted.metrics if has_new_port else ""
 
 
 def check_search(topology: Topology, processes: Sequence[Process]) -> None:

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from zmqim.bus.messages import Role
 from zmqim.ids import NodeName
-from zmqim.topology import Gateway, Process, Topology
+from zmqim.topology import Gateway, Process, Topology, read_learned, without_layout
 
 _STORAGE_LIMITS = (
     "disk_free_min_bytes",
@@ -31,6 +31,11 @@ class HostChanges(NamedTuple):
     stopped: tuple[NodeName, ...]
     restarted: tuple[NodeName, ...]
 
+    @property
+    def starting(self) -> tuple[NodeName, ...]:
+        """The processes that start or restart."""
+        return (*(one.name for one in self.started), *self.restarted)
+
 
 def host_changes(before: Topology, after: Topology, host: str) -> HostChanges:
     """Return the changes on `host`, which is empty if there is only one host."""
@@ -50,6 +55,17 @@ def host_changes(before: Topology, after: Topology, host: str) -> HostChanges:
             )
         ),
     )
+
+
+def topology_before(present: Topology) -> Topology:
+    """Return the topology before the last change, or `present` if there was no change."""
+    layout = present.layout
+    return read_learned(layout.before) if layout is not None and layout.before else present
+
+
+def last_changes(present: Topology, host: str) -> HostChanges:
+    """Return the changes on `host` that the last `zmqim apply` has made."""
+    return host_changes(topology_before(present), without_layout(present), host)
 
 
 def _keeps_a_router(before: Topology, after: Topology) -> bool:

@@ -68,6 +68,7 @@ def merged(
     if "problem" in supervisor:
         problems.append(supervisor["problem"])
     problems += supervisor.get("key_problems", ())
+    problems += supervisor.get("rollout_problems", ())
     problems += _process_problems(rows, supervisor, answers.keys(), views, explained, host)
     problems.sort(key=lambda sentence: " failed: " not in sentence)
     problems += silent.values()

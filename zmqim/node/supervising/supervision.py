@@ -19,10 +19,7 @@ zmqim/node/supervising/supervisor.py performs in order. The rules:
 - **Serving.** The cluster serves when all processes are ready, except failed ones, and there is one
   of each kind. If a storage has failed, gateways may never become ready. Then the cluster serves in
   part.
-- **Changes.** Processes whose settings changed restart one after the other: the next one waits
-  until all others are ready. If a process fails with the new settings, the others keep their old
-  settings until that process is ready. Hosts wait in turn, so that they do not restart at the same
-  time. With three replicas, no storage restarts while another storage of the cluster is down.
+- **Changes.** `zmqim.node.changes.rollout` decides when a process restarts with new settings.
 - **Stopping.** The order is gateways, routers, storages. Each kind gets SIGTERM when the previous
   one has ended, and SIGKILL after `limits.DRAIN_MS_MAX`.
 """
@@ -52,10 +49,9 @@ from zmqim.ids import Milliseconds, NodeName
 STILL_WAITING_MS = 5_000
 """Interval at which `zmqim up` names the processes that are not ready yet."""
 
-LOOK_AGAIN_MS = 1_000
-"""Interval at which a storage that must restart looks whether the other storages are back."""
-CATCH_UP_MS = 10_000
-"""Time that a storage gets after its return, before another storage restarts for new settings."""
+REPLICAS_TO_GO_ON = 3
+"""Minimum number of replicas with which a partition still has a majority when one storage is
+missing."""
 QUICK_CRASHES_MAX = 3
 """Maximum number of crashes in a row, each within STEADY_MS after the process reported that it is
 ready. When reached: the process is on probation."""
@@ -86,12 +82,6 @@ class Terminate(NamedTuple):
 
 class Kill(NamedTuple):
     """End this process now: SIGKILL."""
-
-    name: NodeName
-
-
-class FindDownStorages(NamedTuple):
-    """Ask this storage which storages are down, and call `Supervision.storages_found`."""
 
     name: NodeName
 
@@ -142,7 +132,6 @@ Effect = (
     Spawn
     | Terminate
     | Kill
-    | FindDownStorages
     | GiveUp
     | Recovered
     | Refused
@@ -218,14 +207,8 @@ class Supervision:
         """
         self._children: dict[NodeName, _Child] = {}
         self._is_replicated = is_replicated
-        self._renewals: list[NodeName] = []
-        self._renewed: NodeName | None = None
-        """The process that restarts with new settings, until it is ready."""
-        self._renew_at: int | None = None
-        """Time at which the first of the renewals may begin, or None if it may begin now."""
-        self._turn_ms = 0
-        """Time that the hosts before this one need for their renewals."""
-        self._down: Sequence[NodeName] = ()
+        self.can_heal = False
+        """True if the supervisor must go on after all its processes have failed."""
         for name, role in processes:
             self._add(name, role)
         self._needed = {role for _, role in processes} - elsewhere
@@ -249,21 +232,6 @@ class Supervision:
         return self._stopping
 
     @property
-    def renewals(self) -> list[NodeName]:
-        """The processes that still have to restart because of changed settings."""
-        return list(self._renewals)
-
-    @property
-    def renewed(self) -> NodeName | None:
-        """The process that got new settings last and is not ready with them, or None."""
-        return self._renewed
-
-    @property
-    def awaited(self) -> list[NodeName]:
-        """The storages that are down, and for which the renewals wait."""
-        return list(self._down) if self._renewals else []
-
-    @property
     def exit_code(self) -> int:
         """The exit code of `zmqim up`: 0 if somebody asked it to stop."""
         return self._exit_code
@@ -280,7 +248,7 @@ class Supervision:
         times = [c.restart_at for c in self._children.values() if c.condition is Condition.WAITING]
         times += [c.kill_at for c in self._children.values() if c.kill_at is not None]
         times += [at for c in self._children.values() if (at := c.probation_ends) is not None]
-        times += [at for at in (self._say_at, self._renew_at) if at is not None]
+        times += [] if self._say_at is None else [self._say_at]
         if self._stopping:
             times = [self._kill_at] if self._kill_at is not None else []
         return Milliseconds(min(times)) if times else None
@@ -301,10 +269,7 @@ class Supervision:
                 child.kill_at = now + limits.DRAIN_MS_MAX
                 effects.append(Kill(child.name))
             if child.probation_ends is not None and now >= child.probation_ends:
-                effects += [Recovered(child.name), *self._count_as_ready(now, child)]
-        if self._renew_at is not None and now >= self._renew_at:
-            self._renew_at = None
-            effects += self._renew(now)
+                effects += [Recovered(child.name), *self._count_as_ready(child)]
         return effects + self._still_waiting(now)
 
     def ready(self, now: Milliseconds, name: NodeName) -> list[Effect]:
@@ -312,15 +277,13 @@ class Supervision:
         if child.condition is not Condition.STARTING or self._stopping:
             return []
         child.reported_at = now
-        return [] if child.probation_ms else self._count_as_ready(now, child)
+        return [] if child.probation_ms else self._count_as_ready(child)
 
-    def _count_as_ready(self, now: Milliseconds, child: _Child) -> list[Effect]:
+    def _count_as_ready(self, child: _Child) -> list[Effect]:
         child.condition = Condition.READY
         child.pauses = 0
         child.deaths = child.probation_ms = 0
-        if child.name == self._renewed:
-            self._renewed = None
-        return [*self._maybe_all_ready(), *self._renew(now)]
+        return self._maybe_all_ready()
 
     def ended(self, now: Milliseconds, name: NodeName, code: int) -> list[Effect]:
         """Note that the process has ended. `code` is its exit code, or the negative number of the
@@ -333,10 +296,10 @@ class Supervision:
         child.kill_at = None
         reported_at, child.reported_at = child.reported_at, None
         if child.leaves:
-            self._forget(name)
+            del self._children[name]
             if child.returns:
                 self._add(name, child.role)
-            return [Removed(name), *self._renew(now)]
+            return [Removed(name)]
         if code in REFUSALS:
             child.condition = Condition.FAILED
             self._refusal = self._refusal or code
@@ -344,7 +307,7 @@ class Supervision:
             if not self._over and not self._served and not self._has_all_kinds():
                 self._exit_code = self._refusal
                 effects += self.stop(now)
-            return effects + self._renew(now)
+            return effects
         if reported_at is not None and code != EXIT_OK and code not in FROM_OUTSIDE:
             self._note_crash(child, now - reported_at)
         heals = self._served and (code == EXIT_DISK or reported_at is not None)
@@ -352,7 +315,7 @@ class Supervision:
             child.deaths += 1
         if child.deaths >= limits.CRASH_LOOP_DEATHS:
             child.condition = Condition.FAILED
-            return [GiveUp(name), *self._all_failed_or_ready(), *self._renew(now)]
+            return [GiveUp(name), *self._all_failed_or_ready()]
         child.condition = Condition.WAITING
         child.restart_at = now + growing_pause(
             child.pauses, child.pause_min, limits.RESTART_PAUSE_MS_MAX
@@ -383,6 +346,18 @@ class Supervision:
         child.restart_at = now
         return []
 
+    def renew(self, now: Milliseconds, name: NodeName) -> list[Effect]:
+        """Restart a process with new settings. Its earlier crashes no longer count."""
+        child = self._children[name]
+        child.crashes = child.probation_ms = 0
+        return self.restart(now, name)
+
+    def retry(self, now: Milliseconds, name: NodeName) -> list[Effect]:
+        """Give a failed process one more start."""
+        effects = self.restart(now, name)
+        self._children[name].deaths = limits.CRASH_LOOP_DEATHS - 1
+        return effects
+
     def add(self, name: NodeName, role: Role) -> None:
         """Start one more process at the next `wake`, or when its removed predecessor has ended."""
         if self._stopping:
@@ -403,62 +378,8 @@ class Supervision:
         if child.runs:
             child.leaves, child.kill_at = True, now + limits.DRAIN_MS_MAX
             return [Terminate(name)]
-        self._forget(name)
-        return [Removed(name)]
-
-    def _forget(self, name: NodeName) -> None:
         del self._children[name]
-        if name == self._renewed:
-            self._renewed = None
-
-    def renew(self, now: Milliseconds, names: Sequence[NodeName], wait_ms: int = 0) -> list[Effect]:
-        """Restart these processes one after the other, the first one after `wait_ms`."""
-        self._renewals += [name for name in names if name not in self._renewals]
-        if names:
-            self._turn_ms = wait_ms
-        if names and wait_ms:
-            self._renew_at = now + wait_ms
-        return self._renew(now)
-
-    def storages_found(self, now: Milliseconds, down: Sequence[NodeName]) -> list[Effect]:
-        """Take the answer to `FindDownStorages`."""
-        has_waited, self._down = bool(self._down), down
-        if down:
-            self._renewals.sort(key=self._needs_other_storages)  # The other processes go first.
-            self._renew_at = now + LOOK_AGAIN_MS
-        elif has_waited:
-            # All hosts see the return at the same time, so they wait for their turns again.
-            self._renew_at = now + CATCH_UP_MS + self._turn_ms
-        return self._renew(now, are_storages_up=True)
-
-    def _needs_other_storages(self, name: NodeName) -> bool:
-        """Return True if a restart of this process takes a replica from its partitions."""
-        child = self._children[name]
-        return self._is_replicated and child.role is Role.STORAGE and child.runs
-
-    def _renew(self, now: Milliseconds, *, are_storages_up: bool = False) -> list[Effect]:
-        if self._stopping or self._over or self._renew_at is not None:
-            return []
-        self._renewals = [name for name in self._renewals if name in self._children]
-        unready = [child for child in self._going_on() if child.condition is not Condition.READY]
-        # A gateway may need the new topology to become ready, so no restart waits for it.
-        if any(one.role is not Role.GATEWAY or one.name not in self._renewals for one in unready):
-            return []
-        if self._renewed is not None:
-            if self._renewed not in self._renewals:
-                return []  # It has failed, and the next process might fail too.
-            first = [self._renewed]
-        else:
-            first = [child.name for child in unready] or self._renewals
-        if not first:
-            return []
-        name = first[0]
-        if self._needs_other_storages(name) and not are_storages_up:
-            return [FindDownStorages(name)]
-        self._renewals.remove(name)
-        if self._children[name].condition is not Condition.FAILED:
-            self._renewed = name  # If it had failed before, the new settings are not the cause.
-        return self.restart(now, name)
+        return [Removed(name)]
 
     def set_replicated(self, is_replicated: bool) -> None:
         """Follow a change of the number of replicas."""
@@ -540,7 +461,7 @@ class Supervision:
 
     def _all_failed_or_ready(self) -> list[Effect]:
         """Return the effects after one more process has failed."""
-        if self._going_on():
+        if self._going_on() or (self.can_heal and self._served):
             return self._maybe_all_ready()
         self._exit_code = self._refusal or EXIT_FAILED
         return self._all_gone()

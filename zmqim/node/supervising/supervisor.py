@@ -31,8 +31,10 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.bus_keys import read_bus_keys
-from zmqim.node.changes.process_changes import host_changes, hosts_before
-from zmqim.node.control import SUPERVISOR, ControlServer, ask
+from zmqim.node.changes.process_changes import host_changes
+from zmqim.node.changes.rollout import LOOK_AGAIN_MS, Child
+from zmqim.node.changes.rollout_shell import HostCheck, RolloutShell
+from zmqim.node.control import SUPERVISOR, ControlServer
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
 from zmqim.node.host_secrets import SECRETS_QUESTION, secrets_answer
@@ -43,11 +45,11 @@ from zmqim.node.supervising.metrics_port import MetricsPort
 from zmqim.node.supervising.rights import is_port_forbidden, why_unreadable
 from zmqim.node.supervising.supervision import (
     FROM_OUTSIDE,
+    REPLICAS_TO_GO_ON,
     AllGone,
     AllReady,
     Condition,
     Effect,
-    FindDownStorages,
     GiveUp,
     Kill,
     Recovered,
@@ -81,9 +83,6 @@ PORT = "port"
 """The question whether the processes may listen on a port."""
 STDERR_BYTES_MAX = limits.MB
 """Size of a process's stderr file above which the next restart of the process empties the file."""
-REPLICAS_TO_GO_ON = 3
-"""Minimum number of replicas with which a partition still has a majority when one storage is
-missing."""
 SAFE_PYTHON = (sys.executable, "-P")
 """The command for Python. With -P, Python does not import modules from the current folder."""
 Command = Callable[[Process], list[str]]
@@ -109,6 +108,8 @@ class Audience(Protocol):
 class _Running:
     process: subprocess.Popen[bytes] | Adopted
     reports: ReportReader
+    settings: Process
+    """The process in the topology with which it has started."""
     is_stopping: bool = False
     """True if the process has got SIGTERM."""
 
@@ -127,14 +128,15 @@ class Supervisor:
         elsewhere: AbstractSet[Role] = frozenset(),
         *,
         is_replicated: bool = False,
-        topology: Topology | None = None,
+        topology: Topology,
+        check: HostCheck,
         host: str = "",
         before: Handover | None = None,
     ) -> None:
         """See `Supervision` for `elsewhere` and `is_replicated`.
 
-        The supervisor follows the changes of `topology` on `host`. With `before`, it goes on with
-        the processes of the program before.
+        The supervisor follows the changes of `topology` on `host`, once they pass `check`. With
+        `before`, it goes on with the processes of the program before.
         """
         self._processes = {process.name: process for process in processes}
         self._core = Supervision(
@@ -171,12 +173,18 @@ class Supervisor:
         """True if the installed version must take over."""
         self._version = build_text()
         self._metrics: MetricsPort | None = None
-        if before is not None:
+        self._rollout = RolloutShell(topology, host, data, self, check, audience.say)
+        self._poll.register(self._rollout.threads, select.POLLIN)
+        if before is None:
+            self._rollout.resume(_now())
+        else:
             self._core.go_on()
             for name, (pid, fd) in before.children.items():
                 self._started.add(name)
                 self._poll.register(fd, select.POLLIN)
-                self._children[name] = _Running(Adopted(pid), ReportReader(fd))
+                self._children[name] = _Running(
+                    Adopted(pid), ReportReader(fd), self._processes[name]
+                )
 
     def run(self) -> int:
         """Start and supervise the processes until all have ended. Return the exit code."""
@@ -213,8 +221,34 @@ class Supervisor:
             self._close_pipes()
         return self._core.exit_code
 
+    def children(self) -> dict[NodeName, Child]:
+        """Return the state of each process."""
+        found = {}
+        for name, condition in self._core.conditions().items():
+            is_bad = condition is Condition.FAILED or self._core.keeps_crashing(name)
+            fault = self._ends.get(name, "it ended again and again.") if is_bad else ""
+            found[name] = Child(self._processes[name].role, condition, fault)
+        return found
+
+    def running(self) -> list[Process]:
+        """Return the processes that run, each with the settings of its start."""
+        return [child.settings for child in self._children.values()]
+
+    def restart(self, name: NodeName, *, is_retry: bool) -> None:
+        """Restart a process for a changed topology."""
+        self._perform((self._core.retry if is_retry else self._core.renew)(_now(), name))
+
+    def learn(self, description: str) -> None:
+        """Follow a description from a router. After a fault, the router repeats it."""
+        with suppress(ZmqimError):
+            topology = read(description, "the topology of the cluster", key_needed=False)
+            old, new = self._topology.layout, topology.layout
+            if old and new and new.birth == old.birth and new.version > old.version:
+                write_whole(self._data.topology, topology.text.encode())
+                self._change_to(topology)
+
     def _serve_metrics(self) -> None:
-        address = "" if self._topology is None else self._topology.metrics
+        address = self._topology.metrics
         if address and self._metrics is None:
             self._metrics = MetricsPort(self._data, self._logger)
         if self._metrics is not None:
@@ -222,7 +256,12 @@ class Supervisor:
 
     def _turn(self, control: ControlServer) -> None:
         self._perform(self._core.wake(_now()))
+        if not self._core.stopping:
+            self._rollout.look(_now())
+            self._core.can_heal = self._rollout.core.can_heal
         ready = {fd for fd, _ in self._poll.poll(self._poll_ms())} if not self._over else set()
+        if self._core.stopping and self._rollout.threads.fileno() in ready:
+            self._poll.unregister(self._rollout.threads)
         if control.fileno() in ready:
             control.serve(self._status)
         if self._signal_fd in ready:
@@ -243,6 +282,8 @@ class Supervisor:
     def _poll_ms(self) -> int | None:
         times = (self._core.next_wake(), self._announce_at, *self._follow_at.values())
         wakes = [at for at in times if at is not None]
+        if self._rollout.core.is_active:
+            wakes.append(_now() + LOOK_AGAIN_MS)
         return max(0, min(wakes) - _now()) if wakes else None
 
     def _take_signals(self) -> None:
@@ -279,7 +320,9 @@ class Supervisor:
         return {"restarting": name}
 
     def _asked_to_renew(self) -> Mapping[str, object]:
-        if set(self._core.conditions().values()) != {Condition.READY} or self._core.renewals:
+        is_stopping = any(child.is_stopping for child in self._children.values())
+        is_ready = set(self._core.conditions().values()) == {Condition.READY}
+        if is_stopping or not is_ready or self._rollout.core.pending:
             return {"error": "not all processes of this host serve"}
         self._is_renewed = True
         return {"renewing": True}
@@ -323,8 +366,8 @@ class Supervisor:
                 case Kill(name):
                     self._logger.warning("killing", name=name)
                     self._children[name].process.kill()
-                case FindDownStorages(name):
-                    self._find_down_storages(name)
+                case GiveUp(name) | Refused(name) if self._rollout.core.has_failed(name):
+                    pass  # A retry has failed. The terminal has the first failure.
                 case GiveUp(name):
                     self._show_failure(name)
                 case Recovered(name):
@@ -342,20 +385,6 @@ class Supervisor:
                     self._over = True
                 case _:
                     assert_never(effect)
-
-    def _find_down_storages(self, name: NodeName) -> None:
-        assert self._topology is not None
-        try:
-            members = ask(self._data.run, name, "status").get("members", [])
-        except ZmqimError:
-            down = [name]
-        else:
-            assert isinstance(members, list)
-            alive = {one["name"] for one in members if one["state"] == "alive"}
-            down = [one.name for one in self._topology.storages if one.name not in alive]
-        if down and down != self._core.awaited:
-            self._audience.say(f"The restart of {name} waits for {', '.join(down)}.")
-        self._perform(self._core.storages_found(_now(), down))
 
     def _spawn(self, name: NodeName) -> None:
         process = self._processes[name]
@@ -400,7 +429,7 @@ class Supervisor:
         self._write_pid(name, child.pid)
         reports = ReportReader(report_read)
         self._poll.register(report_read, select.POLLIN)
-        self._children[name] = _Running(child, reports)
+        self._children[name] = _Running(child, reports, process)
         self._logger.info("started", name=name, pid=child.pid)
 
     def _write_pid(self, name: str, pid: int) -> None:
@@ -450,7 +479,7 @@ class Supervisor:
     def _follow(self, name: NodeName) -> None:
         before = self._topology
         is_retry = self._follow_at.pop(name, None) is not None
-        if before is None or self._core.stopping:
+        if self._core.stopping:
             return
         path = self._data.learned(name)
         try:
@@ -467,7 +496,10 @@ class Supervisor:
                 self._audience.say(f"The changed topology cannot be used on this host. {error}")
                 self._logger.error("the changed topology cannot be used", reason=str(error))
             return
-        self._topology = topology
+        self._change_to(topology)
+
+    def _change_to(self, topology: Topology) -> None:
+        before, self._topology = self._topology, topology
         self._serve_metrics()
         self._core.set_replicated(topology.replicas >= REPLICAS_TO_GO_ON)
         changes = host_changes(before, topology, self._host)
@@ -487,12 +519,10 @@ class Supervisor:
         for stopped in changes.stopped:
             self._audience.say(f"Stopping {stopped}, which has left the cluster.")
             self._perform(self._core.remove(_now(), stopped))
-        wait_ms = limits.HOST_TURN_MS * hosts_before(before, topology, self._host)
-        self._perform(self._core.renew(_now(), changes.restarted, wait_ms))
+        self._rollout.follow(_now(), topology)
 
     def _announce(self) -> None:
         """Give the changed topology to the audience, which writes it for the other commands."""
-        assert self._topology is not None
         try:
             self._audience.changed(self._topology)
         except ZmqimError as error:
@@ -575,7 +605,8 @@ class Supervisor:
         self._logger.error("given up", name=name, deaths=deaths)
 
     def _show_refusal(self, name: NodeName, code: int) -> None:
-        self._audience.say(f"{name} ended with exit code {code} and will not be restarted.")
+        end = "" if self._rollout.core.is_active else " and will not be restarted"
+        self._audience.say(f"{name} ended with exit code {code}{end}.")
         # If the process reported an error, the error is on the terminal already.
         if name not in self._errors:
             self._show_log(name)
@@ -595,9 +626,7 @@ class Supervisor:
         children = self._children
         return {
             "stopping": self._core.stopping,
-            "renewals": self._core.renewals,
-            "awaited": self._core.awaited,
-            "renewed": self._core.renewed,
+            **self._rollout.status(_now()),
             "version": self._version,
             "key_problems": self._key_problems(),
             "processes": {
@@ -627,8 +656,6 @@ class Supervisor:
     def _key_problems(self) -> list[str]:
         """Return a sentence if a process could not start with the files of the keys. The supervisor
         reads the files because it has the user and the environment of its processes."""
-        if self._topology is None:
-            return []
         try:
             read_bus_keys(self._topology, self._data)
             if any(process.role is Role.GATEWAY for process in self._processes.values()):

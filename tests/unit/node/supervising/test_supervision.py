@@ -12,15 +12,12 @@ from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_DISK, EXIT_REFUSED
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.supervising.supervision import (
-    CATCH_UP_MS,
-    LOOK_AGAIN_MS,
     PROBATION_MS_MIN,
     STEADY_MS,
     STILL_WAITING_MS,
     AllGone,
     AllReady,
     Condition,
-    FindDownStorages,
     GiveUp,
     Kill,
     Recovered,
@@ -58,24 +55,6 @@ def serving() -> Supervision:
     for name, _ in EVERYONE:
         core.ready(at(1), name)
     return core
-
-
-def test_new_settings_restart_no_storage_while_another_one_is_down() -> None:
-    core, other, turn = Supervision(EVERYONE, is_replicated=True), NodeName("storage-2"), 30_000
-    core.go_on()
-    assert core.renew(at(0), [S, G], turn) == []
-    assert core.wake(at(turn)) == [FindDownStorages(S)]
-    assert core.storages_found(at(turn), [other]) == []
-    assert core.awaited == [other]
-    assert core.wake(at(turn + LOOK_AGAIN_MS)) == [Terminate(G)]
-    core.ended(at(40_000), G, 0)
-    assert spawned(core, 50_000) == [G]
-    assert core.ready(at(50_000), G) == [FindDownStorages(S)]
-    assert core.storages_found(at(50_000), []) == []
-    later = at(50_000 + CATCH_UP_MS + turn)
-    assert core.next_wake() == later
-    assert core.wake(later) == [FindDownStorages(S)]
-    assert core.storages_found(later, []) == [Terminate(S)]
 
 
 def test_everything_is_started_at_once_in_the_given_order() -> None:
@@ -465,63 +444,21 @@ def test_a_removed_process_that_comes_back_starts_after_its_end() -> None:
     assert R not in core.conditions()
 
 
-def test_changed_settings_restart_one_process_after_the_other() -> None:
-    core = serving()
-    assert core.renew(at(2), [S, G]) == [Terminate(S)]
-    assert core.renewals == [G]
-    core.ended(at(3), S, 0)
-    assert spawned(core, 2_000) == [S]
-    assert core.ready(at(2_001), S) == [Terminate(G)]
-    assert core.renewals == []
-
-
-def test_the_others_keep_their_old_settings_while_a_restarted_process_has_failed() -> None:
-    core = serving()
-    core.renew(at(2), [G, S])
-    core.ended(at(3), G, 0)
-    assert spawned(core, 2_000) == [G]
-    core.ended(at(2_001), G, EXIT_REFUSED)
-    core.ended(at(2_002), R, -signal.SIGKILL)
-    assert spawned(core, 4_000) == [R]
-    assert core.ready(at(4_001), R) == []
-    assert core.renewals == [S]
-    assert core.renew(at(5_000), [S, G]) == []
-    assert spawned(core, 5_000) == [G], "the failed process tries the corrected settings first"
-    assert core.ready(at(5_001), G) == [Terminate(S)]
-
-
-def test_a_process_that_had_failed_before_the_change_holds_no_restart_back() -> None:
-    core = serving()
-    core.ended(at(2), S, EXIT_REFUSED)
-    core.renew(at(3), [S, G])
-    assert spawned(core, 3) == [S]
-    assert core.ended(at(4), S, EXIT_REFUSED) == [Refused(S, EXIT_REFUSED), Terminate(G)]
-
-
-def test_a_gateway_that_is_not_ready_gets_its_new_settings_first() -> None:
-    core = serving()
-    core.ended(at(2), G, -signal.SIGKILL)
-    assert spawned(core, 2_000) == [G]
-    assert core.renew(at(2_001), [S, G]) == [Terminate(G)]
-    assert core.renewals == [S]
-
-
-def test_a_host_waits_for_its_turn_to_restart_processes() -> None:
-    core = serving()
-    assert core.renew(at(2), [S, G], 30_000) == []
-    assert core.next_wake() == 30_002
-    assert core.wake(at(30_001)) == []
-    assert core.wake(at(30_002)) == [Terminate(S)]
-    assert core.next_wake() == 30_002 + limits.DRAIN_MS_MAX
-
-
 def test_a_process_that_ends_for_its_restart_does_not_count_as_ready() -> None:
     core = serving()
-    core.renew(at(2), [S])
-    assert core.renew(at(3), [G]) == []
-    core.ended(at(4), S, 0)
-    assert spawned(core, 2_000) == [S]
-    assert core.ready(at(2_001), S) == [Terminate(G)]
+    assert core.renew(at(2), S) == [Terminate(S)]
+    assert core.conditions()[S] is Condition.STARTING
+    assert core.next_wake() == 2 + limits.DRAIN_MS_MAX
+
+
+def test_a_host_that_can_heal_outlives_its_last_process_and_retries_it_once() -> None:
+    core = started([(G, Role.GATEWAY)])
+    core.ready(at(1), G)
+    core.can_heal = True
+    assert core.ended(at(2), G, EXIT_REFUSED) == [Refused(G, EXIT_REFUSED)]
+    core.retry(at(3), G)
+    assert spawned(core, 3) == [G]
+    assert core.ended(at(4), G, 1) == [GiveUp(G)]
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,111 @@
+"""The hosts of a cluster, as `zmqim apply` sees them on the boards of the routers."""
+
+from __future__ import annotations
+
+import os
+import time
+from contextlib import closing
+from typing import Final, NamedTuple
+
+from zmqim.errors import DeadlinePassed, UsageError
+from zmqim.formats.words import listed
+from zmqim.node.changes.board import Post, View
+from zmqim.node.changes.board_client import BoardClient
+from zmqim.node.changes.process_changes import host_changes, last_changes
+from zmqim.node.changes.rollout_threads import POST_SECONDS
+from zmqim.node.changes.turns import NO_BOARD, change_of, failure_in
+from zmqim.node.cluster import Running
+from zmqim.topology import Topology
+
+CHECK_SECONDS_MAX: Final = 60.0
+"""Maximum time for the check of a change on another host. When reached: nothing is changed."""
+_NEXT_POST_SECONDS: Final = 2 * POST_SECONDS
+"""Time within which a supervisor that runs has posted again."""
+_LOOK_SECONDS: Final = 0.3
+_DOWN: Final = "is down"
+_SILENT: Final = "does not report (it or the routers run zmqim 0.5, or its `zmqim up` hangs)"
+
+
+class OtherHosts(NamedTuple):
+    """The progress of the last change on the other hosts."""
+
+    failures: dict[str, str]
+    """By host: why it has halted the change."""
+    left: list[str]
+    """Words for each host that is not done, the busy host first."""
+    unseen: list[str]
+    """A sentence for each host with work about which the boards know nothing."""
+
+
+def check_all_hosts(running: Running, present: Topology, wanted: Topology) -> list[str]:
+    """Let each host check a change. Raise a ZmqimError with the faults, or return a warning for
+    each host that starts processes without a check."""
+    if len(present.hosts) == 1:
+        return []
+    hosts = [one.name for one in present.hosts if wanted.processes(one.name)]
+    key, keys, began = os.urandom(8).hex(), running.bus_keys(), time.monotonic()
+    with closing(BoardClient()) as client:
+        while True:
+            view = client.post(present, keys, Post(proposals={key: wanted.text}))
+            if view is None:
+                return ["no router answers, so the other hosts have not checked this change"]
+            verdicts = {host: one.verdicts.get(key) for host, one in view.entries.items()}
+            missing = [host for host in hosts if verdicts.get(host) is None]
+            seconds = time.monotonic() - began
+            awaited = [host for host in missing if _may_answer(view, present, host, seconds)]
+            if not awaited:
+                break
+            if seconds > CHECK_SECONDS_MAX:
+                raise DeadlinePassed(
+                    f"Nothing was changed, because the check on {listed(awaited)} has not ended"
+                    f" within {CHECK_SECONDS_MAX:.0f} s.",
+                    hint="A disk, the DNS or the file store may hang. Run `zmqim doctor` there.",
+                )
+            time.sleep(_LOOK_SECONDS)
+    if faults := [f"{host}: {verdicts[host]}" for host in hosts if verdicts.get(host)]:
+        raise UsageError(
+            "\n".join(["Nothing was changed, because not all hosts can follow.", *faults]),
+            hint="Remove the cause on these hosts, and run this command again.",
+        )
+    return [
+        f"{host} {_state_of(view, present, host)}, so it has not checked this change"
+        for host in missing
+        if host != running.host and host_changes(present, wanted, host).starting
+    ]
+
+
+def other_hosts(view: View | None, present: Topology, here: str) -> OtherHosts:
+    """Return how far the hosts besides `here` have followed the topology `present`."""
+    found, change = OtherHosts({}, [], []), change_of(present)
+    if view is None:
+        return OtherHosts({}, [NO_BOARD] if last_changes(present, "").starting else [], [])
+    has_rest = any(one.report.left for one in view.entries.values())
+    for host in [one.name for one in present.hosts if one.name != here]:
+        entry = view.entries.get(host)
+        if entry and entry.is_fresh and entry.report.version < present.version:
+            if last_changes(present, host).starting:
+                found.left.append(f"{host} has not taken the change yet; see its `zmqim up`")
+        elif entry and has_rest and (why := failure_in(entry, change)):
+            found.failures[host] = why
+        elif entry and entry.is_fresh:
+            if names := ", ".join(entry.report.left):
+                words = f"{host} {entry.report.waits or f'starts {names}'}"
+                found.left.insert(0 if entry.report.is_busy else len(found.left), words)
+        elif names := ", ".join(last_changes(present, host).starting):
+            found.unseen.append(
+                f"{host} {_state_of(view, present, host)}. It gives {names} the new settings by"
+                " itself. Run `zmqim status` there later."
+            )
+    return found
+
+
+def _may_answer(view: View, topology: Topology, host: str, seconds: float) -> bool:
+    """Return True if the verdict of a host can still come, `seconds` after the proposal."""
+    entry = view.entries.get(host)
+    if _state_of(view, topology, host) == _DOWN:  # Its supervisor can run without a process.
+        return entry is not None and entry.age_ms < _NEXT_POST_SECONDS * 1_000
+    return seconds < _NEXT_POST_SECONDS or (entry is not None and entry.is_fresh)
+
+
+def _state_of(view: View, topology: Topology, host: str) -> str:
+    return _SILENT if any(one.name in view.alive for one in topology.processes(host)) else _DOWN

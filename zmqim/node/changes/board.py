@@ -1,0 +1,149 @@
+"""The board on which the hosts tell each other how a change goes. Routers keep it in memory.
+
+A supervisor has no port, and a host may have only gateways, which take no questions. So each
+supervisor posts its report to some routers, and gets the reports of the other hosts in return.
+`zmqim apply` reads the same board, and posts a proposal there for all hosts to check.
+
+The structs are a wire format in JSON: add fields only with a default.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+import msgspec
+
+from zmqim.topology.values import Process, Topology
+
+QUESTION: Final = "rollout"
+BOARDS_MAX: Final = 3
+"""Maximum number of routers per cluster to which the hosts post. When reached: the further routers
+get no posts."""
+PROPOSALS_MAX: Final = 4
+"""Maximum number of proposals per board. When reached: the board forgets the oldest."""
+FRESH_MS: Final = 15_000
+"""Age from which the author of a report or a proposal counts as silent."""
+
+
+class HostReport(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The progress of one host."""
+
+    host: str
+    version: int
+    change: str
+    """Names the last `zmqim apply`. The cluster also makes versions that change no setting."""
+    left: tuple[str, ...] = ()
+    """The processes that do not serve with their new settings yet."""
+    wants_turn: bool = False
+    is_busy: bool = False
+    """True if the host claims the turn, or still watches a process with new settings."""
+    failure: str = ""
+    waits: str = ""
+    """The reason why other hosts hold this host back."""
+
+
+class Post(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A question to the board. A supervisor sends a report, and a command may send a proposal."""
+
+    report: HostReport | None = None
+    stamp: int = 0
+    """Grows with each post of a host, until its machine restarts."""
+    verdicts: dict[str, str | None] = {}
+    """By the id of a proposal: its fault on this host, "" for none, or None during the check."""
+    proposals: dict[str, str] = {}
+    """Descriptions of the cluster, each by a random id."""
+
+
+class Entry(msgspec.Struct, frozen=True):
+    """The last post of a host."""
+
+    report: HostReport
+    stamp: int
+    verdicts: dict[str, str | None]
+    age_ms: int = 0
+
+    @property
+    def is_fresh(self) -> bool:
+        return self.age_ms < FRESH_MS
+
+    def older_by(self, ms: int) -> Entry:
+        """Return this entry as it is `ms` later."""
+        return Entry(self.report, self.stamp, self.verdicts, self.age_ms + ms)
+
+
+class View(msgspec.Struct, frozen=True):
+    """The answer of a board."""
+
+    entries: dict[str, Entry]
+    alive: frozenset[str]
+    """The live processes of the cluster."""
+    proposals: dict[str, str] = {}
+    """The present proposals. A text is empty if the asker does not need it."""
+    description: str = ""
+    """A newer description for a host with a failure, which may have no process to learn it."""
+
+
+class Board:
+    """The board of one router."""
+
+    def __init__(self) -> None:
+        self._entries: dict[str, tuple[int, Entry]] = {}
+        self._proposals: dict[str, tuple[int, str]] = {}
+
+    def answer(
+        self, now: int, text: str, topology: Topology, alive: Sequence[str]
+    ) -> dict[str, object]:
+        """Do the same as `take`, in the form of the bus."""
+        try:
+            post = msgspec.json.decode(text, type=Post)
+        except msgspec.MsgspecError as error:
+            return {"error": f"Invalid post: {error}."}
+        return msgspec.structs.asdict(self.take(now, post, topology, alive))
+
+    def take(self, now: int, post: Post, topology: Topology, alive: Sequence[str]) -> View:
+        """Keep a post, and return the board with this post."""
+        report, hosts = post.report, {one.name for one in topology.hosts}
+        if report is not None:
+            self._entries[report.host] = now, Entry(report, post.stamp, post.verdicts)
+        self._entries = {host: one for host, one in self._entries.items() if host in hosts}
+        self._proposals |= {key: (now, text) for key, text in post.proposals.items()}
+        newest = list(self._proposals.items())[-PROPOSALS_MAX:]
+        self._proposals = {key: (at, text) for key, (at, text) in newest if now - at < FRESH_MS}
+        is_behind = report is not None and report.failure and report.version < topology.version
+        return View(
+            {host: entry.older_by(now - at) for host, (at, entry) in self._entries.items()},
+            frozenset(alive),
+            {
+                key: "" if report is None or key in post.verdicts else text
+                for key, (_, text) in self._proposals.items()
+            },
+            topology.text if is_behind else "",
+        )
+
+
+def board_routers(topology: Topology) -> list[Process]:
+    """Return the routers whose boards count. Each is on another host, as far as possible."""
+    firsts = {one.host: one for one in reversed(topology.routers)}
+    return sorted(topology.routers, key=lambda one: one is not firsts[one.host])[:BOARDS_MAX]
+
+
+def merged(views: Sequence[View]) -> View:
+    """Return one view with the newest facts of several boards."""
+    return View(
+        newest_entries(entry for view in views for entry in view.entries.values()),
+        frozenset(name for view in views for name in view.alive),
+        {key: text for view in views for key, text in view.proposals.items()},
+        next((view.description for view in views if view.description), ""),
+    )
+
+
+def newest_entries(entries: Iterable[Entry]) -> dict[str, Entry]:
+    """Return the newest entry of each host. Ages are too coarse for two posts in a row."""
+    found: dict[str, Entry] = {}
+    for entry in entries:
+        other = found.get(entry.report.host, entry)
+        is_close = abs(entry.age_ms - other.age_ms) < FRESH_MS
+        if entry.stamp >= other.stamp if is_close else entry.age_ms < other.age_ms:
+            found[entry.report.host] = entry
+    return found

@@ -1,0 +1,275 @@
+"""Decide when the processes of one host restart with changed settings. This is a pure core.
+
+The supervisor calls `look` after each event, and performs the effects. The rules:
+
+- **Check first.** No process restarts before this host has passed the checks of a start. The host
+  repeats the check when it gets its turn (`zmqim.node.changes.turns`), and while the check fails.
+- **One after the other.** A process that serves stops only in the host's turn, and only while the
+  other processes of the host are ready. A process that does not serve needs no turn, so a corrected
+  topology always reaches a failed process.
+- **Trial.** A process with new settings is on trial. The host stays busy until the process has
+  served for SETTLE_MS. If the process fails, keeps crashing or never becomes ready, the host
+  reports a failure, and no further process stops on any host.
+- **Retry.** A gateway or router that failed its trial starts again every RETRY_MS. So the change
+  goes on when the cause is gone. A failed storage stays down, because its data may need a repair.
+- **Replicas.** With three replicas, no storage restarts while another storage is down. Meanwhile
+  the other processes and hosts go on.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final, NamedTuple
+
+from zmqim.bus.messages import Role
+from zmqim.ids import NodeName
+from zmqim.node.changes.board import HostReport
+from zmqim.node.changes.process_changes import host_changes
+from zmqim.node.changes.turns import Turns, change_of
+from zmqim.node.supervising.supervision import REPLICAS_TO_GO_ON, STEADY_MS, Condition
+from zmqim.topology.values import Topology
+
+LOOK_AGAIN_MS: Final = 1_000
+"""Interval at which the supervisor calls `look` during a change, also without an event."""
+SETTLE_MS: Final = 10_000
+"""Time for which a process must serve before the next host begins. Meanwhile its clients return,
+or its replicas catch up."""
+RETRY_MS: Final = 5_000
+"""Pause before a host repeats a failed check, or starts a process that failed its trial."""
+START_MS_MAX: Final = 300_000
+"""Maximum time until a process is ready with new settings. When reached: its host reports a failure
+until the process is ready."""
+FAILURE_CHARACTERS_MAX: Final = 2_000
+"""Maximum length of a failure that a host tells the others. When reached: the text is cut."""
+
+
+class Check(NamedTuple):
+    """Check whether these processes could start, and call `Rollout.checked` with this effect."""
+
+    topology: Topology
+    names: tuple[NodeName, ...]
+
+
+class Restart(NamedTuple):
+    """Restart this process. A retry is a single start of a process that failed its trial."""
+
+    name: NodeName
+    is_retry: bool = False
+
+
+class FindDownStorages(NamedTuple):
+    """Ask this storage which storages are down, and call `Rollout.storages_found`."""
+
+    name: NodeName
+
+
+Effect = Check | Restart | FindDownStorages
+
+
+class Child(NamedTuple):
+    """A process, as the supervisor knows it."""
+
+    role: Role
+    condition: Condition
+    fault: str = ""
+    """The reason, if the process has failed or keeps crashing."""
+
+
+Children = Mapping[NodeName, Child]
+
+
+@dataclass(slots=True)
+class _Trial:
+    since: int
+    """Time at which `is_ready` got its value."""
+    is_ready: bool = False
+    failure: str = ""
+    retry_at: int | None = None
+    is_resumed: bool = False
+    """True if the change is older than this supervisor, so a failure may have any cause."""
+
+
+class Rollout:
+    """The restarts that changed topologies ask of one host."""
+
+    def __init__(self, topology: Topology, host: str) -> None:
+        self.turns = Turns(topology, host)
+        self.pending: list[NodeName] = []
+        """The processes that still have to restart."""
+        self.awaited: Sequence[NodeName] = ()
+        """The storages that are down, and for which a restart waits."""
+        self._topology = topology
+        self._host = host
+        self._trials: dict[NodeName, _Trial] = {}
+        self._excused: set[NodeName] = set()
+        """The processes that get no trial, because they leave or had failed before the change."""
+        self._check: Check | None = None
+        """The check that runs now."""
+        self._check_at: int | None = 0
+        """Time of the next check, or None if the last check has passed."""
+        self._fault = ""
+        self._wants_turn = self._has_turn = False
+        self._storages_at = 0
+        """Time from which the storages of this host may be asked or restarted."""
+
+    @property
+    def is_active(self) -> bool:
+        """True if `look` has work that depends on the time."""
+        return bool(self.pending or self._trials)
+
+    @property
+    def can_heal(self) -> bool:
+        """True if a retry or a corrected topology may bring failed processes back."""
+        return bool(self.pending) or any(not one.is_resumed for one in self._trials.values())
+
+    @property
+    def failure(self) -> str:
+        """The reason why this host halts the change, or an empty string."""
+        failures = (one.failure for one in self._trials.values() if one.failure)
+        return (self._fault or next(failures, ""))[:FAILURE_CHARACTERS_MAX]
+
+    def has_failed(self, name: NodeName) -> bool:
+        """Return True if this process has failed its trial, and was not ready since."""
+        return name in self._trials and bool(self._trials[name].failure)
+
+    def report(self, now: int) -> HostReport:
+        """Return the report for the other hosts and for `zmqim apply`."""
+        unready = [name for name, one in self._trials.items() if not one.is_ready]
+        is_settling = any(now < one.since + SETTLE_MS for one in self._trials.values())
+        waits = self.turns.obstacle(now) if self._wants_turn else ""
+        if self.awaited and not self._wants_turn:
+            waits = f"restarts no storage until these are back: {', '.join(self.awaited)}"
+        return HostReport(
+            self._host,
+            self._topology.version,
+            self.turns.change,
+            left=tuple(dict.fromkeys([*unready, *self.pending])),
+            wants_turn=self._wants_turn,
+            is_busy=self.turns.is_claimed or is_settling or bool(unready),
+            failure=self.failure,
+            waits=waits,
+        )
+
+    def resume(self, now: int, names: Sequence[NodeName]) -> None:
+        """Put the processes of the last change on trial when `zmqim up` starts. Otherwise the
+        restart of a failed host would end the halt."""
+        self._trials = {name: _Trial(now, is_resumed=True) for name in names}
+
+    def follow(self, now: int, topology: Topology, children: Children) -> None:
+        """Take a newer topology. The supervisor itself starts new processes and stops old ones."""
+        changes = host_changes(self._topology, topology, self._host)
+        leaving = {one.name for one in topology.storages if one.is_leaving}
+        is_new = change_of(topology) != self.turns.change
+        self._topology = topology
+        self.turns.follow(now, topology)
+        self._trials = {
+            name: _Trial(now) if name in changes.restarted and not trial.is_ready else trial
+            for name, trial in self._trials.items()
+            if name not in (*leaving, *changes.stopped) and not (is_new and trial.is_resumed)
+        }
+        failed = {name for name, child in children.items() if child.fault}
+        touched = {*self._trials, *self.pending} - self._excused
+        self._excused = leaving | (failed - touched)
+        self._trials |= {one.name: _Trial(now) for one in changes.started}
+        names = dict.fromkeys([*self.pending, *changes.restarted])
+        self.pending = [name for name in names if name not in changes.stopped]
+        if is_new:
+            self._fault, self._check_at = "", now
+
+    def checked(self, now: int, check: Check, fault: str) -> None:
+        """Take the result of a check. `fault` is empty if the processes could start."""
+        self._check = None
+        if check.topology is self._topology:
+            self._fault, self._check_at = fault, now + RETRY_MS if fault else None
+
+    def storages_found(self, now: int, name: NodeName, down: Sequence[NodeName]) -> list[Effect]:
+        """Take the answer to `FindDownStorages`, before the next `look`."""
+        has_waited, self.awaited = bool(self.awaited), down
+        if not down and not has_waited:
+            return [self._restart(now, name)]
+        self._storages_at = now + (LOOK_AGAIN_MS if down else SETTLE_MS)
+        if not down:
+            self.turns.count_from(self._storages_at)
+        return []
+
+    def look(self, now: int, children: Children) -> list[Effect]:
+        """Return the effects that are due."""
+        effects = self._judge_trials(now, children)
+        storages = [name for name in self.pending if self._has_replicas(children[name])]
+        if not storages:
+            self.awaited = ()
+        elif self.awaited and now >= self._storages_at:
+            effects.append(FindDownStorages(storages[0]))
+        held = storages if self.awaited or now < self._storages_at else []
+        name = self._next(children, [one for one in self.pending if one not in held])
+        serves = name is not None and children[name].condition is Condition.READY
+        self._ask_for_turn(now, is_wanted=serves and not self.failure)
+        if not self.pending:
+            self._fault = ""
+        elif self._check_at is not None:
+            if self._check is None and now >= self._check_at:
+                self._check = Check(self._topology, tuple(self.pending))
+                effects.append(self._check)
+        elif name is not None and (not serves or (self._wants_turn and self._has_turn)):
+            effects.append(FindDownStorages(name) if name in storages else self._restart(now, name))
+        return effects
+
+    def _judge_trials(self, now: int, children: Children) -> list[Effect]:
+        effects: list[Effect] = []
+        for name, trial in list(self._trials.items()):
+            child = children[name]
+            if trial.is_ready != (child.condition is Condition.READY):
+                trial.is_ready, trial.since, trial.failure = not trial.is_ready, now, ""
+            if trial.is_ready:
+                if now >= trial.since + STEADY_MS:
+                    del self._trials[name]
+            elif child.fault and name not in self.pending:
+                trial.failure = f"{name} failed: {child.fault}"
+            elif now >= trial.since + START_MS_MAX and not trial.failure:
+                trial.failure = f"{name} is not ready after {START_MS_MAX // 1_000} s."
+            is_down = child.condition is Condition.FAILED and name not in self.pending
+            if not is_down or child.role is Role.STORAGE:
+                trial.retry_at = None
+            elif trial.retry_at is None:
+                trial.retry_at = now + RETRY_MS
+            elif now >= trial.retry_at:
+                trial.retry_at = None
+                effects.append(Restart(name, is_retry=True))
+        return effects
+
+    def _has_replicas(self, child: Child) -> bool:
+        """Return True if a restart of this process takes a replica from a majority."""
+        is_replicated = self._topology.replicas >= REPLICAS_TO_GO_ON
+        return is_replicated and child.role is Role.STORAGE and child.condition is Condition.READY
+
+    def _next(self, children: Children, names: Sequence[NodeName]) -> NodeName | None:
+        """Return the one of `names` that restarts next, or None if all must wait."""
+        for name in names:
+            role, condition, fault = children[name]
+            # A gateway may need the new topology to become ready.
+            needs_it = role is Role.GATEWAY or fault or name in self._trials
+            if condition is not Condition.READY and needs_it:
+                return name
+        settled = (Condition.READY, Condition.FAILED)
+        is_calm = all(child.condition in settled for child in children.values())
+        return names[0] if names and is_calm else None
+
+    def _ask_for_turn(self, now: int, *, is_wanted: bool) -> None:
+        """Take, keep or give up the turn. The host keeps it between two of its restarts."""
+        self._wants_turn = is_wanted
+        is_starting = any(not one.is_ready for one in self._trials.values())
+        had_turn = self._has_turn
+        if is_wanted or (had_turn and is_starting and not self.failure):
+            self._has_turn = self.turns.take(now)
+        else:
+            self._has_turn = False
+            self.turns.give_up()
+        if self._has_turn and not had_turn and self._check_at is None:
+            self._check_at = now  # The last check may be minutes old.
+
+    def _restart(self, now: int, name: NodeName) -> Restart:
+        self.pending.remove(name)
+        if name not in self._excused:
+            self._trials[name] = _Trial(now)
+        return Restart(name)
