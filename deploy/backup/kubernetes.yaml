@@ -1,5 +1,5 @@
-# Runs zmqim-backup every night in each pod of the cluster `shop`. Put in your cluster's name, and
-# list each of its pods twice: in the Role, and as a container. docs/operate/backup.md has the rest.
+# Runs zmqim-backup every night in each pod of the cluster `shop`. Put in your cluster's name, its
+# pods in the Role, and their number in `completions`. docs/operate/backup.md has the rest.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -32,7 +32,11 @@ spec:
   concurrencyPolicy: Forbid
   jobTemplate:
     spec:
-      backoffLimit: 1
+      # One pod after the other. A failed backup does not hold back the next pod.
+      completionMode: Indexed
+      completions: 3
+      parallelism: 1
+      backoffLimitPerIndex: 1
       activeDeadlineSeconds: 82800
       template:
         spec:
@@ -42,18 +46,13 @@ spec:
             runAsNonRoot: true
             runAsUser: 10001
             seccompProfile: {type: RuntimeDefault}
-          # A backup needs the control sockets of its pod. The pod's /tmp is on the disk of the node.
+          # A backup needs the control sockets of its pod. `zmqim render --backup-gb` adds /backup.
           containers:
-            - &kubectl
-              name: shop-0
+            - name: kubectl
               image: registry.k8s.io/kubectl:v1.34.0
-              command: [kubectl, exec, shop-0, --, zmqim-backup, /srv/zmqim-data, /tmp/backups]
+              command:
+                [kubectl, exec, shop-$(JOB_COMPLETION_INDEX), --,
+                 zmqim-backup, /srv/zmqim-data, /backup/zmqim]
               securityContext:
                 allowPrivilegeEscalation: false
                 capabilities: {drop: [ALL]}
-            - <<: *kubectl
-              name: shop-1
-              command: [kubectl, exec, shop-1, --, zmqim-backup, /srv/zmqim-data, /tmp/backups]
-            - <<: *kubectl
-              name: shop-2
-              command: [kubectl, exec, shop-2, --, zmqim-backup, /srv/zmqim-data, /tmp/backups]

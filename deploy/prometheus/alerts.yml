@@ -94,6 +94,13 @@ groups:
           summary: "A webhook of {{ $labels.node }} fails"
           description: "`zmqim status` has the answer of the application. Its events wait."
 
+      - alert: ZmqimBackupOld
+        expr: zmqim_backup_age_seconds > 30 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has {{ $labels.step }} no whole backup for {{ $value | humanizeDuration }}"
+          description: "Read the output of its nightly backup, for example with `journalctl -u zmqim-backup`."
+
       - alert: ZmqimProblem
         expr: zmqim_problems > 0
         for: 10m

@@ -5,6 +5,9 @@
 2. For each partition one storage sends its rows.
 3. The segments and uploaded files that the folder does not have yet are copied.
 4. The secrets are written if the operator wants them, and then the manifest.
+
+A backup that does not fit (`zmqim.backup.room`) ends before step 2, or as soon as that shows. If
+only the uploaded files do not fit, the backup goes on without them.
 """
 
 from __future__ import annotations
@@ -42,6 +45,7 @@ from zmqim.backup.folder import (
 )
 from zmqim.backup.locks import Waiting, lock_files, lock_for_backup, lock_storages
 from zmqim.backup.owner import Owner, owner_of_backups
+from zmqim.backup.room import Room
 from zmqim.backup.rows_file import Row, RowsWriter
 from zmqim.backup.secrets.collector import Collected
 from zmqim.backup.secrets.saved import SavedSecrets, write_secrets
@@ -187,6 +191,7 @@ class _Backup:
         self._folder = folder
         self._progress = progress
         self._owner = owner
+        self._room = Room(folder, topology, running.data)
         self._storages = storages_of(running, topology)
         ring = ring_of(topology)
         self._expected = {number for one in self._storages for number in ring.held_by(one)}
@@ -218,6 +223,7 @@ class _Backup:
             while (self._folder / (name + SUFFIX)).exists():
                 name = name_of(moment := moment + timedelta(seconds=1), self._running.host)
             self._remove_unfinished()
+            self._check_room(held)
             rows = {
                 number: self._write_rows(one, number, f"{ROWS}/{name}/{number:04d}.rows")
                 for number, one in held.items()
@@ -333,6 +339,19 @@ class _Backup:
             with disk_errors(self._folder / ROWS / name):
                 remove_rows(self._folder, name)
 
+    def _check_room(self, held: Mapping[int, Held]) -> None:
+        """Raise NoRoom if the new segments do not fit. Only the copy tells the size of the rows."""
+        sizes = []
+        for number, one in held.items():
+            for segment in one.facts["segments"]:
+                place = f"{number:04d}/{segment['name']}"
+                source = self._running.data / one.storage / SEGMENTS_NAME / place
+                with suppress(OSError):  # `_copy` explains a missing segment.
+                    if not (self._folder / SEGMENTS / place).exists():
+                        sizes.append(source.stat().st_size)
+            self._keep_when_due("rows")
+        self._room.check(sum(sizes), len(sizes) + len(held))
+
     def _write_rows(self, held: Held, number: int, name: str) -> StoredFile:
         for left in reversed(range(TRIES_MAX)):
             writer = RowsWriter(self._folder, name)
@@ -416,6 +435,10 @@ class _Backup:
 
     def _copied_some(self, size: int, *, what: str = "files") -> None:
         self._progress(size)
+        self._room.keep_reserve(size)
+        self._keep_when_due(what)
+
+    def _keep_when_due(self, what: str) -> None:
         if time.monotonic() - self._kept_at > KEEP_SECONDS:
             self._keep(what)
 

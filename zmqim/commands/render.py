@@ -2,10 +2,12 @@
 
 Usage:
   zmqim render (systemd | compose | kubernetes) TOPOLOGY [--out FOLDER] [--image IMAGE]
+               [--backup-gb N]
 
 Options:
   --out FOLDER   Write the files into this folder. The default is the name of the target.
   --image IMAGE  The image for containers [default: zmqim:latest].
+  --backup-gb N  kubernetes: give each pod a volume of N GB for its backups, at /backup.
   -h --help      Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The files have no secrets. Each
@@ -16,11 +18,12 @@ docs/operate/deploy.md says how to install the files, and how to change and upgr
 
 from __future__ import annotations
 
+import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from zmqim.errors import EXIT_OK
+from zmqim.errors import EXIT_OK, UsageError
 from zmqim.meta.zone_warnings import quick_zone_warnings
 from zmqim.node.folders import write_error
 from zmqim.render.compose import files_for_compose
@@ -38,7 +41,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     """Write the files, and print their names and what the operator should know."""
     (target,) = (one for one in TARGETS if arguments[one])
     topology = load(find(arguments["TOPOLOGY"]), key_needed=False)
-    found = _files(target, topology, arguments["--image"])
+    found = _files(target, topology, arguments["--image"], _backup_gb(arguments))
     folder = Path(arguments["--out"] or target)
     for name, text in found.items():
         _write(folder / name, text)
@@ -65,14 +68,25 @@ def run(arguments: Mapping[str, Any]) -> int:
     return EXIT_OK
 
 
-def _files(target: str, topology: Topology, image: str) -> dict[str, str]:
+def _backup_gb(arguments: Mapping[str, Any]) -> int:
+    given = arguments["--backup-gb"]
+    if given is None:
+        return 0
+    if not arguments["kubernetes"]:
+        raise UsageError("--backup-gb works only with `zmqim render kubernetes`.")
+    if not re.fullmatch("[1-9][0-9]{0,5}", given):
+        raise UsageError(f"--backup-gb {given!r} is no number from 1 to 999,999.")
+    return int(given)
+
+
+def _files(target: str, topology: Topology, image: str, backup_gb: int) -> dict[str, str]:
     match target:
         case "systemd":
             return files_for_systemd(topology)
         case "compose":
             return files_for_compose(topology, image)
         case _:
-            return files_for_kubernetes(topology, image)
+            return files_for_kubernetes(topology, image, backup_gb)
 
 
 def _write(path: Path, text: str) -> None:

@@ -7,7 +7,8 @@
                            <process>.toml (a newer topology that the process has learned),
                            addresses/ (the last addresses of host names),
                            clock.json and clock.confirmed (`zmqim.system.wall_clock`),
-                           follow.lock (`zmqim.backup.locks`), backup_mounts.json
+                           follow.lock (`zmqim.backup.locks`), backup_mounts.json,
+                           backup.made and backup.sent (`zmqim.node.backup_marks`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.

@@ -20,6 +20,7 @@ from zmqim.render.rollout import rollout_script
 from zmqim.topology import Listener, Topology
 
 DATA = "/srv/zmqim-data"
+BACKUP = "/backup"
 TOPOLOGY = "/etc/zmqim-topology"
 USER = 10_001
 """The user of the image."""
@@ -56,7 +57,7 @@ _SIDES = (
 )
 
 
-def files_for_kubernetes(given: Topology, image: str) -> dict[str, str]:
+def files_for_kubernetes(given: Topology, image: str, backup_gb: int = 0) -> dict[str, str]:
     """Return the manifests, the script for updates, and the topology with pods as hosts."""
     topology = pod_topology(given)
     name = cluster_name(given)
@@ -65,7 +66,7 @@ def files_for_kubernetes(given: Topology, image: str) -> dict[str, str]:
         _bus_service(name),
         *[one for side in _SIDES for one in _services(name, topology, side)],
         _disruption_budget(name),
-        _stateful_set(name, topology, image),
+        _stateful_set(name, topology, image, backup_gb),
     ]
     return {
         "zmqim.yaml": HEAD + "---\n".join(parts),
@@ -155,7 +156,7 @@ spec:
 """
 
 
-def _stateful_set(name: str, topology: Topology, image: str) -> str:
+def _stateful_set(name: str, topology: Topology, image: str, backup_gb: int) -> str:
     needs = [needs_of(topology, host.name) for host in topology.hosts]
     memory_mb = max(one.memory_mb for one in needs)
     low_ports = any(one.has_low_ports for one in needs)
@@ -227,6 +228,7 @@ spec:
             - {{name: topology, mountPath: {TOPOLOGY}}}
             # `zmqim segment` reads a stopped storage through temporary copies.
             - {{name: tmp, mountPath: /tmp}}
+{_backup_mount() if backup_gb else ""}\
 {_file_mounts(topology)}\
 {_upload_mount(topology)}\
       volumes:
@@ -234,6 +236,7 @@ spec:
           configMap: {{name: {name}-topology}}
         - name: tmp
           emptyDir: {{}}
+{_backup_volume(backup_gb) if backup_gb else ""}\
 {_file_volumes(name, topology)}\
 {_upload_volume(name) if upload_folders(topology) else ""}\
   volumeClaimTemplates:
@@ -281,6 +284,24 @@ def _readiness(topology: Topology) -> str:
             periodSeconds: 10
             timeoutSeconds: 20
             failureThreshold: 2
+"""
+
+
+def _backup_mount() -> str:
+    return f"            - {{name: backup, mountPath: {BACKUP}}}\n"
+
+
+def _backup_volume(gigabytes: int) -> str:
+    # Kubernetes refuses a further entry in `volumeClaimTemplates` of an existing StatefulSet.
+    return f"""\
+        # Holds backups on their way to restic. This volume ends with its pod.
+        - name: backup
+          ephemeral:
+            volumeClaimTemplate:
+              spec:
+                accessModes: [ReadWriteOnce]
+                resources:
+                  requests: {{storage: {gigabytes}Gi}}
 """
 
 

@@ -239,6 +239,8 @@ HELP: Final = {
     # Hosts: `zmqim up` knows these.
     "disk_sync_median_seconds": "Median time of the storage's writes in the last 20 s, as its "
     "heartbeats tell it. 0 after too few writes.",
+    "backup_age_seconds": "Time since this host has made a whole backup, or has sent one to restic."
+    " Without a success it counts from the first try.",
     "partitions_underreplicated": "Partitions led on this host with fewer complete copies than "
     "`replicas` in the topology.",
     "problems": "Problems that `zmqim status` shows on this host.",

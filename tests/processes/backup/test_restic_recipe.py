@@ -8,7 +8,9 @@ import re
 import shutil
 import subprocess
 import sys
+from hashlib import sha256
 from pathlib import Path
+from random import Random
 
 import pytest
 import yaml
@@ -17,7 +19,10 @@ from helpers.real.log_archive import backup, following, moment, wait_until
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import ROOT
 
-from zmqim.render.kubernetes import DATA, files_for_kubernetes
+from zmqim.cli import main
+from zmqim.node.backup_marks import backup_ages
+from zmqim.node.folders import DataFolder
+from zmqim.render.kubernetes import BACKUP, DATA, files_for_kubernetes
 from zmqim.render.systemd import PROGRAM
 from zmqim.topology import read, shipped
 
@@ -141,7 +146,7 @@ def test_the_copy_is_whole_although_follow_writes_meanwhile(host, tmp_path):
 @pytest.mark.needs_restic
 def test_the_command_of_the_cron_job_waits_while_another_host_uses_the_repository(host):
     words = CONTAINERS[0]["command"][4:]
-    places = {DATA: str(host.cluster.data), "/tmp/backups": str(host.folder)}
+    places = {DATA: str(host.cluster.data), f"{BACKUP}/zmqim": str(host.folder)}
     host.before("sleep", "*", "set -- 0")
     other = ["restic", "backup", "--quiet", "--stdin", "--host", "other"]
     with subprocess.Popen(other, env=host.environment, stdin=subprocess.PIPE) as holder:
@@ -161,6 +166,10 @@ def test_the_command_of_the_cron_job_waits_while_another_host_uses_the_repositor
 def test_a_missing_repository_or_cluster_fails_the_recipe(host, tmp_path):
     gone = host.environment | {"RESTIC_REPOSITORY": str(tmp_path / "mount")}
     assert "Is there a repository" in host.run(*host.command, code=1, environment=gone)
+    os.utime(host.cluster.data / "run/backup.sent", (0, 0))
+    host.run(*host.command, code=1, environment=gone)
+    ages = backup_ages(DataFolder(host.cluster.data))
+    assert ages["made"] < 3_600 < ages["sent"]
     host.run("zmqim-backup", str(tmp_path / "data"), str(host.folder), code=3)
     assert list(tmp_path.iterdir()) == []
     assert not (host.folder / ".restic/copy").exists()
@@ -193,14 +202,45 @@ def test_a_second_run_keeps_the_snapshot_of_its_day_and_a_failed_one_adds_none(h
     assert host.snapshots() == count + 2
 
 
+@pytest.mark.needs_restic
+def test_keep_days_ends_the_snapshots_of_an_earlier_folder_and_no_foreign_ones(host, tmp_path):
+    ours, foreign = tmp_path / "small disk/.restic/copy", tmp_path / "foreign"
+    for folder in (ours, foreign):
+        folder.mkdir(parents=True)
+        (folder / "kept").write_bytes(Random(1).randbytes(1_000_000))
+        (folder / "own").write_text(folder.name)
+        host.run("restic", "backup", "--time", "2020-01-01 04:00:00", str(folder))
+    host.run(*host.command)
+    paths = {one["paths"][0] for one in json.loads(host.run("restic", "snapshots", "--json"))}
+    assert paths & {str(ours), str(foreign)} == {str(foreign)}
+    blobs = host.run("restic", "list", "blobs")
+    assert [sha256(text).hexdigest() in blobs for text in (b"copy", b"foreign")] == [False, True]
+    assert backup_ages(DataFolder(host.cluster.data))["sent"] < 3_600
+
+
 def test_the_cron_job_may_enter_exactly_the_pods_of_a_rendered_cluster():
     text = shipped("three-hosts.toml").read_text().replace('"three-hosts"', '"shop"')
     files = files_for_kubernetes(read(text, "shop", key_needed=False), "zmqim")
     pods = [host.name for host in read(files["topology.toml"], "pods", key_needed=False).hosts]
     assert MANIFESTS["Role"]["rules"][0]["resourceNames"] == pods
-    assert [one["command"] for one in CONTAINERS] == [
-        ["kubectl", "exec", pod, "--", "zmqim-backup", DATA, "/tmp/backups"] for pod in pods
-    ]
+    job = MANIFESTS["CronJob"]["spec"]["jobTemplate"]["spec"]
+    assert (job["completions"], job["parallelism"]) == (len(pods), 1)
+    [container] = CONTAINERS
+    assert container["command"][:4] == ["kubectl", "exec", "shop-$(JOB_COMPLETION_INDEX)", "--"]
+
+
+@pytest.mark.needs_schemas
+def test_pods_get_a_volume_for_backups_without_a_change_that_kubernetes_refuses(tmp_path):
+    from kubernetes_validate import validate
+
+    words = ["render", "kubernetes", "three-hosts", "--out", str(tmp_path), "--backup-gb"]
+    assert [main([*words, size]) for size in ("0", "9x", "50")] == [2, 2, 0]
+    *_, pods = yaml.safe_load_all((tmp_path / "zmqim.yaml").read_text())
+    validate(pods, "1.34", strict=True)
+    pod = pods["spec"]["template"]["spec"]
+    assert {"name": "backup", "mountPath": BACKUP} in pod["containers"][0]["volumeMounts"]
+    assert "50Gi" in str(pod["volumes"])
+    assert len(pods["spec"]["volumeClaimTemplates"]) == 1
 
 
 @pytest.mark.needs_schemas

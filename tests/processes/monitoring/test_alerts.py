@@ -14,6 +14,7 @@ import re
 import signal
 import socket
 import subprocess
+import time
 from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 
@@ -33,9 +34,11 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from tools.ports import free_port
 from zmqim.errors import NotRunning
+from zmqim.node.backup_marks import mark_backup
 from zmqim.node.cluster import running_cluster
+from zmqim.node.folders import DataFolder
 from zmqim.node.status.summary import merged
-from zmqim.node.supervising.metrics_port import _Host, metrics_of_host
+from zmqim.node.supervising.metrics_port import _Backups, _Host, metrics_of_host
 from zmqim.telemetry.names import HELP
 from zmqim.topology import parse
 
@@ -154,6 +157,19 @@ def test_a_slow_disk_fires_its_alert_while_the_storage_gives_no_metrics(tmp_path
     found = merged(topology, "", {"processes": {}}, answers, {}) | {"details": answers}
     reading = _reading_of(_Host(found, {}).collect())
     assert "ZmqimDiskSlow" in firing(tmp_path, reading, reading)
+
+
+@pytest.mark.parametrize(("hours", "alerts"), [(25, set()), (31, {"ZmqimBackupOld"})])
+def test_a_missed_night_fires_the_alert_for_backups(
+    tmp_path: Path, hours: int, alerts: set[str]
+) -> None:
+    data, then = DataFolder(tmp_path), time.time() - hours * 3_600
+    data.create()
+    mark_backup(data, is_whole=True)
+    os.utime(data.run / "backup.made", (then, then))
+    mark_backup(data, is_whole=False)
+    reading = _reading_of(_Backups(data).collect())
+    assert firing(tmp_path, reading, reading) == alerts
 
 
 @pytest.fixture

@@ -17,6 +17,7 @@ from pathlib import Path
 
 from zmqim.backup.files.copies import copy_path, mark_path
 from zmqim.backup.owner import Owner
+from zmqim.backup.room import NoRoom, Room
 from zmqim.errors import DeadlinePassed, NotRunning, UsageError
 from zmqim.files.errors import ObjectMissing, StoreError
 from zmqim.files.objects import Expected, Reading, Say, file_id_of
@@ -77,7 +78,8 @@ class Copier:
 
     def copy(self, objects: Iterable[Expected]) -> CopiedFiles:
         """Copy the objects that the folder lacks. Only a fault of the folder raises an error,
-        because messages need their backup also while the store is down."""
+        because messages need their backup also while the store is down, or the objects do not
+        fit."""
         wanted = []
         for one in objects:
             if copy_path(self._folder, one.key).exists():
@@ -89,7 +91,7 @@ class Copier:
                 asyncio.run(self._copy_all(wanted))
             if self._absent:
                 self._explain_absent()
-        except (StoreError, UsageError, NotRunning, DeadlinePassed) as error:
+        except (StoreError, UsageError, NotRunning, DeadlinePassed, NoRoom) as error:
             self._result.fault = error.what
         return self._result
 
@@ -99,19 +101,21 @@ class Copier:
             raise UsageError(
                 "The topology no longer has [files]. Put it back, or delete their messages."
             )
+        room = Room(self._folder, topology, self._running.data)
+        room.check(sum(one.size for one in wanted), len(wanted))
         async with open_store(topology, self._running.data, self._say) as store:
-            await for_each(wanted, partial(self._copy, store))
+            await for_each(wanted, partial(self._copy, store, room))
 
-    async def _copy(self, store: FileStore, expected: Expected) -> None:
+    async def _copy(self, store: FileStore, room: Room, expected: Expected) -> None:
         with suppress(ObjectMissing):
             async with store.open(expected.key) as reading:
-                if await self._write(reading, expected):
+                if await self._write(reading, room, expected):
                     self._result.copied += expected.is_original
                     self._result.bytes += expected.size
                     return
         self._absent.add(file_id_of(expected.key))
 
-    async def _write(self, reading: Reading, expected: Expected) -> bool:
+    async def _write(self, reading: Reading, room: Room, expected: Expected) -> bool:
         """Write a durable copy. Return False if the store has other bytes than expected."""
         path, sha256 = copy_path(self._folder, expected.key), hashlib.sha256()
         # Another host may copy the same object into the same folder.
@@ -123,6 +127,7 @@ class Copier:
                 with beside.open("xb") as file:
                     async for chunk in reading.chunks:
                         sha256.update(chunk)
+                        room.keep_reserve(len(chunk))
                         file.write(chunk)
                         self._progress(len(chunk))
                     file.flush()

@@ -48,6 +48,7 @@ from zmqim.backup.log.log_file import (
     write_until,
 )
 from zmqim.backup.owner import owner_of_backups
+from zmqim.backup.room import Room
 from zmqim.backup.share_lock import share_lock
 from zmqim.errors import (
     AlreadyRunning,
@@ -171,6 +172,7 @@ class Follower:
         self._logs_lock = lock_logs(self._running.folder)
         topology = self._running.topology()
         self._storages = storages_of(self._running, topology)
+        self._room = Room(self._folder, topology, self._running.data)
         self._partition_count = topology.partitions
         self._birth = birth_of(self._running, self._storages)
         self._confirmed = ConfirmedTimes(self._running)
@@ -336,6 +338,8 @@ class Follower:
     def _write(self, partition: int, entries: list[bytes], last: _Position) -> None:
         if not entries:
             return
+        size = sum([len(body) for body in entries])
+        self._room.keep_reserve(size)
         if self._writer is None:
             self._writer = LogWriter(self._new_path())
         self._writer.add(partition, self._read[partition].entry + 1, entries)
@@ -344,7 +348,7 @@ class Follower:
         if self._writer.raw_bytes >= FILE_BYTES_MAX:
             self._end_file()
         # Clients should notice no delay while the follower catches up.
-        time.sleep(sum([len(body) for body in entries]) / ROWS_BYTES_PER_SECOND)
+        time.sleep(size / ROWS_BYTES_PER_SECOND)
 
     def _leave_out(self, partition: int, entry: _Position) -> None:
         """Continue after `entry`, because it does not follow the archived entries. The archive then

@@ -23,6 +23,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.registry import Collector
 
 from zmqim.errors import ZmqimError
+from zmqim.node.backup_marks import backup_ages
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
@@ -102,6 +103,7 @@ def metrics_of_host(cluster: Running) -> bytes:
         texts = dict(zip(names, together.map(partial(_text_of, cluster), names), strict=True))
     registry = CollectorRegistry()
     registry.register(_Host(found, texts))
+    registry.register(_Backups(cluster.folder))
     return generate_latest(registry)
 
 
@@ -110,6 +112,18 @@ def _text_of(cluster: Running, name: str) -> str:
         return str(ask(cluster.folder.run, name, "metrics")["text"])
     except ZmqimError:
         return ""  # The process has just ended. `process_up` says so.
+
+
+class _Backups(Collector):
+    def __init__(self, data: DataFolder) -> None:
+        self._data = data
+
+    def collect(self) -> Iterable[Metric]:
+        name = "backup_age_seconds"
+        ages = GaugeMetricFamily(f"zmqim_{name}", HELP[name], labels=("step",))
+        for step, seconds in backup_ages(self._data).items():
+            ages.add_metric((step,), seconds)
+        yield ages
 
 
 class _Host(Collector):

@@ -27,6 +27,7 @@ from zmqim.commands.parts.backup.choice import (
 )
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.formats.words import amount
+from zmqim.node.backup_marks import mark_backup
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.system.paths import absolute_path
 from zmqim.topology import Storage
@@ -48,6 +49,13 @@ def run_create(arguments: Mapping[str, Any]) -> int:
     folder = absolute_path(arguments["DIR"])
     os.umask(0o077)  # A backup has everybody's messages.
     running = running_cluster(arguments["--data"])
+    mark_backup(running.folder, is_whole=False)
+    code = _create(running, folder, arguments)
+    mark_backup(running.folder, is_whole=code == EXIT_OK)
+    return code
+
+
+def _create(running: Running, folder: Path, arguments: Mapping[str, Any]) -> int:
     check_mount(folder, running.folder, is_forced=arguments["--force"])
     secrets = _collect(running, arguments)
     here = running.topology().processes(running.host)
