@@ -196,9 +196,7 @@ class GatewayCore:
         )
         self._presence = Presence(self._routers, self._wheel)
         self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
-        self._gap_reader = GapReader(
-            self._sessions, self._requests, self._pusher, ring.partitions, self._gap_read
-        )
+        self._gap_reader = GapReader(self._sessions, self._requests, self._pusher, self._gap_read)
         self._deleted_pushes = DeletedPushes(
             self._sessions, self._gap_reader, self._routers, self._pusher, self._wheel
         )

@@ -73,7 +73,8 @@ def make_app(
     )
     if serves_backends:
         app = WithSealedCalls(app, port)
-    app = WithDownloads(app, Caller(backends), PrivateAccess(app, signer, checks_keys=needs_key))
+    access = PrivateAccess(app, signer, checks_keys=needs_key)
+    app = WithDownloads(app, Caller(backends), port, access)
     files = read_pages() if has_pages and serves_backends else {}
     files = files | (read_client() if serves_users else {})
     return WithPages(app, files) if files else app

@@ -32,15 +32,15 @@ def short_entries(monkeypatch):
     monkeypatch.setattr("zmqim.limits.MEMBERS_PER_ENTRY_MAX", 3)
 
 
-async def _begin_in_parts(partitions, key, change):
+async def _begin_in_parts(partitions, change):
     """Send each part of a list as a change of its own."""
     if change.which == model.MEMBERS and change.action == ListAction.SET:
-        await _begin_in_parts(partitions, key, replace(change, action=ListAction.ADD))
-        page = await partitions.members(key, MembersQuery(change.channel_type, change.channel_id))
+        await _begin_in_parts(partitions, replace(change, action=ListAction.ADD))
+        page = await partitions.members(MembersQuery(change.channel_type, change.channel_id))
         others = sorted(set(page.uids) - set(change.uids))
         change = replace(change, action=ListAction.REMOVE, uids=others, flags=None)
     for uids in slices(sorted(change.uids)):
-        await partitions.change(key, replace(change, uids=uids), model.OpenWork)
+        await partitions.write(replace(change, uids=uids))
         if change.action == ListAction.SET:
             change = replace(change, action=ListAction.ADD, flags=None)
     return 0

@@ -8,24 +8,22 @@ order, so that the client reads the history.
 from __future__ import annotations
 
 from collections.abc import Callable
-from contextlib import suppress
 from typing import Final
 
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.bus.messages import DirtyChannel, ItemKind
+from zmqim.bus.messages import DirtyChannel
 from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.encoding import Query, Result, encode
+from zmqim.chat.encoding import Query, Result
 from zmqim.chat.features.gaps.model import GapPage, GapQuery, MessageRun
 from zmqim.chat.queries import MembersQuery
-from zmqim.chat.results import MembersPage, decode_result
-from zmqim.errors import WireError
+from zmqim.chat.results import MembersPage
 from zmqim.gateway.outbound.pusher import Pusher
+from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.plugin import CloseReason
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
-from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 
 _ROUNDING_MS: Final = 2
@@ -59,31 +57,22 @@ class GapReader:
         sessions: Sessions,
         requests: Requests,
         pusher: Pusher,
-        partitions: int,
         on_gap: Callable[[int, int], None],
     ) -> None:
         self.open_queries = 0
         self._sessions = sessions
         self._requests = requests
         self._pusher = pusher
-        self._keys = keys_of_partitions(partitions)
         self._on_gap = on_gap
 
     def ask(self, now: int, partition: int, query: Query, then: OnResult) -> None:
         """Send a query. `then` gets None after a failure."""
         self.open_queries += 1
-        key, deadline_ms = self._keys[partition], limits.READ_DEADLINE_MS
-        self._requests.ask(
-            now, ItemKind.READ, key, encode(query), deadline_ms, self._answered, then
-        )
+        self._requests.send(now, query.at(partition), limits.READ_DEADLINE_MS, self._answered, then)
 
-    def _answered(self, now: int, then: OnResult, code: int, body: bytes) -> None:
+    def _answered(self, now: int, then: OnResult, result: Result | Problem) -> None:
         self.open_queries -= 1
-        result: Result | None = None
-        if code == DONE:
-            with suppress(WireError):
-                result = decode_result(body)
-        then(now, result)
+        then(now, None if isinstance(result, Problem) else result)
 
     def read(self, now: int, partition: int, query: GapQuery, then: OnRest) -> None:
         """Read one page. `then` gets the query for the rest, which is `query` after a failure."""

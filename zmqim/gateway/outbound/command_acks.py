@@ -10,13 +10,13 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim import limits
-from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id, route_key_of_user
+from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id
 from zmqim.chat.codes import MASTER
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import Done
 from zmqim.chat.operations import AcknowledgeCommands, CommandPlace
 from zmqim.gateway.counters import Counters
-from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.partitions.refusals import Problem
+from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.sessions.sessions import Session
 from zmqim.gateway.wheel import Wheel
 from zmqim.wkproto.packets import Recv
@@ -85,19 +85,11 @@ class CommandAcks:
         else:
             del self._gathered[uid]
         self._asked += 1
-        self._requests.ask(
-            now,
-            ItemKind.WRITE,
-            route_key_of_user(uid),
-            encode(AcknowledgeCommands(uid, 0, pushed=places)),
-            limits.SEND_DEADLINE_MS,
-            self._written,
-            len(places),
-            retries_busy=True,
-        )
+        acks = AcknowledgeCommands(uid, 0, pushed=places)
+        self._requests.send(now, acks, limits.SEND_DEADLINE_MS, self._written, len(places), True)
 
-    def _written(self, now: int, count: int, code: int, result: bytes) -> None:
+    def _written(self, now: int, count: int, result: Done | Problem) -> None:
         self._asked -= 1
         self._waiting -= count
-        if code != DONE:
+        if isinstance(result, Problem):
             self._counters.count("command_acks_dropped", count)

@@ -9,9 +9,10 @@ from collections.abc import Sequence
 from typing import Final, Protocol
 
 from zmqim.bus.messages import OutcomeCode
+from zmqim.chat.results import Answers
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.chat.schema.routing import Routed
-from zmqim.gateway.partitions.bundles import Bundler, size_in_bundle
+from zmqim.gateway.partitions.bundles import Bundler, pack, size_in_bundle
 from zmqim.gateway.partitions.refusals import Problem, outcome_of
 from zmqim.gateway.plugin import Answer
 from zmqim.limits import MB
@@ -67,7 +68,9 @@ class Batch:
             alone = alone[:LARGE_AT_ONCE_MAX]
         self._trips += 1
         self._sent = [(left[number], [number]) for number in alone]
-        self._sent += [(self._bundler.pack([left[at] for at in one]), one) for one in bundles]
+        for numbers in bundles:
+            query = pack([left[number] for number in numbers])
+            self._sent.append((left[numbers[0]]._replace(request=query, result=Answers), numbers))
         return [request for request, _ in self._sent]
 
     def take(self, answers: Sequence[Answer | Problem]) -> None:

@@ -6,17 +6,39 @@ show which partitions belong together.
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
-from typing import cast
+from collections.abc import Iterable, Mapping, Sequence
+from typing import TypeVar, cast
 
 from zmqim.chat.features.partition.model import Answers, Bundled, PartQuery, Together, items_in
 from zmqim.chat.schema.routing import Routed
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
+_ItemT = TypeVar("_ItemT")
+
 
 def size_in_bundle(asked: Routed) -> int:
     """Return the number of channels or users in a query, or 0 if no bundle takes the query."""
     return items_in(asked.request) if isinstance(asked.request, Bundled) else 0
+
+
+def in_bundles(items: Iterable[tuple[str, int, _ItemT]]) -> list[list[_ItemT]]:
+    """Return the items of each bundle. Each item comes with its storage and its size."""
+    bundles: list[list[_ItemT]] = []
+    open_bundles: dict[str, tuple[list[_ItemT], int]] = {}
+    for home, size, item in items:
+        bundle, count = open_bundles.get(home, ([], 0))
+        if not bundle or count + size > HEADS_PER_QUERY_MAX:
+            bundle, count = [], 0
+            bundles.append(bundle)
+        bundle.append(item)
+        open_bundles[home] = bundle, count + size
+    return bundles
+
+
+def pack(parts: Sequence[Routed]) -> Together:
+    """Return the query for a bundle. It must go to the partition of the first part."""
+    # Only a query with a `size_in_bundle` gets here.
+    return Together([PartQuery(one.partition, cast(Bundled, one.request)) for one in parts])
 
 
 class Bundler:
@@ -28,23 +50,10 @@ class Bundler:
 
     def group(self, queries: Mapping[int, Routed]) -> list[list[int]]:
         """Return the numbers of the queries in each bundle."""
-        bundles: list[list[int]] = []
-        open_bundles: dict[str, tuple[list[int], int]] = {}
-        for number, one in queries.items():
-            home, size = self.homes.get(one.partition, ""), size_in_bundle(one)
-            bundle, count = open_bundles.get(home, ([], 0))
-            if not bundle or count + size > HEADS_PER_QUERY_MAX:
-                bundle, count = [], 0
-                bundles.append(bundle)
-            bundle.append(number)
-            open_bundles[home] = bundle, count + size
-        return bundles
-
-    def pack(self, parts: Sequence[Routed]) -> Routed:
-        """Return the request for a bundle. It goes to the leader of the first part."""
-        # Only a query with a `size_in_bundle` gets here.
-        query = Together([PartQuery(one.partition, cast(Bundled, one.request)) for one in parts])
-        return parts[0]._replace(request=query, result=Answers)
+        return in_bundles(
+            (self.homes.get(one.partition, ""), size_in_bundle(one), number)
+            for number, one in queries.items()
+        )
 
     def unpack(self, parts: Sequence[Routed], answers: Answers) -> list[bytes]:
         """Return the encoded result of each part, or b"" for a part that needs a retry. The later

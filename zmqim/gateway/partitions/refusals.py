@@ -4,7 +4,7 @@
 |---|---|
 | the request did not reach a rule (`OutcomeCode`) | `not_done` |
 | `Rejected`, with a reason code of WKProto | REFUSALS |
-| a `Decision` with a code | DECISIONS |
+| a `Decision` or another result with a code | DECISIONS |
 
 If nobody knows whether a request was done, its problem has the code ``unknown_outcome``
 (docs/internals/replication.md 8).
@@ -17,8 +17,9 @@ from typing import Any, Final
 from zmqim.bus.messages import STOPPED, OutcomeCode
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import Request
+from zmqim.chat.features.changes.model import Changed
 from zmqim.chat.features.profiles.model import Decision
-from zmqim.chat.features.reports.model import REPORT_DAYS_MAX
+from zmqim.chat.features.reports.model import REPORT_DAYS_MAX, Filed, Found
 from zmqim.chat.operations import AppendEvent, SendMessage
 from zmqim.chat.refusal_codes import CHANGE_UNDER_WAY, code_of_rejected, is_unknown_tag
 from zmqim.chat.refusals import sentence_of
@@ -66,6 +67,7 @@ OTHER: Final = "refused"
 """Code for all other reasons, which only the application of [before_send] uses."""
 
 
+_READ_AGAIN: Final = "read the message again, and send a new edit with a new request_id"
 DECISIONS: Final = {
     "channel_not_found": (404, "create it with /group/create"),
     "channel_not_accessible": (403, ""),
@@ -88,8 +90,27 @@ DECISIONS: Final = {
     "too_many_settings": (409, "first unpin and unmute another conversation"),
     "report_not_found": (404, f"a report goes after {REPORT_DAYS_MAX} days"),
     "already_resolved": (409, ""),
+    "user_erased": (409, ""),
+    "too_many_reports": (429, "try again later"),
+    "message_not_found": (404, "the message may be deleted, expired or in another channel"),
+    "version_conflict": (409, _READ_AGAIN),
+    "content_epoch_conflict": (409, _READ_AGAIN),
+    "idempotency_conflict": (409, "use a new request_id for a new edit"),
+    "too_many_reactions": (409, "remove a reaction first"),
+    "too_many_pins": (409, "remove a pin first"),
+    "message_not_updatable": (422, "send a new message"),
+    "resource_exhausted": (429, "send a new message, or use a stream"),
 }
-"""The status and the hint for each code of a `Decision`."""
+"""The status and the hint for each code with which a rule refuses a request."""
+_OTHER_HINTS: Final[dict[tuple[type, str], str]] = {
+    (Changed, "channel_not_accessible"): "the user was removed or blocked during the call",
+    (Changed, "role_too_low"): "/group/info shows the rights in the group",
+    (Found, "channel_not_accessible"): "a user reports only what the user can see",
+    (Found, "channel_not_found"): "",
+    (Found, "message_not_found"): "the message may be deleted; report its sender with target_uid",
+    (Found, "not_a_member"): "leave out channel_id",
+}
+"""The hints that fit better for a change of a message, and for a report."""
 
 
 class Problem(Exception):
@@ -139,6 +160,9 @@ class ChangeUnderWay(Problem):
 class Decided(Problem):
     """A rule has refused the request with one of the codes in DECISIONS."""
 
+    epoch: int | None = None
+    """The content epoch, if the refusal names it."""
+
 
 class Unreadable(Problem):
     """The partition's answer is not the declared result."""
@@ -157,8 +181,12 @@ def outcome_of(asked: Routed, code: int, body: bytes) -> Any:
         if code_of_rejected(body) == CHANGE_UNDER_WAY:
             return ChangeUnderWay(**problem.body())
         return problem
-    if isinstance(result, Decision) and result.code:
-        return problem_of(result.code, result.text)
+    if isinstance(result, (Decision, Filed, Found)) and result.code:
+        return problem_of(result.code, result.text, type(result))
+    if isinstance(result, Changed) and result.refusal is not None:
+        decided = problem_of(result.refusal.value, result.text, Changed)
+        decided.epoch = result.epoch
+        return decided
     return result
 
 
@@ -196,10 +224,10 @@ def send_again(request: Request | None) -> str:
     return "send the same call again"
 
 
-def problem_of(code: str, text: str) -> Problem:
+def problem_of(code: str, text: str, result: type = Decision) -> Decided:
     """Return the refusal with one of the codes in DECISIONS."""
     status, hint = DECISIONS[code]
-    return Decided(status, code, text, hint=hint)
+    return Decided(status, code, text, hint=_OTHER_HINTS.get((result, code), hint))
 
 
 def refused(reason: int, text: str = "", hint: str | None = None) -> Problem:

@@ -10,15 +10,13 @@ from collections import deque
 from typing import Any, Final
 
 from zmqim import limits
-from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.encoding import Result, encode
 from zmqim.chat.features.access.model import AccessPage, AccessQuery
 from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
-from zmqim.chat.features.partition.model import Answers, PartQuery, Together
-from zmqim.chat.results import decode_result
-from zmqim.errors import WireError
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.chat.features.partition.model import Answers
+from zmqim.chat.schema.routing import Routed, routed
+from zmqim.gateway.partitions.bundles import in_bundles, pack
+from zmqim.gateway.partitions.refusals import Problem, outcome_of
 from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.wheel import Callback, Wheel
 from zmqim.ids import Channel
@@ -56,7 +54,6 @@ class Reads:
         self.ring = ring
         self._requests = requests
         self._wheel = wheel
-        self._keys = keys_of_partitions(ring.partitions)
         self._queues: dict[int, deque[_Part]] = {}
         self._busy: set[int] = set()
         self._apart_until: dict[int, int] = {}
@@ -86,48 +83,37 @@ class Reads:
 
     def _send(self, now: int, _: None) -> None:
         self._is_due = False
-        bundles: dict[str, list[int]] = {}
+        ready: list[tuple[str, int, list[_Part]]] = []
         for partition in [one for one in self._queues if one not in self._busy]:
-            if now < self._apart_until.get(partition, 0):
-                self._send_bundles(now, [partition])
-            else:
-                bundles.setdefault(self.ring.placement[partition][0], []).append(partition)
-        for partitions in bundles.values():
-            self._send_bundles(now, partitions)
-
-    def _send_bundles(self, now: int, partitions: list[int]) -> None:
-        parts: list[_Part] = []
-        count = 0
-        for partition in partitions:
             queue = self._queues[partition]
-            if count + len(queue[0].items) > limits.HEADS_PER_QUERY_MAX:
-                self._ask_together(now, parts)
-                parts, count = [], 0
+            parts: list[_Part] = []
+            count = 0
             while queue and count + len(queue[0].items) <= limits.HEADS_PER_QUERY_MAX:
                 count += len(queue[0].items)
                 parts.append(queue.popleft())
-        self._ask_together(now, parts)
+            if not queue:
+                del self._queues[partition]
+            self._busy.add(partition)
+            is_apart = now < self._apart_until.get(partition, 0)
+            home = f"@{partition}" if is_apart else str(self.ring.placement[partition][0])
+            ready.append((home, count, parts))
+        for bundle in in_bundles(ready):
+            parts = [part for some in bundle for part in some]
+            query = pack([self._routed(part) for part in parts]).at(parts[0].partition)
+            deadline_ms = limits.READ_DEADLINE_MS
+            self._requests.send(now, query, deadline_ms, self._answered, parts, True, _READER)
 
-    def _ask_together(self, now: int, parts: list[_Part]) -> None:
-        query = Together([PartQuery(one.partition, one.query()) for one in parts])
-        for part in parts:
-            self._busy.add(part.partition)
-            if not self._queues.get(part.partition):
-                self._queues.pop(part.partition, None)
-        key, deadline_ms = self._keys[parts[0].partition], limits.READ_DEADLINE_MS
-        answer = self._bundle_answered
-        self._requests.ask(
-            now, ItemKind.READ, key, encode(query), deadline_ms, answer, parts, True, _READER
-        )
+    def _routed(self, part: _Part) -> Routed:
+        return routed(part.query(), self.ring.partitions)
 
-    def _bundle_answered(self, now: int, parts: list[_Part], code: int, result: bytes) -> None:
-        found = result_in(code, result)
+    def _answered(self, now: int, parts: list[_Part], found: Answers | Problem) -> None:
         bodies = found.results if isinstance(found, Answers) else []
         failed: dict[int, None] = {}
         for number, part in enumerate(parts):
             partition = part.partition
             self._busy.discard(partition)
-            if number < len(bodies) and _take(now, part, result_in(DONE, bodies[number])):
+            body = bodies[number] if number < len(bodies) else b""
+            if body and _take(now, part, outcome_of(self._routed(part), DONE, body)):
                 continue
             self._queues.setdefault(partition, deque()).append(part)
             self._apart_until[partition] = now + APART_MS
@@ -144,15 +130,7 @@ class Reads:
                 answer(now, None)
 
 
-def result_in(code: int, body: bytes) -> Result | None:
-    """Return the result of an answer, or None if the request has failed."""
-    try:
-        return decode_result(body) if code == DONE and body else None
-    except WireError:
-        return None
-
-
-def _take(now: int, part: _Part, page: Result | None) -> bool:
+def _take(now: int, part: _Part, page: object) -> bool:
     """Hand out the rows of a page. Return False if the page does not answer the part."""
     rows: list[Any] = []
     if isinstance(page, AccessPage):

@@ -10,11 +10,11 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim import limits
-from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import Done
 from zmqim.chat.features.last_seen.model import SIGHTINGS_MAX, NoteSightings, Sighting
-from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.partitions.refusals import Problem
+from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 from zmqim.gateway.wheel import Wheel
@@ -98,11 +98,10 @@ class Sightings:
         for sightings in by_partition.values():
             for first in range(0, len(sightings), SIGHTINGS_MAX):
                 some = sightings[first : first + SIGHTINGS_MAX]
-                key, body = route_key_of_user(some[0].uid), encode(NoteSightings(some))
                 deadline_ms = limits.SEND_DEADLINE_MS
-                self._requests.ask(now, ItemKind.WRITE, key, body, deadline_ms, self._stored, some)
+                self._requests.send(now, NoteSightings(some), deadline_ms, self._stored, some)
 
-    def _stored(self, now: int, sightings: list[Sighting], code: int, result: bytes) -> None:
-        if code != DONE and len(self._unstored) < UNSTORED_MAX:
+    def _stored(self, now: int, sightings: list[Sighting], result: Done | Problem) -> None:
+        if isinstance(result, Problem) and len(self._unstored) < UNSTORED_MAX:
             for one in sightings:
                 self._unstored.setdefault(one.uid, one)

@@ -13,9 +13,7 @@ from functools import partial
 from typing import Final
 
 from zmqim import limits
-from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
-from zmqim.chat.encoding import encode
+from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.features.access.model import Access
 from zmqim.chat.features.last_seen.model import LastSeen
 from zmqim.chat.features.members.model import MembersPage, MembersQuery
@@ -30,9 +28,10 @@ from zmqim.gateway.budgets.prices import (
     ROW_WORK,
 )
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.presence.events import Row, channels_in, error_event, rows_event
 from zmqim.gateway.presence.people import People, Person
-from zmqim.gateway.presence.reads import Reads, result_in
+from zmqim.gateway.presence.reads import Reads
 from zmqim.gateway.presence.rights import blocks_of, is_blocked, shows_presence
 from zmqim.gateway.presence.views import Group, Subscription, View
 from zmqim.gateway.requests.contact import Contact
@@ -360,15 +359,14 @@ class Subscriptions:
 
     def _ask_members(self, now: int, group: Group, limit: int) -> None:
         kind, name = members_channel(group.channel[0], group.channel[1])
-        body = encode(MembersQuery(kind, name, limit=limit, may_be_short=True))
-        key, deadline_ms = route_key_of_channel(kind, name), limits.READ_DEADLINE_MS
-        self._requests.ask(
-            now, ItemKind.READ, key, body, deadline_ms, self._members_read, (group, limit), True
-        )
+        query = MembersQuery(kind, name, limit=limit, may_be_short=True)
+        deadline_ms = limits.READ_DEADLINE_MS
+        self._requests.send(now, query, deadline_ms, self._members_read, (group, limit), True)
 
-    def _members_read(self, now: int, asked: tuple[Group, int], code: int, result: bytes) -> None:
+    def _members_read(
+        self, now: int, asked: tuple[Group, int], page: MembersPage | Problem
+    ) -> None:
         group, limit = asked
-        page = result_in(code, result)
         if not group.views:
             return
         if not isinstance(page, MembersPage):

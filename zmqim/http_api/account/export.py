@@ -8,6 +8,7 @@ from typing import Final, cast
 
 from zmqim.chat.features.files.model import FileRow
 from zmqim.files.errors import ObjectMissing, StoreError
+from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.http_api.account.archive import Archive, safe_name
 from zmqim.http_api.account.own_data import Json, OwnData, time_of
@@ -25,8 +26,8 @@ without a `path`."""
 class Export:
     """One export of the user `uid`."""
 
-    def __init__(self, caller: Caller, uid: str) -> None:
-        self._port = cast(PortWithFiles, caller.port)  # The topology guards each use of files.
+    def __init__(self, caller: Caller, port: GatewayPort, uid: str) -> None:
+        self._port = cast(PortWithFiles, port)  # The topology guards each use of files.
         self._uid = uid
         self._data = OwnData(caller, uid)
         self._archive = Archive()

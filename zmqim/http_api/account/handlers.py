@@ -11,7 +11,7 @@ from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import ZipDownload, post
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Right, Scope
-from zmqim.http_api.serving.dependencies import Given, GivenCaller
+from zmqim.http_api.serving.dependencies import Given, GivenCaller, GivenPort
 from zmqim.http_api.users.shapes import UidRequest
 from zmqim.topology.user_settings import UserFeature
 
@@ -27,12 +27,15 @@ from zmqim.topology.user_settings import UserFeature
     example=Example({"uid": "demo-alice"}, "the bytes of a zip file", "The user's data."),
 )
 async def export_user(
-    data: UidRequest, caller: GivenCaller, account_rates: Annotated[AccountRates, Given]
+    data: UidRequest,
+    caller: GivenCaller,
+    port: GivenPort,
+    account_rates: Annotated[AccountRates, Given],
 ) -> ZipDownload:
     """Return a zip file with a user's profile, settings, conversations, groups, own messages and
     uploaded files. If the download breaks off, repeat the call."""
     check_uid(data.uid)
-    export = Export(caller, data.uid)
+    export = Export(caller, port, data.uid)
     first = await export.begin()
     if caller.user is None:
         return ZipDownload(first, export.rest())

@@ -10,30 +10,28 @@ from typing import Any, Final, TypeVar
 import msgspec
 
 from zmqim.backoff import growing_pause
-from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel, route_key_of_user
+from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.codes import ChannelType, ListName
-from zmqim.chat.encoding import Query, Result
-from zmqim.chat.features.controls.model import ControlsPage, ControlsQuery
+from zmqim.chat.encoding import Result
+from zmqim.chat.features.controls.model import ControlsQuery
 from zmqim.chat.features.conversations.model import (
     ConversationRow,
-    ConversationsPage,
     ConversationsQuery,
-    HeadsPage,
     HeadsQuery,
     HeadView,
     HeadWanted,
 )
-from zmqim.chat.features.devices.model import DevicesPage, DevicesQuery
-from zmqim.chat.features.files.model import FileRow, FilesPage, UploadsQuery
-from zmqim.chat.features.joining.model import Links, LinksQuery, OwnRequests, OwnRequestsQuery
-from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
-from zmqim.chat.features.members.model import ListQuery, MembersPage
-from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery, decode_send
-from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsPage, SettingsQuery
-from zmqim.chat.features.profiles.model import Profiles, ProfilesQuery
-from zmqim.chat.features.reports.model import REPORTS_KEY, ReportsPage, ReportsQuery
-from zmqim.chat.features.users.model import UserQuery, UserRow
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.chat.features.devices.model import DevicesQuery
+from zmqim.chat.features.files.model import FileRow, UploadsQuery
+from zmqim.chat.features.joining.model import LinksQuery, OwnRequestsQuery
+from zmqim.chat.features.last_seen.model import LastSeenQuery
+from zmqim.chat.features.members.model import ListQuery
+from zmqim.chat.features.messages.model import MessagesQuery, decode_send
+from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsQuery
+from zmqim.chat.features.profiles.model import ProfilesQuery
+from zmqim.chat.features.reports.model import ReportsQuery
+from zmqim.chat.features.users.model import UserQuery
+from zmqim.gateway.partitions.asker import Read
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller, StorageTooOld
@@ -57,10 +55,9 @@ class OwnData:
     def __init__(self, caller: Caller, uid: str) -> None:
         self._caller = caller
         self._uid = uid
-        self._home = route_key_of_user(uid)
 
     async def profile(self) -> Json:
-        found = await self._read(self._home, ProfilesQuery([self._uid]), Profiles)
+        found = await self._read(ProfilesQuery([self._uid]))
         one = found.rows[0].profile
         return {
             "uid": self._uid,
@@ -71,9 +68,9 @@ class OwnData:
 
     async def settings(self) -> Json:
         """Return the settings of the account. Tokens are secrets, and stay out."""
-        user = await self._read(self._home, UserQuery(self._uid, 0), UserRow)
-        devices = await self._read(self._home, DevicesQuery([self._uid]), DevicesPage)
-        seen = (await self._read(self._home, LastSeenQuery([self._uid]), LastSeenPage)).rows[0]
+        user = await self._read(UserQuery(self._uid, 0))
+        devices = await self._read(DevicesQuery([self._uid]))
+        seen = (await self._read(LastSeenQuery([self._uid]))).rows[0]
         return {
             "allow_stranger": user.allow_stranger,
             "last_seen": seen.seconds,
@@ -89,7 +86,7 @@ class OwnData:
     async def conversations(self) -> AsyncIterator[list[Json]]:
         async for rows in self._conversation_rows():
             channels = [(row.channel_type, row.channel_id) for row in rows]
-            page = await self._read(self._home, SettingsQuery(self._uid, channels), SettingsPage)
+            page = await self._read(SettingsQuery(self._uid, channels))
             settings = {(kind, name): one for kind, name, one in page.settings}
             yield [
                 self._channel(row)
@@ -108,10 +105,10 @@ class OwnData:
                     yield [self._channel(row) | place | await self._mute_and_links(row)]
 
     async def join_requests(self) -> AsyncIterator[list[Json]]:
-        for key in keys_of_partitions(self._caller.partition_count).values():
+        for partition in self._caller.partitions:
             after = b""
             while True:
-                page = await self._read(key, OwnRequestsQuery(self._uid, after), OwnRequests)
+                page = await self._read(OwnRequestsQuery(self._uid, after).at(partition))
                 yield [
                     {"channel_id": group, "time": time_of(ms // 1_000)}
                     for group, ms in page.asked_at.items()
@@ -130,7 +127,7 @@ class OwnData:
         """Yield the reports that the user has made, without the content of other people."""
         query = ReportsQuery(self._uid)
         while True:
-            page = await self._read(REPORTS_KEY, query, ReportsPage)
+            page = await self._read(query)
             yield [
                 {"report_id": str(number)} | {name: getattr(report, name) for name in _OF_REPORT}
                 for number, report, _ in page.reports
@@ -140,10 +137,10 @@ class OwnData:
             query = ReportsQuery(self._uid, before=page.next_before)
 
     async def uploads(self) -> AsyncIterator[list[FileRow]]:
-        for key in keys_of_partitions(self._caller.partition_count).values():
+        for partition in self._caller.partitions:
             query = UploadsQuery(self._uid)
             while True:
-                page = await self._read(key, query, FilesPage)
+                page = await self._read(query.at(partition))
                 yield page.rows
                 if not page.next_after:
                     break
@@ -152,17 +149,16 @@ class OwnData:
     async def check_login(self) -> None:
         """Raise `Problem` if a ban, a logout or an erasure has ended the login of the caller."""
         if user := self._caller.user:
-            row = await self._read(self._home, UserQuery(user.uid, user.device_flag), UserRow)
+            row = await self._read(UserQuery(user.uid, user.device_flag))
             if row.endings != user.endings:
                 raise Problem(401, "no_access_token", "the login has ended")
 
     async def _mute_and_links(self, row: ConversationRow) -> Json:
         """Return the user's mute in a group, and the user's links without their secrets."""
         group = row.channel_type, row.channel_id
-        key = route_key_of_channel(*group)
         # As for a backend, so that no change of the role can refuse the reads.
-        controls = await self._read(key, ControlsQuery(*group, ""), ControlsPage)
-        links = await self._read(key, LinksQuery(*group, ""), Links)
+        controls = await self._read(ControlsQuery(*group, ""))
+        links = await self._read(LinksQuery(*group, ""))
         until = controls.muted.get(self._uid)
         return {
             "muted_until": time_of(until // 1_000) if until else None,
@@ -178,7 +174,7 @@ class OwnData:
         while True:
             after = uids[-1] if uids else ""
             query = ListQuery(ChannelType.PERSON, self._uid, which, after, MEMBERS_PER_ENTRY_MAX)
-            page = await self._read(self._home, query, MembersPage)
+            page = await self._read(query)
             uids += page.uids
             if not page.more:
                 return uids
@@ -188,7 +184,7 @@ class OwnData:
         after = b""
         while True:
             query = ConversationsQuery(self._uid, after, PAGE_ROWS)
-            page = await self._read(self._home, query, ConversationsPage)
+            page = await self._read(query)
             if rows := [row for row in page.rows if _is_conversation(row)]:
                 yield rows
             if not (after := page.next):
@@ -197,8 +193,7 @@ class OwnData:
     async def _head(self, row: ConversationRow) -> HeadView:
         wanted = HeadWanted(row.channel_type, row.channel_id, row.read)
         query = HeadsQuery(self._uid, [wanted], with_cards=True)
-        key = route_key_of_channel(row.channel_type, row.channel_id)
-        return (await self._read(key, query, HeadsPage)).heads[0]
+        return (await self._read(query)).heads[0]
 
     async def _messages_in(self, row: ConversationRow) -> AsyncIterator[list[Json]]:
         kind, name = row.channel_type, row.channel_id
@@ -207,7 +202,7 @@ class OwnData:
             query = MessagesQuery(
                 kind, name, "", start, last + 1, PAGE_ROWS, _UPWARDS, streams=_WITH_SNAPSHOTS
             )
-            page = await self._read(route_key_of_channel(kind, name), query, MessagesPage)
+            page = await self._read(query)
             own = [one for one in page.messages if decode_send(one.operation).from_uid == self._uid]
             if own:
                 await self.check_login()
@@ -225,13 +220,13 @@ class OwnData:
         shown = channel_shown(row.channel_type, row.channel_id, self._uid)
         return {"channel_id": shown, "channel_type": row.channel_type}
 
-    async def _read(self, key: bytes, query: Query, expected: type[ResultT]) -> ResultT:
+    async def _read(self, query: Read[ResultT]) -> ResultT:
         """Read as a step of its own, and outlast an election."""
         retries = 0
         while True:
             try:
                 with self._caller.step() as caller:
-                    return await caller.read(key, query, expected)
+                    return await caller.read(query)
             except Problem as problem:
                 is_final = problem.status != 503 or isinstance(problem, StorageTooOld)
                 if is_final or retries == READ_RETRIES_MAX:

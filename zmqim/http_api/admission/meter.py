@@ -73,6 +73,10 @@ class Meter:
         self._holding = Holding(memory, uid)
         self._large_reads = asyncio.Semaphore(LARGE_READS_MAX)
 
+    def stop(self) -> None:
+        """Start no further job."""
+        self.is_over = True
+
     def close(self) -> None:
         """End the call."""
         self.is_over = True

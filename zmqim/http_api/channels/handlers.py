@@ -6,7 +6,6 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any, Final
 
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.operations import SetUser, UpsertChannel
@@ -68,15 +67,15 @@ async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
         return await _change_info(data, caller)
     adds = bool(data.subscribers or data.reset)
     check = check_members if adds else check_group
-    key = check(data.channel_type, data.channel_id)
+    check(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
     if adds:
         name = data.channel_type, data.channel_id
         action = ListAction.SET if data.reset else ListAction.ADD
         change = ChangeSet(*name, MEMBERS, action, data.subscribers, flags=upsert_of(data))
-        await change_set(caller, key, change)
+        await change_set(caller, change)
     else:
-        await caller.write(key, upsert_of(data))
+        await caller.write(upsert_of(data))
     return Ok()
 
 
@@ -106,9 +105,10 @@ async def _change_info(data: ChannelRequest, caller: Caller) -> Ok:
             bool(data.allow_stranger),
             request_id(),
         )
-        await caller.write(route_key_of_user(data.channel_id), operation)
+        await caller.write(operation)
         return Ok()
-    await caller.write(check_group(data.channel_type, data.channel_id), upsert_of(data))
+    check_group(data.channel_type, data.channel_id)
+    await caller.write(upsert_of(data))
     return Ok()
 
 
@@ -126,8 +126,8 @@ async def _change_info(data: ChannelRequest, caller: Caller) -> Ok:
 async def delete_channel(data: ChannelKey, caller: GivenCaller) -> Ok:
     """Disband a channel. Clients can no longer send to it, and the history stays readable. To open
     the channel again, call /channel or /channel/info with disband 0."""
-    key = check_group(data.channel_type, data.channel_id)
-    await caller.write(key, Disband(data.channel_type, data.channel_id, request_id()))
+    check_group(data.channel_type, data.channel_id)
+    await caller.write(Disband(data.channel_type, data.channel_id, request_id()))
     return Ok()
 
 
@@ -143,10 +143,10 @@ async def add_subscribers(data: SubscribersRequest, caller: GivenCaller) -> Ok:
     """Add members, and create the channel if it does not exist."""
     if data.temp_subscriber:
         raise bad_request("temporary subscribers are not supported", "use a channel of type 8")
-    key = check_members(data.channel_type, data.channel_id)
+    check_members(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
     await add_members(
-        caller, key, data.channel_type, data.channel_id, data.subscribers, bool(data.reset)
+        caller, data.channel_type, data.channel_id, data.subscribers, bool(data.reset)
     )
     return Ok()
 
@@ -163,9 +163,9 @@ async def add_subscribers(data: SubscribersRequest, caller: GivenCaller) -> Ok:
 )
 async def remove_subscribers(data: SubscribersRequest, caller: GivenCaller) -> Ok:
     """Remove members. They get no messages that are sent after the removal."""
-    key = check_members(data.channel_type, data.channel_id)
+    check_members(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
-    await remove_members(caller, key, data.channel_type, data.channel_id, data.subscribers)
+    await remove_members(caller, data.channel_type, data.channel_id, data.subscribers)
     return Ok()
 
 
@@ -181,9 +181,9 @@ async def remove_subscribers(data: SubscribersRequest, caller: GivenCaller) -> O
 )
 async def remove_all_subscribers(data: ChannelKey, caller: GivenCaller) -> Ok:
     """Remove all members."""
-    key = check_members(data.channel_type, data.channel_id)
+    check_members(data.channel_type, data.channel_id)
     change = ChangeSet(data.channel_type, data.channel_id, MEMBERS, ListAction.REMOVE_ALL, [])
-    await change_set(caller, key, change)
+    await change_set(caller, change)
     return Ok()
 
 
@@ -195,21 +195,21 @@ async def _change_list(
     channel_id: str,
     uids: Sequence[str],
 ) -> Ok:
-    key = _list_key(channel_type, channel_id)
+    _check_list(channel_type, channel_id)
     check_uids(uids)
-    await change_set(caller, key, ChangeSet(channel_type, channel_id, which, action, [*uids]))
+    await change_set(caller, ChangeSet(channel_type, channel_id, which, action, [*uids]))
     # The lists of a user also apply in the partitions of this user's person channels. A repeated
     # call may change nothing, and must wait for the changes of the first call.
     if channel_type == ChannelType.PERSON:
-        await wait_for_outbox(caller, key)
+        await wait_for_outbox(caller, (channel_type, channel_id))
     return Ok()
 
 
-def _list_key(channel_type: int, channel_id: str) -> bytes:
+def _check_list(channel_type: int, channel_id: str) -> None:
     if channel_type == ChannelType.PERSON:
         check_uid(channel_id)
-        return route_key_of_user(channel_id)
-    return check_group(channel_type, channel_id)
+    else:
+        check_group(channel_type, channel_id)
 
 
 _BAN_IN_CHANNEL: Final = Audit("ban", lambda data: data.channel_type != ChannelType.PERSON)
@@ -302,7 +302,7 @@ async def whitelist(
 ) -> list[ListRow]:
     """Return the whitelist of a channel or user, in byte order. For a user, set channel_type to 1
     and channel_id to the uid."""
-    key = _list_key(channel_type, channel_id)
+    _check_list(channel_type, channel_id)
     await caller.wait_for_change(WorkQuery(channel_type, channel_id))
-    uids = await read_list(caller, key, ListQuery(channel_type, channel_id, ListName.ALLOW))
+    uids = await read_list(caller, ListQuery(channel_type, channel_id, ListName.ALLOW))
     return [ListRow(number, uid) for number, uid in enumerate(uids, 1)]

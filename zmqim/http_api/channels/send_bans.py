@@ -7,7 +7,6 @@ from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 
-from zmqim.chat.channels import route_key_of_head
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.send_bans.model import ANY_VERSION, SendBan, SendBanQuery, SetSendBan
 from zmqim.formats.json_reader import JsonObject
@@ -172,8 +171,7 @@ def _canonical(channel_type: int, channel_id: str) -> str:
 
 
 async def _read(caller: Caller, channel_type: int, name: str) -> tuple[int, str]:
-    key = route_key_of_head(channel_type, name)
-    return await _shown(caller.read(key, SendBanQuery(channel_type, name), SendBan))
+    return await _shown(caller.read(SendBanQuery(channel_type, name)))
 
 
 async def _set(
@@ -182,10 +180,9 @@ async def _set(
     name: str,
     data: UserBanRequest | ChannelBanRequest,
 ) -> tuple[int, str]:
-    key = route_key_of_head(channel_type, name)
     expected = ANY_VERSION if data.expected_version is None else int(data.expected_version)
     operation = SetSendBan(channel_type, name, bool(data.send_ban), expected, request_id())
-    return await _shown(caller.change(key, operation, SendBan))
+    return await _shown(caller.write(operation))
 
 
 async def _shown(answer: Awaitable[SendBan]) -> tuple[int, str]:

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from zmqim.chat.channels import route_key_of_channel, uid_list_id
+from zmqim.chat.channels import uid_list_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
@@ -44,9 +44,9 @@ TEMPORARY: Final = int(ChannelType.TEMPORARY)
 )
 async def set_temporary_subscribers(data: TemporaryRequest, caller: GivenCaller) -> Ok:
     """Make these users the only members of a temporary channel (type 8)."""
-    key = check_members(TEMPORARY, data.channel_id)
+    check_members(TEMPORARY, data.channel_id)
     check_uids(data.uids)
-    await add_members(caller, key, TEMPORARY, data.channel_id, data.uids, True)
+    await add_members(caller, TEMPORARY, data.channel_id, data.uids, True)
     return Ok()
 
 
@@ -68,8 +68,7 @@ async def make_list(caller: Caller, uids: Sequence[str]) -> str:
         )
     missing = [uid for uid in uids if uid not in members]
     if missing:
-        key = route_key_of_channel(TEMPORARY, channel_id)
-        await add_members(caller, key, TEMPORARY, channel_id, missing, False)
+        await add_members(caller, TEMPORARY, channel_id, missing, False)
     return channel_id
 
 

@@ -2,9 +2,7 @@
 
 from __future__ import annotations
 
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ChannelQuery, MembersQuery, UserQuery
-from zmqim.chat.results import ChannelRow, UserRow
 from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.shapes import ChannelState, MembersRequest, UserKey, UserState
@@ -28,7 +26,7 @@ from zmqim.http_api.serving.dependencies import GivenCaller
 async def user_state(data: UserKey, caller: GivenCaller) -> UserState:
     """Return the bans of a user. /channel/info with channel_type 1 changes them."""
     check_uid(data.uid)
-    row = await caller.read(route_key_of_user(data.uid), UserQuery(data.uid, 0), UserRow)
+    row = await caller.read(UserQuery(data.uid, 0))
     return UserState(
         data.uid, int(row.exists), int(row.ban), int(row.send_ban), int(row.allow_stranger)
     )
@@ -59,8 +57,8 @@ async def user_state(data: UserKey, caller: GivenCaller) -> UserState:
 async def channel_state(data: MembersRequest, caller: GivenCaller) -> ChannelState:
     """Return the flags of a channel, and a page of its members in alphabetical order. `more` is 1
     if further members follow."""
-    key = check_group(data.channel_type, data.channel_id)
-    row = await caller.read(key, ChannelQuery(data.channel_type, data.channel_id), ChannelRow)
+    check_group(data.channel_type, data.channel_id)
+    row = await caller.read(ChannelQuery(data.channel_type, data.channel_id))
     query = MembersQuery(data.channel_type, data.channel_id, data.after_uid, data.limit)
     page = await caller.members(query)
     return ChannelState(

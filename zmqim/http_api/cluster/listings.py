@@ -12,9 +12,7 @@ from msgspec import Meta, Struct
 
 from zmqim.chat.encoding import Query
 from zmqim.chat.features.listings.model import ChannelsQuery, Listed, Listing, UsersQuery
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.example import TEAM, Example
-from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import get
 from zmqim.http_api.calls.shapes import OptionalText, about
 from zmqim.http_api.partitions.caller import Caller
@@ -137,14 +135,9 @@ def _share(caller: Caller, rows: int) -> int:
     return rows // caller.partition_count + SPARE_ROWS
 
 
-async def _page(caller: Caller, query: Query, limit: int) -> tuple[list[Listed], str]:
+async def _page(caller: Caller, query: Query[Listing], limit: int) -> tuple[list[Listed], str]:
     """Return the rows of a page, and the next cursor. Raise `Problem` if a partition is missing."""
-    keys = keys_of_partitions(caller.partition_count).values()
-    listings = []
-    for answer in await caller.read_each([(key, query) for key in keys], Listing):
-        if isinstance(answer, Problem):
-            raise answer
-        listings.append(answer)
+    listings = await caller.read_all(map(query.at, caller.partitions))
     # Above this key, a partition has rows that it has not read yet.
     end = min((one.read_upto for one in listings if one.read_upto), default=b"")
     rows = [row for one in listings for row in one.rows if not end or row.key <= end]

@@ -14,12 +14,12 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.channels import peers_of, route_key_of_channel, shown_sender
+from zmqim.chat.channels import peers_of, shown_sender
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesBy
 from zmqim.chat.refusals import sentence_of
-from zmqim.chat.results import MessageRow, MessagesFound
+from zmqim.chat.results import MessageRow
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.plugin import GatewayPort, MessageTrace, TracedMessage, TracedSend
 from zmqim.http_api.calls.example import Example
@@ -45,7 +45,6 @@ from zmqim.http_api.workers.siblings import check_answered
 from zmqim.http_api.workers.whole_gateway import WholeGateway
 from zmqim.ids import ms_of
 from zmqim.limits import LOOK_UP_MS_MAX
-from zmqim.ring.partitions import partition_of
 
 HERE: Final = "/cluster/message/here"
 _IN_DOUBT: Final = ("down", "damaged", "snapshot")
@@ -159,7 +158,8 @@ async def trace_message(
             traces, silent = await _ask_all(port, gateway, wanted)
     found = _answer(wanted, row, traces, silent)
     if wanted.channel_id:
-        await _add_storages(port, wanted, found)
+        found.partition = caller.partition_of_channel((wanted.channel_type, wanted.channel_id))
+        await _add_storages(port, found)
     if row is not None and wanted.channel_type == ChannelType.PERSON:
         await _add_offline(port, wanted, found)
     if row is not None:
@@ -186,12 +186,11 @@ async def _stored(caller: Caller, wanted: TracedMessage) -> MessageRow | None:
         message_ids=ids,
         client_msg_nos=[] if ids else [wanted.client_msg_no],
     )
-    key = route_key_of_channel(wanted.channel_type, wanted.channel_id)
     deadline = asyncio.get_running_loop().time() + LOOK_UP_MS_MAX / 1000
-    found = await caller.read(key, query, MessagesFound)
+    found = await caller.read(query)
     while found.after_uid and not found.messages:
         query = next_query(query, found, deadline)
-        found = await caller.read(key, query, MessagesFound)
+        found = await caller.read(query)
     return found.messages[0] if found.messages else None
 
 
@@ -256,10 +255,8 @@ def _time(now_ms: int, age_ms: int) -> int:
     return 0 if age_ms < 0 else now_ms - age_ms
 
 
-async def _add_storages(port: GatewayPort, wanted: TracedMessage, answer: TraceAnswer) -> None:
-    """Add the partition of the channel, its leader and its replicas, as far as they are known."""
-    key = route_key_of_channel(wanted.channel_type, wanted.channel_id)
-    answer.partition = partition_of(key, port.context.topology.partitions)
+async def _add_storages(port: GatewayPort, answer: TraceAnswer) -> None:
+    """Add the leader and the replicas of the channel's partition, as far as they are known."""
     try:
         status = await status_of(port)
     except Problem:

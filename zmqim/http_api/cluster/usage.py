@@ -16,7 +16,7 @@ from zmqim.http_api.cluster.gateways import ask_others
 from zmqim.http_api.partitions.files import FileRows
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope
-from zmqim.http_api.serving.dependencies import GivenCaller, GivenGateway
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenGateway, GivenPort
 from zmqim.http_api.workers.whole_gateway import UsageQuery
 
 _PATH: Final = "/cluster/usage"
@@ -70,7 +70,7 @@ class ClusterUsage(Struct):
     ),
 )
 async def cluster_usage(
-    data: UsageRequest, caller: GivenCaller, gateway: GivenGateway
+    data: UsageRequest, caller: GivenCaller, port: GivenPort, gateway: GivenGateway
 ) -> ClusterUsage:
     """Return the users who have sent, stored or been refused most lately, at all gateways. A
     gateway keeps the counts in memory, and forgets the lowest counts first."""
@@ -80,7 +80,7 @@ async def cluster_usage(
     uses, silent = await gateway.usage(UsageQuery(data.minutes, KEPT_OF_PERIOD, data.uid))
     if not data.only_here:
         body = {"minutes": data.minutes, "limit": KEPT_OF_PERIOD, "uid": data.uid, "only_here": 1}
-        others = await ask_others(caller.port, _PATH, body)
+        others = await ask_others(port, _PATH, body)
         silent += others.silent
         for answer in others.answers.values():
             part = msgspec.convert(answer, ClusterUsage)
@@ -89,5 +89,5 @@ async def cluster_usage(
     found = sorted(heaviest(summed(uses), data.limit), key=lambda use: -use.stored_bytes)
     usage = ClusterUsage([UserUsage(*use) for use in found], silent)
     if data.uid and not data.only_here:
-        usage.file_bytes = await FileRows(caller, caller.partition_count, 0).used_by(data.uid)
+        usage.file_bytes = await FileRows(caller, 0).used_by(data.uid)
     return usage

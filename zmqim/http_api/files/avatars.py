@@ -21,7 +21,7 @@ from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.partitions.decisions import check_bans
 from zmqim.http_api.partitions.names import check_group, check_uid
 from zmqim.http_api.scopes import Right, Scope
-from zmqim.http_api.serving.dependencies import GivenCaller, GivenIncoming
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenIncoming, GivenPort
 from zmqim.http_api.users.profiles import ProfileRequest, set_profile
 from zmqim.topology.user_settings import UserFeature
 
@@ -50,6 +50,7 @@ _STORED: Final = {
 async def set_user_avatar(
     incoming: GivenIncoming,
     caller: GivenCaller,
+    port: GivenPort,
     uploads: GivenUploads,
     uid: Annotated[OptionalText, about("The user. A backend must name one.")] = "",
 ) -> StoredFile:
@@ -57,7 +58,7 @@ async def set_user_avatar(
     removes the former avatar."""
     check_uid(uid)
     await check_bans(caller, caller.uid, reaches_others=True)
-    async with Receiver(caller, uploads, user_avatar(uid)).avatar(incoming) as stored:
+    async with Receiver(caller, port, uploads, user_avatar(uid)).avatar(incoming) as stored:
         await set_profile.fn(ProfileRequest(uid, avatar=stored.url), caller)
     return stored
 
@@ -78,6 +79,7 @@ async def set_group_avatar(
     *,
     incoming: GivenIncoming,
     caller: GivenCaller,
+    port: GivenPort,
     uploads: GivenUploads,
     channel_id: Annotated[Text, about("The group's id.")],
     channel_type: Annotated[int, Meta(ge=2, le=2, description="Always 2.")] = 2,
@@ -88,7 +90,7 @@ async def set_group_avatar(
     check_group(channel_type, channel_id)
     to = group_avatar(channel_id, sender_of(login_uid))
     await check_bans(caller, login_uid, reaches_others=True)
-    async with Receiver(caller, uploads, to).avatar(incoming) as stored:
+    async with Receiver(caller, port, uploads, to).avatar(incoming) as stored:
         change = UpdateGroupRequest(channel_id=channel_id, login_uid=login_uid, avatar=stored.url)
         await update_group.fn(change, caller)
     return stored

@@ -30,7 +30,7 @@ from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.partitions.files import file_rows
 from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
-from zmqim.http_api.serving.dependencies import GivenCaller, GivenIncoming, GivenSigner
+from zmqim.http_api.serving.dependencies import GivenCaller, GivenIncoming, GivenPort, GivenSigner
 
 _ID: Final = "9c1f4e7a02b85d36c4a9e1f07b3d5a68e21"
 _MESSAGE: Final = {**TEAM, "from_uid": "demo-alice", "client_msg_no": "n-2"}
@@ -62,6 +62,7 @@ async def upload_file(
     *,
     incoming: GivenIncoming,
     caller: GivenCaller,
+    port: GivenPort,
     uploads: GivenUploads,
     channel_id: ChannelId,
     channel_type: TypeOfChannel,
@@ -74,7 +75,7 @@ async def upload_file(
     the message exists. With `remove_location` in [files], a picture loses its location, or gets the
     refusal `location_not_removed`."""
     to = _attachment_of(channel_type, channel_id, from_uid, client_msg_no)
-    return await Receiver(caller, uploads, to).store(incoming, name)
+    return await Receiver(caller, port, uploads, to).store(incoming, name)
 
 
 @post(
@@ -92,12 +93,12 @@ async def upload_file(
     ),
 )
 async def copy_file(
-    data: CopyFileRequest, caller: GivenCaller, uploads: GivenUploads
+    data: CopyFileRequest, caller: GivenCaller, port: GivenPort, uploads: GivenUploads
 ) -> StoredFile:
     """Copy a file for another message, to forward it. The copy has its own `url`, and stays when
     the first message goes. A user can copy only from a message that the user may read."""
     to = _attachment_of(data.channel_type, data.channel_id, data.from_uid, data.client_msg_no)
-    receiver = Receiver(caller, uploads, to)
+    receiver = Receiver(caller, port, uploads, to)
     source = await file_rows(caller).look_up(data.file_id, caller.uid)
     if source is None:
         raise file_not_found()
@@ -119,11 +120,11 @@ async def copy_file(
     ),
 )
 async def sign_files(
-    data: SignFilesRequest, caller: GivenCaller, signer: GivenSigner
+    data: SignFilesRequest, caller: GivenCaller, port: GivenPort, signer: GivenSigner
 ) -> SignedFiles:
     """Return short-lived addresses of files. A browser needs them if the table [files] has
     `private = true`. The answer leaves out each file whose message the user may not read."""
-    settings, rows = settings_of(caller.port), file_rows(caller)
+    settings, rows = settings_of(port), file_rows(caller)
     if data.login_uid:
         check_uid(data.login_uid)
     looks = [rows.look_up(one, data.login_uid) for one in dict.fromkeys(data.file_ids)]

@@ -17,13 +17,10 @@ from zmqim.chat.channels import (
     SYSTEM_UID,
     members_channel,
     named_in,
-    route_key_of_channel,
-    route_key_of_user,
 )
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.controls.model import (
     RIGHTS,
-    ControlsPage,
     ControlsQuery,
     Expel,
     MuteMembers,
@@ -36,9 +33,7 @@ from zmqim.chat.features.groups.model import (
     KEY_BYTES,
     MEMBER,
     ChangeGroup,
-    Reserved,
     ReserveGroup,
-    Roles,
     RolesQuery,
 )
 from zmqim.chat.features.members.model import MembersQuery
@@ -46,9 +41,7 @@ from zmqim.chat.features.profiles.model import (
     NAMED_UIDS_MAX,
     NO_PROFILE,
     ConsentQuery,
-    Unwilling,
 )
-from zmqim.gateway.partitions.grouping import portions
 from zmqim.gateway.partitions.refusals import Decided
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
@@ -81,8 +74,6 @@ from zmqim.http_api.partitions.decisions import (
     ask_application,
     check_bans,
     check_feature,
-    commit,
-    granted_read,
     problem_of,
 )
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
@@ -136,7 +127,6 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
     identity = msgspec.json.encode(data.request_id or [patch, sorted(data.members)])
     for _ in range(GROUPS_PER_DAY_MAX):
         channel_id = await _reserve(caller, data, identity)
-        key = route_key_of_channel(GROUP_TYPE, channel_id)
         change = replace(change, channel_id=channel_id, request_id=request_id())
         await count_first_members(caller, channel_id, change.uids)
         try:
@@ -145,7 +135,7 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
             if not data.request_id:  # The equal group is disbanded, so this call is no repeat.
                 identity = channel_id.encode()
                 continue
-        await wait_for_lists(caller, key)
+        await wait_for_lists(caller, change.channel_id)
         return ChannelKey(channel_id, GROUP_TYPE)
     raise _too_many_groups(EQUAL_CALL_MS)
 
@@ -193,10 +183,10 @@ async def mute_in_group(data: MuteRequest, caller: GivenCaller) -> Ok:
     """Stop the messages, edits, reactions and pins of users with a lower role, as an owner or an
     admin. The mute ends by itself, and leaving the group does not end it."""
     check_uids(data.uids)
-    key = await admit(caller, "/group/mute", data)
+    await admit(caller, "/group/mute", data)
     group = GROUP_TYPE, data.channel_id
     mute = MuteMembers(*group, data.login_uid, data.uids, data.seconds, request_id())
-    await commit(caller, key, mute)
+    await caller.write(mute)
     return Ok()
 
 
@@ -244,9 +234,9 @@ async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
 )
 async def group_info(data: GroupRequest, caller: GivenCaller) -> GroupInfo:
     """Return the rights, the slow mode and the mutes of a group. `login_uid` must be a member."""
-    key = check_group(GROUP_TYPE, data.channel_id)
+    check_group(GROUP_TYPE, data.channel_id)
     query = ControlsQuery(GROUP_TYPE, data.channel_id, data.login_uid)
-    page = await granted_read(caller, key, query, ControlsPage)
+    page = await caller.read(query)
     controls = page.controls
     return GroupInfo(
         {right: "admin" if right in controls.for_admins else "member" for right in RIGHTS},
@@ -320,9 +310,8 @@ async def disband_group(data: GroupRequest, caller: GivenCaller) -> Ok:
 async def channel_members(data: ChannelMembersRequest, caller: GivenCaller) -> ChannelMembers:
     """Return a page of a channel's members, with names and roles. `login_uid` must be a member."""
     channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
-    key = route_key_of_channel(*channel)
     page = await caller.members(MembersQuery(*members_channel(*channel), data.cursor, data.limit))
-    found = await caller.read(key, RolesQuery(*channel, data.login_uid), Roles)
+    found = await caller.read(RolesQuery(*channel, data.login_uid))
     if data.login_uid and not found.is_member:
         raise problem_of("channel_not_accessible", "the user is not a member of the channel")
     profiles = await profiles_of(caller, page.uids)
@@ -344,15 +333,13 @@ def _change_of(data: GroupRequest, kind: str) -> ChangeGroup:
 
 async def admit(
     caller: Caller, path: str, data: GroupRequest, *, reaches_others: bool = False
-) -> bytes:
-    """Return the route key of the group. Raise `Problem` if the application or a ban stops the
-    user's change."""
-    key = check_group(GROUP_TYPE, data.channel_id)
+) -> None:
+    """Raise `Problem` if the application or a ban stops the user's change."""
+    check_group(GROUP_TYPE, data.channel_id)
     if data.login_uid:
         check_uid(data.login_uid)
         await ask_application(caller, (GROUP_TYPE, data.channel_id), path, data)
         await check_bans(caller, data.login_uid, reaches_others=reaches_others)
-    return key
 
 
 async def _make(
@@ -360,11 +347,11 @@ async def _make(
 ) -> Ok:
     """Commit `change`, or a `wider` operation that includes it. Only the first works while a
     cluster upgrades from 0.4."""
-    key = check_group(GROUP_TYPE, change.channel_id)
+    check_group(GROUP_TYPE, change.channel_id)
     await _check_users(caller, change, data)
-    await commit(caller, key, wider or change)
+    await caller.write(wider or change)
     if change.kind == "add":
-        await wait_for_lists(caller, key)
+        await wait_for_lists(caller, change.channel_id)
     return Ok()
 
 
@@ -386,13 +373,9 @@ async def _check_users(caller: Caller, change: ChangeGroup, data: Struct) -> Non
 
 async def _check_consent(caller: Caller, uid: str, others: list[str]) -> None:
     unwilling = {SYSTEM_UID}.intersection(others)
-    parts = portions(
-        dict.fromkeys(others), route_key_of_user, caller.partition_count, NAMED_UIDS_MAX
-    )
-    queries = [(key, ConsentQuery(uid, caller.chat.friends_only, part)) for key, part in parts]
-    for answer in await caller.read_each(queries, Unwilling):
-        if isinstance(answer, Problem):
-            raise answer
+    parts = caller.split_users(dict.fromkeys(others), NAMED_UIDS_MAX)
+    queries = [ConsentQuery(uid, caller.chat.friends_only, part) for part in parts]
+    for answer in await caller.read_all(queries):
         unwilling.update(answer.uids)
     if unwilling:
         raise problem_of("cannot_add", f"the user may not add {', '.join(sorted(unwilling))}")
@@ -408,7 +391,7 @@ async def _reserve(caller: Caller, data: CreateGroupRequest, identity: bytes) ->
         is_limited=bool(data.login_uid),
         request_id=request_id(),
     )
-    reserved = await caller.change(route_key_of_user(reserve.uid), reserve, Reserved)
+    reserved = await caller.write(reserve)
     if not reserved.channel_id:
         raise _too_many_groups(reserved.wait_ms)
     return reserved.channel_id
@@ -419,7 +402,7 @@ def _too_many_groups(wait_ms: int) -> Problem:
     return Problem(429, "too_many_groups", msg, hint=f"try again in {wait_ms // 60_000 + 1} min")
 
 
-async def wait_for_lists(caller: Caller, key: bytes) -> None:
+async def wait_for_lists(caller: Caller, channel_id: str) -> None:
     """Wait until the new members have the conversation. A timeout does not undo the change."""
     with suppress(Problem):
-        await wait_for_outbox(caller, key)
+        await wait_for_outbox(caller, (GROUP_TYPE, channel_id))

@@ -10,12 +10,9 @@ from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.joining.model import (
     CreateLink,
     DecideRequests,
-    JoinRequests,
     JoinRequestsQuery,
     Link,
-    Links,
     LinksQuery,
-    Preview,
     PreviewQuery,
     RevokeLink,
     UseLink,
@@ -42,7 +39,6 @@ from zmqim.http_api.groups.link_shapes import (
 )
 from zmqim.http_api.groups.shapes import GroupRequest
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.decisions import commit, granted_change, granted_read
 from zmqim.http_api.partitions.names import check_group, check_uids
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
@@ -76,7 +72,7 @@ async def create_link(
 ) -> GroupLink:
     """Make a link, as an owner or an admin. Whoever has its `code` can join, or ask to join. The
     link ends with the role of its creator."""
-    key = await admit(caller, "/group/link_create", data, reaches_others=True)
+    await admit(caller, "/group/link_create", data, reaches_others=True)
     link_id = secrets.token_hex(8)
     create = CreateLink(
         *_named(data),
@@ -87,7 +83,7 @@ async def create_link(
         bool(data.needs_approval),
         request_id(),
     )
-    made = await granted_change(caller, key, create, Links)
+    made = await caller.write(create)
     return _shown(signer, data.channel_id, made.links[0])
 
 
@@ -101,8 +97,8 @@ async def create_link(
 async def list_links(data: GroupRequest, caller: GivenCaller, signer: GivenSigner) -> GroupLinks:
     """Return the links that still work, as an owner or an admin. A code lets users in, so a key
     that may only read lacks this call."""
-    key = check_group(GROUP_TYPE, data.channel_id)
-    found = await granted_read(caller, key, LinksQuery(*_named(data)), Links)
+    check_group(GROUP_TYPE, data.channel_id)
+    found = await caller.read(LinksQuery(*_named(data)))
     return GroupLinks([_shown(signer, data.channel_id, one) for one in found.links])
 
 
@@ -115,8 +111,8 @@ async def list_links(data: GroupRequest, caller: GivenCaller, signer: GivenSigne
 )
 async def revoke_link(data: RevokeLinkRequest, caller: GivenCaller) -> Ok:
     """End a link and the open requests that came by it, as an owner or an admin."""
-    key = await admit(caller, "/group/link_revoke", data)
-    await commit(caller, key, RevokeLink(*_named(data), data.link_id, request_id()))
+    await admit(caller, "/group/link_revoke", data)
+    await caller.write(RevokeLink(*_named(data), data.link_id, request_id()))
     return Ok()
 
 
@@ -136,7 +132,8 @@ async def preview_group(data: CodeRequest, caller: GivenCaller) -> GroupPreview:
     """Return the name, the avatar and the size of a link's group. The call changes nothing."""
     code = read_code(data.code)
     query = PreviewQuery(GROUP_TYPE, code.channel_id, data.login_uid, code.digest)
-    seen = await granted_read(caller, check_group(GROUP_TYPE, code.channel_id), query, Preview)
+    check_group(GROUP_TYPE, code.channel_id)
+    seen = await caller.read(query)
     return GroupPreview(
         code.channel_id,
         GROUP_TYPE,
@@ -160,11 +157,11 @@ async def join_group(data: CodeRequest, caller: GivenCaller) -> Joined:
         raise bad_request("login_uid is missing", "name the user who joins")
     code = read_code(data.code)
     group = GroupRequest(channel_id=code.channel_id, login_uid=data.login_uid)
-    key = await admit(caller, "/group/join", group)
+    await admit(caller, "/group/join", group)
     use = UseLink(*_named(group), code.digest, request_id())
-    seen = await granted_change(caller, key, use, Preview)
+    seen = await caller.write(use)
     if seen.standing == "member":
-        await wait_for_lists(caller, key)
+        await wait_for_lists(caller, code.channel_id)
     return Joined(code.channel_id, GROUP_TYPE, cast(Standing, seen.standing))
 
 
@@ -187,9 +184,9 @@ async def join_group(data: CodeRequest, caller: GivenCaller) -> Joined:
 )
 async def list_requests(data: RequestsRequest, caller: GivenCaller) -> OpenRequests:
     """Return a page of the users who wait for an answer, as an owner or an admin."""
-    key = check_group(GROUP_TYPE, data.channel_id)
+    check_group(GROUP_TYPE, data.channel_id)
     query = JoinRequestsQuery(*_named(data), data.cursor, data.limit)
-    page = await granted_read(caller, key, query, JoinRequests)
+    page = await caller.read(query)
     profiles = await profiles_of(caller, [uid for uid, _ in page.requests])
     requests = [
         OpenRequest(uid, profiles[uid].name, profiles[uid].avatar, one.link_id, one.asked_at)
@@ -210,11 +207,11 @@ async def decide_requests(data: DecideRequest, caller: GivenCaller) -> Ok:
     """Answer requests, as an owner or an admin. The call skips a user who has no open request. No
     link lets a declined user in, until an admin adds this user."""
     check_uids(data.uids)
-    key = await admit(caller, "/group/decide", data)
+    await admit(caller, "/group/decide", data)
     decide = DecideRequests(*_named(data), data.uids, bool(data.accept), request_id())
-    await commit(caller, key, decide)
+    await caller.write(decide)
     if data.accept:
-        await wait_for_lists(caller, key)
+        await wait_for_lists(caller, data.channel_id)
     return Ok()
 
 

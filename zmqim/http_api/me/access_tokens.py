@@ -16,13 +16,15 @@ from typing import Annotated, Final, Literal, cast
 
 import jwt
 import msgspec
+from lru import LRU
 
-from zmqim.chat.channels import SYSTEM_UID, is_valid_uid, route_key_of_user
+from zmqim.chat.channels import SYSTEM_UID, is_valid_uid
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.jwts.checker import FETCH_LOOK_MS, Fetches, NeedsKeys, PortWithJwts, Refused
 from zmqim.gateway.jwts.login_writes import writes_of_login
+from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.sessions.tokens import token_is_right
 from zmqim.http_api.calls.problems import Problem, refuse_if_pending
 from zmqim.http_api.calls.shapes import Text, about
@@ -36,6 +38,9 @@ from zmqim.process import ProcessContext
 from zmqim.topology.pending import Pending
 from zmqim.topology.user_settings import UserFeature
 
+RECENT_LOGINS_MAX: Final = 20_000
+"""Maximum number of valid logins that a listener remembers. When reached: the next call of the
+least recent login waits for its check before it reads."""
 _ALGORITHM: Final = "HS256"
 StreamMode = Literal["none", "deltas", "snapshots"]
 
@@ -73,20 +78,28 @@ class Claims(msgspec.Struct, frozen=True):
     login_hash: str
     """Changes with a logout, a ban, an erasure and a new login token."""
 
+    @property
+    def login(self) -> str:
+        """A name that all access tokens of one login share."""
+        return f"{self.uid}@{self.device_flag}@{self.login_hash}"
+
 
 class AccessTokens:
     """Issues and checks access tokens. `check_tokens = false` has no effect here."""
 
-    def __init__(self, caller: Caller) -> None:
+    def __init__(self, caller: Caller, port: GatewayPort) -> None:
+        self.recent: LRU[str, User] = LRU(RECENT_LOGINS_MAX)
+        """The logins that have passed their last check at this listener."""
         self._caller = caller
+        self._port = port
         assert self._context.api_key, "every gateway has an API key"
         # The listeners of zmqim get the gateway itself as their port.
-        port = cast(PortWithJwts, caller.port)
-        self._jwt = None if self._context.topology.jwt is None else port.jwt_checker
+        gateway = cast(PortWithJwts, port)
+        self._jwt = None if self._context.topology.jwt is None else gateway.jwt_checker
 
     @property
     def _context(self) -> ProcessContext:
-        return self._caller.port.context
+        return self._port.context
 
     @cached_property
     def _key(self) -> bytes:
@@ -110,12 +123,12 @@ class AccessTokens:
             await fill_profile(self._caller, data.uid, data.token)
         claims = Claims(data.uid, data.device_flag, expiry, by_jwt, self._login_hash(row, by_jwt))
         token = jwt.encode(msgspec.structs.asdict(claims), self._key, algorithm=_ALGORITHM)
+        self.recent[claims.login] = User(data.uid, data.device_flag, row.send_ban, row.endings)
         seconds = (expiry - wall_ms) // 1_000
         streams: StreamMode = "none"
         if settings.may_stream(data.uid):
             streams = "snapshots" if self._context.topology.judges_texts else "deltas"
-        port = self._caller.port
-        there = addresses_of(port, gateway_for(port, data.uid), None)
+        there = addresses_of(self._port, gateway_for(self._port, data.uid), None)
         return LoginAnswer(
             token,
             seconds,
@@ -145,7 +158,7 @@ class AccessTokens:
             raise _login_failed(verdict.detail)
         for operation in writes_of_login(verdict, row, data.device_flag, wall_ms):
             with suppress(Problem):  # A login also works on a full disk.
-                await self._caller.write(route_key_of_user(data.uid), operation)
+                await self._caller.write(operation)
         return row, verdict.expiry_ms
 
     def claims_of(self, authorization: bytes, wall_ms: int) -> Claims:
@@ -178,7 +191,7 @@ class AccessTokens:
 
 
 async def _row(caller: Caller, uid: str, device_flag: int) -> UserRow:
-    return await caller.read(route_key_of_user(uid), UserQuery(uid, device_flag), UserRow)
+    return await caller.read(UserQuery(uid, device_flag))
 
 
 async def _wait_for_keys(fetches: Fetches, number: int) -> None:

@@ -14,7 +14,8 @@ from zmqim.gateway.budgets.slowed import CALLS
 from zmqim.http_api.admission.meter import WAIT_SECONDS_MAX, Meter, waited_too_long
 from zmqim.http_api.admission.rates import RateLimit, TooManyRequests
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.caller import Caller, Shared, User
+from zmqim.http_api.me.user_caller import UserCaller
+from zmqim.http_api.partitions.caller import Shared, User
 from zmqim.http_api.serving.call import response_of
 from zmqim.http_api.wire.exchange import Response
 from zmqim.http_api.workers.siblings import Siblings
@@ -85,13 +86,20 @@ class Gate:
         """Count a call of a valid login. Raise `TooManyRequests` above the user's rate."""
         self._rate.take(self._clock(), uid)
 
-    async def run(self, user: User, call: Callable[[Caller], Awaitable[object]]) -> Response:
-        """Run a call under a meter, and charge its work whether or not the call succeeds."""
+    async def run(
+        self,
+        user: User,
+        call: Callable[[UserCaller], Awaitable[object]],
+        login: asyncio.Future[User] | None = None,
+    ) -> Response:
+        """Run a call under a meter, and charge its work whether or not the call succeeds. `login`
+        is the running check of the login. Its failure stops the call's further requests."""
         uid, memory = user.uid, self._shared.memory
-        self.count_call(uid)
         meter = Meter(uid, self._port, memory)
+        if login is not None:
+            login.add_done_callback(lambda done: meter.stop() if _has_failed(done) else None)
         try:
-            answer = await call(Caller(self._shared, user, meter))
+            answer = await call(UserCaller(self._shared, user, meter, login))
             if not meter.is_over:
                 return memory.counted(response_of(answer), uid)
         except Problem:
@@ -101,8 +109,8 @@ class Gate:
             meter.close()
             if meter.stored:
                 self._port.budgets.note_use(uid, stored_bytes=meter.stored)
-            self._rate.charge(self._clock(), uid, meter.work // CALL_WORK)
-            if meter.work >= CALL_WORK:
+            if meter.work >= CALL_WORK and not (login and _has_failed(login)):
+                self._rate.charge(self._clock(), uid, meter.work // CALL_WORK)
                 self._siblings.tell("work", (uid, meter.work))
         raise waited_too_long()
 
@@ -113,6 +121,10 @@ class Gate:
             if self._refused[caller] < SLOW_REFUSALS_MAX:
                 with _counted(self._refused, caller):
                     await asyncio.sleep(REFUSAL_SECONDS)
+
+
+def _has_failed(login: asyncio.Future[User]) -> bool:
+    return login.done() and not login.cancelled() and login.exception() is not None
 
 
 @contextmanager

@@ -3,6 +3,7 @@ runs with the user as its caller. API keys have no effect here."""
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from functools import cache, partial
@@ -22,9 +23,11 @@ from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
 from zmqim.http_api.me.gate import Gate
 from zmqim.http_api.me.own_calls import OWN_ROUTES, login, renew
 from zmqim.http_api.me.policy import as_user, check_feature, check_rights, user_field
+from zmqim.http_api.me.user_caller import UserCaller
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.notifications.renewal import subscriber_of
-from zmqim.http_api.partitions.caller import Caller, Shared
+from zmqim.http_api.partitions.caller import Caller, Shared, User
+from zmqim.http_api.scopes import Cost, Scope
 from zmqim.http_api.serving.call import Call, client_of, response_of
 from zmqim.http_api.serving.signature import signature_of
 from zmqim.http_api.wire.exchange import Body, Request, Response, header
@@ -56,7 +59,7 @@ class Guard:
         self.users = Shared(port, topology.partitions, strict)
         self._gateway = Caller(self.users)
         """Reads a user's row until the login proves valid."""
-        self._tokens = AccessTokens(self._gateway)
+        self._tokens = AccessTokens(self._gateway, port)
         given = {**given, "tokens": self._tokens}
         self.calls = {
             (one.method, one.path): Call(one, given, _body_for_users(one))
@@ -85,10 +88,32 @@ class Guard:
         async with self._gate.entered(claims.uid, claims.login_hash):
             if call.types.takes_file:
                 # An upload has its own places, so that it holds up no other call of its user.
-                return await self._gate.run(await self._tokens.user_of(self._gateway, claims), run)
+                return await self._gate.run(await self._user_of(claims), run)
             await _await_body(request, BODY_BYTES_MAX)  # A slow body must not outlast a ban.
             async with self._gate.place(claims.uid):
-                return await self._gate.run(await self._tokens.user_of(self._gateway, claims), run)
+                user = self._tokens.recent.get(claims.login)
+                if user is None:
+                    return await self._gate.run(await self._user_of(claims), run)
+                checking = asyncio.create_task(self._user_of(claims))
+                try:
+                    return await self._gate.run(user, run, checking)
+                except Problem:
+                    await checking  # The refusal of the login comes first.
+                    raise
+                finally:
+                    checking.cancel()
+
+    async def _user_of(self, claims: Claims) -> User:
+        """Check a login and the user's rate. After a refusal, the login's calls wait for their
+        checks before they read."""
+        try:
+            user = await self._tokens.user_of(self._gateway, claims)
+            self._gate.count_call(user.uid)
+        except Problem:
+            self._tokens.recent.pop(claims.login, None)
+            raise
+        self._tokens.recent[claims.login] = user
+        return user
 
     async def _log_in(self, call: Call, request: Request) -> Response:
         await _await_body(request, LOGIN_BYTES_MAX)
@@ -131,14 +156,20 @@ class Guard:
                     self._failures.add(monotonic(), attempt)
                 raise
             async with self._gate.place(user.uid):
+                self._gate.count_call(user.uid)
                 return await self._gate.run(user, run)
 
-    async def _run(self, call: Call, request: Request, claims: Claims, caller: Caller) -> object:
+    async def _run(
+        self, call: Call, request: Request, claims: Claims, caller: UserCaller
+    ) -> object:
         route, body = call.route, call.types.body
         values = await call.read(request)
         if caller.public is not None:
+            if route.user_cost is Cost.MESSAGE:  # An ended login must not use up the user's limit.
+                await caller.check()
             caller.public.begin(route.user_cost)
         if route.for_users is None:  # A call that only users have checks the rights itself.
+            await caller.check()
             check_feature(caller, route)
             return await call.run(caller, request, values)
         fields = as_user(caller.uid, msgspec.structs.asdict(values[BODY]) if body else values)
@@ -148,8 +179,18 @@ class Guard:
         async def check_again() -> None:
             caller.user = await self._tokens.user_of(caller, claims)
             await check_rights(caller, route, fields, wall_clock_ms())
+            await caller.check()
 
-        return await call.run(caller, request, values, check_again)
+        # Other handlers act in ways that their caller cannot hold back.
+        if route.scope is not Scope.READ or route.audit or call.types.gives_zip:
+            await caller.check()
+        try:
+            answer = await call.run(caller, request, values, check_again)
+        except Problem:
+            await caller.check()
+            raise
+        await caller.check()
+        return answer
 
 
 def _body_for_users(route: Route) -> Any:

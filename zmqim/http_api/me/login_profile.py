@@ -6,12 +6,9 @@ from contextlib import suppress
 
 import jwt
 
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.features.profiles.model import (
     NO_PATCH,
-    Decision,
     ProfilePatch,
-    Profiles,
     ProfilesQuery,
     SetProfile,
 )
@@ -34,7 +31,6 @@ async def fill_profile(caller: Caller, uid: str, verified_jwt: str) -> None:
         )
         if patch == NO_PATCH:
             return
-        key = route_key_of_user(uid)
-        (row,) = (await caller.read(key, ProfilesQuery([uid]), Profiles)).rows
+        (row,) = (await caller.read(ProfilesQuery([uid]))).rows
         if not row.is_chosen and patch.applied_to(row.profile) != row.profile:
-            await caller.change(key, SetProfile(uid, patch, True, request_id()), Decision)
+            await caller.write(SetProfile(uid, patch, True, request_id()))

@@ -10,6 +10,7 @@ who must not learn of each other, or of the messages to an earlier list.
 from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
+from functools import partial
 from typing import Any, Final
 
 import msgspec
@@ -19,23 +20,21 @@ from zmqim.chat.channels import (
     fault_of_name,
     named_in,
     peer_of,
-    route_key_of_channel,
-    route_key_of_user,
 )
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.access.model import Access
-from zmqim.chat.features.groups.model import Roles, RolesQuery
+from zmqim.chat.features.groups.model import RolesQuery
 from zmqim.chat.features.messages.model import (
     DELETED_FLAG,
     MessageRow,
     MessagesBy,
-    MessagesFound,
     decode_send,
 )
-from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.features.users.model import UserQuery
 from zmqim.http_api.calls.channel_fields import ChannelFields
 from zmqim.http_api.calls.problems import Problem, bad_request, forbidden
 from zmqim.http_api.calls.route import Route
+from zmqim.http_api.me.user_caller import UserCaller
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
 from zmqim.http_api.partitions.user_reader import is_blocked_in
@@ -90,12 +89,13 @@ def check_feature(caller: Caller, route: Route) -> None:
         raise Problem(403, "feature_off", "this call is switched off for users", hint=hint)
 
 
-async def check_rights(caller: Caller, route: Route, fields: Fields, wall_ms: int) -> None:
-    """Raise `Problem` unless the user has the call's right in each channel of the request."""
+async def check_rights(caller: UserCaller, route: Route, fields: Fields, wall_ms: int) -> None:
+    """Raise `Problem` unless the user has the call's right in each channel of the request. The
+    right to read one channel stays open until the caller's first read or `check`."""
     right = route.for_users
     assert right is not None
     check_feature(caller, route)
-    if right is Right.STREAM and not caller.port.context.topology.me.may_stream(caller.uid):
+    if right is Right.STREAM and not caller.topology.me.may_stream(caller.uid):
         hint = "add the user to stream_uids in [me] of the topology"
         raise Problem(403, "may_not_stream", "the user may not stream", hint=hint)
     channels = channels_in(caller.uid, route.channels, fields)
@@ -104,14 +104,15 @@ async def check_rights(caller: Caller, route: Route, fields: Fields, wall_ms: in
     if right in (Right.OWN, Right.HISTORY, Right.MEMBER):
         # A user whom the id names is always a member, so only the other channels need a read.
         channels = [one for one in channels if caller.uid not in named_in(*one)]
+        if len(channels) == 1:
+            caller.require(channels[0], partial(_refusal_of, right, channels[0]))
+            return
+    if not channels:
+        return
     found = await access_of(caller, channels)
     for channel, access in found.items():
-        if channel[0] == ChannelType.TEMPORARY:
-            msg = "only a backend reads a temporary channel"
-            raise Problem(403, "channel_not_accessible", msg)
-        if not _belongs(right, access):
-            msg = f"the user is not a member of {channel[1][:64]!r}"
-            raise Problem(403, "channel_not_accessible", msg)
+        if refusal := _refusal_of(right, channel, access):
+            raise refusal
         if right in (Right.WRITE, Right.SEND, Right.STREAM, Right.EDIT):
             _check_sending(caller, channel, access)
             if await is_blocked_in(caller, channel, caller.uid):
@@ -129,22 +130,20 @@ async def _moderates(caller: Caller, channel: ChannelName) -> bool:
     if channel[0] != ChannelType.GROUP or not caller.has(UserFeature.GROUPS):
         return False
     query = RolesQuery(*channel, caller.uid)
-    found = await caller.read(route_key_of_channel(*channel), query, Roles)
+    found = await caller.read(query)
     return found.moderates
 
 
 async def _check_welcome(caller: Caller, peer: str) -> None:
     """Raise `Problem` if `peer` takes no messages from strangers."""
-    row = await caller.read(route_key_of_user(peer), UserQuery(peer, 0), UserRow)
-    if not row.allow_stranger and caller.uid not in caller.port.system_uids:
+    row = await caller.read(UserQuery(peer, 0))
+    if not row.allow_stranger and caller.uid not in caller.system_uids:
         raise forbidden(Reason.NOT_ALLOWED)
 
 
 def _check_sending(caller: Caller, channel: ChannelName, access: Access) -> None:
     reason = Reason.SEND_BANNED if caller.user and caller.user.send_ban else access.send_reason
-    needs_friend = (
-        caller.port.context.topology.chat.friends_only and channel[0] == ChannelType.PERSON
-    )
+    needs_friend = caller.topology.chat.friends_only and channel[0] == ChannelType.PERSON
     if reason == Reason.SUCCESS and needs_friend and not access.is_friend:
         reason = Reason.NOT_IN_WHITELIST
     if reason != Reason.SUCCESS:
@@ -155,20 +154,29 @@ async def _check_author(
     caller: Caller, right: Right, channel: ChannelName, fields: Fields, wall_ms: int
 ) -> None:
     query = MessagesBy(*channel, caller.uid, message_ids=[int(fields["message_id"])])
-    found = await caller.read(route_key_of_channel(*channel), query, MessagesFound)
+    found = await caller.read(query)
     if not found.messages:
         raise Problem(404, "message_not_found", "the channel has no such message")
     message = found.messages[0]
     send = decode_send(message.operation)
     if send.from_uid != caller.uid:
         raise Problem(403, "not_own_message", f"only its sender can {right} a message")
-    settings = caller.port.context.topology.me
+    settings = caller.topology.me
     seconds = settings.edit_seconds if right is Right.EDIT else settings.recall_seconds
     age_ms = max(0, wall_ms - ms_of(message.hlc))
     # A repeat succeeds at any time. An edit of an earlier version is a repeat or a conflict.
     is_past = right is Right.EDIT and int(fields["expected_version"]) < _version_of(message)
     if age_ms >= seconds * 1_000 and not (is_past or send.flags & DELETED_FLAG):
         raise Problem(403, "too_late", f"users can {right} a message for {seconds} seconds")
+
+
+def _refusal_of(right: Right, channel: ChannelName, access: Access) -> Problem | None:
+    if channel[0] == ChannelType.TEMPORARY:
+        return Problem(403, "channel_not_accessible", "only a backend reads a temporary channel")
+    if not _belongs(right, access):
+        msg = f"the user is not a member of {channel[1][:64]!r}"
+        return Problem(403, "channel_not_accessible", msg)
+    return None
 
 
 def _belongs(right: Right, access: Access) -> bool:

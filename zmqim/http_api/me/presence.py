@@ -2,19 +2,18 @@
 
 from __future__ import annotations
 
-import asyncio
 from typing import Final
 
 from msgspec import Struct
 
-from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
-from zmqim.chat.features.members.model import MembersPage, MembersQuery
+from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.presence.rights import blocks_of, is_blocked, shows_presence
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST
 from zmqim.http_api.conversations.shapes import ChannelKeys
-from zmqim.http_api.me.policy import ChannelName, channels_in
+from zmqim.http_api.me.policy import channels_in
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
 
@@ -47,9 +46,10 @@ async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]
     shown = [one for one in channels if shows_presence(one[0], access[one]) and one not in blocked]
     users = {one: set(named_in(*one)) for one in shown}
     groups = [one for one in users if one[0] in MEMBER_TYPES]
-    reads = [_members(caller, one, MEMBERS_MAX // len(groups)) for one in groups]
+    share = MEMBERS_MAX // max(len(groups), 1)
+    reads = [MembersQuery(*members_channel(*one), limit=share, may_be_short=True) for one in groups]
     cut = set()
-    for group, page in zip(groups, await asyncio.gather(*reads), strict=True):
+    for group, page in zip(groups, await caller.read_all(reads), strict=True):
         users[group].update(page.uids)
         if page.more:
             cut.add(group)
@@ -60,8 +60,3 @@ async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]
         OnlineUsers(key.channel_id, one[0], sorted(online & users.get(one, set())), one in cut)
         for key, one in zip(data.channels, channels, strict=True)
     ]
-
-
-async def _members(caller: Caller, channel: ChannelName, limit: int) -> MembersPage:
-    query = MembersQuery(*members_channel(*channel), limit=limit, may_be_short=True)
-    return await caller.read(route_key_of_channel(*channel), query, MembersPage)

@@ -5,18 +5,14 @@ A marker takes the place of each message, so the sequences of a channel have no 
 
 from __future__ import annotations
 
-import asyncio
 from typing import Final
 
 from zmqim.background.erasure.eraser import Eraser
 from zmqim.background.erasure.logout import end_logins
-from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.queries import ErasureQuery, MessagesBy
-from zmqim.chat.results import Erasure, MessagesFound
-from zmqim.gateway.partitions.asking import try_read
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
@@ -49,7 +45,6 @@ async def delete_messages(data: MessageDeleteRequest, caller: GivenCaller) -> Ok
     payload and `is_deleted` 1. The call ignores messages that do not exist. Devices learn of the
     deletion from /channel/messageupdates."""
     channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
-    key = route_key_of_channel(data.channel_type, channel_id)
     sequences = set(data.message_seqs)
     id_of: dict[int, int] = {}
     if data.message_ids:
@@ -57,7 +52,7 @@ async def delete_messages(data: MessageDeleteRequest, caller: GivenCaller) -> Ok
         ids = list(data.message_ids)
         while ids:
             query = MessagesBy(data.channel_type, channel_id, message_ids=ids)
-            found = await caller.read(key, query, MessagesFound)
+            found = await caller.read(query)
             id_of |= {row.sequence: row.message_id for row in found.messages}
             known = {row.message_id for row in found.messages}
             ids = [one for one in ids if one not in known] if found.cut else []
@@ -75,16 +70,15 @@ async def delete_messages(data: MessageDeleteRequest, caller: GivenCaller) -> Ok
             request_id=request_id(),
             last_id=last_id,
         )
-        await caller.write(key, operation)
+        await caller.write(operation)
     return Ok()
 
 
 async def _id_at(caller: Caller, kind: int, channel_id: str, sequence: int) -> int:
     """Return a message's id, by which SDKs update their conversation list. Return 0 after a
     failure, because operators also delete messages whose segments are damaged."""
-    key = route_key_of_channel(kind, channel_id)
     query = MessagesBy(kind, channel_id, sequences=[sequence])
-    found = await try_read(caller, key, query, MessagesFound, ID_DEADLINE_MS)
+    found = await caller.try_read(query, ID_DEADLINE_MS)
     return found.messages[0].message_id if found and found.messages else 0
 
 
@@ -103,7 +97,7 @@ async def clear_channel(data: ChannelClearRequest, caller: GivenCaller) -> Ok:
     operation = DeleteMessages(
         data.channel_type, channel_id, [], data.message_seq, request_id=request_id()
     )
-    await caller.write(route_key_of_channel(data.channel_type, channel_id), operation)
+    await caller.write(operation)
     return Ok()
 
 
@@ -148,8 +142,7 @@ async def erasure_state(uid: Uid, caller: GivenCaller) -> ErasureAnswer:
     """Return whether the content of an erased user's messages has left the disks. The storages
     begin to remove the content an hour after POST /user/erase, or at once with `zmqim segment
     seal`."""
-    keys = keys_of_partitions(caller.partition_count).values()
-    found = await asyncio.gather(*[caller.read(key, ErasureQuery(uid), Erasure) for key in keys])
+    found = await caller.read_all(map(ErasureQuery(uid).at, caller.partitions))
     left = sum([one.is_open for one in found])
     has_ended = max(one.begun for one in found) <= max(one.ended for one in found)
     is_erased = has_ended and any(one.was_erased for one in found)

@@ -11,7 +11,6 @@ import asyncio
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of
 from zmqim.chat.queries import MessagesBy
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
@@ -141,12 +140,11 @@ async def find_messages(
     """Return the messages that `query` names, in ascending order, and whether the list was cut
     because it was too large. Unless `all_of_them` is true, return only the oldest message
     that the search finds in its time."""
-    key = route_key_of_channel(query.channel_type, query.channel_id)
     deadline = asyncio.get_running_loop().time() + limits.LOOK_UP_MS_MAX / 1000
     rows: dict[int, MessageRow] = {}
     streams: dict[int, StreamView] = {}
     while True:
-        answer = await caller.read(key, query, MessagesFound)
+        answer = await caller.read(query)
         wall_ms = wall_clock_ms()
         rows.update((row.sequence, row) for row in answer.messages if not has_expired(row, wall_ms))
         streams.update((view.sequence, view) for view in answer.streams)

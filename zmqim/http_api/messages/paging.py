@@ -16,7 +16,6 @@ from typing import Final, NamedTuple
 from msgspec import Raw
 from msgspec.structs import replace
 
-from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.streams.views import size_of
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesQuery
@@ -71,8 +70,7 @@ async def read_page(
     """Return the page for `query` at the time `wall_ms`. `channel_id` is the channel's id as the
     reader sees it. With `counts_markers`, a marker counts as a live message. Pages with the same
     `turn` become JSON one after the other."""
-    key = route_key_of_channel(query.channel_type, query.channel_id)
-    page = await caller.read(key, query, PackedMessages)
+    page = await caller.read(query.packed())
     async with turn or nullcontext():
         found = await _shown(caller, json_cache, page.messages, channel_id)
     if not any(one.is_deleted or is_over(one.until_ms, wall_ms) for one in found):
@@ -82,7 +80,7 @@ async def read_page(
     for _ in range(READS_MAX - 1):
         if following is None:
             break
-        page = await caller.read(key, following, PackedMessages)
+        page = await caller.read(following.packed())
         following = builder.take(page)
     shown = builder.page(page, await _shown(caller, json_cache, builder.rows, channel_id))
     return shown._replace(is_incomplete=following is not None and not shown.messages)

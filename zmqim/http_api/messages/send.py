@@ -15,7 +15,7 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import SYSTEM_UID, peer_of, route_key_of_channel, route_key_of_user
+from zmqim.chat.channels import SYSTEM_UID, peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.features.messages.model import SentBeforeErasure
 from zmqim.chat.features.owners.model import SENDER_ERASED
@@ -23,7 +23,6 @@ from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
 from zmqim.formats.base64_text import base64_bytes
-from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.example import PAYLOAD, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
@@ -79,20 +78,19 @@ async def send_message(
     """Send a message in the name of from_uid, who need not be a member of the channel. A stored
     message is committed before the call answers. If `reason` is 19 or 24, the channel is banned or
     disbanded and nothing was stored. A repeat with the same client_msg_no gets the first answer."""
-    port = caller.port
-    operation = _operation_of(data, port.system_uids)
+    operation = _operation_of(data, caller.system_uids)
     try:
         if data.as_client:
             await check_bans(caller, operation.from_uid)
         if data.subscribers:
             operation = replace(operation, channel_id=await make_list(caller, uids_of(data)))
-        operation = await approved(port, operation, data.channel_id or operation.channel_id)
+        operation = await approved(caller, operation, data.channel_id or operation.channel_id)
         result = await commit(caller, operation)
     except asyncio.CancelledError:
         raise stopped(send_again(operation)) from None
     if isinstance(result, Rejected):
         return SendAnswer(SendData(0, "0", operation.client_msg_no, 0, result.reason))
-    note_sent(port, operation)
+    note_sent(caller, operation)
     if operation.setting & STREAM_SETTING:
         number, sender = operation.client_msg_no, operation.from_uid
         stream_senders.note(data.channel_type, data.channel_id, number, sender)
@@ -108,16 +106,16 @@ async def send_message(
     )
 
 
-def note_sent(port: GatewayPort, message: SendMessage) -> None:
+def note_sent(caller: Caller, message: SendMessage) -> None:
     """Count a backend's message for the user in whose name it was sent."""
     if message.from_uid != SYSTEM_UID:
         is_stored = not message.flags & MessageFlag.NO_PERSIST
-        port.budgets.note_use(message.from_uid, 1, len(message.payload) if is_stored else 0)
+        caller.note_sent(message.from_uid, len(message.payload) if is_stored else 0)
 
 
 async def check_bans(caller: Caller, uid: str) -> None:
     """Raise `Problem` if the user is banned or may not send. System uids have no bans."""
-    if uid in caller.port.system_uids:
+    if uid in caller.system_uids:
         return
     user = await _user(caller, uid)
     if user.ban or user.send_ban:
@@ -125,7 +123,7 @@ async def check_bans(caller: Caller, uid: str) -> None:
 
 
 async def _user(caller: Caller, uid: str) -> UserRow:
-    return await caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+    return await caller.read(UserQuery(uid, 0))
 
 
 async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeErasure | Rejected:
@@ -135,15 +133,15 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
     Return `SentBeforeErasure` for the retry of an erased message. Raise `Problem` for other
     refusals.
     """
-    key = route_key_of_channel(operation.channel_type, operation.channel_id)
+    channel = operation.channel_type, operation.channel_id
     transient = operation.flags & MessageFlag.NO_PERSIST
     kind = ItemKind.TRANSIENT if transient else ItemKind.WRITE
     if operation.channel_type == ChannelType.PERSON and not operation.backend:
         operation = replace(operation, stranger=int(Stranger.ASK))
-    elif not operation.backend:
-        channel = operation.channel_type, operation.channel_id
-        if welcome := await welcome_in(caller, channel, operation.from_uid):
-            operation = replace(operation, stranger=welcome)
+    elif not operation.backend and (
+        welcome := await welcome_in(caller, channel, operation.from_uid)
+    ):
+        operation = replace(operation, stranger=welcome)
     result = await caller.send(operation, kind)
     if isinstance(result, Rejected) and result.reason == SENDER_ERASED.reason:
         # Only a call that is still open learns the number. So a late copy is never stored.
@@ -164,9 +162,9 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
         await _check_uid_is_unused(caller, operation.from_uid)
         return result
     assert isinstance(result, Sent)
-    caller.port.count("backend_sends")
+    caller.count("backend_sends")
     if operation.channel_type == TEMPORARY and not transient:
-        await wait_for_waking(caller, key)
+        await wait_for_waking(caller, channel)
     return result
 
 

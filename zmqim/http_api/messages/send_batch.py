@@ -20,7 +20,6 @@ from zmqim.chat.features.messages.model import SentBeforeErasure
 from zmqim.chat.operations import SendMessage
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected
-from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.example import PAYLOAD, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, stopped
 from zmqim.http_api.calls.route import post
@@ -62,7 +61,6 @@ async def send_batch(data: SendBatchRequest, caller: GivenCaller) -> SendBatchAn
     """Send one message to each user in `subscribers`, in the user's person channel with from_uid.
     The call waits for the result of each copy. If you repeat the call with the same client_msg_no,
     only the missing copies are sent."""
-    port = caller.port
     if not data.subscribers:
         raise bad_request("subscribers is empty", "list the receivers of the message")
     sender = sender_of(data.from_uid)
@@ -73,11 +71,11 @@ async def send_batch(data: SendBatchRequest, caller: GivenCaller) -> SendBatchAn
         data.client_msg_no or secrets.token_hex(16),
         payload_of(data.payload),
         flags=flags_of(data.header),
-        privileged=sender in port.system_uids,
+        privileged=sender in caller.system_uids,
         backend=not data.as_client,
         owner=0,
     )
-    batch = _Batch(caller, port, message, list(dict.fromkeys(data.subscribers)))
+    batch = _Batch(caller, message, list(dict.fromkeys(data.subscribers)))
     try:
         if data.as_client:
             await check_bans(caller, sender)
@@ -87,11 +85,8 @@ async def send_batch(data: SendBatchRequest, caller: GivenCaller) -> SendBatchAn
 
 
 class _Batch:
-    def __init__(
-        self, caller: Caller, port: GatewayPort, message: SendMessage, uids: list[str]
-    ) -> None:
+    def __init__(self, caller: Caller, message: SendMessage, uids: list[str]) -> None:
         self._caller = caller
-        self._port = port
         self._message = message
         self._uids = uids
         self._failed: dict[str, str] = {}
@@ -101,7 +96,7 @@ class _Batch:
     async def send(self) -> SendBatchAnswer:
         left = iter(self._uids)
         count = min(len(self._uids), limits.HTTP_SENDS_AT_ONCE_MAX)
-        if self._port.context.topology.before_send is not None:
+        if self._caller.topology.before_send is not None:
             count = min(count, limits.HOOK_ASKED_MAX)  # Further copies could time out in the queue.
         await asyncio.gather(*[self._send_some(left) for _ in range(count)])
         failed = [uid for uid in self._uids if uid in self._failed]
@@ -121,7 +116,7 @@ class _Batch:
             )
             try:
                 check_uid(uid)
-                result = await commit(self._caller, await approved(self._port, copy, uid))
+                result = await commit(self._caller, await approved(self._caller, copy, uid))
             except Problem as problem:
                 self._failed[uid] = problem.msg + (f"; {again}" if problem.code in _PASSING else "")
                 continue
@@ -130,4 +125,4 @@ class _Batch:
             elif isinstance(result, SentBeforeErasure):
                 self._failed[uid] = "an erased message has this client_msg_no; nothing was stored"
             else:
-                note_sent(self._port, copy)
+                note_sent(self._caller, copy)

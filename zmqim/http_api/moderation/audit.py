@@ -6,8 +6,7 @@ from typing import Final, cast
 
 import msgspec
 
-from zmqim.chat.features.audit.model import Action, AuditPage, AuditQuery
-from zmqim.chat.features.reports.model import REPORTS_KEY
+from zmqim.chat.features.audit.model import Action, AuditQuery
 from zmqim.http_api.calls.audit import ActionName
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import TEAM, Example
@@ -50,7 +49,7 @@ async def list_audit(data: AuditRequest, caller: GivenCaller) -> AuditEntries:
     or admin gets the entries of the group. With a filter, a page before the last can be empty."""
     channel = await moderated_channel(caller, data)
     query = AuditQuery(data.uid, *channel, int(data.cursor or 0), data.limit)
-    page = await caller.read(REPORTS_KEY, query, AuditPage)
+    page = await caller.read(query)
     entries = [_shown(*entry, for_user=bool(data.login_uid)) for entry in page.entries]
     return AuditEntries(entries, str(page.next_before or ""))
 

@@ -9,39 +9,34 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import (
     peer_of,
-    route_key_of_channel,
-    route_key_of_user,
     shown_sender,
 )
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.files.model import FilesPage, HoldFiles, MessageFilesQuery
-from zmqim.chat.features.messages.model import MessagesPage, MessagesQuery
-from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.features.files.model import HoldFiles, MessageFilesQuery
+from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.reports.model import (
     DAY_MS,
     GROUP,
     MESSAGE,
     REPORT_DAYS_MAX,
-    REPORTS_KEY,
     USER,
     Evidence,
     EvidenceQuery,
-    Filed,
     FileReport,
     Found,
     Report,
-    ReportsPage,
     ReportsQuery,
     ResolveReport,
     report_of,
 )
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
-from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.features.users.model import UserQuery
+from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.gateway.stored_message import StoredMessage, stored_messages
 from zmqim.http_api.calls import example
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import DONE, TEAM, Example
-from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.files.addresses import kept_name, url_of
@@ -71,18 +66,6 @@ from zmqim.topology.user_settings import UserFeature
 
 NEIGHBOURS: Final = 5
 """Number of messages that /report/context shows before a reported message, and after it."""
-
-_REFUSALS: Final = {
-    "channel_not_accessible": (403, "a user reports only what the user can see"),
-    "channel_not_found": (404, ""),
-    "message_not_found": (404, "the message may be deleted; report its sender with target_uid"),
-    "report_not_found": (404, f"a report goes after {REPORT_DAYS_MAX} days"),
-    "not_a_member": (409, "leave out channel_id"),
-    "user_erased": (409, ""),
-    "already_resolved": (409, ""),
-    "too_many_reports": (429, "try again later"),
-}
-"""The status and the hint for each code of a refusal."""
 
 _ID: Final = "115816896921600000"
 _SHOWN: Final = {
@@ -129,10 +112,10 @@ async def create_report(data: CreateReportRequest, caller: GivenCaller) -> Creat
     server keeps the reported version for 90 days, also after a recall. A repeat gets the same
     id."""
     report_id, report = await file_report(caller, data)
-    if report.kind == MESSAGE and caller.port.context.topology.files is not None:
+    if report.kind == MESSAGE and caller.topology.files is not None:
         channel = report.channel_type, report.channel_id
         hold = HoldFiles(*channel, report.sequence, _end_of(report_id))
-        await caller.write(route_key_of_channel(*channel), hold)
+        await caller.write(hold)
     return CreatedReport(str(report_id))
 
 
@@ -152,7 +135,7 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
     channel = (0, "") if is_own else await moderated_channel(caller, data)
     wanted = data.status != "resolved", data.status != "open"
     query = ReportsQuery(uid, *channel, *wanted, int(data.cursor or 0), data.limit)
-    page = await caller.read(REPORTS_KEY, query, ReportsPage)
+    page = await caller.read(query)
     reports = [_shown(*row) for row in page.reports]
     if uid:
         reports = [_for_reporter(one, uid) if is_own else _for_admin(one) for one in reports]
@@ -176,9 +159,9 @@ async def report_context(
     """Return the five messages before and after a reported message, and its files. Both lists are
     empty for a report about a user or a group."""
     report_id = int(data.report_id)
-    page = await caller.read(REPORTS_KEY, ReportsQuery(before=report_id + 1, limit=1), ReportsPage)
+    page = await caller.read(ReportsQuery(before=report_id + 1, limit=1))
     if not page.reports or page.reports[0][0] != report_id:
-        raise _refusal("report_not_found", f"there is no report {report_id}")
+        raise problem_of("report_not_found", f"there is no report {report_id}")
     report = page.reports[0][1]
     if report.kind != MESSAGE:
         return ReportContext([], [])
@@ -201,7 +184,7 @@ async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
     resolve = ResolveReport(
         int(data.report_id), data.outcome, data.note, data.login_uid, channel_id, caller.key_name
     )
-    _raise_refusal(await caller.change(REPORTS_KEY, resolve, Decision))
+    await caller.write(resolve)
     return Ok()
 
 
@@ -215,8 +198,7 @@ async def file_report(caller: Caller, data: CreateReportRequest) -> tuple[int, R
     if report.reporter and report.reporter == report.target_uid:
         raise bad_request("users cannot report themselves")
     filing = FileReport(report, found.evidence, found.owner, reporter_owner)
-    filed = await caller.change(REPORTS_KEY, filing, Filed)
-    _raise_refusal(filed)
+    filed = await caller.write(filing)
     return filed.report_id, report
 
 
@@ -242,8 +224,7 @@ async def _evidence_for(caller: Caller, report: Report, message_id: int) -> Foun
     if report.channel_id:
         channel = report.channel_type, report.channel_id
         query = EvidenceQuery(*channel, report.reporter, message_id, target)
-        found = await caller.read(route_key_of_channel(*channel), query, Found)
-        _raise_refusal(found)
+        found = await caller.read(query)
     if not target:
         return found
     owner = await _owner_of(caller, target)  # Read first, so that no earlier profile can follow.
@@ -253,17 +234,7 @@ async def _evidence_for(caller: Caller, report: Report, message_id: int) -> Foun
 async def _owner_of(caller: Caller, uid: str) -> int:
     if not uid:
         return -1
-    return (await caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)).owner
-
-
-def _raise_refusal(result: Filed | Found | Decision) -> None:
-    if result.code:
-        raise _refusal(result.code, result.text)
-
-
-def _refusal(code: str, text: str) -> Problem:
-    status, hint = _REFUSALS[code]
-    return Problem(status, code, text, hint=hint)
+    return (await caller.read(UserQuery(uid, 0))).owner
 
 
 def _end_of(report_id: int) -> int:
@@ -314,17 +285,17 @@ async def _neighbours(caller: Caller, report: Report) -> list[StoredMessage]:
     channel = report.channel_type, report.channel_id
     start, end = max(report.sequence - NEIGHBOURS, 1), report.sequence + NEIGHBOURS + 1
     query = MessagesQuery(*channel, "", start, end, pull_mode=1, streams=WITH_SNAPSHOTS)
-    page = await caller.read(route_key_of_channel(*channel), query, MessagesPage)
+    page = await caller.read(query)
     rows = [row for row in page.messages if not has_expired(row, wall_clock_ms())]
     return stored_messages(rows, page.streams, report.channel_id, basic=False)
 
 
 async def _files(caller: Caller, signer: Signer, report: Report) -> list[KeptFile]:
-    settings, channel = caller.port.context.topology.files, (report.channel_type, report.channel_id)
+    settings, channel = caller.topology.files, (report.channel_type, report.channel_id)
     if settings is None:
         return []
     query = MessageFilesQuery(*channel, report.sequence)
-    page = await caller.read(route_key_of_channel(*channel), query, FilesPage)
+    page = await caller.read(query)
     expiry_ms = wall_clock_ms() + settings.link_seconds * 1_000
     files = []
     for row in page.rows:

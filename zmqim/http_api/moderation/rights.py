@@ -2,8 +2,7 @@
 
 from __future__ import annotations
 
-from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.features.groups.model import Roles, RolesQuery
+from zmqim.chat.features.groups.model import RolesQuery
 from zmqim.http_api.moderation.shapes import ModeratorRequest
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import check_bans, problem_of
@@ -21,7 +20,7 @@ async def moderated_channel(caller: Caller, data: ModeratorRequest) -> tuple[int
     if not uid:
         return channel
     if data.channel_id:
-        roles = await caller.read(route_key_of_channel(*channel), RolesQuery(*channel, uid), Roles)
+        roles = await caller.read(RolesQuery(*channel, uid))
         if roles.moderates:
             await check_bans(caller, uid, reaches_others=False)
             return channel

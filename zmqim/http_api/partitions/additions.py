@@ -8,10 +8,10 @@ from typing import Final
 import msgspec
 from xxhash import xxh3_64_hexdigest
 
-from zmqim.chat.channels import canonical_channel_id, route_key_of_channel
+from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.groups.model import GROUP_TYPE
-from zmqim.chat.features.members.model import ChannelQuery, ChannelRow
+from zmqim.chat.features.members.model import ChannelQuery
 from zmqim.gateway.budgets.allowances import ADDITIONS
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
@@ -40,6 +40,6 @@ async def count_first_members(caller: Caller, channel_id: str, uids: Sequence[st
     if caller.public is None or not uids:
         return
     query = ChannelQuery(GROUP_TYPE, channel_id)
-    row = await caller.read(route_key_of_channel(GROUP_TYPE, channel_id), query, ChannelRow)
+    row = await caller.read(query)
     if not row.exists:
         await count_additions(caller, uids, (channel_id, uids))

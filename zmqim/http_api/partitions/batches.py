@@ -11,7 +11,6 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.queries import ListQuery
-from zmqim.chat.results import MembersPage
 from zmqim.gateway.partitions.asker import request_id as request_id
 from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.partitions.caller import Caller
@@ -26,12 +25,12 @@ def slices(uids: Sequence[str]) -> Iterator[list[str]]:
         yield unique[start : start + size]
 
 
-async def read_list(caller: Caller, key: bytes, query: ListQuery) -> list[str]:
+async def read_list(caller: Caller, query: ListQuery) -> list[str]:
     """Return all uids of a blacklist or whitelist."""
     uids: list[str] = []
     room = AnswerRoom()
     while True:
-        page = await caller.read(key, query, MembersPage)
+        page = await caller.read(query)
         room.take(sum(len(uid.encode()) for uid in page.uids))
         uids.extend(page.uids)
         if not page.more:

@@ -32,11 +32,11 @@ from zmqim.chat.schema.routing import Routed
 from zmqim.gateway.marks.furthest import FurthestReads
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.partitions.asker import write_together as write_together
-from zmqim.gateway.partitions.bundles import Bundler
+from zmqim.gateway.partitions.bundles import Bundler, pack
 from zmqim.gateway.partitions.refusals import StorageTooOld as StorageTooOld
 from zmqim.gateway.partitions.refusals import not_done
 from zmqim.gateway.partitions.refusals import send_again as send_again
-from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.gateway.plugin import Answer, Draft, GatewayPort, HookVerdict
 from zmqim.http_api.admission.memory import AnswerMemory, Holding
 from zmqim.http_api.admission.meter import Meter
 from zmqim.http_api.calls.problems import Problem
@@ -136,6 +136,14 @@ class Caller(Asker):
         """Return the open sessions of `uids` on all gateways."""
         return await (self._meter or self.port).online_sessions(uids)
 
+    async def before_send(self, draft: Draft) -> HookVerdict:
+        """Return the verdict of the application of [before_send]."""
+        return await self.shared.port.before_send(draft)
+
+    def note_sent(self, uid: str, stored_bytes: int) -> None:
+        """Count a message in the usage that operators see for a user."""
+        self.shared.port.budgets.note_use(uid, 1, stored_bytes)
+
     async def pause(self, work: int) -> None:
         """Let others go first, before the call spends this work in the gateway."""
         await (self._meter.pause(work) if self._meter else asyncio.sleep(0))
@@ -182,7 +190,7 @@ class Caller(Asker):
     async def read_ahead(self, key: bytes, queries: Sequence[Bundled]) -> None:
         """Make the next reads of this call in one trip."""
         parts = [self._routed(one) for one in queries]
-        answers = await self.read(self.keyed(key, self._bundler.pack(parts).request, Answers))
+        answers = await self.read(self.keyed(key, pack(parts), Answers))
         self._ahead = deque(zip([one.request for one in parts], answers.results, strict=True))
 
     async def send(self, message: SendMessage | AppendEvent, kind: ItemKind) -> Result:

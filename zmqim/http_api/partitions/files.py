@@ -10,13 +10,10 @@ import secrets
 from collections.abc import AsyncIterator, Callable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
-from functools import cache
-from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.features.files.ids import RANDOM_BYTES, is_file_id, make_file_id, partition_of_file
+from zmqim.chat.features.files.ids import RANDOM_BYTES, is_file_id, make_file_id
 from zmqim.chat.features.files.model import (
     CHARGED_BYTES_MIN,
     AbandonFile,
@@ -25,19 +22,15 @@ from zmqim.chat.features.files.model import (
     FileInfo,
     FileQuery,
     FileRow,
-    FilesPage,
     ReserveFile,
     Usage,
     UsageQuery,
 )
 from zmqim.chat.features.owners.model import SENDER_ERASED
-from zmqim.chat.features.users.model import UserQuery, UserRow
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.chat.features.users.model import UserQuery
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.decisions import commit, problem_of
-
-_keys_of: Final = cache(keys_of_partitions)
+from zmqim.http_api.partitions.decisions import problem_of
 
 
 @dataclass
@@ -59,13 +52,11 @@ class FileRows:
     def __init__(
         self,
         caller: Caller,
-        partition_count: int,
         wait_ms: int,
         random_bytes: Callable[[int], bytes] = secrets.token_bytes,
     ) -> None:
         """An upload may take `wait_ms`, and its message may take that long again."""
         self._caller = caller
-        self._keys = _keys_of(partition_count)
         self._wait_ms = wait_ms
         self._random_bytes = random_bytes
 
@@ -94,7 +85,7 @@ class FileRows:
             size,
             self._wait_ms,
             quota,
-            privileged=as_client and to.uid in self._caller.port.system_uids,
+            privileged=as_client and to.uid in self._caller.system_uids,
             backend=not as_client,
         )
         try:
@@ -111,7 +102,7 @@ class FileRows:
     async def confirm(self, upload: Upload, info: FileInfo) -> None:
         """Record that the objects of a file are durable. Its address works from now on."""
         confirm = ConfirmFile(upload.file_id, info, self._wait_ms)
-        await commit(self._caller, self._key_of(upload.file_id), confirm)
+        await self._caller.write(confirm)
         has_grown = upload.quota > 0 and info.stored_size > upload.reserved
         if has_grown and await self.used_by(upload.uid) > upload.quota:
             raise quota_exceeded(upload.quota)
@@ -121,7 +112,7 @@ class FileRows:
         """End a file whose upload has failed. If that fails too, the file ends at its deadline or
         with its message."""
         with suppress(Problem):
-            await self._caller.write(self._key_of(upload.file_id), AbandonFile(upload.file_id))
+            await self._caller.write(AbandonFile(upload.file_id))
 
     async def look_up(
         self, file_id: str, reader: str = "", *, with_held: bool = False
@@ -130,35 +121,30 @@ class FileRows:
         if not is_file_id(file_id):
             return None
         query = FileQuery(file_id, reader, with_held)
-        page = await self._caller.read(self._key_of(file_id), query, FilesPage)
+        page = await self._caller.read(query)
         return page.rows[0] if page.rows else None
 
     async def used_by(self, uid: str) -> int:
         """Return the bytes that count towards a user's quota. A partition without a leader counts
         nothing, so that it stops no uploads in the other partitions."""
-        queries = [(key, UsageQuery(uid)) for key in self._keys.values()]
-        answers = await self._caller.read_each(queries, Usage)
+        answers = await self._caller.read_each(map(UsageQuery(uid).at, self._caller.partitions))
         return sum(one.size for one in set(answers) if isinstance(one, Usage))
 
     async def _commit_as_owner(self, reserve: ReserveFile) -> None:
-        key, uid = self._key_of(reserve.file_id), reserve.uid
         try:
-            await commit(self._caller, key, reserve)
+            await self._caller.write(reserve)
         except Problem as problem:
             if problem.reason != SENDER_ERASED.reason:
                 raise
-            user = await self._caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
-            await commit(self._caller, key, replace(reserve, owner=user.owner))
-
-    def _key_of(self, file_id: str) -> bytes:
-        return self._keys[partition_of_file(file_id, len(self._keys))]
+            user = await self._caller.read(UserQuery(reserve.uid, 0))
+            await self._caller.write(replace(reserve, owner=user.owner))
 
 
 def file_rows(caller: Caller) -> FileRows:
     """Return the rows of files for a call. The topology must have the table [files]."""
-    topology = caller.port.context.topology
+    topology = caller.topology
     assert topology.files is not None
-    return FileRows(caller, caller.partition_count, topology.files.unsent_seconds * 1000)
+    return FileRows(caller, topology.files.unsent_seconds * 1000)
 
 
 def quota_exceeded(quota: int) -> Problem:

@@ -1,4 +1,4 @@
-"""Checks the uids and channel ids in a request, and returns their canonical ids or route keys."""
+"""Checks the uids and channel ids in a request, and returns their canonical ids."""
 
 from __future__ import annotations
 
@@ -11,7 +11,6 @@ from zmqim.chat.channels import (
     is_topic,
     is_valid_uid,
     peers_of,
-    route_key_of_channel,
 )
 from zmqim.chat.codes import ChannelType
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -32,9 +31,8 @@ def check_uids(uids: Sequence[str]) -> None:
         check_uid(uid)
 
 
-def check_group(channel_type: int, channel_id: str) -> bytes:
-    """Return the route key of a channel that is not a person channel. Raise `Problem` if the id is
-    not valid for the type."""
+def check_group(channel_type: int, channel_id: str) -> None:
+    """Raise `Problem` for a person channel, or if the id is not valid for the type."""
     if channel_type == ChannelType.PERSON:
         raise bad_request(
             "a person channel always has exactly two users", "use a group (channel_type 2)"
@@ -42,13 +40,11 @@ def check_group(channel_type: int, channel_id: str) -> bytes:
     fault = fault_of_name(channel_type, channel_id)
     if fault:
         raise bad_request(fault, "docs/build/channels.md lists the ids of each type")
-    return route_key_of_channel(channel_type, channel_id)
 
 
-def check_members(channel_type: int, channel_id: str) -> bytes:
-    """Return the route key of a channel that has its own members. Raise `Problem` for other
-    channels."""
-    key = check_group(channel_type, channel_id)
+def check_members(channel_type: int, channel_id: str) -> None:
+    """Raise `Problem` unless the channel has its own members."""
+    check_group(channel_type, channel_id)
     if channel_type == ChannelType.AGENT:
         raise bad_request(
             "an agent channel always has exactly two users", "use an agent group (channel_type 12)"
@@ -57,7 +53,6 @@ def check_members(channel_type: int, channel_id: str) -> bytes:
         raise bad_request(
             "a topic has the members of its community", "add them to the community (channel_type 4)"
         )
-    return key
 
 
 def channel_of(channel_type: int, channel_id: str, uid: str) -> str:

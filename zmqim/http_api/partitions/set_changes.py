@@ -12,7 +12,6 @@ from zmqim.chat.codes import ListAction
 from zmqim.chat.features.long_changes.model import (
     MEMBERS,
     ChangeSet,
-    OpenWork,
     UploadPart,
     WorkQuery,
 )
@@ -22,37 +21,32 @@ from zmqim.http_api.partitions.caller import Caller
 
 
 async def add_members(
-    caller: Caller,
-    key: bytes,
-    channel_type: int,
-    channel_id: str,
-    uids: Sequence[str],
-    reset: bool,
+    caller: Caller, channel_type: int, channel_id: str, uids: Sequence[str], reset: bool
 ) -> None:
     """Add members, and create the channel if it does not exist. With `reset`, remove all other
     members."""
     action = ListAction.SET if reset else ListAction.ADD
-    await change_set(caller, key, ChangeSet(channel_type, channel_id, MEMBERS, action, [*uids]))
+    await change_set(caller, ChangeSet(channel_type, channel_id, MEMBERS, action, [*uids]))
 
 
 async def remove_members(
-    caller: Caller, key: bytes, channel_type: int, channel_id: str, uids: Sequence[str]
+    caller: Caller, channel_type: int, channel_id: str, uids: Sequence[str]
 ) -> None:
     """Remove `uids` from the members of a channel."""
     change = ChangeSet(channel_type, channel_id, MEMBERS, ListAction.REMOVE, [*uids])
-    await change_set(caller, key, change)
+    await change_set(caller, change)
 
 
-async def change_set(caller: Caller, key: bytes, change: ChangeSet) -> None:
+async def change_set(caller: Caller, change: ChangeSet) -> None:
     """Make a change with any number of uids, and return when it is complete."""
     name = change.channel_type, change.channel_id
     is_long = len(change.uids) > limits.MEMBERS_PER_ENTRY_MAX
     async with caller.shared.long_changes.turn(*name) if is_long else nullcontext():
-        if begun := await _begin(caller, key, change):
-            await _wait_for_steps(caller, key, WorkQuery(*name), begun)
+        if begun := await _begin(caller, change):
+            await _wait_for_steps(caller, WorkQuery(*name), begun)
 
 
-async def _wait_for_steps(caller: Caller, key: bytes, query: WorkQuery, begun: int) -> None:
+async def _wait_for_steps(caller: Caller, query: WorkQuery, begun: int) -> None:
     try:
         await caller.wait_for_change(query, begun)
     except Problem as problem:
@@ -64,16 +58,16 @@ async def _wait_for_steps(caller: Caller, key: bytes, query: WorkQuery, begun: i
         ) from problem
 
 
-async def _begin(caller: Caller, key: bytes, change: ChangeSet) -> int:
+async def _begin(caller: Caller, change: ChangeSet) -> int:
     """Return the log index at which the change has begun, or 0 if it is complete already."""
     *parts, last = slices(sorted(change.uids))
     name = change.channel_type, change.channel_id
     creates = change.which != MEMBERS or change.action != ListAction.REMOVE
     upload = 0
     for uids in parts:
-        done = await caller.write(key, UploadPart(*name, upload, uids, creates, request_id()))
+        done = await caller.write(UploadPart(*name, upload, uids, creates, request_id()))
         upload = done.log_index
         if not upload:
             return 0
     decision = replace(change, uids=last, upload=upload, request_id=request_id())
-    return (await caller.change(key, decision, OpenWork)).begun
+    return (await caller.write(decision)).begun

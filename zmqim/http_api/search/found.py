@@ -10,8 +10,7 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.features.messages.model import MessageRow, MessagesBy, MessagesFound, decode_send
+from zmqim.chat.features.messages.model import MessageRow, MessagesBy, decode_send
 from zmqim.chat.features.search.model import Hit
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of
@@ -63,7 +62,7 @@ async def _read(
     while True:
         query = MessagesBy(*channel, uid, sorted(sequences - rows.keys()), streams=WITH_SNAPSHOTS)
         try:
-            page = await caller.read(route_key_of_channel(*channel), query, MessagesFound)
+            page = await caller.read(query)
         except Problem:
             return rows
         for row in page.messages:

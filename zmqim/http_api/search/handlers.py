@@ -4,11 +4,11 @@ from __future__ import annotations
 
 import time
 from base64 import b64decode
-from collections.abc import Sequence
 from heapq import nlargest
 from typing import Final
 
-from zmqim.chat.channels import route_key_of_channel
+from msgspec.structs import replace
+
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.search.model import (
     SEARCH_CHANNELS_MAX,
@@ -18,8 +18,6 @@ from zmqim.chat.features.search.model import (
     SearchQuery,
 )
 from zmqim.gateway.budgets.prices import SEARCHED_BYTES_PER_WORK
-from zmqim.gateway.partitions.grouping import portions
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, PAYLOAD, TEAM, Example
@@ -116,7 +114,7 @@ def _channel(channel_type: int, channel_id: str) -> Channel:
 
 def _filters(data: SearchRequest, caller: Caller) -> Filters:
     """Return the filters of a search. Raise `Problem` if the cluster cannot do this search."""
-    fields = caller.port.context.topology.search_fields
+    fields = caller.topology.search_fields
     if not fields:
         hint = "add [search] to the topology, and run `zmqim apply`"
         raise Problem(404, "not_found", "search is switched off", hint=hint)
@@ -145,11 +143,15 @@ async def _search(
     began = time.monotonic()
     page = max(data.page, 1)
     depth = page * data.limit
-    queries = [
-        (key, SearchQuery(uid, some, filters, depth, caller.chat.removed_members_read_all))
-        for key, some in _by_partition(channels, caller.partition_count)
-    ]
-    answers = await caller.read_each(queries, Hits)
+    query = SearchQuery(uid, None, filters, depth, caller.chat.removed_members_read_all)
+    if channels is None:
+        queries = [query.at(partition) for partition in caller.partitions]
+    else:
+        queries = [
+            replace(query, channels=some).at(caller.partition_of_channel(some[0]))
+            for some in caller.split_channels(sorted(channels), SEARCH_CHANNELS_MAX)
+        ]
+    answers = await caller.read_each(queries)
     found = [one for one in answers if isinstance(one, Hits)]
     if answers and not found:
         raise next(one for one in answers if isinstance(one, Problem))
@@ -170,15 +172,4 @@ async def _search(
         incomplete=lost > 0 or sum(one.is_complete for one in found) < len(answers),
         messages=messages,
         not_searched=[],
-    )
-
-
-def _by_partition(
-    channels: set[Channel] | None, count: int
-) -> Sequence[tuple[bytes, list[Channel] | None]]:
-    """Return the route key and the channels of each query."""
-    if channels is None:
-        return [(key, None) for key in keys_of_partitions(count).values()]
-    return portions(
-        sorted(channels), lambda one: route_key_of_channel(*one), count, SEARCH_CHANNELS_MAX
     )

@@ -7,12 +7,11 @@ same batch again.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Hashable, Sequence
 from functools import partial
 from typing import Final
 
 from zmqim import limits
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
@@ -39,8 +38,8 @@ from zmqim.http_api.users.handlers import store_token
 from zmqim.http_api.users.shapes import TokenRequest
 from zmqim.limits import BENCH_ITEMS_MAX, HTTP_BODY_BYTES_MAX
 
-Job = tuple[bytes, Callable[[], Awaitable[object]]]
-"""The route key of a write, and the function that does the write."""
+Job = tuple[Hashable, Callable[[], Awaitable[object]]]
+"""The user or channel of a write, and the function that does the write."""
 
 
 _EXAMPLE_RUN: Final = {"run_id": "run-1", "batch_id": "run-1-part-0"}
@@ -157,7 +156,7 @@ async def bench_tokens(data: BenchTokensRequest, caller: GivenCaller) -> BenchAn
         if not await store_token(caller, item):
             raise refused(Reason.BANNED, f"{item.uid[:64]!r} is banned")
 
-    await _write([(route_key_of_user(item.uid), partial(store, item)) for item in data.users])
+    await _write([(item.uid, partial(store, item)) for item in data.users])
     return BenchAnswer(data.run_id, data.batch_id, len(data.users))
 
 
@@ -175,8 +174,8 @@ async def bench_channels(data: BenchChannelsRequest, caller: GivenCaller) -> Ben
     """Create many channels or change their flags, each as /channel/info does for a group."""
     jobs: list[Job] = []
     for item in data.channels:
-        key = check_group(item.channel_type, item.channel_id)
-        jobs.append((key, partial(caller.write, key, upsert_of(item))))
+        check_group(item.channel_type, item.channel_id)
+        jobs.append(((item.channel_type, item.channel_id), partial(caller.write, upsert_of(item))))
     await _write(jobs)
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 
@@ -195,10 +194,11 @@ async def bench_channels(data: BenchChannelsRequest, caller: GivenCaller) -> Ben
 async def bench_subscribers(data: BenchMembersRequest, caller: GivenCaller) -> BenchAnswer:
     """Add members to many channels, each as /channel/subscriber_add does."""
     jobs: list[Job] = []
-    for item, key in zip(data.items, _checked_keys(data), strict=True):
+    _check_items(data)
+    for item in data.items:
         name = (item.channel_type, item.channel_id)
         reset = bool(item.reset)
-        jobs.append((key, partial(add_members, caller, key, *name, item.subscribers, reset)))
+        jobs.append((name, partial(add_members, caller, *name, item.subscribers, reset)))
     await _write(jobs)
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 
@@ -217,33 +217,32 @@ async def bench_subscribers(data: BenchMembersRequest, caller: GivenCaller) -> B
 async def bench_subscribers_remove(data: BenchMembersRequest, caller: GivenCaller) -> BenchAnswer:
     """Remove members from many channels, each as /channel/subscriber_remove does."""
     jobs: list[Job] = []
-    for item, key in zip(data.items, _checked_keys(data), strict=True):
+    _check_items(data)
+    for item in data.items:
         if item.reset:
             raise bad_request("reset works only when members are added", "leave out reset")
         name = (item.channel_type, item.channel_id)
-        jobs.append((key, partial(remove_members, caller, key, *name, item.subscribers)))
+        jobs.append((name, partial(remove_members, caller, *name, item.subscribers)))
     await _write(jobs)
     return BenchAnswer(data.run_id, data.batch_id, len(jobs))
 
 
-def _checked_keys(data: BenchMembersRequest) -> list[bytes]:
+def _check_items(data: BenchMembersRequest) -> None:
     total = sum(len(item.subscribers) for item in data.items)
     if total > limits.HTTP_LIST_MAX:
         raise bad_request(
             f"{total} subscribers in one batch are more than {limits.HTTP_LIST_MAX}",
             "split them over several batches",
         )
-    keys = []
     for item in data.items:
-        keys.append(check_members(item.channel_type, item.channel_id))
+        check_members(item.channel_type, item.channel_id)
         check_uids(item.subscribers)
-    return keys
 
 
 async def _write(jobs: Sequence[Job]) -> None:
-    """Do all jobs in parallel, but jobs with the same route key one after the other. After the
+    """Do all jobs in parallel, but jobs of one user or channel one after the other. After the
     first `Problem` no new job starts."""
-    lanes: dict[bytes, list[Callable[[], Awaitable[object]]]] = {}
+    lanes: dict[Hashable, list[Callable[[], Awaitable[object]]]] = {}
     for key, job in jobs:
         lanes.setdefault(key, []).append(job)
     left = iter(lanes.values())

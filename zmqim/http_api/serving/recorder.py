@@ -14,18 +14,15 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.channels import canonical_channel_id, route_key_of_channel
+from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.audit.model import AUDIT_LIST_MAX, Action, RecordAction
-from zmqim.chat.features.messages.model import MessagesBy, MessagesFound, decode_send
-from zmqim.chat.features.partition.model import Done
-from zmqim.chat.features.reports.model import REPORTS_KEY
-from zmqim.gateway.partitions.asking import try_read, try_write
+from zmqim.chat.features.messages.model import MessagesBy, decode_send
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import BODY, Route
 from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.caller import Caller, Shared
 
 ENTRY_WAIT_MS_MAX = 1_000
 """Maximum time for which a call waits for its audit entry. When reached: the call answers, and the
@@ -50,7 +47,7 @@ async def audited(
     try:
         answer = await running
     except asyncio.CancelledError:
-        _log(caller.port, replace(action, is_certain=False))
+        _log(caller.shared.port, replace(action, is_certain=False))
         raise
     except Problem as problem:
         if problem.status == HTTPStatus.SERVICE_UNAVAILABLE:
@@ -96,22 +93,21 @@ async def _record(caller: Caller, action: Action, message_id: int) -> None:
         if author == action.actor:
             return  # A user who recalls an own message moderates nobody.
         action = replace(action, uids=[author], uid_count=1)
-    task = asyncio.create_task(_store(caller.port, action))
+    task = asyncio.create_task(_store(caller.shared, action))
     caller.shared.hints.add(task)
     task.add_done_callback(caller.shared.hints.discard)
     await asyncio.wait([task], timeout=ENTRY_WAIT_MS_MAX / 1_000)
 
 
-async def _store(port: GatewayPort, action: Action) -> None:
-    if not isinstance(await try_write(port, REPORTS_KEY, RecordAction(action, request_id())), Done):
-        _log(port, action)
+async def _store(shared: Shared, action: Action) -> None:
+    if await Caller(shared).try_write(RecordAction(action, request_id())) is None:
+        _log(shared.port, action)
 
 
 async def _author_of(caller: Caller, action: Action, message_id: int) -> str:
     channel = action.channel_type, action.channel_id
     query = MessagesBy(*channel, message_ids=[message_id])
-    key = route_key_of_channel(*channel)
-    found = await try_read(caller, key, query, MessagesFound, ENTRY_WAIT_MS_MAX)
+    found = await caller.try_read(query, ENTRY_WAIT_MS_MAX)
     return decode_send(found.messages[0].operation).from_uid if found and found.messages else ""
 
 

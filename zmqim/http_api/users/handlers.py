@@ -7,7 +7,7 @@ from typing import Annotated
 
 from msgspec import Meta
 
-from zmqim.chat.channels import SYSTEM_UID, route_key_of_user
+from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import SetToken
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
@@ -58,7 +58,7 @@ async def store_token(caller: Caller, data: TokenRequest) -> bool:
         request_id(),
     )
     try:
-        await caller.write(route_key_of_user(data.uid), operation)
+        await caller.write(operation)
     except Problem as problem:
         if problem.reason != Reason.BANNED:
             raise

@@ -6,9 +6,8 @@ from typing import Annotated, Final
 
 from msgspec import Struct
 
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.last_seen.model import HideLastSeen, LastSeenPage, LastSeenQuery
+from zmqim.chat.features.last_seen.model import HideLastSeen, LastSeenQuery
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, Example
@@ -53,7 +52,7 @@ async def read_last_seen(data: UidRequest, caller: GivenCaller) -> UserLastSeen:
     """Return when a user was last online. Gateways store the times once a minute, if `features` in
     `[me]` has "last_seen"."""
     check_uid(data.uid)
-    page = await caller.read(route_key_of_user(data.uid), LastSeenQuery([data.uid]), LastSeenPage)
+    page = await caller.read(LastSeenQuery([data.uid]))
     return UserLastSeen(page.rows[0].seconds, page.rows[0].is_hidden)
 
 
@@ -72,5 +71,5 @@ async def hide_last_seen(data: HideRequest, caller: GivenCaller) -> Ok:
     check_uid(data.uid)
     await ask_application(caller, (int(ChannelType.PERSON), data.uid), "/user/last_seen_hide", data)
     choice = HideLastSeen(data.uid, bool(data.on), request_id())
-    await caller.write(route_key_of_user(data.uid), choice)
+    await caller.write(choice)
     return Ok()

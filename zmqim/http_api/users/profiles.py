@@ -6,7 +6,6 @@ from typing import Annotated, Final
 
 from msgspec import Struct
 
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.features.members.model import ListQuery
 from zmqim.chat.features.profiles.model import Block, SetProfile
@@ -23,7 +22,7 @@ from zmqim.http_api.calls.shapes import (
     about,
 )
 from zmqim.http_api.partitions.batches import read_list, request_id
-from zmqim.http_api.partitions.decisions import ask_application, check_bans, commit
+from zmqim.http_api.partitions.decisions import ask_application, check_bans
 from zmqim.http_api.partitions.names import check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.user_reader import profiles_of
@@ -104,7 +103,7 @@ async def set_profile(data: ProfileRequest, caller: GivenCaller) -> Ok:
     patch = patch_of(data.name, data.avatar, data.extra)
     await ask_application(caller, (_PERSON, uid), "/user/profile_set", data)
     await check_bans(caller, caller.uid, reaches_others=True)
-    await commit(caller, route_key_of_user(uid), SetProfile(uid, patch, False, request_id()))
+    await caller.write(SetProfile(uid, patch, False, request_id()))
     return Ok()
 
 
@@ -151,9 +150,8 @@ async def block(data: BlockRequest, caller: GivenCaller) -> Ok:
     if data.on and uid in data.uids:
         raise bad_request("users cannot block themselves")
     await ask_application(caller, (_PERSON, uid), "/user/block", data)
-    key = route_key_of_user(uid)
-    await commit(caller, key, Block(_PERSON, uid, data.uids, bool(data.on), request_id()))
-    await wait_for_outbox(caller, key)
+    await caller.write(Block(_PERSON, uid, data.uids, bool(data.on), request_id()))
+    await wait_for_outbox(caller, (_PERSON, uid))
     return Ok()
 
 
@@ -171,4 +169,4 @@ async def blocked(data: UidRequest, caller: GivenCaller) -> BlockedUsers:
     """Return the people on a user's blacklist."""
     check_uid(data.uid)
     query = ListQuery(_PERSON, data.uid, ListName.DENY)
-    return BlockedUsers(await read_list(caller, route_key_of_user(data.uid), query))
+    return BlockedUsers(await read_list(caller, query))

@@ -6,11 +6,8 @@ The partition of `____system` stores the system uids. Gateways read them every f
 
 from __future__ import annotations
 
-from typing import Final
-
-from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.queries import MembersQuery
-from zmqim.chat.results import MembersPage
 from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
@@ -22,8 +19,6 @@ from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.shapes import UidsRequest
 from zmqim.limits import SYSTEM_UIDS_MAX
-
-_KEY: Final = route_key_of_channel(*SYSTEM_UIDS)
 
 
 @post(
@@ -45,7 +40,7 @@ async def add_system_uids(data: UidsRequest, caller: GivenCaller) -> Ok:
         raise bad_request(
             f"the server can have {SYSTEM_UIDS_MAX} system uids, and has {len(known)} already"
         )
-    await add_members(caller, _KEY, *SYSTEM_UIDS, data.uids, False)
+    await add_members(caller, *SYSTEM_UIDS, data.uids, False)
     return Ok()
 
 
@@ -62,7 +57,7 @@ async def remove_system_uids(data: UidsRequest, caller: GivenCaller) -> Ok:
     the answer."""
     if not data.uids:
         return Ok()
-    await remove_members(caller, _KEY, *SYSTEM_UIDS, data.uids)
+    await remove_members(caller, *SYSTEM_UIDS, data.uids)
     return Ok()
 
 
@@ -84,7 +79,7 @@ async def _all(caller: Caller) -> set[str]:
     uids: list[str] = []
     while True:
         after = uids[-1] if uids else ""
-        page = await caller.read(_KEY, MembersQuery(*SYSTEM_UIDS, after), MembersPage)
+        page = await caller.read(MembersQuery(*SYSTEM_UIDS, after))
         uids += page.uids
         if not page.more:
             return set(uids)

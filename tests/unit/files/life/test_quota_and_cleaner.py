@@ -39,7 +39,7 @@ class Port:
         for number, one in enumerate(self.partitions):
             one.number, one.partitions = number, COUNT
             one.open()
-        self.rows = FileRows(Caller(Shared(self, COUNT)), COUNT, WAIT_MS)
+        self.rows = FileRows(Caller(Shared(self, COUNT)), WAIT_MS)
         self.down, self.kinds, self.problem = set(), [], ""
 
     async def ask(self, kind, key, body, deadline_ms):

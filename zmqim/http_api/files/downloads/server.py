@@ -12,6 +12,7 @@ from zmqim.chat.features.files.ids import is_file_id
 from zmqim.chat.features.files.model import FileRow
 from zmqim.files.errors import StoreDown, StoreError
 from zmqim.files.objects import Reading, thumbnail_key
+from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.admission.rates import network_of
 from zmqim.http_api.calls.problems import Problem, stopped_reading
 from zmqim.http_api.files.addresses import FILES_PATH, THUMBNAIL
@@ -44,10 +45,12 @@ class _Object(NamedTuple):
 class WithDownloads:
     """An application that answers GETs of files, and passes all other requests to `app`."""
 
-    def __init__(self, app: Application, caller: Caller, access: PrivateAccess) -> None:
+    def __init__(
+        self, app: Application, caller: Caller, port: GatewayPort, access: PrivateAccess
+    ) -> None:
         self._app = app
         self._caller = caller
-        self._port = cast(PortWithFiles, caller.port)  # `settings_of` guards each use.
+        self._port = cast(PortWithFiles, port)  # `settings_of` guards each use.
         self._access = access
         self._places = DownloadPlaces(file_shares(0).http)
 

@@ -14,6 +14,7 @@ from zmqim.files.objects import thumbnail_key
 from zmqim.files.spool import Spool
 from zmqim.formats.names import plain_file_name
 from zmqim.gateway.budgets.allowances import FILE_BYTES
+from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.files.addresses import THUMBNAIL, url_of
 from zmqim.http_api.files.media_types import media_type_of
@@ -35,9 +36,11 @@ _BYTES_PER_WORK: Final = KB
 class Receiver:
     """Serves one call that makes a file for `to`. Each method can raise `Problem`."""
 
-    def __init__(self, caller: Caller, places: UploadPlaces, to: Attachment) -> None:
-        self._settings = settings_of(caller.port)
-        self._port = cast(PortWithFiles, caller.port)  # The topology has [files].
+    def __init__(
+        self, caller: Caller, port: GatewayPort, places: UploadPlaces, to: Attachment
+    ) -> None:
+        self._settings = settings_of(port)
+        self._port = cast(PortWithFiles, port)  # The topology has [files].
         self._caller = caller
         self._places = places
         self._to = to

@@ -14,9 +14,9 @@ from zmqim.chat.features.changes.emojis import plain_emoji
 from zmqim.chat.features.changes.model import EMOJI_BYTES_MAX, EditMessage, MessageChange, React
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.formats.names import is_plain
-from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import refused
 from zmqim.http_api.messages.send import sender_of
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import approved
 from zmqim.search.payloads import content_of, text_in
 
@@ -35,17 +35,17 @@ def is_reaction(emoji: str) -> bool:
     return bool(emoji.strip()) and is_plain(emoji)
 
 
-async def approved_edit(port: GatewayPort, edit: EditMessage) -> EditMessage:
+async def approved_edit(caller: Caller, edit: EditMessage) -> EditMessage:
     """Return the edit with the payload that the application allows, or raise `Problem`."""
-    return replace(edit, payload=(await _ask(port, edit, "edit", edit.payload)).payload)
+    return replace(edit, payload=(await _ask(caller, edit, "edit", edit.payload)).payload)
 
 
-async def approved_reaction(port: GatewayPort, react: React) -> React:
+async def approved_reaction(caller: Caller, react: React) -> React:
     """Return the reaction with the name that the application allows, or raise `Problem`."""
     if not react.on or _ONE_EMOJI.fullmatch(plain_emoji(react.emoji)):
         return react
     payload = msgspec.json.encode({"type": 1, "content": react.emoji})
-    allowed = await _ask(port, react, "reaction", payload)
+    allowed = await _ask(caller, react, "reaction", payload)
     if allowed.payload == payload:
         return react
     name = text_in(content_of(allowed) or {}, "content")
@@ -54,9 +54,9 @@ async def approved_reaction(port: GatewayPort, react: React) -> React:
     return replace(react, emoji=name)
 
 
-async def _ask(port: GatewayPort, change: MessageChange, kind: str, payload: bytes) -> SendMessage:
+async def _ask(caller: Caller, change: MessageChange, kind: str, payload: bytes) -> SendMessage:
     # Each payload has its own number, because an application may remember its verdicts by number.
     number = f"{kind}:{change.message_id}:{xxh3_64_intdigest(payload):x}"
     sender = sender_of(change.uid)
     draft = SendMessage(change.channel_type, change.channel_id, sender, number, payload)
-    return await approved(port, draft, change.channel_id)
+    return await approved(caller, draft, change.channel_id)

@@ -8,17 +8,14 @@ from typing import Final
 from msgspec.structs import asdict, astuple
 from xxhash import xxh3_64_hexdigest
 
-from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import (
-    ChangesPage,
     ChangesQuery,
     CountChanges,
     Cursor,
     PinsQuery,
     Refusal,
 )
-from zmqim.chat.results import MessagesFound
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
@@ -64,11 +61,10 @@ async def message_updates(data: UpdatesRequest, caller: GivenCaller) -> UpdatesA
     history. A removed member gets status 403."""
     query = changes_query(data)
     kind, channel_id, uid = query.channel_type, query.channel_id, query.login_uid
-    key = route_key_of_channel(kind, channel_id)
-    page = await caller.read(key, query, ChangesPage)
+    page = await caller.read(query)
     if page.cursor is None and not page.is_removed:
-        await caller.write(key, CountChanges())
-        page = await caller.read(key, query, ChangesPage)
+        await caller.write(CountChanges().at(caller.partition_of_channel((kind, channel_id))))
+        page = await caller.read(query)
     if page.cursor is None:
         text, hint = "the user was removed from the channel", "the earlier history stays readable"
         raise Problem(403, Refusal.NOT_ACCESSIBLE.value, text, hint=hint)
@@ -124,7 +120,6 @@ async def pins(data: PinsRequest, caller: GivenCaller) -> PinsAnswer:
     """List the pinned messages of a channel. A removed member gets none."""
     kind, uid = data.channel_type, data.login_uid
     channel_id = channel_read_by(kind, data.channel_id, uid)
-    key = route_key_of_channel(kind, channel_id)
-    found = await caller.read(key, PinsQuery(kind, channel_id, uid), MessagesFound)
+    found = await caller.read(PinsQuery(kind, channel_id, uid))
     name = channel_shown(kind, channel_id, uid)
     return PinsAnswer(stored_messages(found.messages, found.streams, name, basic=False))

@@ -7,22 +7,19 @@ from typing import Final
 from msgspec.structs import replace
 from xxhash import xxh3_64_intdigest
 
-from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.changes.model import (
     ANY_EPOCH,
     Actor,
-    Changed,
     EditMessage,
     MessageChange,
     Pin,
     React,
     RecallMessage,
-    Refusal,
 )
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, PAYLOAD, SEEN_BY_ALICE, Example
-from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.messages.changes.approval import approved_edit, approved_reaction, is_reaction
 from zmqim.http_api.messages.changes.shapes import (
@@ -42,19 +39,6 @@ from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import ms_of
 
-_READ_AGAIN: Final = "read the message again, and send a new edit with a new request_id"
-_REFUSALS: Final = {
-    Refusal.NOT_ACCESSIBLE: (403, "the user was removed or blocked during the call"),
-    Refusal.ROLE: (403, "/group/info shows the rights in the group"),
-    Refusal.NOT_FOUND: (404, "the message may be deleted, expired or in another channel"),
-    Refusal.VERSION: (409, _READ_AGAIN),
-    Refusal.EPOCH: (409, _READ_AGAIN),
-    Refusal.IDEMPOTENCY: (409, "use a new request_id for a new edit"),
-    Refusal.REACTIONS: (409, "remove a reaction first"),
-    Refusal.PINS: (409, "remove a pin first"),
-    Refusal.NOT_UPDATABLE: (422, "send a new message"),
-    Refusal.EDITS: (429, "send a new message, or use a stream"),
-}
 """The status and the hint of each refusal."""
 
 _NAMED: Final = {**SEEN_BY_ALICE, "message_id": MESSAGE["message_idstr"]}
@@ -99,7 +83,7 @@ async def update_message(data: UpdateRequest, caller: GivenCaller) -> ChangeAnsw
         xxh3_64_intdigest(payload),
         ANY_EPOCH if epoch is None else int(epoch),
     )
-    return await _change(caller, await approved_edit(caller.port, edit))
+    return await _change(caller, await approved_edit(caller, edit))
 
 
 @post(
@@ -118,7 +102,7 @@ async def react(data: ReactRequest, caller: GivenCaller) -> ChangeAnswer:
     if not is_reaction(data.emoji):
         raise bad_request("emoji is blank, or has a control character", "send an emoji or a name")
     reaction = React(*_target(data), data.emoji, bool(data.on))
-    return await _change(caller, await approved_reaction(caller.port, reaction))
+    return await _change(caller, await approved_reaction(caller, reaction))
 
 
 @post(
@@ -164,15 +148,11 @@ def _target(data: ChangeRequest) -> tuple[int, str, int, str, bytes]:
 
 async def _change(caller: Caller, change: MessageChange) -> ChangeAnswer:
     if caller.uid:  # A right can end after the policy's check, so the partition checks it again.
-        has_hook = caller.port.context.topology.before_send is not None
+        has_hook = caller.topology.before_send is not None
         if isinstance(change, EditMessage) or (has_hook and isinstance(change, React)):
             await check_bans_again(caller)
         change = replace(change, actor=Actor.FRIEND if caller.chat.friends_only else Actor.USER)
-    key = route_key_of_channel(change.channel_type, change.channel_id)
-    result = await caller.change(key, change, Changed)
-    if result.refusal is not None:
-        status, hint = _REFUSALS[result.refusal]
-        raise Problem(status, result.refusal.value, result.text, hint=hint)
+    result = await caller.write(change)
     return ChangeAnswer(
         MessageVersion(
             str(change.message_id),

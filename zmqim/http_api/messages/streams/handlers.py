@@ -11,7 +11,7 @@ from xxhash import xxh3_64_hexdigest
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import SYSTEM_UID, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, Reason
 from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.operations import AppendEvent
@@ -99,7 +99,7 @@ async def append_event(
     sender = data.from_uid
     if not sender.strip():
         sender = await _sender_of_message(data, caller, stream_senders)
-    event = _operation_of(data, sender_of(sender), caller.port.system_uids)
+    event = _operation_of(data, sender_of(sender), caller.system_uids)
     if event.event_type == EventType.FINISH and event.visibility not in ("", PUBLIC):
         await _close_private_lane(caller, event)
     result = await _append(caller, event)
@@ -238,8 +238,7 @@ async def sync_events(data: EventSyncRequest, caller: GivenCaller) -> EventSyncA
         data.limit or 200,
         bool(data.include_private),
     )
-    key = route_key_of_channel(data.channel_type, channel_id)
-    page = await caller.read(key, query, EventsPage)
+    page = await caller.read(query)
     if is_over(page.until_ms, wall_clock_ms()):
         page = EventsPage([], False)
     events = [_shown(event) for event in page.events]

@@ -46,7 +46,7 @@ async def as_users_event(caller: Caller, event: AppendEvent) -> AppendEvent:
         backend=False,
         friends_only=caller.chat.friends_only and event.channel_type == ChannelType.PERSON,
     )
-    if caller.port.context.topology.judges_texts:
+    if caller.topology.judges_texts:
         text = _whole_text(event)
         if text is not None:
             event = await _approved(caller, event, text)
@@ -87,7 +87,7 @@ async def _approved(caller: Caller, event: AppendEvent, text: str) -> AppendEven
     # Each text has its own number, because an application may remember its verdicts by number.
     number = f"stream:{event.message_id}:{xxh3_64_hexdigest(payload)}"
     draft = SendMessage(event.channel_type, event.channel_id, event.from_uid, number, payload)
-    allowed = (await approved(caller.port, draft, event.channel_id)).payload
+    allowed = (await approved(caller, draft, event.channel_id)).payload
     try:
         text = msgspec.json.decode(allowed, type=_TextMessage).content
     except (msgspec.MsgspecError, ValueError, RecursionError):

@@ -10,10 +10,10 @@ from collections.abc import Sequence
 from contextlib import closing, suppress
 from typing import Final, Literal
 
-from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.features.changes.model import Changed, RecallMessage
+from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.operations import AddMembers, SendMessage
 from zmqim.chat.results import Sent
+from zmqim.gateway.partitions.refusals import Decided
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.send import commit
 from zmqim.http_api.moderation.reports import file_report, list_reports, resolve_report
@@ -68,8 +68,8 @@ class Reporters:
 
     async def _begin(self, troll: str) -> None:
         readers = [f"{troll}-reader-{number}" for number in range(2)]
-        key, payload = route_key_of_channel(GROUP, troll), self._incidents[troll].payload
-        await self._caller.write(key, AddMembers(GROUP, troll, [troll, *readers]))
+        payload = self._incidents[troll].payload
+        await self._caller.write(AddMembers(GROUP, troll, [troll, *readers]))
         message = SendMessage(GROUP, troll, troll, "1", payload, backend=True, owner=0)
         sent = await commit(self._caller, message)
         assert isinstance(sent, Sent), sent
@@ -96,8 +96,8 @@ class Reporters:
             yield from handling(erase(self._caller, troll, leaves=True))
         else:
             recall = RecallMessage(GROUP, troll, sent.message_id, troll)
-            key = route_key_of_channel(GROUP, troll)
-            yield from handling(self._caller.change(key, recall, Changed))
+            with suppress(Decided):
+                yield from handling(self._caller.write(recall))
 
     def _with_pauses(self, steps: Steps) -> Steps:
         result = None

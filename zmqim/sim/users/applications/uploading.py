@@ -13,8 +13,7 @@ from functools import partial
 from typing import Final
 
 from zmqim.background.clean_up.steps import clean_partition
-from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.features.changes.model import Changed, RecallMessage
+from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.files.model import (
     Attachment,
     CleanUp,
@@ -25,6 +24,7 @@ from zmqim.chat.features.files.model import (
 )
 from zmqim.chat.operations import DeleteMessages, SendMessage
 from zmqim.chat.results import Sent
+from zmqim.gateway.partitions.refusals import Decided
 from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.send import commit
@@ -65,7 +65,7 @@ class Uploaders:
         self._random = world.fork()
         self._keys = list(keys_of_partitions(partitions).values())
         self._partitions = partition_calls(self._random, partitions)
-        self._rows = FileRows(self._partitions, partitions, UNSENT_US // MS, self._random.randbytes)
+        self._rows = FileRows(self._partitions, UNSENT_US // MS, self._random.randbytes)
 
     def live(self) -> None:
         """Let the users upload, until `is_quiet` is set."""
@@ -142,15 +142,16 @@ class Uploaders:
                 yield from handling(self._rows.abandon(upload))
 
     async def _end_message(self, uid: str, sent: Sent, fate: str) -> None:
-        partitions, key = self._partitions, route_key_of_channel(GROUP, uid)
+        partitions = self._partitions
         if fate == "erase":
             await erase(partitions, uid, leaves=True)
         elif fate == "recall":
-            await partitions.change(key, RecallMessage(GROUP, uid, sent.message_id, uid), Changed)
+            with suppress(Decided):
+                await partitions.write(RecallMessage(GROUP, uid, sent.message_id, uid))
         elif fate == "delete":
-            await partitions.write(key, DeleteMessages(GROUP, uid, [sent.sequence]))
+            await partitions.write(DeleteMessages(GROUP, uid, [sent.sequence]))
         else:
-            await partitions.write(key, DeleteMessages(GROUP, uid, [], sent.sequence))
+            await partitions.write(DeleteMessages(GROUP, uid, [], sent.sequence))
 
     async def _look(self, file_id: str) -> None:
         start = self._world.now

@@ -1,0 +1,110 @@
+"""The caller of a user, whose first reads travel with the checks of the call (ADR 0069).
+
+The handler gets no answer, and no write leaves, until the login and the right have passed.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Sequence
+from typing import Any, Final
+
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.features.access.model import Access, AccessQuery
+from zmqim.chat.features.messages.model import MessagesQuery
+from zmqim.chat.features.search.model import SearchQuery
+from zmqim.chat.schema.routing import Routed
+from zmqim.gateway.partitions.asker import R, Read, Write
+from zmqim.gateway.partitions.batch import Room
+from zmqim.gateway.partitions.bundles import size_in_bundle
+from zmqim.gateway.plugin import Answer
+from zmqim.http_api.admission.meter import Meter
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.caller import Caller, Shared, User
+from zmqim.ids import Channel
+from zmqim.limits import HEADS_PER_QUERY_MAX
+
+EARLY_MESSAGES_MAX: Final = 100
+"""Maximum number of messages in a read that travels with the checks of its call. When reached: the
+read waits for the checks."""
+
+
+class UserCaller(Caller):
+    """`login` is the running check of the login, or None if the login has passed already."""
+
+    def __init__(
+        self, shared: Shared, user: User, meter: Meter, login: asyncio.Future[User] | None
+    ) -> None:
+        super().__init__(shared, user, meter)
+        self._login = login
+        self._right: tuple[Routed, Callable[[Access], Problem | None]] | None = None
+        self._refusal: Problem | None = None
+
+    def require(self, channel: Channel, refusal_of: Callable[[Access], Problem | None]) -> None:
+        """Let the first read also check the user's right in a channel."""
+        self._right = self._routed(AccessQuery(self.uid, [channel])), refusal_of
+
+    async def check(self) -> None:
+        """Wait for the open checks. Raise `Problem` if one of them has failed, now or earlier."""
+        await self._read_routed([], None)
+
+    def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
+        """Send a request. A write waits for the checks."""
+        if kind == ItemKind.READ or self._has_passed:
+            return super().ask(kind, key, body, deadline_ms)
+        return self._later(lambda: self.ask(kind, key, body, deadline_ms))
+
+    def attempt(self, request: Read[R] | Write[R], deadline_ms: int) -> Awaitable[R | Problem]:
+        """Send one request after the checks."""
+        if self._has_passed:
+            return super().attempt(request, deadline_ms)
+        return self._later(lambda: self.attempt(request, deadline_ms))
+
+    @property
+    def _has_passed(self) -> bool:
+        return self._login is None and self._right is None and self._refusal is None
+
+    async def _later(self, send: Callable[[], Awaitable[Any]]) -> Any:
+        await self.check()
+        return await send()
+
+    async def _read_routed(self, queries: Sequence[Routed], room: Room | None) -> list[Any]:
+        if queries and not self._has_passed and not self._may_go_early(queries):
+            await self.check()
+        if self._right is None:
+            found = await super()._read_routed(queries, room)
+        else:
+            asked, refusal_of = self._right
+            page, *found = await super()._read_routed([asked, *queries], room)
+            refusal = (
+                _unknown_members() if isinstance(page, Problem) else refusal_of(*page.channels)
+            )
+            self._right, self._refusal = None, self._refusal or refusal
+        if self._login is not None:
+            self.user = await asyncio.shield(self._login)
+            self._login = None
+        if self._refusal is not None:
+            raise self._refusal.copy()
+        return found
+
+    def _may_go_early(self, queries: Sequence[Routed]) -> bool:
+        if self._refusal is not None or any(map(_is_expensive, queries)):
+            return False
+        if self._right is None:
+            return True
+        # Only one bundle keeps the order. A user who joined between a read and a later check would
+        # get the history that the group hides from new members.
+        partition = self._right[0].partition
+        sizes = [size_in_bundle(one) if one.partition == partition else 0 for one in queries]
+        return all(sizes) and sum(sizes) < HEADS_PER_QUERY_MAX
+
+
+def _is_expensive(asked: Routed) -> bool:
+    if isinstance(asked.request, MessagesQuery):
+        return asked.request.limit > EARLY_MESSAGES_MAX
+    return isinstance(asked.request, SearchQuery)
+
+
+def _unknown_members() -> Problem:
+    msg = "the members of a channel could not be read"
+    return Problem(503, "unavailable", msg, hint="try again")
