@@ -3,12 +3,14 @@
 `internal_formats.txt` records the formats that only routers and storages use, so that none changes
 by accident. "Changes within a version" in docs/internals/bus.md has the rules for a change.
 
-``PYTHONPATH=tests python tests/unit/bus/test_bus_protocol_document.py`` prints all tables.
+``PYTHONPATH=tests python tests/unit/bus/test_bus_protocol_document.py`` prints all tables. With
+``--write`` it writes those of operations, queries and results into their pages.
 """
 
 from __future__ import annotations
 
 import re
+import sys
 import types
 import typing
 from enum import IntEnum
@@ -24,7 +26,10 @@ from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.messages import Body, OutcomeCode
 from zmqim.bus.replication import BootCode, ChangeCode
 from zmqim.chat import notices
+from zmqim.chat.features.long_changes.model import TakeStep
 from zmqim.chat.schema import catalog
+from zmqim.chat.schema.feature import Sender
+from zmqim.chat.schema.routing import ROUTES, declared_result
 from zmqim.layout import Layout, LeavingStorage
 from zmqim.meta import operations as meta
 from zmqim.meta.operations import FoundingNode, MetaReason
@@ -34,6 +39,12 @@ from zmqim.raft.config import GroupConfig, Place
 PAGES = sorted((ROOT / "docs/internals").glob("bus*.md"))
 RECORD = Path(__file__).with_name("internal_formats.txt")
 GATEWAY_CODES = {*range(18), 22, *range(32, 64)}
+OF_GATEWAYS = [
+    one
+    for one, kind in catalog.OPERATIONS.items()
+    if kind.sender is Sender.GATEWAY and one is not TakeStep
+]
+OF_STORAGES = [one for one in catalog.OPERATIONS if one not in OF_GATEWAYS]
 WORDS = {int: "int", str: "str", bytes: "bin", bool: "bool", type(None): "nil"}
 
 
@@ -110,17 +121,36 @@ def meta_part_rows() -> list[str]:
     return [f"| {one.__name__} | {fields_of(one)} |" for one in parts]
 
 
+def request_rows(structs: Any) -> list[str]:
+    return [
+        f"{row} {ROUTES[one].name.lower()} | {word_of(declared_result(one))} |"
+        for one, row in zip(structs, tagged_rows(structs), strict=True)
+    ]
+
+
+def with_declared_tables(text: str) -> str:
+    """Return a page with new tables of operations, queries and results."""
+    for name, more, rows in (
+        ("operation", " route | result |", request_rows(OF_GATEWAYS)),
+        ("query", " route | result |", request_rows(catalog.QUERIES)),
+        ("result", "", tagged_rows(catalog.RESULTS)),
+    ):
+        head = f"| tag | {name} | fields |{more}"
+        rows.sort(key=lambda row: int(row.split()[1]))
+        table = "\n".join([head, re.sub(r"[^|]+", "---", head), *rows, ""])
+        text = re.sub(rf"\| tag \| {name} \|.*\n(\|.*\n)+", table, text)
+    return text
+
+
 TABLES = {
     "messages": lambda: message_rows(for_gateways=True),
     "parts": lambda: part_rows(for_gateways=True),
-    "operations": lambda: tagged_rows(catalog.OPERATIONS),
-    "queries": lambda: tagged_rows(catalog.QUERIES),
-    "results": lambda: tagged_rows(catalog.RESULTS),
     "outcomes": lambda: code_rows(OutcomeCode),
 }
 INTERNAL_TABLES = {
     "internal messages": lambda: message_rows(for_gateways=False),
     "internal parts": lambda: part_rows(for_gateways=False),
+    "operations of storages": lambda: tagged_rows(OF_STORAGES),
     "notices": lambda: tagged_rows(notices.Notice),
     "meta operations": lambda: tagged_rows(meta.MetaOperation),
     "meta results": lambda: tagged_rows(meta.MetaResult),
@@ -137,12 +167,23 @@ def test_the_protocol_document_matches_the_source(name: str) -> None:
     assert [row for row in TABLES[name]() if row.removesuffix(" |") not in text] == []
 
 
+def test_the_tables_of_requests_and_results_follow_from_the_declarations() -> None:
+    text = "".join(page.read_text() for page in PAGES)
+    assert text.splitlines() == with_declared_tables(text).splitlines(), (
+        "run this file with --write"
+    )
+    assert len(re.findall(r"\| tag \| (operation|query|result) \|", text)) == 3
+
+
 @pytest.mark.parametrize("name", INTERNAL_TABLES)
 def test_the_internal_formats_are_as_recorded(name: str) -> None:
     recorded = RECORD.read_text().splitlines()
     assert [row for row in INTERNAL_TABLES[name]() if row not in recorded] == []
 
 
-if __name__ == "__main__":
+if __name__ == "__main__" and "--write" in sys.argv:
+    for path in PAGES:
+        path.write_text(with_declared_tables(path.read_text()))
+elif __name__ == "__main__":
     for table, rows in (TABLES | INTERNAL_TABLES).items():
         print(f"\n{table}\n", *rows(), sep="\n")
