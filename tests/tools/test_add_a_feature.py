@@ -48,10 +48,10 @@ def follow_page(root, steps):
             path.write_text(path.read_text().replace(old, new))
 
 
-@pytest.mark.parametrize(("steps", "third"), [(STARS, "stored_message.py"), (MUTES, "releases.py")])
-def test_no_list_names_the_calls_or_the_queries_of_a_feature(steps, third):
+@pytest.mark.parametrize(("steps", "fifth"), [(STARS, "stored_message.py"), (MUTES, "releases.py")])
+def test_a_feature_takes_five_source_files(steps, fifth):
     changed = {name.rpartition("/")[2] for verb, name, _ in steps if verb == "Add to"}
-    assert changed == {"catalog.py", "rule_book.py", third}
+    assert changed == {fifth}
     assert sum(verb == "Create" and name.startswith("zmqim/") for verb, name, _ in steps) == 4
 
 

@@ -3,22 +3,32 @@
 from __future__ import annotations
 
 import dataclasses
+import re
 from importlib import import_module
 from itertools import permutations
 from pkgutil import iter_modules, walk_packages
+from typing import get_args
 
 import pytest
 
 from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat import features
 from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.access.model import AccessQuery
+from zmqim.chat.features.files.ids import make_file_id
+from zmqim.chat.features.files.model import FileQuery
 from zmqim.chat.features.members.model import AddMembers
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.partition.model import OUTBOX, Together
+from zmqim.chat.features.profiles.model import ProfilesQuery
+from zmqim.chat.features.reports.model import ReportsQuery
 from zmqim.chat.machine.rule_book import ALL_RULES, READER_OF, RULE_OF
+from zmqim.chat.queries import HeadsQuery, HeadWanted, ListQuery, Probe, UserQuery
 from zmqim.chat.schema.catalog import FEATURES, OPERATIONS, QUERIES, RESULTS, ROW_KINDS
 from zmqim.chat.schema.feature import Feature, OperationKind, QueryKind, Route
+from zmqim.chat.schema.routing import ROUTES, declared_result, routed
 from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
+from zmqim.ring.partitions import partition_of
 
 MODULES = [
     import_module(one.name) for one in walk_packages(features.__path__, "zmqim.chat.features.")
@@ -63,6 +73,43 @@ def test_each_query_and_result_is_declared():
     assert structs_of(Query) == set(QUERIES) == {Together, *READER_OF}
     undeclared = structs_of(Result) - set(RESULTS)
     assert [one for one in undeclared if not one.__name__.startswith("Packed")] == []
+
+
+def test_each_rule_returns_the_result_that_its_request_declares():
+    for struct in ROUTES:
+        declared = declared_result(struct)
+        assert set(get_args(declared) or [declared]) <= set(RESULTS), struct
+    for struct, rule in (RULE_OF | READER_OF).items():
+        declared = declared_result(struct)
+        allowed = {one.__name__ for one in get_args(declared) or [declared]}
+        allowed |= {"Change", "Rejected", "Decision", "PackedConversations"}
+        returned = getattr(rule, "__annotations__", {}).get("return", "Change")
+        assert set(re.findall(r"\b[A-Z]\w+", str(returned).replace("None", "Done"))) <= allowed, (
+            struct
+        )
+
+
+@pytest.mark.parametrize(
+    ("asked", "key"),
+    [
+        (UserQuery("ann", 0), b"\0ann"),
+        (ProfilesQuery(["ann"]), b"\0ann"),
+        (ListQuery(1, "ann", 0), b"\0ann"),
+        (AddMembers(2, "g", ["ann"]), b"\2g"),
+        (AccessQuery("ann", [(5, "town@news")]), b"\4town"),
+        (HeadsQuery("ann", [HeadWanted(2, "g", 0)]).packed(), b"\2g"),
+        (FileQuery(make_file_id(bytes(16), 2, "g")), b"\2g"),
+        (ReportsQuery("ann", 2, "g"), b"\0#moderation"),
+    ],
+)
+def test_a_request_finds_its_partition(asked, key):
+    assert routed(asked, 256).partition == partition_of(key, 256)
+
+
+def test_a_request_for_any_partition_must_name_one():
+    assert routed(Probe().at(7), 256).partition == 7
+    with pytest.raises(TypeError, match="Probe has no route"):
+        routed(Probe(), 256)
 
 
 @pytest.mark.parametrize("form", [RowKind, OperationKind, QueryKind, Feature])

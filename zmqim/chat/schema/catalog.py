@@ -1,4 +1,4 @@
-"""The list of all features, and the tables that follow from their declarations."""
+"""The tables that follow from the declarations of all features."""
 
 from __future__ import annotations
 
@@ -6,81 +6,13 @@ from typing import Final
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, route_key_of_head, route_key_of_user
 from zmqim.chat.encoding import Operation
-from zmqim.chat.features.access import model as access
-from zmqim.chat.features.allowances import model as allowances
-from zmqim.chat.features.announcements import model as announcements
-from zmqim.chat.features.audit import model as audit
-from zmqim.chat.features.changes import model as changes
-from zmqim.chat.features.commands import model as commands
-from zmqim.chat.features.controls import model as controls
-from zmqim.chat.features.conversations import model as conversations
-from zmqim.chat.features.deletions import model as deletions
-from zmqim.chat.features.devices import model as devices
-from zmqim.chat.features.erasure_jobs import model as erasure_jobs
-from zmqim.chat.features.files import model as files
-from zmqim.chat.features.followers import model as followers
-from zmqim.chat.features.gaps import model as gaps
-from zmqim.chat.features.groups import model as groups
-from zmqim.chat.features.joining import model as joining
-from zmqim.chat.features.last_seen import model as last_seen
-from zmqim.chat.features.leftovers import model as leftovers
-from zmqim.chat.features.listings import model as listings
-from zmqim.chat.features.long_changes import model as long_changes
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
-from zmqim.chat.features.news import model as news
-from zmqim.chat.features.overview import model as overview
-from zmqim.chat.features.owners import model as owners
-from zmqim.chat.features.parking import model as parking
-from zmqim.chat.features.partition import model as partition
-from zmqim.chat.features.profiles import model as profiles
-from zmqim.chat.features.receipts import model as receipts
-from zmqim.chat.features.reports import model as reports
-from zmqim.chat.features.sealing import model as sealing
-from zmqim.chat.features.search import model as search
-from zmqim.chat.features.send_bans import model as send_bans
-from zmqim.chat.features.streams import model as streams
-from zmqim.chat.features.users import model as users
-from zmqim.chat.schema.feature import ROUTE_FIELDS, Route
+from zmqim.chat.schema.feature import ROUTE_FIELDS, Feature, Route
+from zmqim.chat.schema.folders import modules_named
 from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
 
-FEATURES: Final = (
-    members.FEATURE,
-    long_changes.FEATURE,
-    users.FEATURE,
-    access.FEATURE,
-    allowances.FEATURE,
-    send_bans.FEATURE,
-    listings.FEATURE,
-    conversations.FEATURE,
-    receipts.FEATURE,
-    last_seen.FEATURE,
-    commands.FEATURE,
-    parking.FEATURE,
-    messages.FEATURE,
-    streams.FEATURE,
-    changes.FEATURE,
-    followers.FEATURE,
-    gaps.FEATURE,
-    deletions.FEATURE,
-    owners.FEATURE,
-    erasure_jobs.FEATURE,
-    leftovers.FEATURE,
-    sealing.FEATURE,
-    search.FEATURE,
-    announcements.FEATURE,
-    groups.FEATURE,
-    controls.FEATURE,
-    joining.FEATURE,
-    overview.FEATURE,
-    files.FEATURE,
-    devices.FEATURE,
-    news.FEATURE,
-    reports.FEATURE,
-    audit.FEATURE,
-    profiles.FEATURE,
-    partition.FEATURE,
-)
+FEATURES: Final[list[Feature]] = [module.FEATURE for module in modules_named("model")]
 
 ROW_KINDS: Final = {kind.tag: kind for feature in FEATURES for kind in feature.rows}
 OPERATIONS: Final = {kind.struct: kind for feature in FEATURES for kind in feature.operations}
