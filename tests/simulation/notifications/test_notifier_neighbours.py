@@ -11,7 +11,6 @@ from zmqim.background.notifications.stages import delivery, plans
 from zmqim.chat.features.devices.model import DEVICES_MAX, Claim
 from zmqim.chat.features.followers.model import Follow
 from zmqim.chat.features.news.model import NOTIFIER
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.notifications import registration
 
 PERSON = 1
@@ -69,10 +68,10 @@ def test_a_claim_from_before_the_registration_does_not_end_the_device(stage, mon
 
 
 def test_the_notifier_follows_the_logs_that_a_dead_process_has_left_out(stage, monkeypatch):
-    async def all_but_one(partitions, count):
-        for partition, key in keys_of_partitions(count).items():
+    async def all_but_one(caller):
+        for partition in caller.partitions:
             if partition != stage.partition:
-                await partitions.write(key, Follow(NOTIFIER))
+                await caller.write(Follow(NOTIFIER).at(partition))
 
     monkeypatch.setattr(registration, "_keep_logs", all_but_one)
     stage.register(stage.far)

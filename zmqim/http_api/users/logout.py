@@ -7,8 +7,7 @@ from contextlib import suppress
 from typing import Final
 
 from zmqim.background.erasure.logout import end_logins
-from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.features.users.model import UserQuery
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
 
@@ -29,10 +28,10 @@ async def wait_for_new_jwts(caller: Caller, uid: str) -> None:
     Issuers write `iat` in whole seconds. With a logout at 10.3 s, the JWTs of 10.1 s and 10.5 s
     both say 10. So the gateway refuses both, and answers the logout after 11 s.
     """
-    if caller.port.context.topology.jwt is None:
+    if caller.topology.jwt is None:
         return
     rest_ms = 1_000
     with suppress(Problem):  # The logout is done, and a whole second is always enough.
-        row = await caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+        row = await caller.read(UserQuery(uid, 0))
         rest_ms -= row.any_logout_ms % 1_000
     await asyncio.sleep((rest_ms + ISSUER_BEHIND_MS_MAX) / 1_000)

@@ -9,7 +9,6 @@ from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.operations import ChangeList, RemoveMembers, SetUser
 from zmqim.gateway.plugin import HookVerdict
 from zmqim.http_api.me import guard
-from zmqim.http_api.users import eraser
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 FIELDS = {"expected_version": "0", "request_id": "e", "payload": "ZWRpdGVk", "emoji": "x", "on": 1}
@@ -197,7 +196,6 @@ def test_the_next_owner_of_a_uid_changes_no_message_to_the_first_owner():
 
 @pytest.mark.parametrize("leaves", [0, 1])
 def test_the_next_owner_of_a_uid_is_a_stranger_to_its_live_channels(monkeypatch, leaves):
-    monkeypatch.setattr(eraser, "MEMBER_LISTING_ROWS_MAX", 1)
     rig, _ = with_message()
     left, joined = [{"channel_id": name, "channel_type": 9} for name in ("left", "joined")]
     for live in left, joined:

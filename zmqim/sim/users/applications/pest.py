@@ -13,11 +13,12 @@ from typing import Final
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName, MessageFlag, Reason
 from zmqim.chat.operations import ChangeList, SendMessage
-from zmqim.chat.queries import ConversationsQuery, HeadsQuery, OutboxQuery
-from zmqim.chat.results import ConversationsPage, Done, HeadsPage
+from zmqim.chat.queries import ConversationsQuery, HeadsQuery
+from zmqim.chat.results import ConversationsPage, HeadsPage
 from zmqim.chat.views.conversation_list import corrected_for_named_user, head_wanted
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.send import commit
+from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.ids import Channel
 from zmqim.sim.checks.history import History
 from zmqim.sim.users.applications.uid_reuser import erase
@@ -49,14 +50,14 @@ class Pest:
         for sender, channel in ((pest, own), (pest, shared), (HELPER, shared), (pest, shared)):
             await self._send(sender, channel)
         block = ChangeList(ChannelType.PERSON, victim, ListName.DENY, ListAction.ADD, [pest])
-        await self._partitions.write(route_key_of_user(victim), block)
+        await self._partitions.write(block)
         channel = self._random.choice((own, (int(ChannelType.AGENT), f"{pest}@{victim}")))
         reason = await self._send(pest, channel)
         self._note(f"the reason for {pest} in {channel}", int(Reason.IN_BLACKLIST), reason)
         await erase(self._partitions, pest, leaves=True)
         self._note(f"the list of {victim}", {shared: 1}, await self._unread(victim))
         await self._send(HELPER, own)
-        await self._partitions.read(route_key_of_channel(*own), OutboxQuery(0), Done)
+        await wait_for_outbox(self._partitions, own)
         self._note(f"the next list of {victim}", {own: 1, shared: 1}, await self._unread(victim))
 
     def _note(self, what: str, expected: object, found: object) -> None:

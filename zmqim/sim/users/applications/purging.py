@@ -17,17 +17,15 @@ from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_k
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.erasure_jobs.model import (
     RUNNER_BYTES,
-    ErasureJob,
     OpenJobs,
     OpenJobsQuery,
     StartErasureJob,
 )
 from zmqim.chat.features.groups.model import GROUP_TYPE, ChangeGroup
-from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DELETED_FLAG, ClearToken, SendMessage, SetUser, decode_send
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery, OutboxQuery, UserQuery
-from zmqim.chat.results import ConversationsPage, Done, MessagesPage, Result, UserRow
+from zmqim.chat.results import ConversationsPage, Done, Result, UserRow
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.http_api.messages.send import commit
 from zmqim.sim.checks.history import History
@@ -50,7 +48,7 @@ def _sleep(ms: int) -> Generator[int, None, None]:
 
 
 async def _log_out(caller: Asker, uid: str) -> int:
-    return (await caller.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))).log_index
+    return (await caller.write(ClearToken(uid, EVERY_FLAG))).log_index
 
 
 class Purger:
@@ -98,10 +96,10 @@ class Purger:
     async def _spam(self, *, is_purge: bool) -> None:
         caller, uid, group = self._caller, self._spammer, self._channels[0]
         create = ChangeGroup(*group, uid, "create", [self._victim], owner=uid)
-        await caller.change(route_key_of_channel(*group), create, Decision)
+        await caller.write(create)
         for channel in self._channels:
             await self._send(channel, "spam")
-        await caller.change(route_key_of_user(uid), StartErasureJob(uid, is_purge), ErasureJob)
+        await caller.write(StartErasureJob(uid, is_purge))
 
     async def _send(self, channel: tuple[int, str], text: str) -> None:
         payload = text.encode()
@@ -140,18 +138,18 @@ class Purger:
 
     async def _hand_uid_on(self) -> None:
         uid = self._spammer
-        await self._caller.write(route_key_of_user(uid), SetUser(uid, False, False))
+        await self._caller.write(SetUser(uid, False, False))
         await self._send(self._channels[-1], "hello")
 
     async def _expect_next_owner(self) -> None:
         uid = self._spammer
-        user = await self._caller.read(route_key_of_user(uid), UserQuery(uid, 0), UserRow)
+        user = await self._caller.read(UserQuery(uid, 0))
         found = ["a next owner"] if user.exists and not user.ban else []
         found += await self._texts_in(self._channels[-1])
         self._history.purge_views.append((["a next owner", "hello"], found))
 
     async def _texts_in(self, channel: tuple[int, str]) -> list[str]:
         query = MessagesQuery(*channel, "")
-        page = await self._caller.read(route_key_of_channel(*channel), query, MessagesPage)
+        page = await self._caller.read(query)
         sends = [decode_send(row.operation) for row in page.messages]
         return [send.payload.decode() for send in sends if not send.flags & DELETED_FLAG]

@@ -16,10 +16,11 @@ from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_k
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DELETED_FLAG, AddMembers, ClearToken, SendMessage, decode_send
-from zmqim.chat.queries import ConversationsQuery, MessagesQuery, OutboxQuery, UserQuery
-from zmqim.chat.results import ConversationsPage, Done, MessagesPage, UserRow
+from zmqim.chat.queries import ConversationsQuery, MessagesQuery, UserQuery
+from zmqim.chat.results import ConversationsPage, MessagesPage, UserRow
 from zmqim.http_api.messages.send import commit
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.sim.checks.history import History
 from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, reading, writing
 from zmqim.sim.world import MS
@@ -34,7 +35,7 @@ _HOME: Final = route_key_of_user(UID)
 async def erase(partitions: Caller, uid: str, *, leaves: bool) -> None:
     """Erase a user as /user/erase does, with one request at a time."""
     eraser = Eraser(partitions, uid, one_by_one, leaves=leaves)
-    logout = await partitions.write(route_key_of_user(uid), ClearToken(uid, EVERY_FLAG))
+    logout = await partitions.write(ClearToken(uid, EVERY_FLAG))
     await eraser.erase(logout.log_index)
 
 
@@ -81,7 +82,7 @@ class UidReuser:
         yield from writing(route_key_of_channel(*_PAIR), lambda: message)
 
     async def _use(self) -> None:
-        await self._partitions.write(route_key_of_channel(*_GROUP), AddMembers(*_GROUP, [UID]))
+        await self._partitions.write(AddMembers(*_GROUP, [UID]))
         await commit(
             self._partitions, SendMessage(*_GROUP, PEER, str(self._turn), b"", backend=True)
         )
@@ -90,7 +91,7 @@ class UidReuser:
         # Without this wait, the reports are still on their way when the erasure begins.
         if self._random.random() < 0.5:
             for channel in (_GROUP, _PAIR):
-                await self._partitions.read(route_key_of_channel(*channel), OutboxQuery(0), Done)
+                await wait_for_outbox(self._partitions, channel)
             turn, group = self._turn, _group_after(self._turn - 1)
             texts = [f"{UID} reads {PEER}", f"{UID} reads {UID}", f"{PEER} reads {UID}"]
             await self._expect([group, _PAIR[1], *(f"{text} {turn}" for text in texts)])

@@ -25,7 +25,6 @@ from zmqim.chat.features.files.model import (
 from zmqim.chat.operations import DeleteMessages, SendMessage
 from zmqim.chat.results import Sent
 from zmqim.gateway.partitions.refusals import Decided
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.send import commit
 from zmqim.http_api.partitions.files import FileRows
@@ -63,7 +62,6 @@ class Uploaders:
         self._world = world
         self._history = history
         self._random = world.fork()
-        self._keys = list(keys_of_partitions(partitions).values())
         self._partitions = partition_calls(self._random, partitions)
         self._rows = FileRows(self._partitions, UNSENT_US // MS, self._random.randbytes)
 
@@ -79,8 +77,8 @@ class Uploaders:
         yield UNSENT_US + SECOND
         for file_id in self._history.files:
             yield from handling(self._look(file_id))
-        for key in self._keys:
-            while (yield from handling(clean_partition(partial(self._ask, key), self._remove))):
+        for number in self._partitions.partitions:
+            while (yield from handling(clean_partition(partial(self._ask, number), self._remove))):
                 continue
 
     def _use(self, uid: str) -> Steps:
@@ -161,16 +159,16 @@ class Uploaders:
     def _clean_and_die(self) -> Steps:
         while not self.is_quiet:
             yield self._random.randint(50, 600) * MS
-            key = self._random.choice(self._keys)
-            yield from cut_short(self._clean(key), self._random.randint(1, 4))
+            number = self._random.choice(self._partitions.partitions)
+            yield from cut_short(self._clean(number), self._random.randint(1, 4))
 
-    def _clean(self, key: bytes) -> Steps:
-        yield from handling(clean_partition(partial(self._ask, key), self._remove))
+    def _clean(self, number: int) -> Steps:
+        yield from handling(clean_partition(partial(self._ask, number), self._remove))
 
-    async def _ask(self, key: bytes, request: CleanUpQuery | SweepFiles) -> CleanUp:
+    async def _ask(self, number: int, request: CleanUpQuery | SweepFiles) -> CleanUp:
         if isinstance(request, SweepFiles):
-            return await self._partitions.change(key, request, CleanUp)
-        return await self._partitions.read(key, request, CleanUp)
+            return await self._partitions.write(request.at(number))
+        return await self._partitions.read(request.at(number))
 
     async def _remove(self, removals: list[Removal]) -> list[Removal]:
         removed = [one for one in removals if self.is_quiet or self._random.random() < 0.7]
