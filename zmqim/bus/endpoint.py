@@ -46,7 +46,6 @@ from zmqim.bus.messages import (
     MemberState,
     Message,
     NoticeAcks,
-    PassEvent,
     PushPull,
     Role,
 )
@@ -102,7 +101,7 @@ LAGS_KEPT: Final = 10
 """Number of seconds whose lags decide whether the process is overloaded."""
 _OWN_MESSAGES: Final = frozenset((PushPull, DescriptionQuery, Description))
 """Messages for the endpoint itself. All others are for the core."""
-_DELAYED_MESSAGES: Final = frozenset((DeliverAck, NoticeAcks, PassEvent))
+_DELAYED_MESSAGES: Final = frozenset((DeliverAck, NoticeAcks))
 """Messages that no client waits for. They travel in the frame of the next other message,
 which saves their receiver a turn."""
 _ANSWERED_CODES: Final = (MESSAGE_CODES[Hello], MESSAGE_CODES[CommandQuery])

@@ -725,8 +725,8 @@ class UserChanged(Body, frozen=True):
 
 
 class PassEvent(Body, frozen=True):
-    """The notice of a `PreparedMark`. The router fans it out behind the notices that it has of
-    `partition`, and does not answer."""
+    """Fallback for 0.5: its gateways pass on the notice that its storages put into a
+    `PreparedMark`. The router fans the notice out, and does not answer."""
 
     partition: int
     notice: bytes

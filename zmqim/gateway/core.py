@@ -49,6 +49,7 @@ from zmqim.bus.messages import (
     Withdraw,
 )
 from zmqim.chat.codes import Reason
+from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.gateway.budgets.addresses import address_places
 from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.ledger import Budgets
@@ -433,9 +434,9 @@ class GatewayCore:
         """Stop the retries of a request whose caller has left. Its answer is UNKNOWN."""
         self._requests.abandon(now, request)
 
-    def pass_event(self, key: bytes, notice: bytes) -> None:
-        """Have the notice of a `PreparedMark` pushed. `key` is the route key of its channel."""
-        self._routers.pass_event(key, notice)
+    def announce_mark(self, now: Milliseconds, mark: ReadMark) -> None:
+        """Have the events of a read mark pushed, which an HTTP call has stored."""
+        self._marks.announce(now, [mark])
 
     def online(self, now: Milliseconds, token: int, uids: Sequence[str]) -> None:
         """Find the online sessions of `uids`. One `OnlineFound` with the same `token` follows."""
@@ -705,7 +706,6 @@ class GatewayCore:
         if not waits_for_wave:
             effects += self._logins.flush()
             effects += self._presence.flush()
-            effects += self._routers.flush_events()
         effects += self._approvals.flush()
         effects += queries
         effects += self._routers.flush_told()

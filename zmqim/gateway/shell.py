@@ -24,6 +24,7 @@ from zmqim.bus.effects import ProcessSeen, Send, View
 from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.messages import ItemKind, Load, OnlineSession, OutcomeCode
 from zmqim.bus.sockets import Sockets
+from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.results import Sent, decode_result
 from zmqim.chat.tickets import needs_ticket
 from zmqim.errors import DeadlinePassed, WireError, ZmqimError
@@ -640,8 +641,8 @@ class Shell:
             future.add_done_callback(partial(self._change_ended, request))
         return future
 
-    def pass_event(self, key: bytes, notice: bytes) -> None:
-        self._core.pass_event(key, notice)
+    def announce_mark(self, mark: ReadMark) -> None:
+        self._core.announce_mark(_now(), mark)
         self._want_turn()
 
     def _change_ended(self, request: int, future: asyncio.Future[Answer]) -> None:

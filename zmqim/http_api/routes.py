@@ -32,6 +32,7 @@ _PAGE_ORDER: Final = (
     "files.avatars",
     "search.handlers",
     "conversations.handlers",
+    "conversations.marking",
     "conversations.overview",
     "conversations.receipts",
     "conversations.commands",

@@ -141,7 +141,7 @@ class Fanout:
         return True
 
     def pass_event(self, now: Milliseconds, partition: PartitionId, notice: bytes) -> None:
-        """Fan out a notice that a leader has prepared for a gateway. Nobody repeats it."""
+        """Fallback for 0.5: fan out the notice of a `PassEvent`. Nobody repeats it."""
         stream = self._stream_of(partition)
         if len(stream.queue) < limits.NOTICES_UNACKED_MAX:
             self._take_in(now, partition, stream, [NoticeItem(TRANSIENT, notice)])

@@ -35,6 +35,7 @@ from zmqim.chat.features.long_changes.model import (
     TakeStep,
     WorkQuery,
 )
+from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.later_rules import for_friends_only, needs_later_rules, unguarded
 from zmqim.chat.operations import OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import OutboxQuery, Together, decode_query
@@ -85,7 +86,6 @@ class HttpPort:
         self.partition = Partition()
         self.code = OutcomeCode.DONE
         self.asked: list[int] = []
-        self.passed_events: list[bytes] = []
         self.missing = ""
         self.verdict = HookVerdict(Reason.SUCCESS)
         self.drafts: list[Draft] = []
@@ -142,8 +142,8 @@ class HttpPort:
     def ask_as(self, uid: str, *request: Any) -> Any:
         return self.ask(*request)
 
-    def pass_event(self, key: bytes, notice: bytes) -> None:
-        self.passed_events.append(notice)
+    def announce_mark(self, mark: ReadMark) -> None:
+        self._gateway.core.announce_mark(self._gateway.now, mark)
 
     def _result(self, kind: int, body: bytes) -> Result:
         if kind == ItemKind.READ:

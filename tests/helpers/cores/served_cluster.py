@@ -18,6 +18,7 @@ from helpers.cores.http_rig import KEY, ORIGIN, HttpPort
 from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.bus.messages import OutcomeCode
+from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.app import make_app
 from zmqim.http_api.wire.exchange import Body, Request
@@ -52,8 +53,8 @@ class _Port(HttpPort):
             self._pass_on(asked, answer, deadline_ms)
         return answer
 
-    def pass_event(self, key: bytes, notice: bytes) -> None:
-        self._node.core.pass_event(key, notice)
+    def announce_mark(self, mark: ReadMark) -> None:
+        self._node.core.announce_mark(self._node.now(), mark)
         self._node.poke()
 
     def release(self) -> None:
@@ -103,6 +104,8 @@ class ServedCluster:
         self.simulation = simulation = Simulation(0, cores, plan)
         self.port = _Port(simulation.gateways[0])
         self._app = make_app(cast(GatewayPort, self.port), serves_users=True)
+        self.access_token = ""
+        """The token for the calls under /me/."""
         self._loop = asyncio.new_event_loop()
         for number, node in enumerate(simulation.everyone):
             node.wall_skew_ms = number % 4 * HOUR_MS
@@ -128,6 +131,8 @@ class ServedCluster:
         """Begin a POST, or a GET if the path has a query."""
         path, _, query = path.partition("?")
         headers = [(b"token", KEY.encode()), (b"content-type", b"application/json")]
+        if path.startswith("/me/"):
+            headers.append((b"authorization", f"Bearer {self.access_token}".encode()))
         body = Body.of(json.dumps(fields).encode())
         request = Request("GET" if query else "POST", path, query.encode(), headers, body, ORIGIN)
         return self._loop.create_task(self._app(request))

@@ -5,12 +5,10 @@ from dataclasses import replace
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, first_catch
 
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.partition.model import Done
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.marks.gatherer import MarkGatherer
 from zmqim.gateway.marks.listeners import ReadListeners
-from zmqim.gateway.requests.requests import DONE
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
@@ -43,7 +41,7 @@ class _TrustsTheClient(MarkGatherer):
 
 class _AnswersBeforeTheCommit(MarkGatherer):
     def _store(self, now, _):
-        self._stored(now, self._unstored, DONE, encode(Done()))
+        self._stored(now, self._unstored, Done())
         self._unstored = []
 
 

@@ -60,6 +60,12 @@ def read_to(row: ConversationRow, head: HeadView) -> int:
     return max(_floor_of(row), head.sent)
 
 
+def marked_before_sending(row: ConversationRow, head: HeadView) -> int:
+    """Return the person's read mark if a later message of the person has passed it, or 0."""
+    marked = _floor_of(row)
+    return marked if row.read and marked < head.sent else 0
+
+
 def _floor_of(row: ConversationRow) -> int:
     """Return the part of `read_to` that the person's row knows."""
     return max(row.joined, row.read)

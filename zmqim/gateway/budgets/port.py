@@ -45,7 +45,7 @@ class BudgetPort:
             self._want_turn()
 
     def charge(self, uid: str, work: int) -> None:
-        """Charge work that another worker of the gateway has done."""
+        """Charge work that needs no turn, such as that of another worker of the gateway."""
         self._budgets.charge(self._clock(), uid, work)
 
     def audience_of(self, key: bytes) -> int:

@@ -3,7 +3,8 @@
 1. If the session has not got the message as a push, the channel's partition says how far the user
    may read. Otherwise the session's cursor proves this.
 2. The user's partition stores the mark, and the session gets its answer.
-3. The channel's partition pushes the events. Nobody waits for this step.
+3. The channel's partition pushes the events. Nobody waits for this step. The marks of HTTP calls
+   join here.
 
 The gateway retries no step. After `stored: false`, the client calls /conversations/clearUnread.
 """
@@ -14,15 +15,11 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import (
     canonical_channel_id,
     fault_of_name,
-    route_key_of_channel,
-    route_key_of_user,
 )
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.encoding import Result, encode
 from zmqim.chat.features.partition.model import Done
 from zmqim.chat.features.receipts.model import (
     MARKS_PER_REQUEST_MAX,
@@ -32,8 +29,8 @@ from zmqim.chat.features.receipts.model import (
     Positions,
     ReadableQuery,
     ReadMark,
+    ReadsAnnounced,
 )
-from zmqim.chat.results import decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.prices import REQUEST_WORK
@@ -41,7 +38,9 @@ from zmqim.gateway.counters import Counters
 from zmqim.gateway.marks.furthest import FurthestReads
 from zmqim.gateway.marks.listeners import ReadListeners
 from zmqim.gateway.marks.packets import MarkAnswer, MarkWish, answer_packet, answer_to, decode_wish
-from zmqim.gateway.requests.requests import DONE, Requests
+from zmqim.gateway.partitions.grouping import split_by_channel, split_by_user
+from zmqim.gateway.partitions.refusals import Problem
+from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 from zmqim.gateway.wheel import Wheel
@@ -62,9 +61,6 @@ USER_OPEN_MARKS_MAX: Final = 200
 """Maximum number of a user's unanswered read marks. When reached: as for OPEN_MARKS_MAX."""
 ANNOUNCE_DEADLINE_MS: Final = 1_500
 """Maximum time for which a gateway tries to announce read marks. When reached: no event is sent."""
-
-_READ: Final = int(ItemKind.READ)
-_WRITE: Final = int(ItemKind.WRITE)
 
 
 class _OpenMark:
@@ -104,7 +100,7 @@ class MarkGatherer:
         self._open_by_uid: dict[str, int] = {}
         self._unchecked: list[_OpenMark] = []
         self._unstored: list[_OpenMark] = []
-        self._unannounced: list[_OpenMark] = []
+        self._unannounced: list[ReadMark] = []
         self._is_gathering = False
         self._rests_until = 0
 
@@ -146,14 +142,16 @@ class MarkGatherer:
     def _send_gathered(self, now: int, _: None) -> None:
         self._is_gathering = False
         unchecked, self._unchecked = self._unchecked, []
-        for key, some in self._portions(unchecked, by_user=False):
+        count = self._routers.partitions
+        for some in split_by_channel(
+            unchecked, lambda one: _channel_of(one.mark), count, MARKS_PER_REQUEST_MAX
+        ):
             self._count_request(now)
-            body = encode(ReadableQuery([one.mark for one in some]))
-            self._requests.ask(now, _READ, key, body, READ_DEADLINE_MS, self._checked, some)
+            query = ReadableQuery([one.mark for one in some])
+            self._requests.send(now, query, READ_DEADLINE_MS, self._checked, some)
         self._store(now, None)
 
-    def _checked(self, now: int, marks: list[_OpenMark], code: int, body: bytes) -> None:
-        result = _result_of(code, body)
+    def _checked(self, now: int, marks: list[_OpenMark], result: Positions | Problem) -> None:
         bounds = result.sequences if isinstance(result, Positions) else []
         if not self._unstored:
             self._wheel.add(now, self._store, None)
@@ -166,68 +164,50 @@ class MarkGatherer:
 
     def _store(self, now: int, _: None) -> None:
         unstored, self._unstored = self._unstored, []
-        for key, some in self._portions(unstored, by_user=True):
+        count = self._routers.partitions
+        for some in split_by_user(unstored, lambda one: one.mark.uid, count, MARKS_PER_REQUEST_MAX):
             self._count_request(now)
-            body = encode(MarkRead([one.mark for one in some]))
-            self._requests.ask(now, _WRITE, key, body, READ_DEADLINE_MS, self._stored, some)
+            change = MarkRead([one.mark for one in some])
+            self._requests.send(now, change, READ_DEADLINE_MS, self._stored, some)
 
     def _count_request(self, now: int) -> None:
         self._counters.count("user_requests")
         rests_until = max(now, self._rests_until) + REST_MS_PER_REQUEST
         self._rests_until = min(rests_until, now + REST_MS_MAX)
 
-    def _stored(self, now: int, marks: list[_OpenMark], code: int, body: bytes) -> None:
-        result = _result_of(code, body)
+    def _stored(self, now: int, marks: list[_OpenMark], result: Marked | Done | Problem) -> None:
         refused = set(result.refused) if isinstance(result, Marked) else set()
-        # A leader answers `Done` if no mark moves anything.
-        is_done = isinstance(result, (Marked, Done))
+        is_done = not isinstance(result, Problem)
         if is_done and not self._unannounced:
             self._wheel.add(now, self._announce, None)
         for place, one in enumerate(marks):
             is_stored = is_done and place not in refused
             self._answer(now, one, is_stored)
             if is_stored:
-                channel = one.mark.channel_type, one.mark.channel_id
-                self._listeners.note_own(one.session, channel, one.mark.sequence)
-                self._unannounced.append(one)
+                self._listeners.note_own(one.session, _channel_of(one.mark), one.mark.sequence)
+                self._unannounced.append(one.mark)
 
     def _announce(self, now: int, _: None) -> None:
         unannounced, self._unannounced = self._unannounced, []
-        for key, some in self._portions(unannounced, by_user=False):
+        self.announce(now, unannounced)
+
+    def announce(self, now: int, marks: list[ReadMark]) -> None:
+        """Have the events of stored marks pushed. Ignore a failure: the events are only hints."""
+        count = self._routers.partitions
+        for some in split_by_channel(marks, _channel_of, count, MARKS_PER_REQUEST_MAX):
             channels: dict[tuple[int, str], dict[str, int]] = {}
-            for one in some:
-                mark = one.mark
-                readers = channels.setdefault((mark.channel_type, mark.channel_id), {})
+            for mark in some:
+                readers = channels.setdefault(_channel_of(mark), {})
                 readers[mark.uid] = max(mark.sequence, readers.get(mark.uid, 0))
             query = AnnounceReads(
                 [self._furthest.reads_of(name[0], name[1], of) for name, of in channels.items()]
             )
-            body = encode(query)
-            self._requests.ask(now, _READ, key, body, ANNOUNCE_DEADLINE_MS, self._announced, query)
+            self._requests.send(now, query, ANNOUNCE_DEADLINE_MS, self._announced, query)
 
-    def _announced(self, now: int, query: AnnounceReads, code: int, body: bytes) -> None:
-        if code == DONE:
+    def _announced(self, now: int, query: AnnounceReads, result: ReadsAnnounced | Problem) -> None:
+        if not isinstance(result, Problem):
             for reads in query.channels:
                 self._furthest.note(reads)
-
-    def _portions(
-        self, marks: list[_OpenMark], *, by_user: bool
-    ) -> list[tuple[bytes, list[_OpenMark]]]:
-        """Return the marks of each request, with a route key of their partition."""
-        portions: list[tuple[bytes, list[_OpenMark]]] = []
-        growing: dict[int, list[_OpenMark]] = {}
-        for one in marks:
-            if by_user:
-                key = route_key_of_user(one.mark.uid)
-            else:
-                key = route_key_of_channel(one.mark.channel_type, one.mark.channel_id)
-            partition = self._routers.partition_of(key)
-            some = growing.get(partition)
-            if some is None or len(some) >= MARKS_PER_REQUEST_MAX:
-                some = growing[partition] = []
-                portions.append((key, some))
-            some.append(one)
-        return portions
 
     def _answer(self, now: int, one: _OpenMark, is_stored: bool) -> None:
         uid = one.mark.uid
@@ -242,8 +222,5 @@ class MarkGatherer:
             self._sessions.tell(session, answer_packet(answer, now + self.wall_offset_ms))
 
 
-def _result_of(code: int, body: bytes) -> Result | None:
-    try:
-        return decode_result(body) if code == DONE else None
-    except WireError:
-        return None
+def _channel_of(mark: ReadMark) -> tuple[int, str]:
+    return mark.channel_type, mark.channel_id

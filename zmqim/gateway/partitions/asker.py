@@ -25,7 +25,7 @@ from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.schema.routing import Routed, routed
 from zmqim.gateway.partitions.batch import Batch, Room
 from zmqim.gateway.partitions.bundles import Bundler
-from zmqim.gateway.partitions.grouping import by_partition
+from zmqim.gateway.partitions.grouping import split_by_channel, split_by_user
 from zmqim.gateway.partitions.refusals import (
     UNKNOWN_OUTCOME,
     ChangeUnderWay,
@@ -43,7 +43,6 @@ R = TypeVar("R", bound=Result)
 R2 = TypeVar("R2", bound=Result)
 R3 = TypeVar("R3", bound=Result)
 R4 = TypeVar("R4", bound=Result)
-_ItemT = TypeVar("_ItemT")
 Read: TypeAlias = Query[R] | Directed[R]
 Write: TypeAlias = Operation[R] | Directed[R]
 
@@ -191,11 +190,11 @@ class Asker:
 
     def split_users(self, uids: Iterable[str], size: int) -> list[list[str]]:
         """Return lists with at most `size` users of one partition each."""
-        return _cut(by_partition(uids, self.partition_of_user).values(), size)
+        return split_by_user(uids, lambda one: one, self.partition_count, size)
 
     def split_channels(self, channels: Iterable[Channel], size: int) -> list[list[Channel]]:
         """Return lists with at most `size` channels of one partition each."""
-        return _cut(by_partition(channels, self.partition_of_channel).values(), size)
+        return split_by_channel(channels, lambda one: one, self.partition_count, size)
 
     def count(self, counter: str) -> None:
         """Add 1 to a counter of the gateway's metrics."""
@@ -265,7 +264,3 @@ def _granted(outcome: R | Problem) -> R:
         # The original would form a cycle with its traceback, and keep the other answers alive.
         raise outcome.copy()
     return outcome
-
-
-def _cut(groups: Iterable[list[_ItemT]], size: int) -> list[list[_ItemT]]:
-    return [one[first : first + size] for one in groups for first in range(0, len(one), size)]

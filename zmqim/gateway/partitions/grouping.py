@@ -6,6 +6,8 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from typing import TypeVar
 
+from zmqim.chat.channels import route_key_of_head, route_key_of_user
+from zmqim.ids import Channel
 from zmqim.ring.partitions import partition_of
 
 T = TypeVar("T")
@@ -29,3 +31,24 @@ def portions(
         for group in groups.values()
         for first in range(0, len(group), size)
     ]
+
+
+def split_by_user(
+    items: Iterable[T], uid_of: Callable[[T], str], partitions: int, size: int
+) -> list[list[T]]:
+    """Return lists of at most `size` items, whose users share a partition."""
+    return _split(items, lambda one: route_key_of_user(uid_of(one)), partitions, size)
+
+
+def split_by_channel(
+    items: Iterable[T], channel_of: Callable[[T], Channel], partitions: int, size: int
+) -> list[list[T]]:
+    """Return lists of at most `size` items, whose channels share a partition."""
+    return _split(items, lambda one: route_key_of_head(*channel_of(one)), partitions, size)
+
+
+def _split(
+    items: Iterable[T], key_of: Callable[[T], bytes], partitions: int, size: int
+) -> list[list[T]]:
+    groups = by_partition(items, lambda one: partition_of(key_of(one), partitions)).values()
+    return [one[first : first + size] for one in groups for first in range(0, len(one), size)]

@@ -7,7 +7,7 @@ from typing import Final
 
 from zmqim.bus.effects import Send, View
 from zmqim.bus.frames.batches import runs_in_frames
-from zmqim.bus.messages import Item, PassEvent, Submit
+from zmqim.bus.messages import Item, Submit
 from zmqim.ids import NodeName, PartitionId
 from zmqim.ring.document import RingDocument
 from zmqim.ring.partitions import partition_of
@@ -40,7 +40,6 @@ class Routers:
         self._by_partition: dict[int, tuple[NodeName, ...]] = {}
         self._submits: dict[NodeName, tuple[list[Sequence[Item]], list[int]]] = {}
         self._told: list[Send] = []
-        self._events: list[Send] = []
         self.gathered: list[int] = []
         """The request numbers of the items since the last `flush`."""
 
@@ -118,22 +117,10 @@ class Routers:
         """Send an item that gets no answer in this turn, without a wave."""
         self._told.append(Send(router, Submit([item])))
 
-    def pass_event(self, key: bytes, notice: bytes) -> None:
-        """Give a prepared notice to the router of its channel, if there is a router."""
-        partition = self.partition_of(key)
-        router = self.router_for(partition, 0)
-        if router is not None:
-            self._events.append(Send(router, PassEvent(partition, notice)))
-
     def flush_told(self) -> list[Send]:
         """Return this turn's messages of `tell`."""
         told, self._told = self._told, []
         return told
-
-    def flush_events(self) -> list[Send]:
-        """Return the messages of `pass_event` since the last call."""
-        events, self._events = self._events, []
-        return events
 
     def flush(self) -> list[Send]:
         """Return one `Submit` for each router, or several if a frame would be too large."""

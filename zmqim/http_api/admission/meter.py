@@ -16,6 +16,7 @@ from typing import Final, Protocol, cast
 import msgspec
 
 from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
+from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.later_rules import unguarded
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.gateway.budgets import prices
@@ -41,6 +42,9 @@ class PortWithUsers(GatewayPort, Protocol):
         self, uid: str, kind: int, key: bytes, body: bytes, deadline_ms: int
     ) -> Awaitable[Answer]:
         """Send a request as `ask` does."""
+
+    def announce_mark(self, mark: ReadMark) -> None:
+        """Have the events of a user's stored read mark pushed."""
 
 
 @dataclass(slots=True)

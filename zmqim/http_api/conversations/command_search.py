@@ -11,16 +11,19 @@ from typing import Final
 
 from msgspec.structs import replace
 
+from zmqim.chat.channels import named_in
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.parking.model import LIST_TYPE, LISTS_AT_ONCE_MAX, QueueQuery
+from zmqim.chat.features.parking.model import LIST_TYPE, LISTS_AT_ONCE_MAX, ListsQuery, QueueQuery
 from zmqim.chat.queries import CommandsWanted
 from zmqim.chat.results import CommandsOf, PendingCommands
 from zmqim.chat.views.command_list import Found, NextCommands, commands_wanted, left_channels
 from zmqim.http_api.calls import answer_room
 from zmqim.http_api.calls.answer_room import AnswerTooLarge
-from zmqim.http_api.conversations.directory import FEWER, Directory
+from zmqim.http_api.conversations.directory import all_rows
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX, ListParker
-from zmqim.http_api.partitions.channel_reader import commands_of
+from zmqim.http_api.conversations.reader import FEWER
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import access_of, commands_of
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
 
 _GROWTH: Final = 2
@@ -30,10 +33,9 @@ _GROWTH: Final = 2
 class CommandSearch:
     """One search for at most `limit` commands."""
 
-    def __init__(
-        self, directory: Directory, uid: str, pending: PendingCommands, limit: int
-    ) -> None:
-        self._directory = directory
+    def __init__(self, caller: Caller, uid: str, pending: PendingCommands, limit: int) -> None:
+        self._caller = caller
+        self._slices = caller.shared.slices
         self._uid = uid
         self._limit = limit
         self._next = NextCommands(pending, limit, answer_room.ANSWER_BYTES_MAX)
@@ -43,11 +45,13 @@ class CommandSearch:
 
     async def run(self) -> list[Found]:
         """Return the commands. Raise `Problem` if a partition does not answer."""
-        found = await self._directory.rows(self._uid)
-        rows = found.rows
+        found = await all_rows(self._caller, self._uid, for_commands=True)
+        rows: list[ConversationRow] = []
+        async for some in self._slices.of(found.rows, CONVERSATIONS_PAGE_MAX):
+            rows += await self._allowed(some)
         left = left_channels(rows)
         wanted: list[CommandsWanted] = []
-        async for some in self._directory.slices.of(rows, CONVERSATIONS_PAGE_MAX):
+        async for some in self._slices.of(rows, CONVERSATIONS_PAGE_MAX):
             wanted += commands_wanted(self._uid, some, left)
         await self._read(wanted)
         if found.can_park:
@@ -57,23 +61,37 @@ class CommandSearch:
             await self._read_queue()
         return self._next.found()
 
+    async def _allowed(self, rows: Sequence[ConversationRow]) -> Sequence[ConversationRow]:
+        """Return the rows. For a user, a row stays `present` only if the user is a member."""
+        if self._caller.user is None:
+            return rows
+        present = [(one.channel_type, one.channel_id) for one in rows if one.present]
+        doubtful = [one for one in present if self._uid not in named_in(*one)]
+        found = await access_of(self._caller, doubtful)
+        foreign = {channel for channel, access in found.items() if not access.is_member}
+        return [
+            replace(one, present=False) if (one.channel_type, one.channel_id) in foreign else one
+            for one in rows
+        ]
+
     async def _read_shown(self) -> None:
         """Read the parked lists whose commands have numbers, also outside of the queue. No answer
         may skip such a command, because the acknowledgement of a later number covers it."""
-        directory, uid = self._directory, self._uid
+        caller, uid = self._caller, self._uid
         unread = sorted(self._shown - self._oldest.keys())
-        async for some in directory.slices.of(unread, LISTS_AT_ONCE_MAX):
-            await self._read(commands_wanted(uid, await directory.lists(uid, some)))
+        async for some in self._slices.of(unread, LISTS_AT_ONCE_MAX):
+            page = await caller.read(ListsQuery(uid, list(some)))
+            await self._read(commands_wanted(uid, await self._allowed(page.rows)))
 
     async def _read_queue(self) -> None:
-        directory, uid = self._directory, self._uid
-        parker = ListParker(directory.caller, uid)
+        caller, uid = self._caller, self._uid
+        parker = ListParker(caller, uid)
         query = QueueQuery(uid, self._limit)
         misplaced: list[ConversationRow] = []
         while True:
-            page = await directory.queue(query)
+            page = await caller.read(query)
             new = [one.row for one in page.lists if one.row.channel_id not in self._oldest]
-            rows = await directory.allowed(uid, new)
+            rows = await self._allowed(new)
             await self._read(commands_wanted(uid, rows))
             misplaced += [
                 one.row for one in page.lists if self._oldest.get(one.row.channel_id) != one.oldest
@@ -92,7 +110,7 @@ class CommandSearch:
         while wanted:
             count = min(self._limit, max(count * _GROWTH, self._limit // len(wanted), 1))
             ends: list[Found] = []
-            async for some in self._directory.slices.of(wanted, CONVERSATIONS_PAGE_MAX):
+            async for some in self._slices.of(wanted, CONVERSATIONS_PAGE_MAX):
                 ends += await self._read_some(some, count)
             wanted = [
                 replace(channel, above=last.sequence)
@@ -107,7 +125,7 @@ class CommandSearch:
         size = len(wanted)
         while wanted:
             try:
-                answers = await commands_of(self._directory.caller, wanted[:size], count)
+                answers = await commands_of(self._caller, wanted[:size], count)
             except AnswerTooLarge:
                 size, count = max(1, size // FEWER), max(1, count // FEWER)
                 continue

@@ -15,7 +15,7 @@ from zmqim import limits
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, is_topic, named_in
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.parking.model import LIST_TYPE
+from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.operations import (
     AcknowledgeCommands,
     BindCommands,
@@ -23,9 +23,10 @@ from zmqim.chat.operations import (
     NoteCommands,
     decode_send,
 )
-from zmqim.chat.queries import CommandsWanted
+from zmqim.chat.queries import CommandsWanted, MembershipQuery, OutboxQuery, PendingQuery
 from zmqim.chat.results import MessageRow
 from zmqim.chat.views.command_list import chosen
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.stored_message import StoredMessage, stored_message
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, MESSAGE, TEAM, Example
@@ -33,18 +34,19 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.conversations.command_search import CommandSearch
-from zmqim.http_api.conversations.directory import Directory
+from zmqim.http_api.conversations.directory import corrected
 from zmqim.http_api.conversations.shapes import (
     CommandChannelRequest,
     CommandsAckRequest,
     CommandsRequest,
 )
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
-from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import commands_of
 from zmqim.http_api.partitions.names import channel_of, check_group, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
+from zmqim.ids import Channel
 
 EXPIRED_PAGES_MAX: Final = 16
 """Maximum number of reads of /message/sync through expired commands. When reached: the answer is
@@ -77,10 +79,9 @@ async def commands_sync(data: CommandsRequest, caller: GivenCaller) -> list[Stor
     `message_seq` is the position among all commands of the person. Pass the `message_seq` of the
     last command to /message/syncack."""
     check_uid(data.uid)
-    directory = Directory(caller, with_temporary=True)
     for _ in range(NOTED_TRIES):
         try:
-            return await _oldest(directory, data.uid, data.limit or limits.COMMANDS_SHOWN_MAX)
+            return await _oldest(caller, data.uid, data.limit or limits.COMMANDS_SHOWN_MAX)
         except Problem as problem:
             if problem.reason != Reason.IDEMPOTENCY_CONFLICT:
                 raise
@@ -104,9 +105,7 @@ async def commands_acknowledged(data: CommandsAckRequest, caller: GivenCaller) -
     """Acknowledge the commands that /message/sync returned, up to the command with the
     `message_seq` that `last_message_seq` names."""
     check_uid(data.uid)
-    await Directory(caller).write(
-        AcknowledgeCommands(data.uid, data.last_message_seq, request_id())
-    )
+    await caller.write(AcknowledgeCommands(data.uid, data.last_message_seq, request_id()))
     return Ok()
 
 
@@ -121,12 +120,11 @@ async def commands_acknowledged(data: CommandsAckRequest, caller: GivenCaller) -
 async def bind(data: CommandChannelRequest, caller: GivenCaller) -> Ok:
     """Let a person get the commands of a channel without being a member. The person gets commands
     that are sent from now on. A member keeps the commands that are not yet acknowledged."""
-    directory = Directory(caller)
-    channel_id = _channel(data)
-    last = await directory.last_command(data.channel_type, channel_id)
-    if last and await _gets_commands(directory, data.uid, data.channel_type, channel_id, last):
+    channel = _channel(data)
+    last = (await commands_of(caller, [CommandsWanted(*channel, 0)], 1))[0].last_sequence
+    if last and await _gets_commands(caller, data.uid, channel, last):
         last = 0
-    await _bind(directory, data, channel_id, True, last)
+    await caller.write(BindCommands(data.uid, *channel, True, last, request_id()))
     return Ok()
 
 
@@ -140,23 +138,22 @@ async def bind(data: CommandChannelRequest, caller: GivenCaller) -> Ok:
 )
 async def unbind(data: CommandChannelRequest, caller: GivenCaller) -> Ok:
     """End a subscription that /message/cmd/bind began."""
-    directory = Directory(caller)
-    channel_id = _channel(data)
-    row = await _conversation(directory, data.uid, data.channel_type, channel_id)
+    channel = _channel(data)
+    row = await _conversation(caller, data.uid, channel)
     if row.bound:
         # A join keeps the waiting commands only if its report still finds the subscription.
-        await _wait_for_reports(directory, data.uid, row)
-    await _bind(directory, data, channel_id, False, 0)
+        await _wait_for_reports(caller, data.uid, row)
+    await caller.write(BindCommands(data.uid, *channel, False, 0, request_id()))
     return Ok()
 
 
-async def _oldest(directory: Directory, uid: str, limit: int) -> list[StoredMessage]:
+async def _oldest(caller: Caller, uid: str, limit: int) -> list[StoredMessage]:
     # Expired commands get numbers too, so /message/syncack covers them and leaves no gaps.
     wall_ms, count = wall_clock_ms(), limit
     count_max = limits.COMMANDS_SHOWN_MAX
     for _ in range(EXPIRED_PAGES_MAX):
-        pending = await directory.pending(uid)
-        found = await CommandSearch(directory, uid, pending, count).run()
+        pending = await caller.read(PendingQuery(uid))
+        found = await CommandSearch(caller, uid, pending, count).run()
         page, new = chosen(pending, found, count)
         if not page:
             break
@@ -166,15 +163,15 @@ async def _oldest(directory: Directory, uid: str, limit: int) -> list[StoredMess
         elif shown:
             new = new[: max(0, shown[-1][0] - pending.last_number)]
             if new:
-                await directory.write(NoteCommands(uid, pending.last_number, new, request_id()))
+                await caller.write(NoteCommands(uid, pending.last_number, new, request_id()))
             return [
                 _numbered(stored_message(message, uid), number)
-                async for some in directory.slices.of(shown)
+                async for some in caller.shared.slices.of(shown)
                 for number, message in some
             ]
         else:
             expired = [_place_of(message) for _, message in page]
-            await directory.write(AcknowledgeCommands(uid, 0, request_id(), expired))
+            await caller.write(AcknowledgeCommands(uid, 0, request_id(), expired))
     return []
 
 
@@ -187,59 +184,42 @@ def _numbered(message: StoredMessage, number: int) -> StoredMessage:
     return replace(message, message_seq=number)
 
 
-def _channel(data: CommandChannelRequest) -> str:
+def _channel(data: CommandChannelRequest) -> Channel:
     check_uid(data.uid)
     if data.channel_type != 1:
         check_group(data.channel_type, data.channel_id)
-    return channel_of(data.channel_type, data.channel_id, data.uid)
+    return data.channel_type, channel_of(data.channel_type, data.channel_id, data.uid)
 
 
-async def _gets_commands(
-    directory: Directory, uid: str, channel_type: int, channel_id: str, last: int
-) -> bool:
+async def _gets_commands(caller: Caller, uid: str, channel: Channel, last: int) -> bool:
     """Return True if `uid` gets the channel's commands up to `last` without a subscription."""
-    if uid in named_in(channel_type, channel_id):
+    if uid in named_in(*channel):
         return True
-    wanted = CommandsWanted(channel_type, channel_id, last - 1, uid=uid)
-    if not (await commands_of(directory.caller, [wanted], 1))[0].messages:
+    wanted = CommandsWanted(*channel, last - 1, uid=uid)
+    if not (await commands_of(caller, [wanted], 1))[0].messages:
         return False  # The user was removed, or the commands no longer exist.
-    row = await _conversation(directory, uid, channel_type, channel_id)
-    if await _wait_for_reports(directory, uid, row):
-        row = await _conversation(directory, uid, channel_type, channel_id)
+    row = await _conversation(caller, uid, channel)
+    if await _wait_for_reports(caller, uid, row):
+        row = await _conversation(caller, uid, channel)
     return row.present
 
 
-async def _wait_for_reports(directory: Directory, uid: str, row: ConversationRow) -> bool:
+async def _wait_for_reports(caller: Caller, uid: str, row: ConversationRow) -> bool:
     """Wait until the user's last join or removal has reached the conversation. Return True if
     `row` is outdated."""
     channel = row.channel_type, row.channel_id
     lacks_reports = row.channel_type in TYPES_WITHOUT_CONVERSATION or is_topic(*channel)
-    if lacks_reports or not await directory.is_behind(uid, row):
+    if (
+        lacks_reports
+        or (await caller.read(MembershipQuery(*channel, uid))).log_index <= row.version
+    ):
         return False
     # Only this case waits, because an outbox is stuck while any partition that it writes to has no
     # leader.
-    await directory.wait_for_outbox(*channel)
+    await caller.read(OutboxQuery(0).at(caller.partition_of_channel(channel)))
     return True
 
 
-async def _conversation(
-    directory: Directory, uid: str, channel_type: int, channel_id: str
-) -> ConversationRow:
+async def _conversation(caller: Caller, uid: str, channel: Channel) -> ConversationRow:
     """Return the row that `uid` has for this channel, or an empty row."""
-    after, limit = b"", limits.CONVERSATIONS_PAGE_MAX
-    while True:
-        page = await directory.page(uid, after, limit, skips_parked=channel_type != LIST_TYPE)
-        for one in page.rows:
-            if (one.channel_type, one.channel_id) == (channel_type, channel_id):
-                return one
-        after = page.next
-        if not after:
-            return ConversationRow(channel_type, channel_id)
-
-
-async def _bind(
-    directory: Directory, data: CommandChannelRequest, channel_id: str, bound: bool, last: int
-) -> None:
-    await directory.write(
-        BindCommands(data.uid, data.channel_type, channel_id, bound, last, request_id())
-    )
+    return corrected(caller, uid, (await caller.read(SettingsQuery(uid, [channel]))).rows)[0]

@@ -1,4 +1,4 @@
-"""Calls about conversations: lists with unread counts, and how far a person has read.
+"""The lists of conversations that WuKongIM has.
 
 /conversation/sync and similar calls have the format of WuKongIM v2.2. /conversation/list and
 similar calls have the format of its v3.
@@ -16,40 +16,43 @@ from zmqim import limits
 from zmqim.chat.channels import SYSTEM_UID, fault_of_name, peers_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.conversations.model import EMPTY_HEAD, ConversationRow, decode_conversation
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
+from zmqim.chat.features.conversations.model import (
+    EMPTY_HEAD,
+    ConversationRow,
+    ConversationsQuery,
+    decode_conversation,
+)
 from zmqim.chat.operations import MoveCursor, decode_send
 from zmqim.chat.results import HeadView, decode_head
 from zmqim.chat.views.conversation_list import (
     changed_at,
-    head_wanted,
     is_listed,
+    marked_before_sending,
     read_to,
     stamp_of_version,
     unread_of,
     version_of,
 )
 from zmqim.gateway.budgets.prices import BYTES_PER_WORK
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.stored_message import channel_shown, stored_message
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
-from zmqim.http_api.calls.channel_fields import CHANNEL_LIST, NO_CHANNEL, ONE_CHANNEL
+from zmqim.http_api.calls.channel_fields import CHANNEL_LIST, NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.calls.slices import Pauses
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.http_api.conversations.directory import Directory
+from zmqim.http_api.conversations.directory import all_rows, maybe_changed, rows_in
 from zmqim.http_api.conversations.known_sequences import known_sequences
-from zmqim.http_api.conversations.marking import mark_read
+from zmqim.http_api.conversations.reader import ConversationReader, complete, recents_of_each
 from zmqim.http_api.conversations.shapes import (
-    ClearUnreadRequest,
     ConversationListAnswer,
     ConversationListRequest,
     ConversationRetryRequest,
     ConversationsByChannelsRequest,
     ConversationSyncRequest,
-    DeleteConversationRequest,
     KnownChannel,
     LastMessage,
     ListedConversation,
@@ -57,12 +60,11 @@ from zmqim.http_api.conversations.shapes import (
     NanosecondListAnswer,
     RecentMessages,
     RecentMessagesRequest,
-    SetUnreadRequest,
 )
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.messages.history import page_of
 from zmqim.http_api.messages.shapes import SyncItem
-from zmqim.http_api.partitions.batches import request_id
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import (
     ConversationAnswer,
     JsonCache,
@@ -73,14 +75,11 @@ from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller, GivenJsonCache
 from zmqim.http_api.users.shapes import UidRequest
-from zmqim.ids import HLC_COUNTER_BITS, ms_of
+from zmqim.ids import HLC_COUNTER_BITS, Channel, ms_of
 
 ACTIVATED_MAX = 1_000
 """Maximum number of channels per call of /conversations/activate. When reached: the call is
 refused."""
-RECENTS_ASKED_MAX = 20_000
-"""Maximum number of newest messages of all conversations per answer. When reached: each
-conversation gets fewer, but at least one."""
 
 _ORDER: Final = attrgetter("order")
 _NS_PER_MS: Final = 1_000_000
@@ -91,11 +90,7 @@ _WUKONGIM_VERSION_MIN: Final = 1 << 59
 versions of zmqim are lower until the year 2248."""
 
 
-# ---- the format of v2.2 --------------------------------------------------------------------------
-
-
 _EXAMPLE_ALICE: Final = {"uid": "demo-alice"}
-_EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
 _EXAMPLE_CONVERSATION: Final = {
     **TEAM,
     "unread": 1,
@@ -157,12 +152,11 @@ async def conversation_sync(
     """Return the conversations of a person that changed since `version`, with the unread count and
     the newest messages. In the next call, pass the highest `version` of the answer. An unchanged
     conversation may come again. The conversation with `____system` is left out."""
-    directory = Directory(caller)
     check_uid(data.uid)
     since = _stamp_of(data.version)
-    stored = await directory.rows(data.uid)
-    found, watermark, *_ = await directory.maybe_changed(stored, since)
-    slices, page_size = directory.slices, limits.CONVERSATIONS_PAGE_MAX
+    stored = await all_rows(caller, data.uid)
+    found = await maybe_changed(caller, stored, since)
+    slices, page_size = caller.shared.slices, limits.CONVERSATIONS_PAGE_MAX
     known = {}
     if data.last_msg_seqs:
         names = {
@@ -174,20 +168,21 @@ async def conversation_sync(
     left_out = frozenset(data.exclude_channel_types)
     rows = [
         one
-        async for some in slices.of(found, page_size)
+        async for some in slices.of(found.rows, page_size)
         for one in some
         if one.present
         and not _is_with_system_account(one)
         and (one.channel_type not in left_out or _name_of(data.uid, one) in known)
     ]
-    reader = _ConversationReader(directory, json_cache, data.uid, data.msg_count, known)
+    reader = ConversationReader(caller, data.uid)
     count, has_messages = max(1, data.msg_count), not data.page
     try:
-        shown, heads_watermark = await reader.read(rows, count if has_messages else 0, since)
+        views = await reader.read(rows, count if has_messages else 0, since=since)
     except AnswerTooLarge:  # The conversations that the client lacks may still fit.
         has_messages = False
-        shown, heads_watermark = await reader.read(rows, 0, since)
-    version = version_of(min(watermark, heads_watermark))
+        views = await reader.read(rows, 0, since=since)
+    version = version_of(min(found.promise, reader.watermark))
+    shown = await _synced(data, caller, json_cache, known, rows, complete(views))
     if data.version or data.only_unread:
         shown = [
             one for one in shown if one.changed_at >= since and (one.unread or not data.only_unread)
@@ -199,8 +194,9 @@ async def conversation_sync(
             # Conversations on earlier pages may have changed since the client read these pages.
             version = min(version, data.version)
     if not has_messages:
-        directory.may_omit_messages = True
-        shown, _ = await reader.read([decode_conversation(one.packed_row) for one in shown], count)
+        rows = [decode_conversation(one.packed_row) for one in shown]
+        views = await reader.read(rows, count, may_omit=True)
+        shown = await _synced(data, caller, json_cache, known, rows, complete(views))
     if not data.page:
         shown = await slices.sorted(shown, _ORDER)
     return [one.answer(version) async for some in slices.of(shown, page_size) for one in some]
@@ -227,21 +223,24 @@ async def sync_by_channels(
     among the person's conversations. `recents` is empty if there are no messages that the person
     may read. A person who never was a member gets the messages of a group, so your backend must
     check the membership."""
-    directory = Directory(caller)
     uid = data.uid
     check_uid(uid)
-    found, watermark, *_ = await directory.rows(uid)
-    known = {_channel(one): one for one in found}
+    found = await all_rows(caller, uid)
+    known = {_channel(one): one for one in found.rows}
     channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [channel and (known.get(channel) or ConversationRow(*channel)) for channel in channels]
     reads_all = caller.chat.removed_members_read_all
     if reads_all:
         rows = [one and replace(one, deleted=0) for one in rows]
-    readable = [one for one in rows if one and (reads_all or not _is_removed(one))]
-    count = data.msg_count
-    heads, heads_watermark = await _heads(directory, uid, readable, count, reads_all)
-    head_of = {_channel(one): head for one, head in zip(readable, heads, strict=True)}
-    version, wall_ms = version_of(min(watermark, heads_watermark)), wall_clock_ms()
+    valid = [one for one in rows if one and (reads_all or not _is_removed(one))]
+    reader, count = ConversationReader(caller, uid, past_removal=reads_all), data.msg_count
+    heads = complete(await reader.read(valid, count))
+    head_of = {
+        _channel(one): head
+        for one, head in zip(valid, heads, strict=True)
+        if reads_all or not _is_removed(one)  # The reader may have found a further removal.
+    }
+    version, wall_ms = version_of(min(found.promise, reader.watermark)), wall_clock_ms()
     answers = []
     pauses = Pauses(caller.pause)
     for named, one in zip(data.channels, rows, strict=True):
@@ -271,13 +270,12 @@ async def sync_by_channels(
 )
 async def conversation_channels(data: UidRequest, caller: GivenCaller) -> list[ChannelKey]:
     """Return the channels of a person's conversations, also the one with `____system`."""
-    directory = Directory(caller)
     check_uid(data.uid)
-    rows = [one for one in (await directory.rows(data.uid)).rows if one.present]
-    heads, _ = await _heads(directory, data.uid, rows, 0)
+    rows = [one for one in (await all_rows(caller, data.uid)).rows if one.present]
+    heads = complete(await ConversationReader(caller, data.uid).read(rows, 0))
     return [
         _key(data.uid, rows[number])
-        async for numbers in directory.slices.of(range(len(rows)))
+        async for numbers in caller.shared.slices.of(range(len(rows)))
         for number in numbers
         if is_listed(rows[number], decode_head(heads[number]))
     ]
@@ -307,9 +305,9 @@ async def sync_messages(
     check_uid(uid)
     channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [ConversationRow(*channel) for channel in channels if channel]
-    heads, _ = await _heads(Directory(caller), uid, rows, 0)
+    heads = complete(await ConversationReader(caller, uid).read(rows, 0))
     head_of = dict(zip(filter(None, channels), heads, strict=True))
-    count = _recents_of_each(data.msg_count, len(rows))
+    count = recents_of_each(data.msg_count, len(rows))
     slots = asyncio.Semaphore(limits.HTTP_ASKS_AT_ONCE_MAX)
     room = AnswerRoom()
 
@@ -332,84 +330,6 @@ async def sync_messages(
 
 
 @post(
-    "/conversations/clearUnread",
-    scope=Scope.MANAGE,
-    for_users=Right.HISTORY,
-    channels=ONE_CHANNEL,
-    of_wukongim=True,
-    tag="conversations",
-    task="Mark as read",
-    example=Example(_EXAMPLE_IN_TEAM, DONE, "No message is unread."),
-)
-async def clear_unread(data: ClearUnreadRequest, caller: GivenCaller) -> Ok:
-    """Mark a conversation as read up to `message_seq`. With `message_seq` 0, mark all of it as
-    read."""
-    upto = data.message_seq
-    return await _mark_read(Directory(caller), data.uid, data.channel_type, data.channel_id, upto)
-
-
-@post(
-    "/conversations/setUnread",
-    scope=Scope.MANAGE,
-    for_users=Right.HISTORY,
-    channels=ONE_CHANNEL,
-    of_wukongim=True,
-    tag="conversations",
-    task="Mark as unread",
-    example=Example(
-        {**_EXAMPLE_IN_TEAM, "unread": 1},
-        DONE,
-        "The conversation has this number of unread messages.",
-    ),
-)
-async def set_unread(data: SetUnreadRequest, caller: GivenCaller) -> Ok:
-    """Set the number of unread messages. If the conversation has fewer unread messages, it shows
-    this number until the person reads on."""
-    directory = Directory(caller)
-    if not data.unread:
-        return await _mark_read(directory, data.uid, data.channel_type, data.channel_id, 0)
-    channel_id = _canonical(data.uid, data.channel_type, data.channel_id)
-    head = await directory.head(data.uid, data.channel_type, channel_id, data.unread)
-    await directory.write(
-        MoveCursor(
-            data.uid,
-            data.channel_type,
-            channel_id,
-            read=head.read_to,
-            marked_count=data.unread,
-            request_id=request_id(),
-        )
-    )
-    return Ok()
-
-
-@post(
-    "/conversations/delete",
-    scope=Scope.MANAGE,
-    for_users=Right.HISTORY,
-    channels=ONE_CHANNEL,
-    of_wukongim=True,
-    tag="conversations",
-    task="Hide a conversation | archive",
-    example=Example(
-        _EXAMPLE_IN_TEAM, DONE, "The conversation is hidden until a new message comes."
-    ),
-)
-async def delete_conversation(data: DeleteConversationRequest, caller: GivenCaller) -> Ok:
-    """Hide a conversation until a new message comes. Older messages stay hidden."""
-    directory = Directory(caller)
-    channel_id = _canonical(data.uid, data.channel_type, data.channel_id)
-    last = await directory.last_readable(data.uid, data.channel_type, channel_id)
-    await directory.write(
-        MoveCursor(data.uid, data.channel_type, channel_id, deleted=last, request_id=request_id())
-    )
-    return Ok()
-
-
-# ---- the format of v3 ----------------------------------------------------------------------------
-
-
-@post(
     "/conversation/list",
     scope=Scope.READ,
     for_users=Right.OWN,
@@ -429,13 +349,16 @@ async def conversation_list(
 ) -> ConversationListAnswer | NanosecondListAnswer:
     """Return a page of a person's conversations, or of their changes since an earlier list. Read
     the next page with `next_cursor`, until `done` is true."""
-    directory = Directory(caller)
     check_uid(data.uid)
     start = _Cursor.read(data.cursor, data.completed_coverage)
-    page = await directory.page(data.uid, start.after, data.limit or 100, skips_parked=True)
-    rows = page.rows
-    views, heads_watermark = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
-    watermark = min(start.watermark, page.watermark, heads_watermark)
+    query = ConversationsQuery(data.uid, start.after, data.limit or 100, skips_parked=True)
+    page = await caller.read(query)
+    rows = await rows_in(caller, data.uid, page)
+    if caller.user is not None:
+        rows = [one for one in rows if one.channel_type != ChannelType.TEMPORARY]
+    reader = ConversationReader(caller, data.uid)
+    views = await reader.read(rows, 1, streams=0, may_omit=True)
+    watermark = min(start.watermark, page.promise, reader.watermark)
     listed, hidden, unresolved = _changes_since(data.uid, rows, views, start.since)
     if unresolved:
         # A partition that did not answer gave no watermark, and its clock may be behind.
@@ -469,12 +392,11 @@ async def conversation_retry(
     data: ConversationRetryRequest, caller: GivenCaller
 ) -> ConversationListAnswer:
     """Return the conversations that a page of /conversation/list had in `unresolved`."""
-    directory = Directory(caller)
     check_uid(data.uid)
     wanted = {_channel_of(data.uid, key) for key in data.channels}
-    found = (await directory.rows(data.uid)).rows
+    found = (await all_rows(caller, data.uid)).rows
     rows = [one for one in found if _channel(one) in wanted]
-    views, _ = await directory.heads(data.uid, [head_wanted(row, 1) for row in rows])
+    views = await ConversationReader(caller, data.uid).read(rows, 1, streams=0, may_omit=True)
     return ConversationListAnswer(*_changes_since(data.uid, rows, views, 0), "", True, "")
 
 
@@ -498,97 +420,41 @@ async def activate(data: ConversationRetryRequest, caller: GivenCaller) -> Ok:
             "split them over several calls",
         )
     for channel_type, channel_id in [_channel_of(data.uid, key) for key in data.channels]:
-        await Directory(caller).write(
+        await caller.write(
             MoveCursor(data.uid, channel_type, channel_id, listed=True, request_id=request_id())
         )
     return Ok()
 
 
-# ---- shared by both ------------------------------------------------------------------------------
-
-
-async def _heads(
-    directory: Directory,
-    uid: str,
+async def _synced(
+    data: ConversationSyncRequest,
+    caller: Caller,
+    json_cache: JsonCache,
+    known: dict[Channel, int],
     rows: list[ConversationRow],
-    messages: int,
-    past_removal: bool = False,
-    since: int = 0,
-) -> tuple[list[bytes], int]:
-    messages = _recents_of_each(messages, len(rows))
-    wanted = [
-        head_wanted(row, messages, WITH_SNAPSHOTS, since)
-        async for some in directory.slices.of(rows, limits.CONVERSATIONS_PAGE_MAX)
-        for row in some
-    ]
-    return await directory.all_heads(uid, wanted, past_removal)
-
-
-def _recents_of_each(wanted: int, channels: int) -> int:
-    return min(wanted, max(1, RECENTS_ASKED_MAX // max(1, channels)))
+    heads: list[bytes],
+) -> list[ShownConversation]:
+    """Return the conversations that the person sees, without the `known` messages."""
+    uid, count, slices = data.uid, data.msg_count, caller.shared.slices
+    await slices.pause_for(rows)
+    filled = [number for number, head in enumerate(heads) if head != _NO_HEAD]
+    wall_ms, pauses = wall_clock_ms(), Pauses(caller.pause)
+    shown = []
+    async for numbers in slices.of(filled):
+        for number in numbers:
+            row, head = rows[number], heads[number]
+            await pauses.before(len(head) // BYTES_PER_WORK)
+            above = known.get(_name_of(uid, row), 0) if known else 0
+            one = json_cache.conversation(uid, encode(row), head, count, above, wall_ms)
+            if one.is_listed and (one.last_sequence > above or one.has_changes or not count):
+                shown.append(one)
+    return shown
 
 
 def _recents_wanted(one: KnownChannel, count: int, *, newest: bool) -> SyncItem:
     first = max(one.last_msg_seq, 1)
     start, end = (0, first - 1) if newest else (first, 0)
     return SyncItem(one.channel_id, one.channel_type, start, end, count, int(not newest))
-
-
-async def _mark_read(
-    directory: Directory, uid: str, channel_type: int, channel_id: str, upto: int
-) -> Ok:
-    channel_id = _canonical(uid, channel_type, channel_id)
-    await mark_read(directory, uid, (channel_type, channel_id), upto)
-    return Ok()
-
-
-class _ConversationReader:
-    """Reads conversations with their newest `count` messages. Messages that the client has
-    (`known`) are left out."""
-
-    def __init__(
-        self,
-        directory: Directory,
-        json_cache: JsonCache,
-        uid: str,
-        count: int,
-        known: dict[tuple[int, str], int],
-    ) -> None:
-        self._directory = directory
-        self._json_cache = json_cache
-        self._uid = uid
-        self._count = count
-        self._known = known
-
-    async def read(
-        self, rows: list[ConversationRow], messages: int, since: int = 0
-    ) -> tuple[list[ShownConversation], int]:
-        """Return the conversations among `rows` that the person sees, and the lowest watermark.
-        Conversations without a change from the stamp `since` on may be missing."""
-        uid, count, conversation = self._uid, self._count, self._json_cache.conversation
-        directory = self._directory
-        heads, watermark = await _heads(directory, uid, rows, messages, since=since)
-        await directory.slices.pause_for(rows)
-        filled = [number for number, head in enumerate(heads) if head != _NO_HEAD]
-        wall_ms = wall_clock_ms()
-        shown = []
-        pauses = Pauses(directory.caller.pause)
-        async for numbers in directory.slices.of(filled):
-            for number in numbers:
-                row, head = rows[number], heads[number]
-                await pauses.before(len(head) // BYTES_PER_WORK)
-                one = conversation(uid, encode(row), head, count, self._above(row), wall_ms)
-                if one.is_listed and not (self._known and count and self._has_all(one)):
-                    shown.append(one)
-        return shown, watermark
-
-    def _above(self, row: ConversationRow) -> int:
-        return self._known.get(_name_of(self._uid, row), 0) if self._known else 0
-
-    def _has_all(self, one: ShownConversation) -> bool:
-        if one.has_changes:
-            return False
-        return one.last_sequence <= self._above(decode_conversation(one.packed_row))
 
 
 def _changes_since(
@@ -613,7 +479,6 @@ def _changes_since(
 
 
 def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversation:
-    marked = max(row.read, row.joined)
     return ListedConversation(
         channel_shown(row.channel_type, row.channel_id, uid),
         row.channel_type,
@@ -623,7 +488,7 @@ def _listed(uid: str, row: ConversationRow, head: HeadView) -> ListedConversatio
         unread_of(row, head),
         _last_message(uid, head),
         head.change,
-        marked if row.read and marked < head.sent else 0,
+        marked_before_sending(row, head),
     )
 
 
@@ -692,11 +557,6 @@ def _channel_or_none(uid: str, named: NamedChannel | KnownChannel) -> tuple[int,
         return None
     is_valid = named.channel_type > 0 and not fault_of_name(named.channel_type, channel_id)
     return (named.channel_type, channel_id) if is_valid else None
-
-
-def _canonical(uid: str, channel_type: int, channel_id: str) -> str:
-    check_uid(uid)
-    return channel_of(channel_type, channel_id, uid)
 
 
 class _Cursor(NamedTuple):

@@ -1,51 +1,122 @@
-"""Marks a conversation as read: bounds the mark, stores it, and has its events sent.
-
-For a backend's mark in a person channel, the first read brings the event along. The gateway gives
-it to a router after the write, so the channel's partition is asked only once.
-"""
+"""The calls that move a person's position in a conversation: read, unread and deleted."""
 
 from __future__ import annotations
 
-from typing import Protocol, cast
+from typing import Final
 
-from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.receipts.model import PreparedMark, PrepareMark, marked_sequence
+from zmqim.chat.features.conversations.model import (
+    HeadsQuery,
+    HeadWanted,
+)
+from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.operations import MoveCursor
-from zmqim.http_api.conversations.directory import Directory
-from zmqim.http_api.conversations.positions import announce
-from zmqim.http_api.partitions.batches import request_id
+from zmqim.chat.queries import MessagesQuery
+from zmqim.gateway.partitions.asker import request_id
+from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
+from zmqim.http_api.calls.example import DONE, TEAM, Example
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok
+from zmqim.http_api.conversations.shapes import (
+    ClearUnreadRequest,
+    DeleteConversationRequest,
+    SetUnreadRequest,
+)
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_of, check_uid
+from zmqim.http_api.scopes import Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import Channel
 
-
-class PortWithEvents(Protocol):
-    """The port that zmqim's own gateway gives to its HTTP listener."""
-
-    def pass_event(self, key: bytes, notice: bytes) -> None:
-        """See `GatewayCore.pass_event`."""
+_EXAMPLE_IN_TEAM: Final = {"uid": "demo-alice", **TEAM}
 
 
-async def mark_read(directory: Directory, uid: str, channel: Channel, upto: int) -> None:
-    """Move the read position of `uid` to `upto`, or with 0 to the last readable message."""
-    caller = directory.caller
-    prepared = await _prepare(directory, uid, channel, upto)
-    read = marked_sequence(upto, prepared.last_sequence)
-    marked_count = 0 if read == prepared.last_sequence else -1
-    await directory.write(
-        MoveCursor(uid, *channel, read=read, marked_count=marked_count, request_id=request_id())
+@post(
+    "/conversations/clearUnread",
+    scope=Scope.MANAGE,
+    for_users=Right.HISTORY,
+    channels=ONE_CHANNEL,
+    of_wukongim=True,
+    tag="conversations",
+    task="Mark as read",
+    example=Example(_EXAMPLE_IN_TEAM, DONE, "No message is unread."),
+)
+async def clear_unread(data: ClearUnreadRequest, caller: GivenCaller) -> Ok:
+    """Mark a conversation as read up to `message_seq`. With `message_seq` 0, mark all of it as
+    read."""
+    return await _mark_read(caller, data.uid, _channel_in(data), data.message_seq)
+
+
+@post(
+    "/conversations/setUnread",
+    scope=Scope.MANAGE,
+    for_users=Right.HISTORY,
+    channels=ONE_CHANNEL,
+    of_wukongim=True,
+    tag="conversations",
+    task="Mark as unread",
+    example=Example(
+        {**_EXAMPLE_IN_TEAM, "unread": 1},
+        DONE,
+        "The conversation has this number of unread messages.",
+    ),
+)
+async def set_unread(data: SetUnreadRequest, caller: GivenCaller) -> Ok:
+    """Set the number of unread messages. If the conversation has fewer unread messages, it shows
+    this number until the person reads on."""
+    uid, channel, chat = data.uid, _channel_in(data), caller.chat
+    if not data.unread:
+        return await _mark_read(caller, uid, channel, 0)
+    wanted = HeadWanted(*channel, 0, leaving=data.unread)
+    query = HeadsQuery(uid, [wanted], not chat.unread_needs_red_dot, chat.removed_members_read_all)
+    (page,) = await caller.read_each([query])
+    if isinstance(page, Problem):
+        raise Problem(503, "unavailable", "the channel could not be read", hint="try again")
+    read = page.heads[0].read_to
+    await caller.write(
+        MoveCursor(uid, *channel, read, marked_count=data.unread, request_id=request_id())
     )
-    if read and prepared.notice:
-        key, furthest = route_key_of_channel(*channel), caller.shared.furthest_reads
-        cast(PortWithEvents, caller.port).pass_event(key, prepared.notice)
-        furthest.note(furthest.reads_of(*channel, {uid: read}))
-    elif read:
-        await announce(caller, channel, uid, read)
+    return Ok()
 
 
-async def _prepare(directory: Directory, uid: str, channel: Channel, upto: int) -> PreparedMark:
-    caller = directory.caller
-    if caller.user is None and channel[0] == ChannelType.PERSON:
-        floor = caller.shared.furthest_reads.reads_of(*channel, {}).floor
-        query = PrepareMark(*channel, uid, upto, floor)
-        return await caller.read(route_key_of_channel(*channel), query, PreparedMark)
-    return PreparedMark(await directory.last_readable(uid, *channel))
+@post(
+    "/conversations/delete",
+    scope=Scope.MANAGE,
+    for_users=Right.HISTORY,
+    channels=ONE_CHANNEL,
+    of_wukongim=True,
+    tag="conversations",
+    task="Hide a conversation | archive",
+    example=Example(
+        _EXAMPLE_IN_TEAM, DONE, "The conversation is hidden until a new message comes."
+    ),
+)
+async def delete_conversation(data: DeleteConversationRequest, caller: GivenCaller) -> Ok:
+    """Hide a conversation until a new message comes. Older messages stay hidden."""
+    channel = _channel_in(data)
+    last = await _last_readable(caller, data.uid, channel)
+    await caller.write(MoveCursor(data.uid, *channel, deleted=last, request_id=request_id()))
+    return Ok()
+
+
+async def _mark_read(caller: Caller, uid: str, channel: Channel, upto: int) -> Ok:
+    """Move the read position to `upto`, or with 0 to the last readable message. Unlike the mark of
+    a session, this write has a ticket. So it may end a "mark as unread"."""
+    last = await _last_readable(caller, uid, channel)
+    read = min(upto or last, last)
+    count = 0 if read == last else -1
+    await caller.write(MoveCursor(uid, *channel, read, marked_count=count, request_id=request_id()))
+    if read:
+        caller.announce(ReadMark(uid, *channel, read))
+    return Ok()
+
+
+async def _last_readable(caller: Caller, uid: str, channel: Channel) -> int:
+    """Return the last sequence, or for a removed member the last one before the removal."""
+    # The range is empty, so the leader reads no message.
+    return (await caller.read(MessagesQuery(*channel, uid, start=1, end=1))).last_sequence
+
+
+def _channel_in(data: ClearUnreadRequest | SetUnreadRequest | DeleteConversationRequest) -> Channel:
+    check_uid(data.uid)
+    return data.channel_type, channel_of(data.channel_type, data.channel_id, data.uid)

@@ -11,9 +11,8 @@ from typing import Annotated, Final, TypeVar
 import msgspec
 from msgspec import Meta, Struct
 
-from zmqim.chat.channels import peer_of, route_key_of_channel
+from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.partition.model import Bundled
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.queries import MessagesBy
 from zmqim.gateway.stored_message import StoredMessage
@@ -25,7 +24,7 @@ from zmqim.http_api.calls.shapes import Flag, about
 from zmqim.http_api.conversations.positions import position_of_peer, positions_of_members
 from zmqim.http_api.groups.handlers import channel_members
 from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
-from zmqim.http_api.messages.changes.feed import changes_query, message_updates, pins
+from zmqim.http_api.messages.changes.feed import changes_query, pins, start_feed, updates_in
 from zmqim.http_api.messages.changes.shapes import PinsRequest, UpdatesAnswer, UpdatesRequest
 from zmqim.http_api.messages.history import history_query, page_of
 from zmqim.http_api.messages.look_up import find_messages
@@ -133,11 +132,15 @@ async def open_channel(
     channel = kind, channel_read_by(kind, data.channel_id, uid)
     updates = UpdatesRequest(data.channel_id, kind, uid, data.update_cursor)
     newest = SyncItem(data.channel_id, kind, 0, 0, data.limit, 0)
-    queries: list[Bundled] = [changes_query(updates), history_query(uid, newest)]
+    of_feed, of_history = changes_query(updates), history_query(uid, newest).packed()
     with closing(_Ticks(caller, channel, uid)) as ticks:
-        await caller.read_ahead(route_key_of_channel(*channel), queries)
-        changes = await _changes(caller, updates)
-        page, shown = await page_of(caller, json_cache, uid, newest)
+        # The feed comes first, so that its cursor covers each change that the history lacks.
+        feed, first = await caller.read(of_feed, of_history)
+        if feed.cursor is None and not feed.is_removed:
+            await start_feed(caller, of_feed)
+            feed, first = await caller.read(of_feed, of_history)
+        changes = None if feed.cursor is None else updates_in(of_feed, feed)
+        page, shown = await page_of(caller, json_cache, uid, newest, first=first)
         seen = _decode_seen(msgspec.json.encode(shown))  # Most of `shown` is cached JSON.
         is_member = changes is not None
         pinned = asyncio.create_task(_pins(caller, data, changes))
@@ -187,16 +190,6 @@ class _Ticks:
         """End a read that nobody needs."""
         if self._of_peer is not None:
             self._of_peer.cancel()
-
-
-async def _changes(caller: Caller, request: UpdatesRequest) -> UpdatesAnswer | None:
-    try:
-        changes: UpdatesAnswer = await message_updates.fn(request, caller)
-    except Problem as problem:
-        if problem.status != 403:
-            raise
-        return None
-    return changes
 
 
 async def _quoted(

@@ -8,7 +8,6 @@ import msgspec
 from msgspec import UNSET, Meta, Struct, UnsetType
 from xxhash import xxh3_64_hexdigest
 
-from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery, HeadView
@@ -19,18 +18,19 @@ from zmqim.chat.features.overview.model import (
     SettingsPage,
     SettingsQuery,
 )
+from zmqim.chat.features.parking.model import ListsQuery
 from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.results import decode_head
 from zmqim.chat.views.conversation_list import (
     changed_at,
-    head_wanted,
     is_listed,
+    marked_before_sending,
     read_to,
     unread_of,
 )
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.budgets.prices import BYTES_PER_WORK
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST, ONE_CHANNEL
 from zmqim.http_api.calls.example import DONE, MESSAGE, TEAM, Example
@@ -47,14 +47,13 @@ from zmqim.http_api.calls.shapes import (
 )
 from zmqim.http_api.calls.slices import Pauses
 from zmqim.http_api.channels.shapes import ChannelKey
-from zmqim.http_api.conversations.directory import Directory, Rows
+from zmqim.http_api.conversations.directory import corrected, rows_in
+from zmqim.http_api.conversations.reader import ConversationReader, blocked_query
 from zmqim.http_api.groups.shapes import Role
 from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.decisions import ask_application, commit
+from zmqim.http_api.partitions.decisions import ask_application
 from zmqim.http_api.partitions.names import channel_of, check_uid
-from zmqim.http_api.partitions.user_reader import profile_reads, profiles_in
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import (
@@ -202,8 +201,7 @@ async def change_settings(data: SettingsRequest, caller: GivenCaller) -> Ok:
     channel = data.channel_type, channel_of(data.channel_type, data.channel_id, uid)
     await ask_application(caller, channel, "/conversations/settings", data)
     pinned = None if data.pinned is None else bool(data.pinned)
-    change = ChangeSettings(uid, *channel, data.notify, pinned, request_id())
-    await commit(caller, route_key_of_user(uid), change)
+    await caller.write(ChangeSettings(uid, *channel, data.notify, pinned, request_id()))
     return Ok()
 
 
@@ -225,24 +223,23 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     """Return the conversations of which a user is a member, with titles, avatars, settings, unread
     counts and mentions. A group shows before its first message. A page can be short: read on until
     `next_cursor` is empty."""
-    directory = Directory(caller)
     uid = data.uid
     check_uid(uid)
     wall_ms = wall_clock_ms()
-    page, settings = await _own_rows(data, caller, directory)
-    rows = [one for one in page.rows if one.present and one.channel_type != _TEMPORARY]
+    reader = ConversationReader(caller, uid, with_cards=True)
+    stored, pages, following = await _own_rows(data, caller, reader)
+    settings = {(kind, name): one for page in pages for kind, name, one in page.settings}
+    rows = [one for one in stored if one.present and one.channel_type != _TEMPORARY]
     names = [channel_shown(one.channel_type, one.channel_id, uid) for one in rows]
     peers = [
         name for name, one in zip(names, rows, strict=True) if one.channel_type in _TYPES_OF_TWO
     ]
-    wanted = [head_wanted(one, 1, WITH_SNAPSHOTS) for one in rows]
     has_profiles = caller.has(UserFeature.PROFILES)
-    reads = profile_reads(caller, peers if has_profiles else [])
-    heads = await directory.heads(uid, wanted, with_summaries=True, profiles=reads)
-    profiles = profiles_in(reads) if has_profiles else dict.fromkeys(peers, NO_PROFILE)
+    views = await reader.read(rows, 1, may_omit=True, peers=peers if has_profiles else ())
+    profiles = reader.profiles if has_profiles else dict.fromkeys(peers, NO_PROFILE)
     unchanged: list[UnchangedRow] = []
-    answer, pauses = Overview([], [], page.next.hex()), Pauses(caller.pause)
-    for row, name, view in zip(rows, names, heads.views, strict=True):
+    answer, pauses = Overview([], [], following.hex()), Pauses(caller.pause)
+    for row, name, view in zip(rows, names, views, strict=True):
         kind = row.channel_type
         profile = profiles.get(name) if kind in _TYPES_OF_TWO else NO_PROFILE
         if view is None or profile is None:
@@ -252,7 +249,7 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
         head = decode_head(view)
         is_new_group = kind == _GROUP and not (head.last_sequence or row.deleted)
         assert head.card is not None
-        if head.card.role and (is_new_group or is_listed(row, head)):
+        if row.present and (is_new_group or is_listed(row, head)):
             own = settings.get((kind, row.channel_id), DEFAULT_SETTINGS)
             tag: str | UnsetType = UNSET
             if data.since is not None:
@@ -267,16 +264,16 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
             answer.conversations.append(shown)
     if data.since is not None:
         answer.unchanged, answer.read_at = unchanged, wall_ms
-    if not data.channels and (blocked := await directory.blocked()) is not None:
-        answer.blocked = blocked
+    if not data.channels and reader.blocked is not None:
+        answer.blocked = reader.blocked
     return answer
 
 
 async def _own_rows(
-    data: OverviewRequest, caller: Caller, directory: Directory
-) -> tuple[Rows, dict[tuple[int, str], Settings]]:
-    """Return the wanted rows from the user's partition, and at least their settings."""
-    uid, key = data.uid, route_key_of_user(data.uid)
+    data: OverviewRequest, caller: Caller, reader: ConversationReader
+) -> tuple[list[ConversationRow], list[SettingsPage], bytes]:
+    """Return the wanted rows, at least their settings, and the place of the next page."""
+    uid = data.uid
     try:
         after = bytes.fromhex(data.cursor)
     except ValueError:
@@ -286,26 +283,26 @@ async def _own_rows(
         for one in data.channels
     }
     if named:
-        own = await caller.read(key, SettingsQuery(uid, sorted(named)), SettingsPage)
+        own = await caller.read(SettingsQuery(uid, sorted(named)))
         if caller.shared.content_epoch is None:  # No other read of this call has the epoch.
-            await directory.lists(uid, [])
-        return Rows(directory.corrected(uid, own.rows), 0), _by_channel(own)
+            await caller.read(ListsQuery(uid, []))
+        return corrected(caller, uid, own.rows), [own], b""
     query = ConversationsQuery(uid, after, data.limit, skips_parked=True)
-    if not after:  # Most lists have one page, and one scan finds all their settings.
-        scan = SettingsQuery(uid, [])
-        await caller.read_ahead(key, [scan, query])
-        settings = _by_channel(await caller.read(key, scan, SettingsPage))
-        return await directory.stored_page(query), settings
-    page, settings = await directory.stored_page(query), {}
-    channels = [(one.channel_type, one.channel_id) for one in page.rows]
-    for first in range(0, len(channels), HEADS_PER_QUERY_MAX):
-        some = SettingsQuery(uid, channels[first : first + HEADS_PER_QUERY_MAX])
-        settings |= _by_channel(await caller.read(key, some, SettingsPage))
-    return page, settings
-
-
-def _by_channel(page: SettingsPage) -> dict[tuple[int, str], Settings]:
-    return {(kind, name): one for kind, name, one in page.settings}
+    if after:
+        page = await caller.read(query)
+        channels = [(one.channel_type, one.channel_id) for one in page.rows]
+        settings = [
+            await caller.read(SettingsQuery(uid, channels[first : first + HEADS_PER_QUERY_MAX]))
+            for first in range(0, len(channels), HEADS_PER_QUERY_MAX)
+        ]
+        return await rows_in(caller, uid, page), settings, page.next
+    scan = SettingsQuery(uid, [])  # Most lists have one page, and one scan finds their settings.
+    if blocks := blocked_query(caller):
+        own, page, blocked = await caller.read(scan, query, blocks)
+        reader.blocked = blocked.uids
+    else:
+        own, page = await caller.read(scan, query)
+    return await rows_in(caller, uid, page), [own], page.next
 
 
 def _shown(
@@ -313,7 +310,7 @@ def _shown(
 ) -> OverviewRow:
     summary = head.card
     assert summary is not None
-    marked, last = max(row.read, row.joined), None
+    last = None
     if head.messages and not has_expired(head.messages[-1], wall_clock_ms()):
         last = stored_messages(head.messages, head.streams, name, basic=False)[-1]
     return OverviewRow(
@@ -321,7 +318,7 @@ def _shown(
         channel_type=row.channel_type,
         active_at=ms_of(head.last_hlc or row.hlc),
         read_seq=read_to(row, head),
-        marked_seq=marked if row.read and marked < head.sent else 0,
+        marked_seq=marked_before_sending(row, head),
         deleted_to_seq=row.deleted,
         unread=unread_of(row, head),
         last_msg_seq=head.last_sequence,

@@ -10,9 +10,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.parking.model import (
     LIST_TYPE,
@@ -24,8 +21,7 @@ from zmqim.chat.features.parking.model import (
 )
 from zmqim.chat.results import CommandsOf
 from zmqim.chat.views.command_list import wanted_of
-from zmqim.gateway.partitions.asking import result_of
-from zmqim.gateway.partitions.grouping import portions
+from zmqim.gateway.partitions.asker import Write
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import commands_of
@@ -66,24 +62,25 @@ class ListParker:
         parked: set[str] = set()
         for first in range(0, len(lists), LISTS_AT_ONCE_MAX):
             park = ParkLists(self._uid, lists[first : first + LISTS_AT_ONCE_MAX])
-            parked |= await self._write([(route_key_of_user(self._uid), park)])
+            parked |= await self._write([park])
         return parked
 
     async def _watch(self, lists: list[SeenList]) -> set[str]:
-        parts = portions(lists, _key_of, self._caller.partition_count, LISTS_AT_ONCE_MAX)
-        return await self._write([(key, WatchLists(self._uid, some)) for key, some in parts])
+        caller, seen = self._caller, {(LIST_TYPE, one.channel_id): one for one in lists}
+        writes = []
+        for some in caller.split_channels(seen, LISTS_AT_ONCE_MAX):
+            watch = WatchLists(self._uid, [seen[one] for one in some])
+            writes.append(watch.at(caller.partition_of_channel(some[0])))
+        return await self._write(writes)
 
-    async def _write(self, writes: Sequence[tuple[bytes, WatchLists | ParkLists]]) -> set[str]:
+    async def _write(self, writes: Sequence[Write[AcceptedLists]]) -> set[str]:
         """Send the operations at the same time, and return the ids of the accepted lists."""
         if self._has_failed:
             return set()
-        asked = [
-            self._caller.ask(ItemKind.WRITE, key, encode(operation), PARKING_WAIT_MS)
-            for key, operation in writes
-        ]
+        asked = [self._caller.attempt(one, PARKING_WAIT_MS) for one in writes]
         accepted: set[str] = set()
         for one in asked:
-            result = result_of(self._caller, await one)
+            result = await one
             if isinstance(result, AcceptedLists):
                 accepted.update(result.channel_ids)
             else:
@@ -94,7 +91,3 @@ class ListParker:
 def _seen(row: ConversationRow, answer: CommandsOf) -> SeenList:
     oldest = answer.oldest if row.present or row.bound else 0
     return SeenList(row.channel_id, answer.last_sequence, oldest, row.hlc, row.bound)
-
-
-def _key_of(seen: SeenList) -> bytes:
-    return route_key_of_channel(LIST_TYPE, seen.channel_id)

@@ -6,8 +6,7 @@ from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 
-from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesFound, decode_send
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, decode_send
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
@@ -76,7 +75,7 @@ async def message_receipts(data: ReceiptsRequest, caller: GivenCaller) -> Receip
     /conversations/clearUnread moves."""
     channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
     query = MessagesBy(*channel, data.login_uid, message_ids=[data.message_id])
-    found = await caller.read(route_key_of_channel(*channel), query, MessagesFound)
+    found = await caller.read(query)
     message = decode_send(found.messages[0].operation) if found.messages else None
     if message is None or message.flags & DELETED_FLAG:
         raise Problem(

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import Final
 
-from zmqim.chat.channels import named_in, route_key_of_channel, route_key_of_user
+from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.leftovers.model import (
@@ -18,10 +18,7 @@ from zmqim.chat.features.leftovers.model import (
     DeadChannelsQuery,
     DropLeftGroups,
     DropLeftovers,
-    Traces,
 )
-from zmqim.gateway.partitions.asking import try_read, try_write
-from zmqim.gateway.partitions.grouping import portions
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.ids import Channel
 
@@ -45,15 +42,14 @@ async def drop_dead(caller: Caller, channels: Sequence[Channel]) -> set[Channel]
     """Return the dead channels among `channels`, and let their partitions drop them."""
     dead: list[DeadChannel] = []
     can_write = True
-    parts = portions(channels, _key_of, caller.partition_count, LEFTOVERS_AT_ONCE_MAX)
-    for key, some in parts:
-        found = await try_read(caller, key, DeadChannelsQuery(some), Traces, TIDYING_WAIT_MS)
+    for some in caller.split_channels(channels, LEFTOVERS_AT_ONCE_MAX):
+        found = await caller.try_read(DeadChannelsQuery(some), TIDYING_WAIT_MS)
         if found is None:
             break
         dead += found.dead
         if found.dead and can_write:
-            drop = DropLeftovers(found.dead)
-            can_write = await try_write(caller, key, drop, TIDYING_WAIT_MS) is not None
+            drop = DropLeftovers(found.dead).at(caller.partition_of_channel(some[0]))
+            can_write = await caller.try_write(drop, TIDYING_WAIT_MS) is not None
     return {(one.channel_type, one.channel_id) for one in dead}
 
 
@@ -69,8 +65,4 @@ async def drop_left_groups(caller: Caller, uid: str, page: Sequence[Conversation
     ]
     if len(left) >= max(LEFT_GROUPS_MAX, len(page) // 2):
         drop = DropLeftGroups(uid, left[:LEFTOVERS_AT_ONCE_MAX])
-        await try_write(caller, route_key_of_user(uid), drop, TIDYING_WAIT_MS)
-
-
-def _key_of(channel: Channel) -> bytes:
-    return route_key_of_channel(*channel)
+        await caller.try_write(drop, TIDYING_WAIT_MS)

@@ -18,6 +18,7 @@ from zmqim import limits
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from zmqim.chat.queries import MessagesQuery
+from zmqim.chat.results import PackedMessages
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL, ChannelFields
@@ -89,6 +90,7 @@ async def page_of(
     login_uid: str,
     wanted: SyncItem,
     turn: asyncio.Lock | None = None,
+    first: PackedMessages | None = None,
 ) -> tuple[ShownPage, list[StoredMessage]]:
     """Return a page of history, and its messages with their streams as `login_uid` sees them."""
     query = history_query(login_uid, wanted)
@@ -102,6 +104,7 @@ async def page_of(
         wall_clock_ms(),
         counts_markers=counts_markers,
         turn=turn,
+        first=first,
     )
     is_basic = query.streams == WITHOUT_SNAPSHOTS
     return page, with_streams(page.messages, page.streams, name, basic=is_basic)

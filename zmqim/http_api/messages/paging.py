@@ -66,11 +66,12 @@ async def read_page(
     *,
     counts_markers: bool = False,
     turn: AbstractAsyncContextManager[None] | None = None,
+    first: PackedMessages | None = None,
 ) -> ShownPage:
     """Return the page for `query` at the time `wall_ms`. `channel_id` is the channel's id as the
     reader sees it. With `counts_markers`, a marker counts as a live message. Pages with the same
-    `turn` become JSON one after the other."""
-    page = await caller.read(query.packed())
+    `turn` become JSON one after the other. `first` is the answer to `query`, if it is known."""
+    page = first or await caller.read(query.packed())
     async with turn or nullcontext():
         found = await _shown(caller, json_cache, page.messages, channel_id)
     if not any(one.is_deleted or is_over(one.until_ms, wall_ms) for one in found):

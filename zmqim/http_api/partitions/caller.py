@@ -11,10 +11,10 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
-from collections.abc import AsyncIterator, Awaitable, Coroutine, Iterator, Sequence
+from collections.abc import AsyncIterator, Awaitable, Iterator, Sequence
 from contextlib import asynccontextmanager, closing, contextmanager
 from functools import lru_cache
-from typing import Final, NamedTuple, TypeVar
+from typing import Final, NamedTuple, TypeVar, cast
 
 from lru import LRU
 from msgspec.structs import replace
@@ -24,12 +24,13 @@ from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import Directed, Request, encode
 from zmqim.chat.features.partition.model import Answers, Bundled
+from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
 from zmqim.chat.results import Result, decode_result
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.chat.schema.routing import Routed
-from zmqim.gateway.marks.furthest import FurthestReads
+from zmqim.gateway.budgets.prices import REQUEST_WORK
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.partitions.asker import write_together as write_together
 from zmqim.gateway.partitions.bundles import Bundler, pack
@@ -38,7 +39,7 @@ from zmqim.gateway.partitions.refusals import not_done
 from zmqim.gateway.partitions.refusals import send_again as send_again
 from zmqim.gateway.plugin import Answer, Draft, GatewayPort, HookVerdict
 from zmqim.http_api.admission.memory import AnswerMemory, Holding
-from zmqim.http_api.admission.meter import Meter
+from zmqim.http_api.admission.meter import Meter, PortWithUsers
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.slices import Slices
 from zmqim.http_api.partitions.channel_queues import ChannelQueues
@@ -85,7 +86,6 @@ class Shared:
             lambda kind, name: partition_of(route_key_of_channel(kind, name), partition_count)
         )
         self.bundler = Bundler()
-        self.furthest_reads = FurthestReads()
         self.stream_message_ids: LRU[tuple[int, str, str, int | str], int] = LRU(KNOWN_STREAMS_MAX)
 
 
@@ -148,15 +148,12 @@ class Caller(Asker):
         """Let others go first, before the call spends this work in the gateway."""
         await (self._meter.pause(work) if self._meter else asyncio.sleep(0))
 
-    async def hint(self, sending: Coroutine[object, object, None]) -> None:
-        """Make a request with a short deadline. A backend does not wait for the answer. A user
-        waits, because a user gets turns only while the call is open."""
-        if self._meter:
-            await sending
-        else:
-            task = asyncio.create_task(sending)
-            self.shared.hints.add(task)
-            task.add_done_callback(self.shared.hints.discard)
+    def announce(self, mark: ReadMark) -> None:
+        """Let the gateway announce a stored read mark as it does for a session. Nobody waits."""
+        port = cast(PortWithUsers, self.shared.port)  # The listeners of zmqim get the gateway.
+        if self.user:
+            port.budgets.charge(self.uid, REQUEST_WORK)
+        port.announce_mark(mark)
 
     def timeout(self, ms: int) -> asyncio.Timeout:
         """Return the time limit for many reads. For a user, the meter bounds each wait instead."""

@@ -2,19 +2,17 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncIterator, Callable, Iterable, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequence
 from typing import Final, TypeVar
 
 from zmqim import limits
-from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
-from zmqim.chat.queries import CommandsQuery, CommandsWanted, HeadsQuery, HeadWanted
+from zmqim.chat.features.access.model import Access, AccessQuery
+from zmqim.chat.queries import CommandsQuery, CommandsWanted, HeadWanted
 from zmqim.chat.results import CommandsOf, CommandsPage, PackedHeads
-from zmqim.gateway.partitions.grouping import by_partition, portions
+from zmqim.gateway.partitions.grouping import by_partition
 from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX
-from zmqim.http_api.partitions.bundles import ProfileReads, RoutedQuery
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.ids import Channel
 
@@ -28,15 +26,10 @@ the other partitions wait for the next round."""
 
 async def access_of(caller: Caller, channels: Iterable[Channel]) -> dict[Channel, Access]:
     """Return the rights of the calling user in each channel."""
-    parts = portions(
-        set(channels),
-        lambda one: route_key_of_channel(*one),
-        caller.partition_count,
-        limits.HEADS_PER_QUERY_MAX,
-    )
-    queries = [(key, AccessQuery(caller.uid, part)) for key, part in parts]
+    parts = caller.split_channels(set(channels), limits.HEADS_PER_QUERY_MAX)
+    queries = [AccessQuery(caller.uid, part) for part in parts]
     found: dict[Channel, Access] = {}
-    for (_, part), page in zip(parts, await caller.read_each(queries, AccessPage), strict=True):
+    for part, page in zip(parts, await caller.read_each(queries), strict=True):
         if isinstance(page, Problem):
             msg = "the members of a channel could not be read"
             raise Problem(503, "unavailable", msg, hint="try again")
@@ -51,10 +44,13 @@ async def commands_of(
     answer, and `AnswerTooLarge` if the commands do not fit into an answer."""
     found: dict[int, CommandsOf] = {}
     room = AnswerRoom() if len(wanted) > 1 else None  # One channel takes only one page.
-    pages = pages_of(
-        caller, wanted, lambda some: CommandsQuery(some, limit, for_parking), CommandsPage, room
-    )
-    for numbers, page in [pair async for pair in pages]:
+
+    async def read_round(parts: list[list[CommandsWanted]]) -> list[CommandsPage | Problem]:
+        return await caller.read_each(
+            [CommandsQuery(one, limit, for_parking) for one in parts], room
+        )
+
+    for numbers, page in [pair async for pair in pages_of(caller, wanted, read_round)]:
         if isinstance(page, Problem):
             raise page
         found.update(zip(numbers, page.channels, strict=False))
@@ -64,29 +60,19 @@ async def commands_of(
 async def pages_of(
     caller: Caller,
     wanted: Sequence[WantedT],
-    query_of: Callable[[list[WantedT]], HeadsQuery | CommandsQuery],
-    expected: type[PageT],
-    room: AnswerRoom | None,
-    profiles: ProfileReads | None = None,
+    read_round: Callable[[list[list[WantedT]]], Awaitable[list[PageT | Problem]]],
 ) -> AsyncIterator[tuple[list[int], PageT | Problem]]:
-    """Query the partitions of all channels in `wanted`. Raise `AnswerTooLarge` if the pages do
-    not fit into `room`. The first round also reads the `profiles`.
+    """Read all channels in `wanted`. `read_round` gets a part of them for each partition.
 
     Yield pairs: positions in `wanted`, and the page about them or the `Problem` of their
     partition. A page may have fewer items than positions.
     """
     left = await _positions_by_partition(caller.shared, wanted)
     round_size = ROUND_CHANNELS_MAX
-    profiles = profiles or ProfileReads([])
     while left:
         await caller.shared.slices.pause_for(wanted)
         asked = _next_round(left, round_size)
-        queries = []
-        for partition, numbers in asked.items():
-            some = [wanted[number] for number in numbers]
-            key = route_key_of_channel(some[0].channel_type, some[0].channel_id)
-            queries.append(RoutedQuery(partition, key, query_of(some)))
-        pages = await profiles.read_with(caller, queries, expected, room)
+        pages = await read_round([[wanted[one] for one in some] for some in asked.values()])
         for (partition, numbers), page in zip(asked.items(), pages, strict=True):
             yield numbers, page
             rest = left.pop(partition)

@@ -24,7 +24,7 @@ from zmqim.http_api.calls.example import MESSAGE, PAYLOAD, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.slices import Pauses
-from zmqim.http_api.conversations.directory import Directory
+from zmqim.http_api.conversations.directory import all_rows
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Right, Scope
@@ -75,7 +75,7 @@ async def search_for_user(data: UserSearchRequest, caller: GivenCaller) -> Searc
         channels = {(data.channel_type, channel_read_by(data.channel_type, data.channel_id, uid))}
     else:
         left_out = [name for kind, name in _UNLISTED.items() if data.channel_type in (0, kind)]
-        rows = (await Directory(caller).rows(uid)).rows
+        rows = (await all_rows(caller, uid)).rows
         channels = {(one.channel_type, one.channel_id) for one in rows}
         if data.channel_id:
             channels = {one for one in channels if channel_shown(*one, uid) == data.channel_id}

@@ -306,11 +306,9 @@ def test_marks_gather_longer_after_a_round_with_many_requests(channels, wait_ms)
     assert has_left("later")
 
 
-@pytest.mark.parametrize("version", [4, 5])
-def test_only_a_person_channel_of_an_upgraded_cluster_prepares_the_event_of_a_mark(version):
-    partition = Group(version=version).partition
+def test_a_released_gateway_gets_the_bound_of_a_mark_and_announces_the_mark_itself():
+    partition = Group().partition
     name = canonical_channel_id(1, "bob", "ann")
     partition.apply(SendMessage(1, name, "ann", "1", b"{}"))
-    found = [partition.query(PrepareMark(*one, "bob")) for one in ((1, name), (2, "g"))]
-    prepared = [(one.last_sequence, bool(one.notice)) for one in found]
-    assert prepared == [(1, version == 5), (1, False)]
+    found = partition.query(PrepareMark(1, name, "bob"))
+    assert (found.last_sequence, found.notice) == (1, b"")

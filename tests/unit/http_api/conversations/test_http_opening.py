@@ -10,7 +10,6 @@ from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.features.partition.model import Answers, Together
 from zmqim.chat.queries import decode_query
-from zmqim.errors import WireError
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 FUTURE_MS = 1 << 50
@@ -63,15 +62,14 @@ def test_a_removed_member_gets_only_the_earlier_messages(rig):
 
 
 @pytest.mark.parametrize(
-    ("fault", "single_reads"),
+    ("fault", "further_reads"),
     [
         (None, []),
-        ("unknown bundle", ["ChangesQuery", "MessagesQuery"]),
-        ("no changes", ["ChangesQuery", "MessagesQuery"]),
+        ("no changes", ["Together", "Together", "ChangesQuery", "MessagesQuery"]),
         ("no history", ["MessagesQuery"]),
     ],
 )
-def test_the_history_shares_a_trip_with_the_changes_and_is_never_older(rig, fault, single_reads):
+def test_the_history_shares_a_trip_with_the_changes_and_is_never_older(rig, fault, further_reads):
     with_bob = {"channel_id": "bob", "channel_type": 1}
     rig.sent("ann", "bob", "hi", channel_type=1)
     rig.done("/conversations/clearUnread", uid="bob", channel_id="ann", channel_type=1)
@@ -85,15 +83,13 @@ def test_the_history_shares_a_trip_with_the_changes_and_is_never_older(rig, faul
         result = result_of(kind, body)
         if fault is None or not isinstance(query, Together):
             return result
-        if fault == "unknown bundle":
-            raise WireError("not a query")
         changes, history = result.results
         return Answers([b"", history] if fault == "no changes" else [changes, b""])
 
     rig.port._result = faulty
     assert rig.call(ann, "/channel/open", **with_bob).json() == wanted
     others = [name for name in asked if name != "PositionsQuery"]
-    assert others == ["UserQuery", "Together", *single_reads]
+    assert others == ["UserQuery", "Together", *further_reads]
 
 
 def test_the_members_need_their_feature():

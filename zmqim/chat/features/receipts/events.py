@@ -26,7 +26,6 @@ from zmqim.chat.features.receipts.model import (
     PrepareMark,
     ReadDetails,
     ReadsAnnounced,
-    marked_sequence,
 )
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
@@ -50,16 +49,10 @@ def announce_read(state: Tables, query: AnnounceRead, hlc: int) -> Announced:
 
 
 def prepare_mark(state: Tables, query: PrepareMark, hlc: int) -> PreparedMark:
-    """Return the bound of a mark. In a person channel return its notice too, because the receivers
-    cannot change until the mark is stored."""
-    kind, name = query.channel_type, query.channel_id
-    channel = state.heads.find(kind, name)
-    last = state.visible_to(state.reader(query.uid, channel, query.past_removal), channel)
-    if kind != _PERSON:
-        return PreparedMark(last)
-    readers = {query.uid: marked_sequence(query.upto, last)}
-    notices = _notices(state, ChannelReads(kind, name, readers, query.floor), hlc)
-    return PreparedMark(last, notices[0] if len(notices) == 1 else b"")
+    """Return the bound of a mark."""
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    reader = state.reader(query.uid, channel, query.past_removal)
+    return PreparedMark(state.visible_to(reader, channel))
 
 
 def _notices(state: Tables, reads: ChannelReads, hlc: int) -> list[bytes]:

@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 
@@ -32,20 +32,20 @@ class ReadMark(Value, frozen=True):
     """As in `SendMessage`."""
 
 
-class MarkRead(Operation["Marked"], tag=170, frozen=True):
-    """Move the read positions of users of one partition.
-
-    The gateway has made sure that each user may see the message. A mark creates no row, and ends no
-    "mark as unread". So a late copy undoes nothing.
-    """
-
-    marks: list[ReadMark]
-
-
 class Marked(Result, tag=170, frozen=True):
     """The places in `MarkRead.marks` of the marks that need a `MoveCursor`."""
 
     refused: list[int]
+
+
+class MarkRead(Operation[Marked | Done], tag=170, frozen=True):
+    """Move the read positions of users of one partition.
+
+    The gateway has made sure that each user may see the message. A mark creates no row, and ends no
+    "mark as unread". So a late copy undoes nothing. The result is `Done` if no mark moves a row.
+    """
+
+    marks: list[ReadMark]
 
 
 class ReadableQuery(Query["Positions"], tag=171, frozen=True):
@@ -101,8 +101,8 @@ class ReadsAnnounced(Result, tag=171, frozen=True):
 
 
 class PrepareMark(Query["PreparedMark"], tag=280, frozen=True):
-    """Ask how far `uid` may mark a person channel, and for the event of the mark up to `upto`. With
-    `upto` 0 the mark covers all messages. `floor` is as in `ChannelReads`."""
+    """Ask how far `uid` may mark a channel. Only released gateways and those in other languages
+    send this query. `upto` and `floor` have no effect."""
 
     channel_type: int
     channel_id: str
@@ -113,16 +113,11 @@ class PrepareMark(Query["PreparedMark"], tag=280, frozen=True):
 
 
 class PreparedMark(Result, tag=280, frozen=True):
-    """The last sequence that the user may read, and the notice for a `PassEvent` after the mark is
-    stored. Without a notice, the gateway sends `AnnounceReads`."""
+    """The last sequence that the user may read. The notice is empty, so the gateway sends
+    `AnnounceReads`."""
 
     last_sequence: int
     notice: bytes = b""
-
-
-def marked_sequence(upto: int, last: int) -> int:
-    """Return the position of a mark up to `upto`, if the user may read up to `last`."""
-    return upto if 0 < upto < last else last
 
 
 class HasRead(msgspec.Struct):

@@ -10,6 +10,7 @@ from xxhash import xxh3_64_hexdigest
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import (
+    ChangesPage,
     ChangesQuery,
     CountChanges,
     Cursor,
@@ -28,6 +29,7 @@ from zmqim.http_api.messages.changes.shapes import (
     UpdatesAnswer,
     UpdatesRequest,
 )
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
@@ -60,11 +62,22 @@ async def message_updates(data: UpdatesRequest, caller: GivenCaller) -> UpdatesA
     a deletion, a reaction or a pin since the cursor. Get the first cursor before you read the
     history. A removed member gets status 403."""
     query = changes_query(data)
-    kind, channel_id, uid = query.channel_type, query.channel_id, query.login_uid
     page = await caller.read(query)
     if page.cursor is None and not page.is_removed:
-        await caller.write(CountChanges().at(caller.partition_of_channel((kind, channel_id))))
+        await start_feed(caller, query)
         page = await caller.read(query)
+    return updates_in(query, page)
+
+
+async def start_feed(caller: Caller, query: ChangesQuery) -> None:
+    """Let the channel's partition count changes. Until then its pages have no cursor."""
+    partition = caller.partition_of_channel((query.channel_type, query.channel_id))
+    await caller.write(CountChanges().at(partition))
+
+
+def updates_in(query: ChangesQuery, page: ChangesPage) -> UpdatesAnswer:
+    """Return the answer for a page of the feed. Raise `Problem` for a removed member."""
+    kind, channel_id, uid = query.channel_type, query.channel_id, query.login_uid
     if page.cursor is None:
         text, hint = "the user was removed from the channel", "the earlier history stays readable"
         raise Problem(403, Refusal.NOT_ACCESSIBLE.value, text, hint=hint)

@@ -11,6 +11,7 @@ from typing import Final
 
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import SendMessage
+from zmqim.chat.queries import OutboxQuery
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.channels.handlers import add_subscribers, remove_subscribers
 from zmqim.http_api.channels.shapes import SubscribersRequest
@@ -20,7 +21,6 @@ from zmqim.http_api.conversations.commands import (
     commands_sync,
     unbind,
 )
-from zmqim.http_api.conversations.directory import Directory
 from zmqim.http_api.conversations.shapes import (
     CommandChannelRequest,
     CommandsAckRequest,
@@ -103,7 +103,8 @@ class Subscriber:
     def _sync(self) -> Steps:
         """Read the commands, and acknowledge the first ones."""
         for group in sorted(self._unreported):
-            yield from handling(Directory(self._partitions).wait_for_outbox(GROUP, group))
+            partition = self._partitions.partition_of_channel((GROUP, group))
+            yield from handling(self._partitions.read(OutboxQuery(0).at(partition)))
         self._unreported.clear()
         shown = yield from handling(commands_sync.fn(CommandsRequest(self._uid), self._partitions))
         self._note("sync", shown)

@@ -1,24 +1,24 @@
-"""Counts the requests of a backend's calls, and checks the event that a read mark passes on."""
+"""Counts the requests and trips of lists and read marks, and checks the events of the marks."""
 
 from __future__ import annotations
 
 import json
 from contextlib import closing
+from dataclasses import replace
 
 import pytest
 from helpers.cores.served_cluster import ServedCluster
 
 from zmqim.bus.messages import ItemKind
-from zmqim.chat.encoding import encode
-from zmqim.chat.features.receipts.model import PrepareMark
 from zmqim.chat.queries import decode_query
-from zmqim.http_api.conversations import marking
 from zmqim.sim.cluster.nodes import Cores
+from zmqim.topology.user_settings import UserFeature
 from zmqim.wkproto.packets import Event
 
 pytestmark = pytest.mark.slow
 
 MARK = {"uid": "bob", "channel_id": "ann", "channel_type": 1}
+GROUPS = [f"group-{number}" for number in range(12)]
 WISH = Event("", "message_updates.enable", 0, b'{"enabled":true,"receipts":true,"details":true}')
 
 
@@ -46,6 +46,29 @@ class Chat(ServedCluster):
             type(decode_query(body)).__name__ if kind == ItemKind.READ else "write"
             for kind, _, body in asked
         ]
+
+    def join_groups(self) -> None:
+        """Give Bob groups with a message in all partitions, and an access token."""
+        for name in GROUPS:
+            group = {"channel_id": name, "channel_type": 2}
+            self.done("/channel", **group, subscribers=["ann", "bob"])
+            self.done("/message/send", **group, from_uid="ann", payload="aGk=")
+        self.go_on(500)
+        self.access_token = self.done("/me/login", uid="bob", token="t", device_flag=0)[
+            "access_token"
+        ]
+
+    def trips_of(self, path: str, **fields: object) -> int:
+        """Return how often the call waits for answers."""
+        call, trips = self.begin(path, **fields), 0
+        while True:
+            self.port.holds = lambda asked: True
+            self.go_on(150)
+            if call.done():
+                self.end(call)
+                return trips
+            trips += bool(self.port.held)
+            self.port.release()
 
     def go_on(self, ms: int) -> None:
         end = self.simulation.world.now + ms * 1_000
@@ -76,39 +99,15 @@ def chat():
         yield chat
 
 
-def test_a_mark_takes_two_requests_and_both_users_hear_of_it(chat: Chat) -> None:
+def test_a_mark_waits_for_two_requests_and_both_users_hear_of_it(chat: Chat) -> None:
     for upto in (2, 9):
         asked = chat.requests_of("/conversations/clearUnread", **MARK, message_seq=upto)
-        assert asked == ["PrepareMark", "write"]
+        assert asked == ["MessagesQuery", "write"]
     assert chat.heard() == [[2, 3], [2, 3]]
 
 
 def test_a_mark_that_is_not_stored_has_no_event(chat: Chat) -> None:
     assert chat.heard_during_the_write() == chat.heard() == [[], []]
-
-
-def test_a_planted_mistake_is_found(chat: Chat, monkeypatch: pytest.MonkeyPatch) -> None:
-    prepare = marking._prepare
-
-    async def pass_on_early(directory, uid, channel, upto):
-        prepared = await prepare(directory, uid, channel, upto)
-        chat.port.pass_event(b"", prepared.notice)
-        return prepared
-
-    monkeypatch.setattr(marking, "_prepare", pass_on_early)
-    assert chat.heard_during_the_write() == [[3], [3]]
-
-
-def test_a_storage_without_the_query_gets_the_earlier_requests(chat: Chat) -> None:
-    ask, known = chat.port.ask, encode(PrepareMark(1, "", ""))[:4]
-
-    def with_unknown_tag(kind, key, body, deadline_ms):
-        return ask(kind, key, body.replace(known, known[:2] + b"\xff\xff"), deadline_ms)
-
-    chat.port.ask = with_unknown_tag
-    chat.done("/conversations/clearUnread", **MARK)
-    chat.go_on(200)
-    assert chat.heard() == [[3], [3]]
 
 
 def test_a_page_takes_one_request_and_a_list_one_more_for_each_storage(chat: Chat) -> None:
@@ -121,3 +120,25 @@ def test_a_page_takes_one_request_and_a_list_one_more_for_each_storage(chat: Cha
     asked = chat.requests_of("/conversation/sync", uid="bob", msg_count=1)
     leaders = set(chat.simulation._leaders())
     assert asked == ["ConversationsQuery", *["Together"] * len(leaders)]
+
+
+@pytest.mark.parametrize(
+    ("name", "hide_blocked"),
+    [("overview", False), ("overview", True), ("list", False), ("sync", False)],
+)
+def test_a_user_waits_for_two_trips_for_a_list(chat: Chat, name: str, hide_blocked: bool) -> None:
+    context = chat.port.context
+    settings = replace(
+        context.topology.me, hide_blocked=hide_blocked, features=frozenset(UserFeature)
+    )
+    context.topology = replace(context.topology, me=settings)
+    chat.join_groups()
+    chat.done(f"/me/conversation/{name}")  # The gateway learns which partitions share a storage.
+    assert chat.trips_of(f"/me/conversation/{name}") == 2
+
+
+def test_a_user_waits_for_three_trips_for_a_mark_in_a_group(chat: Chat) -> None:
+    chat.join_groups()
+    assert chat.trips_of("/me/conversations/clearUnread", channel_id=GROUPS[0], channel_type=2) == 3
+    chat.go_on(200)
+    assert chat.heard() == [[1], [1]]

@@ -1,0 +1,190 @@
+"""Adds the latest state of their channels to conversation rows. Each list is read here.
+
+A row does not prove membership: a backend or an import can give a row to anybody, and a removal
+reaches the row late. So the channel's partition also sends a *card*, which has the person's role.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim import limits
+from zmqim.chat.channels import named_in
+from zmqim.chat.codes import ChannelType, ListName
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.blocked import packed_blocks
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.profiles.model import BLOCKED_MAX, Profile, Profiles
+from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
+from zmqim.chat.queries import (
+    HeadsQuery,
+    HeadWanted,
+    ListQuery,
+)
+from zmqim.chat.results import (
+    PackedHeads,
+    decode_head,
+)
+from zmqim.chat.views.conversation_list import (
+    head_wanted,
+)
+from zmqim.gateway.partitions.asker import Read
+from zmqim.http_api.calls import answer_room
+from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.conversations import tidying
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import pages_of
+from zmqim.http_api.partitions.user_reader import profile_queries, profiles_in
+
+RECENTS_ASKED_MAX = 20_000
+"""Maximum number of newest messages of all conversations per answer. When reached: each
+conversation gets fewer, but at least one."""
+FEWER: Final = 4
+"""Divisor of the number of messages per channel, after too large an answer."""
+_NEVER = 1 << 63
+_PERSON: Final = int(ChannelType.PERSON)
+_GROUP: Final = int(ChannelType.GROUP)
+_EMPTY_VIEW_BYTES: Final = 64
+"""No encoded `HeadView` of a dead channel is longer."""
+
+
+class ConversationReader:
+    """Reads the channels of one person's list during one call."""
+
+    def __init__(
+        self, caller: Caller, uid: str, *, with_cards: bool = False, past_removal: bool = False
+    ) -> None:
+        """With cards, the reader checks the membership for a backend too."""
+        self.watermark = _NEVER
+        """The lowest watermark of the partitions that have answered."""
+        self.blocked: list[str] | None = None
+        """The answer to `blocked_query`. The reader asks itself if nobody has set the answer."""
+        self.profiles: dict[str, Profile] = {}
+        """The profiles of the `peers` whose partitions have answered."""
+        self._caller = caller
+        self._uid = uid
+        self._with_cards = with_cards
+        self._past_removal = past_removal
+
+    async def read(
+        self,
+        rows: list[ConversationRow],
+        messages: int,
+        *,
+        streams: int = WITH_SNAPSHOTS,
+        since: int = 0,
+        may_omit: bool = False,
+        peers: Sequence[str] = (),
+    ) -> list[bytes | None]:
+        """Return an encoded `HeadView` for each row, or None if its partition does not answer. If a
+        user is no member of a channel, replace its row in `rows` with one that is not `present`.
+
+        If the newest `messages` of all channels do not fit into an answer, read fewer. If one
+        message each does not fit, raise `AnswerTooLarge`, or with `may_omit` leave out large ones.
+        """
+        caller = self._caller
+        if self.blocked is None and (blocks := blocked_query(caller)):
+            self.blocked = (await caller.read(blocks)).uids
+        counts_all = not caller.chat.unread_needs_red_dot
+        blocked = packed_blocks(self.blocked or [])
+        query = HeadsQuery(self._uid, [], counts_all, self._past_removal, blocked=blocked)
+        messages = recents_of_each(messages, len(rows))
+        while True:
+            wanted = [
+                head_wanted(row, messages, streams, since)
+                async for some in caller.shared.slices.of(rows, limits.CONVERSATIONS_PAGE_MAX)
+                for row in some
+            ]
+            try:
+                return await self._read_views(rows, wanted, query, peers)
+            except AnswerTooLarge:
+                if messages > 1:
+                    messages = max(1, messages // FEWER)
+                elif may_omit and not query.bytes_each:
+                    # The channels share half the room equally, so no sender takes that of others.
+                    share = answer_room.ANSWER_BYTES_MAX // 2 // len(rows)
+                    query = replace(query, bytes_each=max(share, 1))
+                else:
+                    raise
+
+    async def _read_views(
+        self,
+        rows: list[ConversationRow],
+        wanted: list[HeadWanted],
+        query: HeadsQuery,
+        peers: Sequence[str],
+    ) -> list[bytes | None]:
+        caller, room = self._caller, AnswerRoom()
+        of_peers = profile_queries(caller, peers)
+
+        async def read_round(parts: list[list[HeadWanted]]) -> list[PackedHeads | Problem]:
+            queries: list[Read[PackedHeads | Profiles]] = [
+                replace(query, channels=some, with_cards=self._needs_cards(some)).packed()
+                for some in parts
+            ]
+            queries += of_peers
+            pages = await caller.read_each(queries, room)
+            self.profiles |= profiles_in(of_peers, pages[len(parts) :])
+            of_peers.clear()
+            return [one for one in pages[: len(parts)] if isinstance(one, PackedHeads | Problem)]
+
+        dead: list[tuple[int, str]] = []
+        views: list[bytes | None] = [None] * len(rows)
+        may_have_cards = self._with_cards or caller.user is not None
+        async for numbers, page in pages_of(caller, wanted, read_round):
+            if isinstance(page, Problem):
+                continue
+            self.watermark = min(self.watermark, page.promise)
+            for number, packed in zip(numbers, page.heads, strict=False):
+                view = bytes(packed)
+                if may_have_cards and (card := (head := decode_head(view)).card):
+                    if not card.role:
+                        rows[number] = replace(rows[number], present=False)
+                    if card.profile and not self._with_cards:
+                        # The profile of a group must not take the room of messages.
+                        view = encode(replace(head, card=None))
+                        room.used -= len(packed) - len(view)
+                views[number] = view
+                if len(view) <= _EMPTY_VIEW_BYTES and _is_dead(self._uid, wanted[number], view):
+                    dead.append((rows[number].channel_type, rows[number].channel_id))
+        if len(dead) >= tidying.DEAD_ROWS_MAX:
+            await tidying.drop_dead(caller, dead)
+        return views
+
+    def _needs_cards(self, channels: list[HeadWanted]) -> bool:
+        if self._with_cards or self._caller.user is None:
+            return self._with_cards
+        return any(self._uid not in named_in(one.channel_type, one.channel_id) for one in channels)
+
+
+def blocked_query(caller: Caller) -> ListQuery | None:
+    """Return the query for the people whose messages the caller does not see in groups. Return None
+    for a backend, and without `hide_blocked`."""
+    if caller.user is None or not caller.topology.me.hide_blocked:
+        return None
+    return ListQuery(_PERSON, caller.uid, ListName.DENY, limit=BLOCKED_MAX)
+
+
+def complete(views: list[bytes | None]) -> list[bytes]:
+    """Return all views, or raise `Problem`. This is for answers that lack `unresolved`."""
+    found = [view for view in views if view is not None]
+    if len(found) < len(views):
+        msg = f"{len(views) - len(found)} of {len(views)} channels could not be read"
+        raise Problem(503, "unavailable", msg, hint="try again")
+    return found
+
+
+def recents_of_each(wanted: int, channels: int) -> int:
+    """Return the number of messages that each channel of an answer may have."""
+    return min(wanted, max(1, RECENTS_ASKED_MAX // max(1, channels)))
+
+
+def _is_dead(uid: str, wanted: HeadWanted, view: bytes) -> bool:
+    kind, name = wanted.channel_type, wanted.channel_id
+    if kind <= _GROUP:  # A sync has thousands of these, each with an empty view.
+        return False
+    return tidying.may_be_dead(uid, kind, name) and decode_head(view).is_removed
