@@ -14,7 +14,7 @@ from typing import Final, TypeVar
 
 import msgspec
 
-from zmqim.chat.encoding import Result, Value, decoder_for
+from zmqim.chat.encoding import Done, Result, Value, decoder_for
 from zmqim.chat.features.commands.model import CommandsOf, CommandsPage, PendingCommands
 from zmqim.chat.features.conversations.model import (
     ConversationsPage,
@@ -36,7 +36,7 @@ from zmqim.chat.features.messages.model import (
     Strangers,
     decode_message,
 )
-from zmqim.chat.features.partition.model import Answers, Done, Rejected
+from zmqim.chat.features.partition.model import Answers, Rejected
 from zmqim.chat.features.streams.model import (
     EventAppended,
     EventRefused,

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, first_catch
 
-from zmqim.chat.features.partition.model import Done
+from zmqim.chat.encoding import Done
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.marks.gatherer import MarkGatherer
 from zmqim.gateway.marks.listeners import ReadListeners

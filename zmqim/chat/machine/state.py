@@ -18,7 +18,7 @@ import msgspec
 
 from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
-from zmqim.chat.encoding import Operation, Result, encode
+from zmqim.chat.encoding import Done, Operation, Result, encode
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.controls.sending import held_back, note_send
 from zmqim.chat.features.conversations.rows import first_message_reports
@@ -41,13 +41,7 @@ from zmqim.chat.features.owners.floors import next_owner_reports
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.apply import wake_reports
-from zmqim.chat.features.partition.model import (
-    HASHLESS_VERSION,
-    Derived,
-    Done,
-    OutboxRow,
-    Rejected,
-)
+from zmqim.chat.features.partition.model import HASHLESS_VERSION, Derived, OutboxRow, Rejected
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES

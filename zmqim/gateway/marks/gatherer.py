@@ -20,7 +20,7 @@ from zmqim.chat.channels import (
     fault_of_name,
 )
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.partition.model import Done
+from zmqim.chat.encoding import Done
 from zmqim.chat.features.receipts.model import (
     MARKS_PER_REQUEST_MAX,
     AnnounceReads,

@@ -18,7 +18,7 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_head, route_key_of_user
-from zmqim.chat.encoding import Directed, Done, Operation, Query, Request, Result, encode
+from zmqim.chat.encoding import Directed, Operation, Query, Request, Result, encode
 from zmqim.chat.features.long_changes.model import UNDER_WAY, OpenWork, Waiting, WorkQuery
 from zmqim.chat.features.members.model import MembersPage, MembersQuery
 from zmqim.chat.features.owners.model import BeginErasure
@@ -76,8 +76,6 @@ class Asker:
         self._bundler = bundler or Bundler()
 
     @overload
-    async def read(self, key: bytes, query: Query, kind: type[R], /) -> R: ...  # old
-    @overload
     async def read(self, a: Read[R], /) -> R: ...
     @overload
     async def read(self, a: Read[R], b: Read[R2], /) -> tuple[R, R2]: ...
@@ -87,47 +85,28 @@ class Asker:
     async def read(
         self, a: Read[R], b: Read[R2], c: Read[R3], d: Read[R4], /
     ) -> tuple[R, R2, R3, R4]: ...
-    async def read(self, *queries: Any) -> object:
+    async def read(self, *queries: Read[Any]) -> object:
         """Return the answer to one query, or the answers to several that travel together."""
-        if isinstance(queries[0], bytes):  # old
-            queries = (self.keyed(*queries),)  # old
         found: list[Result] = await self.read_all(queries)
         return found[0] if len(found) == 1 else tuple(found)
-
-    def keyed(self, key: bytes, request: Request, kind: type[R]) -> Directed[R]:
-        """Return a request for the partition of a route key."""
-        count = self.partition_count
-        return Directed(request, partition_of(key, count) if count else None, kind)
 
     async def read_all(self, queries: Iterable[Read[R]]) -> list[R]:
         """Return the answers to any number of queries that travel together."""
         return [_granted(one) for one in await self.read_each(queries)]
 
-    @overload
-    async def read_each(
-        self, q: Sequence[tuple[bytes, Query]], k: type[R], /
-    ) -> list[R | Problem]: ...
-    @overload
     async def read_each(
         self, queries: Iterable[Read[R]], room: Room | None = None
-    ) -> list[R | Problem]: ...
-    async def read_each(self, queries: Any, room: Any = None) -> Any:
+    ) -> list[R | Problem]:
         """Return an answer or a `Problem` for each query. The queries travel together, and a
         partition answers the parts of a bundle in their order."""
-        if room is not None and not hasattr(room, "take"):  # old
-            queries, room = [self.keyed(one[0], one[1], room) for one in queries], None  # old
         return await self._read_routed([self._routed(one) for one in queries], room)
 
-    @overload
-    async def write(self, key: bytes, operation: Operation, /) -> Done: ...  # old
-    @overload
-    async def write(self, operation: Write[R], /) -> R: ...
-    async def write(self, operation: Any, old: Any = None) -> Any:
+    async def write(self, operation: Write[R]) -> R:
         """Commit a change, and return its result. Wait for long changes of its channel."""
-        operation = operation if old is None else self.keyed(operation, old, Done)  # old
         asked = self._routed(operation)
         for _ in range(CHANGES_AWAITED_MAX):
-            change, result = asked.request, await self._commit(asked)
+            change = asked.request
+            result: R | Problem = await self._commit(asked)
             if not (isinstance(result, ChangeUnderWay) and isinstance(change, Waiting)):
                 return _granted(result)
             if isinstance(change, BeginErasure):

@@ -21,18 +21,6 @@ def by_partition(items: Iterable[T], partition_of_item: Callable[[T], int]) -> d
     return groups
 
 
-def portions(
-    items: Iterable[T], key_of: Callable[[T], bytes], partitions: int, size: int
-) -> list[tuple[bytes, list[T]]]:
-    """Return a route key and at most `size` items of its partition for each request."""
-    groups = by_partition(items, lambda item: partition_of(key_of(item), partitions))
-    return [
-        (key_of(group[first]), group[first : first + size])
-        for group in groups.values()
-        for first in range(0, len(group), size)
-    ]
-
-
 def split_by_user(
     items: Iterable[T], uid_of: Callable[[T], str], partitions: int, size: int
 ) -> list[list[T]]:

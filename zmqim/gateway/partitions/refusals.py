@@ -190,7 +190,7 @@ def outcome_of(asked: Routed, code: int, body: bytes) -> Any:
     return result
 
 
-def not_done(request: Request | None, code: int, body: bytes) -> Problem:
+def not_done(request: Request, code: int, body: bytes) -> Problem:
     """Return the problem for an `OutcomeCode` other than DONE."""
     # Other refusals do not say this, because their call may have stored an earlier write.
     ending = "; nothing was stored" if isinstance(request, SendMessage) else ""
@@ -215,7 +215,7 @@ def not_done(request: Request | None, code: int, body: bytes) -> Problem:
             return Problem(503, UNKNOWN_OUTCOME, msg, hint=send_again(request))
 
 
-def send_again(request: Request | None) -> str:
+def send_again(request: Request) -> str:
     """Return the hint for a request with an unknown outcome."""
     if isinstance(request, SendMessage):  # The caller may not have chosen the number.
         return f"send again with the same client_msg_no, {request.client_msg_no}"

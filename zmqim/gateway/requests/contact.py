@@ -16,7 +16,7 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import Probe
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.chat.schema.routing import keys_of_partitions
 from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.wheel import Wheel
 

@@ -7,9 +7,9 @@ from zmqim.bus.effects import Send
 from zmqim.bus.messages import ItemKind, OnlineAnswer, OnlineQuery
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import Probe
+from zmqim.chat.schema.routing import keys_of_partitions
 from zmqim.gateway.effects import Answered, Effect, OnlineFound
 from zmqim.gateway.requests.contact import Contact
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
 from zmqim.gateway.requests.requests import DONE, Numbers, Requests, is_stopped
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.wheel import Wheel

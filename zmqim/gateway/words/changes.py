@@ -12,7 +12,7 @@ from zmqim.chat.features.files.model import FileInfo
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.messages.model import MessageRow, SendMessage
 from zmqim.chat.features.partition.model import Rejected
-from zmqim.chat.features.profiles.model import NO_PROFILE, Decision, ProfilePatch, SetProfile
+from zmqim.chat.features.profiles.model import NO_PROFILE, ProfilePatch, SetProfile
 from zmqim.chat.features.reports.model import FileReport, server_report
 from zmqim.chat.features.streams.model import EventRefused
 from zmqim.gateway.words.word_list import Finding, WordList
@@ -35,7 +35,7 @@ def report_about(
     uid: str, finding: Finding, operation: Operation, result: object
 ) -> FileReport | None:
     """Return the report about a user's operation, or None if its `result` is a refusal."""
-    if _is_refusal(result):
+    if isinstance(result, Rejected | EventRefused):
         return None
     channel = getattr(operation, "channel_type", 0), getattr(operation, "channel_id", "")
     if isinstance(operation, EditMessage) and isinstance(result, Changed):
@@ -46,11 +46,3 @@ def report_about(
         profile, of_group = operation.patch.applied_to(NO_PROFILE), bool(channel[1])
         return server_report(uid, finding.comment, channel, profile=profile, of_group=of_group)
     return server_report(uid, finding.comment, channel)
-
-
-def _is_refusal(result: object) -> bool:
-    if isinstance(result, Decision):
-        return bool(result.code)
-    if isinstance(result, Changed):
-        return result.refusal is not None
-    return isinstance(result, Rejected | EventRefused)

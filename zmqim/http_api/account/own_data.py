@@ -32,9 +32,10 @@ from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.features.reports.model import ReportsQuery
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.asker import Read
+from zmqim.gateway.partitions.refusals import StorageTooOld
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.caller import Caller, StorageTooOld
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.profile_fields import extra_of
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 

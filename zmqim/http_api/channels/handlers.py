@@ -10,6 +10,7 @@ from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.operations import SetUser, UpsertChannel
 from zmqim.chat.queries import ListQuery
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
@@ -23,7 +24,7 @@ from zmqim.http_api.channels.shapes import (
     ListRow,
     SubscribersRequest,
 )
-from zmqim.http_api.partitions.batches import read_list, request_id
+from zmqim.http_api.partitions.batches import read_list
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_group, check_members, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox

@@ -10,12 +10,12 @@ from msgspec import Meta, Struct
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.send_bans.model import ANY_VERSION, SendBan, SendBanQuery, SetSendBan
 from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Flag, Text, TypeNumber, TypeOfChannel, about
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid
 from zmqim.http_api.scopes import Scope

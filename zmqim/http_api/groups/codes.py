@@ -8,7 +8,7 @@ from typing import Final, NamedTuple
 
 from zmqim.chat.channels import fault_of_name
 from zmqim.chat.features.groups.model import GROUP_TYPE
-from zmqim.http_api.partitions.decisions import problem_of
+from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.serving.signer import Signer
 
 _SECRET_BYTES: Final = 16

@@ -42,7 +42,8 @@ from zmqim.chat.features.profiles.model import (
     NO_PROFILE,
     ConsentQuery,
 )
-from zmqim.gateway.partitions.refusals import Decided
+from zmqim.gateway.partitions.asker import request_id
+from zmqim.gateway.partitions.refusals import Decided, problem_of
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
 from zmqim.http_api.calls.example import DONE, TEAM, Example
@@ -68,14 +69,8 @@ from zmqim.http_api.groups.shapes import (
     UpdateGroupRequest,
 )
 from zmqim.http_api.partitions.additions import count_additions, count_first_members
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.decisions import (
-    ask_application,
-    check_bans,
-    check_feature,
-    problem_of,
-)
+from zmqim.http_api.partitions.decisions import ask_application, check_bans, check_feature
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.user_reader import profiles_of

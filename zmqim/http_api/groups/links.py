@@ -17,6 +17,7 @@ from zmqim.chat.features.joining.model import (
     RevokeLink,
     UseLink,
 )
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
@@ -38,7 +39,6 @@ from zmqim.http_api.groups.link_shapes import (
     Standing,
 )
 from zmqim.http_api.groups.shapes import GroupRequest
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.names import check_group, check_uids
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope

@@ -13,8 +13,8 @@ from zmqim.chat.features.profiles.model import (
     SetProfile,
 )
 from zmqim.formats.names import without_direction_controls
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.profile_fields import is_avatar, is_name
 

@@ -13,14 +13,14 @@ from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.queries import ErasureQuery, MessagesBy
+from zmqim.gateway.partitions.asker import request_id, write_together
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.messages.shapes import ChannelClearRequest, MessageDeleteRequest
-from zmqim.http_api.partitions.batches import request_id
-from zmqim.http_api.partitions.caller import Caller, write_together
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller

@@ -23,13 +23,14 @@ from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
 from zmqim.formats.base64_text import base64_bytes
+from zmqim.gateway.partitions.refusals import send_again
 from zmqim.http_api.calls.example import PAYLOAD, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, refused, stopped
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.channels.temporary import SEND_UIDS_MAX, TEMPORARY, make_list
 from zmqim.http_api.messages.shapes import MessageHeader, SendAnswer, SendData, SendRequest
 from zmqim.http_api.messages.streams.senders import GivenStreamSenders
-from zmqim.http_api.partitions.caller import Caller, send_again
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import approved
 from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_waking

@@ -20,6 +20,7 @@ from zmqim.chat.features.messages.model import SentBeforeErasure
 from zmqim.chat.operations import SendMessage
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import Rejected
+from zmqim.gateway.partitions.refusals import send_again
 from zmqim.http_api.calls.example import PAYLOAD, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, stopped
 from zmqim.http_api.calls.route import post
@@ -32,7 +33,7 @@ from zmqim.http_api.messages.send import (
     sender_of,
 )
 from zmqim.http_api.messages.shapes import SendBatchAnswer, SendBatchRequest
-from zmqim.http_api.partitions.caller import Caller, send_again
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import approved
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.queries import ListQuery
-from zmqim.gateway.partitions.asker import request_id as request_id
 from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.partitions.caller import Caller
 

@@ -14,7 +14,7 @@ from collections import deque
 from collections.abc import AsyncIterator, Awaitable, Iterator, Sequence
 from contextlib import asynccontextmanager, closing, contextmanager
 from functools import lru_cache
-from typing import Final, NamedTuple, TypeVar, cast
+from typing import Final, NamedTuple, cast
 
 from lru import LRU
 from msgspec.structs import replace
@@ -23,7 +23,6 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import Directed, Request, encode
-from zmqim.chat.features.partition.model import Answers, Bundled
 from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
@@ -32,11 +31,8 @@ from zmqim.chat.schema.catalog import QUERIES
 from zmqim.chat.schema.routing import Routed
 from zmqim.gateway.budgets.prices import REQUEST_WORK
 from zmqim.gateway.partitions.asker import Asker
-from zmqim.gateway.partitions.asker import write_together as write_together
-from zmqim.gateway.partitions.bundles import Bundler, pack
-from zmqim.gateway.partitions.refusals import StorageTooOld as StorageTooOld
+from zmqim.gateway.partitions.bundles import Bundler
 from zmqim.gateway.partitions.refusals import not_done
-from zmqim.gateway.partitions.refusals import send_again as send_again
 from zmqim.gateway.plugin import Answer, Draft, GatewayPort, HookVerdict
 from zmqim.http_api.admission.memory import AnswerMemory, Holding
 from zmqim.http_api.admission.meter import Meter, PortWithUsers
@@ -47,8 +43,6 @@ from zmqim.http_api.scopes import ApiKey
 from zmqim.ring.partitions import partition_of
 from zmqim.topology.user_settings import UserFeature
 from zmqim.topology.values import ChatSettings, Topology
-
-ResultT = TypeVar("ResultT", bound=Result)
 
 KNOWN_STREAMS_MAX: Final = 1_000
 """Maximum number of users' streams whose message a listener remembers. When reached: it forgets the
@@ -102,7 +96,6 @@ class Caller(Asker):
     ) -> None:
         super().__init__(shared.port, shared.partition_count, shared.bundler)
         self.shared = shared
-        self.port = shared.port
         self.chat = shared.chat
         self.user = user
         self.uid = user.uid if user else ""
@@ -112,7 +105,6 @@ class Caller(Asker):
         """The limits of `[public]`. Backends and exempt users have none."""
         self._meter = meter
         self._holding = holding
-        self._ahead: deque[tuple[Request, bytes]] = deque()
 
     @property
     def topology(self) -> Topology:
@@ -130,11 +122,11 @@ class Caller(Asker):
 
     def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Awaitable[Answer]:
         """Send a request as `GatewayPort.ask` does. A user's request waits for its turn."""
-        return (self._meter or self.port).ask(kind, key, body, deadline_ms)
+        return (self._meter or self.shared.port).ask(kind, key, body, deadline_ms)
 
     async def online_sessions(self, uids: Sequence[str]) -> list[OnlineSession]:
         """Return the open sessions of `uids` on all gateways."""
-        return await (self._meter or self.port).online_sessions(uids)
+        return await (self._meter or self.shared.port).online_sessions(uids)
 
     async def before_send(self, draft: Draft) -> HookVerdict:
         """Return the verdict of the application of [before_send]."""
@@ -177,18 +169,8 @@ class Caller(Asker):
         if self._meter is None:
             yield Caller(self.shared)
             return
-        with closing(Meter(self.uid, self.port, self.shared.memory)) as meter:
+        with closing(Meter(self.uid, self.shared.port, self.shared.memory)) as meter:
             yield Caller(self.shared, self.user, meter)
-
-    async def change(self, key: bytes, operation: Operation, expected: type[ResultT]) -> ResultT:
-        """Commit a change in the partition of a route key."""
-        return await self.write(self.keyed(key, operation, expected))
-
-    async def read_ahead(self, key: bytes, queries: Sequence[Bundled]) -> None:
-        """Make the next reads of this call in one trip."""
-        parts = [self._routed(one) for one in queries]
-        answers = await self.read(self.keyed(key, pack(parts), Answers))
-        self._ahead = deque(zip([one.request for one in parts], answers.results, strict=True))
 
     async def send(self, message: SendMessage | AppendEvent, kind: ItemKind) -> Result:
         """Send a message or an event of a stream, and return the partition's answer, which may be
@@ -231,11 +213,6 @@ class Caller(Asker):
         return result
 
     async def _trip(self, queries: Sequence[Routed]) -> list[Answer | Problem]:
-        if self._ahead:
-            foreseen, result = self._ahead.popleft()
-            if [foreseen] == [one.request for one in queries] and result:
-                return [Answer(OutcomeCode.DONE, result)]
-            self._ahead.clear()
         waiting = deque(self._send(one, limits.READ_DEADLINE_MS) for one in queries)
         answers: list[Answer | Problem] = []
         while waiting:

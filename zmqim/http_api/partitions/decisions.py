@@ -9,10 +9,8 @@ from msgspec.structs import replace
 from xxhash import xxh3_64_intdigest
 
 from zmqim.chat.codes import Reason
-from zmqim.chat.encoding import Operation
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.users.model import UserQuery
-from zmqim.gateway.partitions.refusals import problem_of as problem_of
 from zmqim.gateway.plugin import Draft
 from zmqim.http_api.calls.problems import Problem, forbidden, refused
 from zmqim.http_api.partitions.caller import Caller
@@ -20,11 +18,6 @@ from zmqim.search.payloads import content_of, text_in
 from zmqim.topology.user_settings import UserFeature
 
 _BY_APPLICATION: Final = "the application of [before_send] refused the message"
-
-
-async def commit(caller: Caller, key: bytes, operation: Operation) -> None:
-    """Commit a change whose result is a `Decision`. Raise `Problem` if the rule refuses it."""
-    await caller.write(operation)
 
 
 def check_feature(caller: Caller, feature: UserFeature) -> None:

@@ -28,9 +28,9 @@ from zmqim.chat.features.files.model import (
 )
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.users.model import UserQuery
+from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.http_api.partitions.decisions import problem_of
 
 
 @dataclass

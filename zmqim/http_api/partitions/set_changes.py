@@ -15,8 +15,9 @@ from zmqim.chat.features.long_changes.model import (
     UploadPart,
     WorkQuery,
 )
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.partitions.batches import request_id, slices
+from zmqim.http_api.partitions.batches import slices
 from zmqim.http_api.partitions.caller import Caller
 
 

@@ -18,10 +18,10 @@ from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.audit.model import AUDIT_LIST_MAX, Action, RecordAction
 from zmqim.chat.features.messages.model import MessagesBy, decode_send
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import BODY, Route
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller, Shared
 
 ENTRY_WAIT_MS_MAX = 1_000

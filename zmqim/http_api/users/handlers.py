@@ -10,12 +10,12 @@ from msgspec import Meta
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.chat.operations import SetToken
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
 from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok, Text
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Scope

@@ -9,11 +9,11 @@ from msgspec import Struct
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.last_seen.model import HideLastSeen, LastSeenQuery
 from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, Ok, Text, about
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.decisions import ask_application
 from zmqim.http_api.partitions.names import check_uid
 from zmqim.http_api.scopes import Right, Scope

@@ -10,6 +10,7 @@ from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.features.members.model import ListQuery
 from zmqim.chat.features.profiles.model import Block, SetProfile
 from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, Example
 from zmqim.http_api.calls.problems import bad_request
@@ -21,7 +22,7 @@ from zmqim.http_api.calls.shapes import (
     Text,
     about,
 )
-from zmqim.http_api.partitions.batches import read_list, request_id
+from zmqim.http_api.partitions.batches import read_list
 from zmqim.http_api.partitions.decisions import ask_application, check_bans
 from zmqim.http_api.partitions.names import check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox

@@ -7,7 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.codes import MessageFlag, Reason
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import Done, encode
 from zmqim.chat.features.allowances.model import (
     ALLOWANCE,
     WAIT_MS_END,
@@ -17,7 +17,7 @@ from zmqim.chat.features.allowances.model import (
     Spent,
 )
 from zmqim.chat.features.messages.model import DELETED_FLAG, Sent, decode_send
-from zmqim.chat.features.partition.model import Done, Rejected
+from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.encoding import Done
 from zmqim.chat.features.followers.model import (
     Follow,
     FollowedPage,
@@ -12,7 +13,7 @@ from zmqim.chat.features.followers.model import (
     FollowQuery,
     Unfollow,
 )
-from zmqim.chat.features.partition.model import Done, Rejected
+from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 

@@ -14,9 +14,9 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.codes import Reason
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import Done, encode
 from zmqim.chat.features.followers.model import Follow, FollowerChange, FollowerMoved, FollowerRow
-from zmqim.chat.features.partition.model import Done, Rejected
+from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.limits import FOLLOWERS_MAX
 from zmqim.replicated.view import RowView

@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
-from zmqim.chat.encoding import Operation
+from zmqim.chat.encoding import Done, Operation
 from zmqim.chat.features.files.avatars import end_avatar
 from zmqim.chat.features.long_changes.model import (
     MEMBERS,
@@ -39,7 +39,7 @@ from zmqim.chat.features.members.apply import (
 )
 from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMembers, UpsertChannel
 from zmqim.chat.features.owners.model import BeginErasure
-from zmqim.chat.features.partition.model import Done, Rejected
+from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.send_bans.apply import before_channel
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Change, Rules

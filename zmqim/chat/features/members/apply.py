@@ -23,7 +23,7 @@ from zmqim.chat.channels import (
     route_key_of_channel,
 )
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import Done, encode
 from zmqim.chat.features.controls.model import HIDDEN
 from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.features.conversations.rows import membership_reports
@@ -47,7 +47,7 @@ from zmqim.chat.features.members.model import (
 )
 from zmqim.chat.features.members.rows import Membership
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
-from zmqim.chat.features.partition.model import Derived, Done, Rejected
+from zmqim.chat.features.partition.model import Derived, Rejected
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.rules import Change, Rules

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.encoding import Done
 from zmqim.chat.features.partition.model import (
-    Done,
     Notified,
     OutboxDone,
     OutboxQuery,

@@ -6,8 +6,7 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from zmqim.chat.encoding import Done as Done
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.changes.model import ChangesQuery
 from zmqim.chat.features.commands.model import CommandsQuery

@@ -16,6 +16,7 @@ from zmqim.chat.features.changes.model import (
     React,
     RecallMessage,
 )
+from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, PAYLOAD, SEEN_BY_ALICE, Example
@@ -31,7 +32,6 @@ from zmqim.http_api.messages.changes.shapes import (
     UpdateRequest,
 )
 from zmqim.http_api.messages.send import payload_of
-from zmqim.http_api.partitions.batches import request_id
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import check_bans_again
 from zmqim.http_api.partitions.names import channel_read_by, check_uid

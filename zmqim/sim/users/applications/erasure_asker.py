@@ -12,7 +12,7 @@ from typing import Final
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.queries import ErasureQuery
 from zmqim.chat.results import Erasure
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.chat.schema.routing import keys_of_partitions
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.checks.disks import contents_in
 from zmqim.sim.checks.history import Completed, ErasureSeen, History

@@ -10,11 +10,9 @@ from collections.abc import Callable
 from random import Random
 from typing import Final
 
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ChannelType, ListAction, ListName, MessageFlag, Reason
 from zmqim.chat.operations import ChangeList, SendMessage
 from zmqim.chat.queries import ConversationsQuery, HeadsQuery
-from zmqim.chat.results import ConversationsPage, HeadsPage
 from zmqim.chat.views.conversation_list import corrected_for_named_user, head_wanted
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.send import commit
@@ -77,11 +75,11 @@ class Pest:
     async def _unread(self, uid: str) -> dict[Channel, int]:
         """Return the unread count for each stored conversation row."""
         read = self._partitions.read
-        page = await read(route_key_of_user(uid), ConversationsQuery(uid), ConversationsPage)
+        page = await read(ConversationsQuery(uid))
         found = {}
         for row in page.rows:
             channel = row.channel_type, row.channel_id
             query = HeadsQuery(uid, [head_wanted(corrected_for_named_user(uid, row), 0)])
-            heads = await read(route_key_of_channel(*channel), query, HeadsPage)
+            heads = await read(query)
             found[channel] = heads.heads[0].unread
         return found

@@ -13,7 +13,7 @@ from types import coroutine
 from typing import Final
 
 from zmqim.background.erasure.run import JobRun, RunTools
-from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
+from zmqim.chat.channels import person_channel_id, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.erasure_jobs.model import (
     RUNNER_BYTES,
@@ -24,10 +24,11 @@ from zmqim.chat.features.erasure_jobs.model import (
 from zmqim.chat.features.groups.model import GROUP_TYPE, ChangeGroup
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DELETED_FLAG, ClearToken, SendMessage, SetUser, decode_send
-from zmqim.chat.queries import ConversationsQuery, MessagesQuery, OutboxQuery, UserQuery
-from zmqim.chat.results import ConversationsPage, Done, Result, UserRow
+from zmqim.chat.queries import ConversationsQuery, MessagesQuery, UserQuery
+from zmqim.chat.results import Result
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.http_api.messages.send import commit
+from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.sim.checks.history import History
 from zmqim.sim.users.applications.uid_reuser import one_by_one
 from zmqim.sim.users.calls import Call, Steps, handling, partition_calls, reading
@@ -125,12 +126,12 @@ class Purger:
     async def _expect(self, expected: list[str], *, is_purge: bool) -> None:
         """Note the ban, the spammer's messages, and the victim's conversations."""
         read, victim = self._caller.read, self._victim
-        user = await read(route_key_of_user(self._spammer), UserQuery(self._spammer, 0), UserRow)
+        user = await read(UserQuery(self._spammer, 0))
         found = ["a ban"] if user.ban else []
         for channel in self._channels:
-            await read(route_key_of_channel(*channel), OutboxQuery(0), Done)
+            await wait_for_outbox(self._caller, channel)
             found += await self._texts_in(channel)
-        page = await read(route_key_of_user(victim), ConversationsQuery(victim), ConversationsPage)
+        page = await read(ConversationsQuery(victim))
         # After a plain erasure, the other person keeps the empty conversation.
         rows = [row for row in page.rows if is_purge or row.channel_type != ChannelType.PERSON]
         found += [f"{victim} lists {row.channel_id}" for row in rows if row.present]

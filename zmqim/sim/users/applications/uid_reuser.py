@@ -17,7 +17,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DELETED_FLAG, AddMembers, ClearToken, SendMessage, decode_send
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery, UserQuery
-from zmqim.chat.results import ConversationsPage, MessagesPage, UserRow
+from zmqim.chat.results import UserRow
 from zmqim.http_api.messages.send import commit
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.outbox import wait_for_outbox
@@ -99,15 +99,13 @@ class UidReuser:
     async def _expect(self, expected: list[str]) -> None:
         """Note the uid's conversations, the messages that it reads, and those that it has sent."""
         read = self._partitions.read
-        conversations = await read(_HOME, ConversationsQuery(UID), ConversationsPage)
+        conversations = await read(ConversationsQuery(UID))
         found = [
             _group_after(row.joined) if row.channel_id == _GROUP[1] else row.channel_id
             for row in conversations.rows
         ]
         for reader in (UID, PEER):
-            page = await read(
-                route_key_of_channel(*_PAIR), MessagesQuery(*_PAIR, reader), MessagesPage
-            )
+            page = await read(MessagesQuery(*_PAIR, reader))
             for send in [decode_send(row.operation) for row in page.messages]:
                 if UID in (reader, send.from_uid) and not send.flags & DELETED_FLAG:
                     found.append(f"{reader} reads {send.from_uid} {send.payload.decode()}")

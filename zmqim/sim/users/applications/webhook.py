@@ -15,7 +15,7 @@ from zmqim.chat.codes import MessageFlag
 from zmqim.chat.operations import Follow, FollowerMoved, Unfollow, decode_send
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import FollowedPage, MessageRow
-from zmqim.gateway.requests.partition_keys import keys_of_partitions
+from zmqim.chat.schema.routing import keys_of_partitions
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, WEBHOOK_BOOK_MS, WEBHOOK_POLL_MS
 from zmqim.sim.checks.history import History, Reported, Seen, channel_key
 from zmqim.sim.cluster.nodes import GatewayNode
