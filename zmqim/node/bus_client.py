@@ -40,6 +40,7 @@ class BusClient:
         self.refusals: dict[NodeName, str] = {}
         """The processes that refuse this command, each with a sentence. The sentence is empty if
         the process has another bus key."""
+        self.keys = tuple(keys)
         self._codec = Codec(cluster, life, incarnation)
         self._names = tuple(processes)
         self._connected: set[NodeName] = set()

@@ -66,8 +66,8 @@ class Running:
 
     def bus_keys(self) -> tuple[str, ...]:
         """Return the valid bus keys. They may be in no file, so a process of this host tells
-        them."""
-        for name in self.folder.process_names():
+        them. While no process runs, the supervisor does."""
+        for name in (*self.folder.process_names(), SUPERVISOR):
             with suppress(NotRunning, DeadlinePassed):
                 keys = ask(self.folder.run, name, QUESTION).get("valid")
                 if isinstance(keys, list):

@@ -313,6 +313,9 @@ def test_a_mistake_on_one_host_reaches_no_other_host(
     wait_for(lambda: "halted at edge" in str(main.status()["problems"]), 20, main.output)
     assert main.pid("gateway-1") == pid
 
+    undo = zmqim("apply", "--undo", "--dry-run", "--data", str(edge.data), cwd=edge.folder)
+    assert undo.returncode == 0, undo.stderr
+
     blocked.rmdir()
     wait_for(lambda: main.pid("gateway-1") != pid, 60, main.output)
     assert change(f"{public}messages_per_minute = 5\n")[0] == 0

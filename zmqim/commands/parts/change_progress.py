@@ -55,7 +55,6 @@ class ChangeProgress:
         self._said = ""
         self._boards = BoardClient()
         self._topology = running.topology()
-        self._keys = running.bus_keys() if len(self._topology.hosts) > 1 else ()
         self.unseen: list[str] = []
         """A sentence for each host whose progress is unknown."""
 
@@ -123,9 +122,9 @@ class ChangeProgress:
 
     def _left_elsewhere(self) -> str:
         """Return what other hosts have left to do. Raise ZmqimError if one of them has failed."""
-        if not self._keys:
+        if len(self._topology.hosts) == 1:
             return ""
-        view = self._boards.post(self._topology, self._keys, Post())
+        view = self._boards.post(self._topology, self._bus.keys, Post())
         failures, left, self.unseen = other_hosts(view, self._topology, self._running.host)
         if failures:
             raise self._halt(failures)

@@ -30,7 +30,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
-from zmqim.node.bus_keys import read_bus_keys
+from zmqim.node.bus_keys import QUESTION, read_bus_keys
 from zmqim.node.changes.process_changes import host_changes
 from zmqim.node.changes.rollout import LOOK_AGAIN_MS, Child
 from zmqim.node.changes.rollout_shell import HostCheck, RolloutShell
@@ -190,6 +190,7 @@ class Supervisor:
         """Start and supervise the processes until all have ended. Return the exit code."""
         control = ControlServer(self._data.run, SUPERVISOR, {"stop": self._asked_to_stop}, {})
         control.add_about(RESTART, self._asked_to_restart)
+        control.add(QUESTION, self._bus_keys)
         control.add(RENEW, self._asked_to_renew)
         control.add(
             SECRETS_QUESTION, lambda: secrets_answer(self._topology, self._host, self._data.path)
@@ -652,6 +653,12 @@ class Supervisor:
             f"its last process (pid {child.process.pid}) was asked to stop, but still runs. If this"
             " stays, the process waits for a disk that does not answer (see `dmesg`)."
         )
+
+    def _bus_keys(self) -> Mapping[str, object]:
+        try:
+            return {"valid": read_bus_keys(self._topology, self._data)}
+        except ZmqimError as error:
+            return {"error": error.what}
 
     def _key_problems(self) -> list[str]:
         """Return a sentence if a process could not start with the files of the keys. The supervisor
