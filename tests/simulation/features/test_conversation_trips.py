@@ -7,10 +7,14 @@ from contextlib import closing
 from dataclasses import replace
 
 import pytest
-from helpers.cores.served_cluster import ServedCluster
+from helpers.cores.chat_partition import Partition
+from helpers.cores.served_cluster import PARTITIONS, ServedCluster
 
-from zmqim.bus.messages import ItemKind
+from zmqim.bus.messages import ItemKind, PassEvent
+from zmqim.chat.channels import canonical_channel_id, route_key_of_channel
+from zmqim.chat.features.receipts.model import AnnounceReads, ChannelReads
 from zmqim.chat.queries import decode_query
+from zmqim.ring.partitions import partition_of
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.topology.user_settings import UserFeature
 from zmqim.wkproto.packets import Event
@@ -142,3 +146,13 @@ def test_a_user_waits_for_three_trips_for_a_mark_in_a_group(chat: Chat) -> None:
     assert chat.trips_of("/me/conversations/clearUnread", channel_id=GROUPS[0], channel_type=2) == 3
     chat.go_on(200)
     assert chat.heard() == [[1], [1]]
+
+
+def test_a_router_pushes_the_event_that_a_released_gateway_passes_on(chat: Chat) -> None:
+    name = canonical_channel_id(1, "ann", "bob")
+    (notice,) = Partition().query(AnnounceReads([ChannelReads(1, name, {"bob": 2})])).notices
+    router, gateway = chat.simulation.routers[0], chat.simulation.gateways[0]
+    event = PassEvent(partition_of(route_key_of_channel(1, name), PARTITIONS), notice)
+    router.core.receive(router.now(), gateway.name, event)
+    chat.go_on(300)
+    assert chat.heard()[1] == [2]
