@@ -38,7 +38,7 @@ GROUPS = {
         "storage/outbound",
         "storage/cluster",
     ),
-    "bus": ("ids.py", "bus", "bus/frames", "bus/peers", "gossip"),
+    "bus": ("ids.py", "bus", "bus/frames", "bus/pacing", "bus/peers", "gossip"),
     "router": ("router",),
     "gateway": (
         "gateway",

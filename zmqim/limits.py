@@ -96,6 +96,9 @@ LEADER_RETRY_MS_MAX = 250
 """Maximum pause between two retries while a leader or a router is missing."""
 READ_DEADLINE_MS = 5_000
 """Maximum time for a read. When reached: an error that says so."""
+ANSWER_TRAVEL_MS_MAX = 25_000
+"""Maximum time for a read whose answer is crossing a narrow link between hosts. When reached: as
+for READ_DEADLINE_MS, and the link drops the rest of the answer."""
 LARGE_ANSWER_BYTES = 64 * KB
 """Size from which a gateway confirms the answer to a read. A storage bounds the large answers that
 are not confirmed yet."""

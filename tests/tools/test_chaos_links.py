@@ -5,10 +5,10 @@ import time
 from contextlib import ExitStack
 
 import pytest
-from helpers.machine.network_namespace import namespace
 
 from tools.chaos.long_link import delayed
 from tools.chaos.network import Net
+from tools.chaos.network_namespace import namespace
 
 
 @pytest.mark.needs_root

@@ -45,6 +45,8 @@ disk_free_warn_bytes = 33_554_432
 """Small limits, for the storage whose disk gets full."""
 SMALL_BUFFERS_BYTES = 65_536
 """Size of LevelDB's write buffer. It is so small that LevelDB begins new log files in every run."""
+SEGMENT_BYTES = 20_000
+"""Size of a segment. It is so small that messages move into segments many times in a run."""
 HOSTS = ("host1", "host2", "host3")
 PLACES = {
     "gateway-1": "host1", "gateway-2": "host2", "router-1": "host1", "router-2": "host2",
@@ -88,6 +90,7 @@ class Cluster:
         replicas: int,
         buffers: int = SMALL_BUFFERS_BYTES,
         partitions: int = PARTITIONS_DEFAULT,
+        segment_bytes: int = SEGMENT_BYTES,
         small_disk: str,
         clock_host: str,
     ) -> None:
@@ -98,7 +101,7 @@ class Cluster:
         self.net = net
         self.api_key = secrets.token_urlsafe(24)
         self.topology_path = folder / "topology.toml"
-        text = _topology_text(net, replicas, partitions, buffers)
+        text = _topology_text(net, replicas, partitions, buffers, segment_bytes)
         self.topology_path.write_text(text)
         schemes = {"wkproto", "ws", "http"}
         self.topology: Topology = parse(
@@ -387,10 +390,6 @@ def _told(row: dict[str, Any]) -> tuple[bool, int]:
     return row["fully_replicated"] is not None, row["term"] or 0
 
 
-SEGMENT_BYTES = 20_000
-"""Size of a segment. It is so small that messages move into segments many times in a run."""
-
-
 def has_ended(pid: int) -> bool:
     """Return True if the process has ended, even if its paused parent has not noticed this yet. The
     process holds its locks until its last thread has ended."""
@@ -402,10 +401,12 @@ def has_ended(pid: int) -> bool:
     return stat.rpartition(")")[2].split()[0] in ("Z", "X") and threads <= 1
 
 
-def _topology_text(net: Net | None, replicas: int, partitions: int, buffers: int) -> str:
+def _topology_text(
+    net: Net | None, replicas: int, partitions: int, buffers: int, segment_bytes: int
+) -> str:
     text = f'cluster = "chaos"\nid = "{secrets.token_hex(8)}"\nreplicas = {replicas}\n'
     text += f"partitions = {partitions}\n"
-    text += f"{LIMITS}write_buffer_bytes = {buffers}\nsegment_bytes = {SEGMENT_BYTES}\n"
+    text += f"{LIMITS}write_buffer_bytes = {buffers}\nsegment_bytes = {segment_bytes}\n"
     for host in HOSTS if net else ():
         assert net is not None
         text += f'[[host]]\nname = "{host}"\naddress = "{net.address(host)}"\n'

@@ -7,6 +7,7 @@ on disk before any later effect of the list is performed.
 
     core.peer_up(now, peer)            a link to that process is up
     core.peer_down(now, name)          the link is down; messages on their way may be lost
+    core.link_changed(now, name, state)  a link to another host has a new `LinkState`
     core.view_changed(now, view)       gossip sees other live processes
     core.topology_changed(now, topology)  there is a newer description of the cluster
     core.receive(now, source, message) a message from a linked process, named `source`
@@ -31,6 +32,17 @@ class Peer(NamedTuple):
     role: int
     node_uuid: NodeUuid
     incarnation: Incarnation
+
+
+class LinkState(NamedTuple):
+    """The state of a link to another host. A link without a state takes everything at once."""
+
+    entry_room: int
+    snapshot_room: int
+    """About how many more bytes of entries, and of snapshots, the link should get. A new state
+    follows when they leave."""
+    is_congested: bool
+    """True if messages arrive, but late. A retry would only wait behind its original."""
 
 
 class View(NamedTuple):

@@ -27,7 +27,7 @@ from zmqim.bus.arrivals import (
     LostRoute,
     NameFaults,
 )
-from zmqim.bus.effects import Peer, ProcessSeen, Send, View
+from zmqim.bus.effects import LinkState, Peer, ProcessSeen, Send, View
 from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.frames.envelope import Codec, Header
 from zmqim.bus.frames.frame_errors import BadVersion, FrameError, LinkFault, StrangerFrame
@@ -42,13 +42,18 @@ from zmqim.bus.messages import (
     Hello,
     JoinRefused,
     Load,
+    Mark,
     Member,
     MemberState,
     Message,
     NoticeAcks,
+    Piece,
     PushPull,
+    Receipt,
     Role,
+    Underway,
 )
+from zmqim.bus.pacing.pacer import Pacer
 from zmqim.bus.peers.admission import Terms, is_name, routing_id
 from zmqim.bus.peers.claims import has_known_codes, valid_rows, with_valid_suspects
 from zmqim.bus.peers.link_events import (
@@ -96,10 +101,13 @@ FLUSH_RETRY_MS = 2
 """Pause before a process gives ZeroMQ a refused frame again."""
 DESCRIPTION_REPEAT_MS = 500
 """Time after which a process asks again for a newer description of the cluster."""
+PACERS_TICK_MS = 200
+"""Interval at which a process looks at its links to other hosts. An idle process waits for the turn
+of its next heartbeat."""
 
 LAGS_KEPT: Final = 10
 """Number of seconds whose lags decide whether the process is overloaded."""
-_OWN_MESSAGES: Final = frozenset((PushPull, DescriptionQuery, Description))
+_OWN_MESSAGES: Final = frozenset((PushPull, DescriptionQuery, Description, Piece, Mark, Receipt))
 """Messages for the endpoint itself. All others are for the core."""
 _DELAYED_MESSAGES: Final = frozenset((DeliverAck, NoticeAcks))
 """Messages that no client waits for. They travel in the frame of the next other message,
@@ -121,9 +129,16 @@ class TopologyChanged(NamedTuple):
     topology: Topology
 
 
+class LinkChanged(NamedTuple):
+    """A link to another host has a new state."""
+
+    name: NodeName
+    state: LinkState
+
+
 CommandReply = Callable[[str], Mapping[str, object]]
 """Returns the answer to a question of a command. The argument is the text that belongs to it."""
-BusEvent = PeerUp | PeerDown | ViewChanged | TopologyChanged | Received
+BusEvent = PeerUp | PeerDown | LinkChanged | ViewChanged | TopologyChanged | Received
 
 
 class BusCore(Protocol):
@@ -131,6 +146,7 @@ class BusCore(Protocol):
 
     def peer_up(self, now: Milliseconds, peer: Peer) -> None: ...
     def peer_down(self, now: Milliseconds, name: NodeName) -> None: ...
+    def link_changed(self, now: Milliseconds, name: NodeName, state: LinkState) -> None: ...
     def view_changed(self, now: Milliseconds, view: View) -> None: ...
     def topology_changed(self, now: Milliseconds, topology: Topology) -> None: ...
     def receive(self, now: Milliseconds, source: NodeName, message: Message) -> None: ...
@@ -183,11 +199,13 @@ class Endpoint:
         warn: Callable[[str], object] = _tell_nobody,
         keep: Callable[[Topology], object] = _keep_nothing,
         build: str = "",
+        paces_all: bool = False,
     ) -> None:
         """Open the sockets. Raise `PortInUse` if another program uses an address.
 
         `identity` names this process and its life. `warn` writes a sentence to the log. `keep` gets
         each newer description of the cluster. `build` is the build of zmqim that the process runs.
+        With `paces_all` each link counts as a link between hosts.
         """
         places = _places_of(topology)
         home = next(place for place in places if place.name == identity.name)
@@ -201,7 +219,9 @@ class Endpoint:
         self._started = self._now = now
         self._codec = Codec(topology.cluster_id, identity.node_uuid, identity.incarnation)
         self._topic = TOPICS[Role(identity.role)]
-        self._links = Links(identity, home, others, _terms_of(topology, places, ring), now)
+        self._links = Links(
+            identity, home, others, _terms_of(topology, places, ring), now, paces_all
+        )
         self._membership = Membership(
             live_member(identity, home),
             ring.version,
@@ -223,6 +243,13 @@ class Endpoint:
         """The queues that have messages. The queue that has waited longest comes first."""
         self._delayed: dict[NodeName, int] = {}
         """The queues with delayed acknowledgements, and when each is due, earliest first."""
+        self._pacers: dict[NodeName, Pacer] = {}
+        """The pacer of each link to another host."""
+        self._pacers_due = now
+        self._changed: dict[NodeName, Pacer] = {}
+        """The pacers whose new state the core has not got yet."""
+        self._joined: deque[Arrival] = deque()
+        """Frames whose last piece has just arrived."""
         self._dropped: Counter[str] = Counter()
         """Counts of dropped frames by kind, and of refused messages."""
         self._bad_description = ""
@@ -257,21 +284,31 @@ class Endpoint:
         self._now = now
         self._wall_ms = wall_ms
         for arrival in self._sockets.receive():
-            try:
-                self._take(now, arrival)
-            except (FrameError, LinkFault) as fault:
-                self._dropped[fault.kind] += 1
-                if isinstance(fault, StrangerFrame):
-                    self._meet(now, fault, arrival)
-            self._carry(now)
+            self._arrive(now, arrival)
+            while self._joined:
+                self._arrive(now, self._joined.popleft())
         for sentence in self._strangers.news(now):
             self._warn(sentence)
         self._links.tick(now)
         self._carry(now)
         self._run_membership(now, wall_ms)
+        if self._pacers and now >= self._pacers_due:
+            self._tick_pacers(now)
         self.flush(now)
         events, self._events = self._events, []
+        while self._changed:
+            name, pacer = self._changed.popitem()
+            events.append(LinkChanged(name, pacer.state()))
         return events
+
+    def _arrive(self, now: Milliseconds, arrival: Arrival) -> None:
+        try:
+            self._take(now, arrival)
+        except (FrameError, LinkFault) as fault:
+            self._dropped[fault.kind] += 1
+            if isinstance(fault, StrangerFrame):
+                self._meet(now, fault, arrival)
+        self._carry(now)
 
     def adopt(self, now: Milliseconds, topology: Topology) -> None:
         """Take over a newer description of the cluster. An older description changes nothing."""
@@ -411,7 +448,7 @@ class Endpoint:
                 elif isinstance(message, Description):
                     self._described(now, source, message.text)
                 else:
-                    self._events.append(event)
+                    self._give_to_pacer(now, source, message)
             case PeerUp(peer):
                 self._open_outbox(now, peer)
                 self._events.append(event)
@@ -449,16 +486,51 @@ class Endpoint:
         link = self._links.link_to(peer.name)
         if link is not None:  # Otherwise the same frame also ended the link, and PeerDown follows.
             header = self._codec.header(peer.node_uuid, peer.incarnation, link.number)
-            self._outboxes[peer.name] = Outbox(header, link.route)
+            outbox = self._outboxes[peer.name] = Outbox(header, link.route)
+            if link.is_paced:
+                self._pacers[peer.name] = self._changed[peer.name] = Pacer(outbox, header)
             self._membership.table_received(now, [self._links.member_of(peer.name)])
             self._membership.link_up(now, peer.name)
 
     def _drop_outbox(self, name: NodeName) -> None:
         self._waiting.pop(name, None)
         self._delayed.pop(name, None)
+        self._pacers.pop(name, None)
+        self._changed.pop(name, None)
         outbox = self._outboxes.pop(name, None)
         if outbox is not None:
             self._dropped["messages_dropped_with_link"] += outbox.messages
+
+    def _give_to_pacer(self, now: Milliseconds, name: NodeName, message: Message) -> None:
+        pacer = self._pacers.get(name)
+        if pacer is None:
+            self._dropped["out_of_order"] += 1
+            return
+        outbox = self._waiting[name] = self._outboxes[name]
+        if isinstance(message, Receipt):
+            pacer.take_receipt(now, message)
+            self._changed[name] = pacer
+        elif isinstance(message, Mark) and pacer.take_mark(now, message):
+            self._changed[name] = pacer
+        elif isinstance(message, Piece):
+            try:
+                frame = pacer.joiner.take(message)
+            except LinkFault as fault:
+                self._dropped[fault.kind] += 1
+                return
+            if frame is not None and outbox.route:
+                self._joined.append(FromAccepted(outbox.route, frame))
+            elif frame is not None:
+                self._joined.append(FromDialed(name, frame))
+
+    def _tick_pacers(self, now: Milliseconds) -> None:
+        self._pacers_due = Milliseconds(now + PACERS_TICK_MS)
+        for name, pacer in self._pacers.items():
+            if pacer.is_at_rest:
+                continue
+            self._waiting[name] = self._outboxes[name]
+            if pacer.tick(now):
+                self._changed[name] = pacer
 
     def _run_membership(self, now: Milliseconds, wall_ms: WallMilliseconds) -> None:
         tick = self._membership.tick(now, self._load, wall_ms << HLC_COUNTER_BITS)
@@ -501,7 +573,14 @@ class Endpoint:
         Return False if there is no link, or if the queue does not take the message.
         """
         outbox = self._outboxes.get(to)
-        refusal = "sends_without_link" if outbox is None else outbox.put(message)
+        if outbox is None:
+            refusal = "sends_without_link"
+        elif to in self._pacers:
+            refusal = self._pacers[to].put(now, message)
+        elif type(message) is Underway and not self._links.can_pace(to):
+            return True
+        else:
+            refusal = outbox.put(message)
         if outbox is None or refusal:
             self._dropped[refusal] += 1
             return False
@@ -522,25 +601,32 @@ class Endpoint:
             return
         for name, outbox in list(self._waiting.items()):
             self._delayed.pop(name, None)
-            sent = self._empty(name, outbox)
+            sent = self._empty(now, name, outbox)
             if sent is Sent.TAKEN:
                 del self._waiting[name]
             elif sent is Sent.UNREACHABLE:
                 self._links.disconnected(now, name)
         self._carry(now)
 
-    def _empty(self, name: NodeName, outbox: Outbox) -> Sent:
+    def _empty(self, now: Milliseconds, name: NodeName, outbox: Outbox) -> Sent:
         """Give the frames of one queue to ZeroMQ. Return TAKEN if it accepted all of them."""
+        pacer = self._pacers.get(name)
+        while pacer is not None and (frame := pacer.next_frame(now)) is not None:
+            sent = self._transmit(name, outbox.route, frame)
+            if sent is not Sent.TAKEN:
+                return sent
+            pacer.taken()
         while outbox.messages:
-            frame = outbox.next_frame()
-            if outbox.route:
-                sent = self._sockets.send_accepted(outbox.route, frame)
-            else:
-                sent = self._sockets.send_dialed(name, frame)
+            sent = self._transmit(name, outbox.route, outbox.next_frame())
             if sent is not Sent.TAKEN:
                 return sent
             outbox.taken()
         return Sent.TAKEN
+
+    def _transmit(self, name: NodeName, route: bytes, frame: bytearray) -> Sent:
+        if route:
+            return self._sockets.send_accepted(route, frame)
+        return self._sockets.send_dialed(name, frame)
 
     # ---- waiting -----------------------------------------------------------------------------
 
@@ -714,6 +800,8 @@ def feed(core: BusCore, now: Milliseconds, events: Iterable[BusEvent]) -> None:
                 core.peer_up(now, peer)
             case PeerDown(name):
                 core.peer_down(now, name)
+            case LinkChanged(name, state):
+                core.link_changed(now, name, state)
             case ViewChanged(view):
                 core.view_changed(now, view)
             case TopologyChanged(topology):

@@ -16,6 +16,7 @@ The senders and receivers:
     storage ↔ storage  zmqim.bus.replication
     all processes      Hello, Welcome, JoinRefused, WhoAreYou, Ping, Goodbye, PushPull,
                        DescriptionQuery, Description; Heartbeat (PUB)
+    between hosts      Piece, Mark, Receipt, Underway
     command → router   CommandQuery; the answer is CommandAnswer
               storage
 """
@@ -85,7 +86,7 @@ class Hello(Body, frozen=True):
     `key_digests` has a digest for each topology key that decides the ring, so that a
     refusal can name the keys that differ. A follower (a gateway in another language) sends
     an empty `ring_hash`. `version` is the version of the cluster's description that the
-    sender knows; 0 for none.
+    sender knows; 0 for none. `can_pace`: the sender knows Piece, Mark, Receipt and Underway.
     """
 
     name: str
@@ -97,12 +98,14 @@ class Hello(Body, frozen=True):
     ring_hash: bytes
     key_digests: dict[str, str]
     version: int = 0
+    can_pace: bool = False
 
 
 class Welcome(Body, frozen=True):
     """The answer to a Hello: the identity of the process that admits the sender of the Hello.
 
-    `ring_document` is the JSON of zmqim.ring, for followers.
+    `ring_document` is the JSON of zmqim.ring, for followers. `is_paced`: both sides fit their
+    frames to the rate of the link (`zmqim.bus.pacing`).
     """
 
     name: str
@@ -111,6 +114,7 @@ class Welcome(Body, frozen=True):
     incarnation: int
     ring_hash: bytes
     ring_document: bytes
+    is_paced: bool = False
 
 
 class JoinRefused(Body, frozen=True):
@@ -138,6 +142,37 @@ class Ping(Body, frozen=True):
 
 class Goodbye(Body, frozen=True):
     """The sender is shutting down on purpose. The receiver stops routing messages to it at once."""
+
+
+class Piece(Body, frozen=True):
+    """A part of a frame of `size` bytes. The pieces of one lane come in order."""
+
+    lane: int
+    offset: int
+    size: int
+    part: bytes
+
+
+class Mark(Body, frozen=True):
+    """Asks for a Receipt. `is_congested`: the sender's messages take long on this link."""
+
+    position: int
+    is_congested: bool
+
+
+class Receipt(Body, frozen=True):
+    """The Mark with this position has arrived, and so have all frames before the Mark."""
+
+    position: int
+
+
+class Underway(Body, frozen=True):
+    """The answers to these reads wait for a link, so a retry is useless.
+
+    `reads` has items (origin, request). For a gateway the origin is 0.
+    """
+
+    reads: list[tuple[int, int]]
 
 
 class MemberState(IntEnum):

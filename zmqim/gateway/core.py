@@ -24,7 +24,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
-from zmqim.bus.effects import Peer, View
+from zmqim.bus.effects import LinkState, Peer, View
 from zmqim.bus.messages import (
     Announce,
     Answers,
@@ -45,6 +45,7 @@ from zmqim.bus.messages import (
     PushReport,
     Role,
     Submit,
+    Underway,
     UserChanged,
     Withdraw,
 )
@@ -597,6 +598,10 @@ class GatewayCore:
             if session is not None and spell.ended <= now - session.admitted_at <= spell.began:
                 self._sessions.end(session, CloseReason.UNAVAILABLE)
 
+    def link_changed(self, now: Milliseconds, name: NodeName, state: LinkState) -> None:
+        """Take the news of whether the link to a router on another host is congested."""
+        self._routers.is_congested[name] = state.is_congested
+
     def view_changed(self, now: Milliseconds, view: View) -> None:
         """Take the gossip's new view of which processes are alive."""
         if any(gateway_of(name) != gateway_of(self.name) for name in view.gateways):
@@ -638,6 +643,9 @@ class GatewayCore:
                 partitions = frozenset(message.partitions)
                 self._sender.leader_moved(now, source, partitions)
                 self._requests.leader_moved(now, source, partitions)
+            case Underway():
+                for _, request in message.reads:
+                    self._requests.answer_underway(now, request)
             case LoginAck():
                 self._logins.admitted(now, source, message)
             case Kick():

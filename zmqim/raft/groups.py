@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING
 
+from zmqim.bus.effects import LinkState
 from zmqim.bus.frames.batches import appends_of, results_of
 from zmqim.bus.replication import (
     LOG_VERSION,
@@ -41,6 +42,7 @@ from zmqim.raft.config import CONF_UNKNOWN, Step, StepKind, StepRefused
 from zmqim.raft.core import RaftCore
 from zmqim.raft.peers import NEVER, Peer, Peers
 from zmqim.raft.pulses import ToldPulses
+from zmqim.raft.shared_link import SharedLink
 from zmqim.raft.state import Role
 
 if TYPE_CHECKING:
@@ -80,6 +82,8 @@ class MultiRaft:
         self.counters = dict.fromkeys(("fenced", "elections", "step_downs", "clock_jumps"), 0)
         self._random = random
         self.peers = Peers(me)
+        self._links: dict[NodeName, SharedLink] = {}
+        """The links to storages on other hosts."""
         self._election_at: dict[int, int] = {}
         """By group: when this replica starts its next election, unless it hears a leader before."""
         self._lead_since: dict[int, int] = {}
@@ -144,10 +148,19 @@ class MultiRaft:
     def peer_down(self, now: int, name: NodeName) -> None:
         peer = self.peers.make(now, name)
         peer.is_linked = False
+        peer.link = None
+        self._links.pop(name, None)
         peer.changed_at = now
         self._next_round = min(self._next_round, now + LEADER_LOST_MS)
         self.peers.forget_reached()
         self._connection_lost(name)
+
+    def link_changed(self, name: NodeName, state: LinkState) -> None:
+        """Take over the state of the link to a storage on another host."""
+        peer = self.peers.by_name.get(name)
+        if peer is not None and peer.is_linked:
+            link = peer.link = self._links[name] = peer.link or SharedLink()
+            link.room, link.is_congested = state.entry_room, state.is_congested
 
     def view_changed(self, seen: Collection[NodeName]) -> None:
         """Take over the names of the storages that gossip hears and does not suspect."""
@@ -355,6 +368,7 @@ class MultiRaft:
         if self.peers.by_name and now >= self._next_round:
             self._watch_leaders(now)
             self._watch_quorums(now)
+            self._watch_links(now)
             for partition in list(self._lead_since):
                 core = self.cores[partition]
                 if core.lead is None:
@@ -386,10 +400,14 @@ class MultiRaft:
             if core.holds_back:
                 self.touched.add(partition)
             names = self.peers.reached(core)
-            for append in core.take_early(now, names):
+            appends = self._paced_appends(now, core) if self._links else core.take_early(now, names)
+            for append in appends:
                 found.setdefault(names[append.target], []).append(append)
             for name in names.values():
                 self.peers.by_name[name].told.dirty.add(partition)
+        for name, link in self._links.items():
+            for append in link.old_appends(now, self.cores, self.touched):
+                found.setdefault(name, []).append(append)
         return [(name, part) for name, appends in found.items() for part in appends_of(appends)]
 
     def rounds(self, now: int, wall_ms: int) -> list[tuple[NodeName, NodeHeartbeat]]:
@@ -444,6 +462,25 @@ class MultiRaft:
         return echoes
 
     # ---- private ---------------------------------------------------------------------------------
+
+    def _paced_appends(self, now: int, core: RaftCore) -> list[Append]:
+        found: list[Append] = []
+        for replica, name in self.peers.reached(core).items():
+            link = self._links.get(name)
+            if link is None:
+                found += core.take_early(now, (replica,))
+            else:
+                found += link.new_appends(now, core, replica)
+        return found
+
+    def _watch_links(self, now: int) -> None:
+        """Begin a round on the links to other hosts. Repeat nothing on a congested link."""
+        for name, link in self._links.items():
+            link.next_round()
+            for core in self.led() if link.is_congested else []:
+                for replica, other in self.peers.reached(core).items():
+                    if other == name and core.lead is not None:
+                        core.lead.progress[replica].postpone(now)
 
     def _take_asked(self) -> set[str]:
         """Return the storages that can confirm the new reads."""

@@ -33,6 +33,8 @@ def homeward(
         peer = peers.by_name.get(home)
         if home == peers.me or peer is None or now - peer.changed_at < HAND_HOME_MS:
             continue
+        if peer.link is not None and (peer.link.backlog or peer.link.is_congested):
+            continue  # The clients of the group would wait for the full link.
         replica = _heir(now, core, home, peers)
         if replica:
             yield core, replica
@@ -77,5 +79,5 @@ def _heir(now: int, core: RaftCore, name: NodeName, peers: Peers) -> int:
         return 0
     for replica, other in peers.reached(core).items():
         if other == name and core.lead.may_inherit(replica):
-            return replica
+            return 0 if peers.waits_for_link(core, replica) else replica
     return 0

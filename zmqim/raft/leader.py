@@ -3,13 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Collection
+from typing import Final
 
 from zmqim.bus.replication import Append, AppendResult, TimeoutNow
-from zmqim.limits import APPEND_RETRY_MS, FAR_BEHIND_ENTRIES, QUORUM_SILENCE_MS
+from zmqim.limits import (
+    APPEND_RETRY_MS,
+    FAR_BEHIND_ENTRIES,
+    QUORUM_SILENCE_MS,
+    SEND_WINDOW_BYTES_MAX,
+)
 from zmqim.raft.config import GroupConfig, Step, StepKind, StepRefused, stepped
 from zmqim.raft.log import Log
 from zmqim.raft.progress import PROBING, SNAPSHOT, STREAMING, Progress
 from zmqim.raft.state import Identity
+
+_WINDOW_BYTES: Final = SEND_WINDOW_BYTES_MAX
 
 
 class Lead:
@@ -135,20 +143,34 @@ class Lead:
     def appends(self, now: int, commit: int, linked: Collection[int]) -> list[Append]:
         """Return entries for the followers in `linked`, until their windows are full."""
         found = []
-        log = self._log
-        for replica, progress in self.progress.items():
+        for replica in self.progress:
             if replica not in linked:
                 continue
-            while (progress.next <= log.last or progress.sending is PROBING) and (
-                room := progress.room
-            ):
-                if progress.is_damaged or progress.next < log.first:
-                    if progress.sending is STREAMING:
-                        progress.probe(progress.next)  # The log has overtaken the follower.
-                    self.wants_snapshot.add(replica)
-                    break
-                found.append(self._append_for(now, commit, replica, room))
+            while (append := self.next_append(now, commit, replica, _WINDOW_BYTES)) is not None:
+                found.append(append)
         return found
+
+    def owes(self, replica: int) -> bool:
+        """Return True if the follower should get an Append now, or at its slow pace."""
+        progress = self.progress[replica]
+        if progress.sending is PROBING:
+            return not progress.retry_at
+        return progress.sending is STREAMING and progress.next <= self._log.last
+
+    def next_append(self, now: int, commit: int, replica: int, size_max: int) -> Append | None:
+        """Return an Append of about `size_max` bytes at most, or None if the follower gets none."""
+        progress = self.progress[replica]
+        if progress.next > self._log.last and progress.sending is not PROBING:
+            return None
+        room = progress.room
+        if not room:
+            return None
+        if progress.is_damaged or progress.next < self._log.first:
+            if progress.sending is STREAMING:
+                progress.probe(progress.next)  # The log has overtaken the follower.
+            self.wants_snapshot.add(replica)
+            return None
+        return self._append_for(now, commit, replica, min(room, size_max))
 
     @property
     def is_behind(self) -> bool:

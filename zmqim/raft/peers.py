@@ -16,6 +16,7 @@ from zmqim.limits import CLOCK_JUMP_MS, LEADER_LOST_MS, LEADER_SILENCE_MS, QUORU
 from zmqim.raft.config import Place
 from zmqim.raft.core import RaftCore
 from zmqim.raft.pulses import HeldPulses, ToldPulses
+from zmqim.raft.shared_link import SharedLink
 from zmqim.raft.state import GROUP_BYTES
 from zmqim.system.checked_clock import Trust
 
@@ -53,6 +54,8 @@ class Peer:
         """Time at which `clock_ms` arrived. A jump of our wall clock does not change this time."""
         self.told = ToldPulses()
         self.held = HeldPulses()
+        self.link: SharedLink | None = None
+        """The link to this storage, while it is up and leads to another host."""
 
     def leads(self, now: int) -> bool:
         """Return True if the groups that this storage leads need no other leader."""
@@ -166,6 +169,18 @@ class Peers:
         if pulse is None or (pulse.target, pulse.term) != (replica, core.term):
             return 0
         return told.confirmed(core.identity.partition)
+
+    def is_congested(self, name: NodeName) -> bool:
+        """Return True if the messages to or from this storage arrive late."""
+        peer = self.by_name.get(name)
+        return peer is not None and peer.link is not None and peer.link.is_congested
+
+    def waits_for_link(self, core: RaftCore, replica: int) -> bool:
+        """Return True if entries for this replica wait for room on its link. Even a few entries
+        can then take long."""
+        name = self.name_of(core, replica)
+        link = None if name is None else self.by_name[name].link
+        return link is not None and core.identity.partition in link.backlog
 
     def is_live(self, now: int, name: NodeName) -> bool:
         if name == self.me:

@@ -140,6 +140,11 @@ class Progress:
         self._sent.clear()
         self._sent_bytes = 0
 
+    def postpone(self, now: int) -> None:
+        """Give the unanswered messages more time, because their link is congested."""
+        if self.retry_at and self.sending is not SNAPSHOT:
+            self.retry_at = now + APPEND_RETRY_MS
+
     def repeat(self) -> None:
         """Treat the unanswered messages as lost, and probe again."""
         # A probe is repeated at its own place: before the first answer `match` is 0, and the log

@@ -11,7 +11,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING, Final
 
-from zmqim.bus.effects import Peer, Send, View
+from zmqim.bus.effects import LinkState, Peer, Send, View
 from zmqim.bus.messages import (
     Announce,
     Deliver,
@@ -38,6 +38,7 @@ from zmqim.bus.messages import (
     PushReport,
     Role,
     Submit,
+    Underway,
     UserChanged,
     Withdraw,
 )
@@ -147,6 +148,7 @@ class RouterCore:
         self._linked.pop(name, None)
         self._early.forget(name)
         self.routing.peer_down(name)
+        self.fanout.is_congested.pop(name, None)
         peer = self._peers.get(name)
         if peer is not None and peer.role == Role.GATEWAY and was_linked:
             # The gateway may return with its sessions, even if gossip calls it dead meanwhile.
@@ -157,6 +159,10 @@ class RouterCore:
             self.watches.left(now, self.presence.uids_at(name), True)
             self._blind_spells.begin(now, name)
             self._must_count = True
+
+    def link_changed(self, now: Milliseconds, name: NodeName, state: LinkState) -> None:
+        """Note whether the link to another host is congested."""
+        self.fanout.is_congested[name] = state.is_congested
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
         """Apply a new view of gossip."""
@@ -188,6 +194,10 @@ class RouterCore:
                 self._notices(now, source, batch)
         elif isinstance(message, Outcomes):
             self.routing.outcomes(source, message.items)
+        elif isinstance(message, Underway):
+            own = [one for origin, one in message.reads if origin == self.routing.own_origin]
+            self.fanout.own_answers_underway(now, own)
+            self._sends += self.routing.pass_underway(message)
         elif isinstance(message, Leading):
             for partition, term in message.groups:
                 self.routing.learn_leader(partition, source, term)

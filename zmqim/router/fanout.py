@@ -94,6 +94,8 @@ class Fanout:
         self._places = places
         self._plans = plans
         self._members = Members()
+        self.is_congested: dict[NodeName, bool] = {}
+        """By process on another host: True while its link is congested."""
         self._member_reads = MemberReads(ask)
         self._streams: dict[PartitionId, NoticeStream] = {}
         self._links: dict[NodeName, GatewayLink] = {}
@@ -300,6 +302,11 @@ class Fanout:
         """Repeat the partition's query for members, because its leader changed."""
         self._member_reads.leader_moved(now, partition)
 
+    def own_answers_underway(self, now: Milliseconds, requests: list[int]) -> None:
+        """Note that the answers to these queries for members wait for a link."""
+        for request in requests:
+            self._member_reads.postpone(now, request)
+
     def own_outcome(self, now: Milliseconds, outcome: Outcome) -> None:
         """Take the answer to a query for members, and fan out the notices that waited for these
         members."""
@@ -379,8 +386,9 @@ class Fanout:
                 link.retry()
         if self._nudge_at is not None and self._nudge_at <= now:
             self._nudge_at = Milliseconds(now + limits.REQUEST_RETRY_MS) if self._links else None
-            for link in self._links.values():
-                link.nudge()
+            for name, link in self._links.items():
+                if not self.is_congested.get(name):
+                    link.nudge()
 
     def next_wake(self) -> Milliseconds | None:
         """Return the next time at which `wake` has something to do."""

@@ -204,6 +204,12 @@ class MemberReads:
         query = reading.ask(now, self._last_request)
         self._ask(reading.partition, self._last_request, encode(query))
 
+    def postpone(self, now: Milliseconds, request: int) -> None:
+        """Repeat a query later, because its answer is under way."""
+        reading = self._by_request.get(request)
+        if reading is not None:
+            reading.due = Milliseconds(now + REQUEST_RETRY_MS)
+
     def leader_moved(self, now: Milliseconds, partition: PartitionId) -> None:
         """Repeat the partition's query, because its leader changed."""
         reading = self._by_partition.get(partition)

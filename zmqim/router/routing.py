@@ -29,6 +29,7 @@ from zmqim.bus.messages import (
     Propose,
     Role,
     RoutedItem,
+    Underway,
 )
 from zmqim.ids import NodeName, PartitionId
 from zmqim.router.proposals import NO_WAVE, Proposals
@@ -243,6 +244,15 @@ class Routing:
                 self._own_outcomes.append(item)
             else:
                 self._answer(origin, item.request, code, item.result)
+
+    def pass_underway(self, underway: Underway) -> list[Send]:
+        """Return the messages that tell the processes that asked of their slow answers."""
+        reads: dict[NodeName, list[tuple[int, int]]] = {}
+        for origin, request in underway.reads:
+            name = self._names.get(origin)
+            if name is not None:
+                reads.setdefault(name, []).append((0, request))
+        return [Send(name, Underway(some)) for name, some in reads.items()]
 
     def _answer(self, origin: int, request: int, code: int, result: bytes) -> None:
         name = self._names.get(origin)

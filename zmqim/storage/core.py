@@ -22,7 +22,7 @@ from collections.abc import Collection, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING, Final
 
-from zmqim.bus.effects import Peer, Send, View
+from zmqim.bus.effects import LinkState, Peer, Send, View
 from zmqim.bus.messages import (
     Answers,
     Message,
@@ -248,9 +248,17 @@ class StorageCore:
         else:
             self.multi_raft.peer_down(now, name)
             self.round_trips.forget(name)
+            self.snapshot_sender.rooms.pop(name, None)
             if self.registry.has_left(name):
                 self.multi_raft.peers.forget(name)
             self._birth.unlinked(name)
+
+    def link_changed(self, now: int, name: NodeName, state: LinkState) -> None:
+        if name in self.dispatcher.linked:
+            self.dispatcher.is_congested[name] = state.is_congested
+        else:
+            self.multi_raft.link_changed(name, state)
+            self.snapshot_sender.rooms[name] = state.snapshot_room
 
     def clock_changed(self, trust: Trust) -> None:
         """Take new facts about the clock of this storage."""

@@ -21,8 +21,9 @@ from pathlib import Path
 from threading import Thread
 from urllib.parse import urlsplit
 
-from helpers.machine.network_namespace import namespace
 from helpers.repository import ROOT
+
+from tools.chaos.network_namespace import namespace
 
 HOME = "/var/root"
 OUTSIDE = "10.0.0.254"

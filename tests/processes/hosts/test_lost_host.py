@@ -13,12 +13,12 @@ from pathlib import Path
 
 import pytest
 from helpers.machine.certificates import Authority
-from helpers.machine.network_namespace import namespace
 from helpers.real.chatting_people import ChattingPeople
 from helpers.real.running_cluster import RunningCluster, wait_for
 from helpers.repository import ROOT
 
 from tools.chaos.network import Net
+from tools.chaos.network_namespace import namespace
 
 DOCUMENT = ROOT / "docs/operate/hosts.md"
 HOSTS = ("host-1", "host-2", "host-3", "host-4")

@@ -18,11 +18,11 @@ from pathlib import Path
 import pytest
 import yaml
 from helpers.machine.dns_server import DnsServer
-from helpers.machine.network_namespace import namespace
 from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
 
 from tools.chaos.network import CLIENTS_ADDRESS, Net
+from tools.chaos.network_namespace import namespace
 from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.render.pods import cluster_name
 from zmqim.topology import Topology, parse, shipped

@@ -26,13 +26,13 @@ from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.disks.store_damage import flip_byte
 from helpers.machine.certificates import Authority
-from helpers.machine.network_namespace import namespace
 from helpers.real.running_cluster import wait_for
 from helpers.real.webhook_application import SECRET, Application
 
 from tools.chaos.cluster import HOSTS, Cluster
 from tools.chaos.faults.nemeses import fill
 from tools.chaos.network import Net, isolate
+from tools.chaos.network_namespace import namespace
 
 NAMED_SECONDS_MAX = 60
 CALM_SECONDS_MAX = 120

@@ -24,6 +24,9 @@ from zmqim.limits import (
     PEER_QUEUE_MESSAGES_MAX,
 )
 
+QUEUE_FULL: Final = "sends_queue_full"
+TOO_LARGE: Final = "sends_too_large"
+
 _CHECKSUM_BYTES: Final = CHECKSUM.size
 _FRAME_BYTES_MAX: Final = BUS_FRAME_BYTES_MAX
 _FRAME_BYTES: Final = BATCH_BYTES_MAX
@@ -63,21 +66,22 @@ class Outbox:
         self._is_full = False
         """True from the first message without room until the next frame is sent."""
 
-    def put(self, message: Message) -> str:
-        """Queue a message. Return an empty string, or the name of the counter for a refusal."""
+    def put(self, message: Message, size_max: int = _FRAME_BYTES_MAX) -> str:
+        """Queue a message of at most `size_max` bytes. Return an empty string, or the name of the
+        counter for a refusal."""
         if self._is_full or self.messages >= _QUEUE_MESSAGES_MAX:
-            return "sends_queue_full"
+            return QUEUE_FULL
         frame = self._frame
         start = len(frame)
         append(frame, message)
         size = len(frame) - start
-        if len(self._header) + size + _CHECKSUM_BYTES > _FRAME_BYTES_MAX:
+        if size > size_max or len(self._header) + size + _CHECKSUM_BYTES > _FRAME_BYTES_MAX:
             del frame[start:]
-            return "sends_too_large"
+            return TOO_LARGE
         if self.bytes + size > _QUEUE_BYTES_MAX:
             del frame[start:]
             self._is_full = True
-            return "sends_queue_full"
+            return QUEUE_FULL
         if len(frame) + _CHECKSUM_BYTES > _FRAME_BYTES and self._frame_messages:
             moved = frame[start:]
             del frame[start:]

@@ -20,10 +20,12 @@ class Link:
 
     __slots__ = (
         "agrees",
+        "can_pace",
         "complaint",
         "header",
         "heard",
         "hello_due",
+        "is_paced",
         "number",
         "peer",
         "pinged",
@@ -55,6 +57,9 @@ class Link:
         self.refused_since: int | None = None
         self.agrees = True
         """False if the peer is a gateway in another language, which computes no ring."""
+        self.can_pace = False
+        """True if the peer's Hello says that it knows the messages of `zmqim.bus.pacing`."""
+        self.is_paced = False
 
     @property
     def stands(self) -> bool:

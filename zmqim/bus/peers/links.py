@@ -17,6 +17,8 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
 from zmqim.bus.effects import Peer
 from zmqim.bus.frames.envelope import Header
 from zmqim.bus.frames.frame_errors import LinkFault
@@ -121,9 +123,19 @@ class Links:
     """All links of one process."""
 
     def __init__(
-        self, me: Peer, home: Place, places: Iterable[Place], terms: Terms, now: Milliseconds
+        self,
+        me: Peer,
+        home: Place,
+        places: Iterable[Place],
+        terms: Terms,
+        now: Milliseconds,
+        paces_all: bool = False,
     ) -> None:
-        """Create the links. `home` is the place of `me`, and `places` are the other processes."""
+        """Create the links. `home` is the place of `me`, and `places` are the other processes.
+
+        Links between hosts are paced, and with `paces_all` the links within a host too.
+        """
+        self._paces_all = paces_all
         self._me = me
         self._terms = terms
         self._started = now
@@ -172,6 +184,7 @@ class Links:
             terms.ring_hash,
             dict(terms.key_digests),
             terms.version,
+            can_pace=True,
         )
         life = (me.name, me.role, me.node_uuid, me.incarnation)
         return hello, Welcome(*life, terms.ring_hash, terms.ring_document)
@@ -319,6 +332,11 @@ class Links:
         link = self._links.get(name)
         return link if link is not None and link.stands else None
 
+    def can_pace(self, name: NodeName) -> bool:
+        """Return True if the Hello of `name` has said that it knows the messages of pacing."""
+        link = self._links.get(name)
+        return link is not None and link.can_pace
+
     def member_of(self, name: NodeName) -> Member:
         """Return the process at the other end of a link, in the form that gossip uses."""
         link = self._links[name]
@@ -459,6 +477,7 @@ class Links:
             raise LinkFault("wrong_name", link.complaint)
         if (welcome.node_uuid, welcome.incarnation) != header[:2]:
             raise LinkFault("bad_welcome", f"the Welcome of {welcome.name} names another life")
+        link.is_paced = welcome.is_paced
         self._stand(arrival.now, link, State.UP, header)
 
     def _note_refusal(self, arrival: _Arrival) -> None:
@@ -497,10 +516,16 @@ class Links:
         )
         link.route, link.number = route, header.link
         link.agrees = bool(hello.ring_hash)
+        link.can_pace = hello.can_pace
+        link.is_paced = hello.can_pace and (self._paces_all or hello.host != self._home.host)
         self._links[name] = link
         self._names[route] = name
         self._stand(now, link, State.ADMITTED, header)
-        self._events.append(Transmit(name, self._welcome))
+        self._say_welcome(link)
+
+    def _say_welcome(self, link: Link) -> None:
+        welcome = replace(self._welcome, is_paced=link.is_paced)
+        self._events.append(Transmit(link.place.name, welcome))
 
     def _readmit(self, arrival: _Arrival) -> None:
         """Handle a Hello for a name that has a link: a repetition, the next link, or
@@ -519,7 +544,7 @@ class Links:
                 self._stale(arrival)
             if header.link == link.number:
                 link.heard = now
-                self._events.append(Transmit(peer.name, self._welcome))
+                self._say_welcome(link)
                 return
         self._lose(now, link)
         self._admit(arrival)

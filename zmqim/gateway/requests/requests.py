@@ -91,6 +91,7 @@ class PendingRequest:
         "answer",
         "argument",
         "deadline",
+        "is_underway",
         "item",
         "partition",
         "proposed",
@@ -133,6 +134,8 @@ class PendingRequest:
         self.reason = b""
         """STOPPED if the last answer said so."""
         self.renewals = 0
+        self.is_underway = False
+        """True if the answer to the last try is crossing a narrow link."""
 
 
 class Requests:
@@ -214,7 +217,7 @@ class Requests:
 
     def _launch(self, now: int, pending: PendingRequest, router: NodeName | None = None) -> None:
         router = router or self._routers.router_for(pending.partition, pending.tries)
-        pending.router = router
+        pending.router, pending.is_underway = router, False
         if router is None:
             self._retry_later(now, pending, limits.LEADER_RETRY_MS_MAX)
             return
@@ -242,6 +245,9 @@ class Requests:
         pending = self._pending.get(request)
         if pending is None:
             return
+        is_overdue = pending.retry_at <= now < pending.deadline
+        if is_overdue and pending.router and self._routers.is_congested.get(pending.router):
+            self._postpone(now, pending)
         if pending.router is not None and now >= pending.retry_at:
             pending.proposed = True
             pending.tries += 1
@@ -257,6 +263,19 @@ class Requests:
             self._finish(now, pending, UNKNOWN if maybe else UNAVAILABLE, pending.reason)
         elif now >= pending.retry_at:
             self._launch(now, pending)
+
+    def answer_underway(self, now: int, request: int) -> None:
+        """Give a read more time, because its answer is crossing a narrow link."""
+        pending = self._pending.get(request)
+        if pending is not None and pending.router is not None and pending.item.kind == _READ:
+            pending.is_underway = True
+            latest = pending.since + limits.ANSWER_TRAVEL_MS_MAX
+            pending.deadline = max(pending.deadline, min(now + 2 * limits.REQUEST_RETRY_MS, latest))
+            self._postpone(now, pending)
+
+    def _postpone(self, now: int, pending: PendingRequest) -> None:
+        pending.retry_at = now + limits.REQUEST_RETRY_MS
+        self._wheel.add(min(pending.retry_at, pending.deadline), self._due, pending.item.request)
 
     def _finish(self, now: int, pending: PendingRequest, code: int, result: bytes) -> None:
         del self._pending[pending.item.request]
@@ -334,7 +353,7 @@ class Requests:
         """Retry requests to `partitions` at once through the router `name`, which has found their
         new leaders."""
         for pending in [one for one in self._pending.values() if one.partition in partitions]:
-            if pending.router in (None, name):
+            if pending.router in (None, name) and not pending.is_underway:
                 pending.proposed = pending.proposed or pending.router is not None
                 self._launch(now, pending, name)
 

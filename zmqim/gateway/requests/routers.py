@@ -36,6 +36,8 @@ class Routers:
         self._servants = Servants(ring.placement)
         self.linked: dict[NodeName, int] = {}
         """The linked routers, each with the number of gateways that it reaches."""
+        self.is_congested: dict[NodeName, bool] = {}
+        """By router on another host: True while a retry would only wait behind its original."""
         self._seen: tuple[NodeName, ...] = ()
         self._by_partition: dict[int, tuple[NodeName, ...]] = {}
         self._submits: dict[NodeName, tuple[list[Sequence[Item]], list[int]]] = {}
@@ -60,6 +62,7 @@ class Routers:
     def down(self, name: NodeName) -> None:
         """Take the news that the link to a router is down."""
         self.linked.pop(name, None)
+        self.is_congested.pop(name, None)
         self._submits.pop(name, None)
         self._changed()
 

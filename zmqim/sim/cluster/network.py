@@ -5,6 +5,8 @@ arrive over the next wire, as with a DEALER.
 
 `Weather` can also drop, repeat and reorder frames, which TCP never does. The cores must keep their
 promises about data even then.
+
+The network has no rate, except for the processes behind a `NarrowLink`.
 """
 
 from __future__ import annotations
@@ -39,6 +41,7 @@ from zmqim.limits import (
     RECONNECT_MS_MIN,
     TURN_FRAMES_MAX,
 )
+from zmqim.sim.cluster.narrow_link import NarrowLink
 from zmqim.sim.world import MS, World
 
 HELLO_CODE = MESSAGE_CODES[Hello]
@@ -101,6 +104,9 @@ class Network:
         self.heartbeats_wake = True
         """False if a process reads heartbeats only when it wakes up for another reason, as with the
         real sockets. In small clusters they wake it, so that more orders of events are tested."""
+        self.is_paced = False
+        """True if new processes treat all their links as links between hosts."""
+        self._narrow: NarrowLink | None = None
         self._routers: dict[str, SimulatedSockets] = {}
         self._alive: dict[NodeName, SimulatedSockets] = {}
         self._wires: dict[Wire, None] = {}
@@ -161,6 +167,15 @@ class Network:
                 wire.dialer.arrive(FromDialed(wire.name, frame))
 
     # ---- faults ------------------------------------------------------------------------------
+
+    def narrow(
+        self, names: Iterable[NodeName], bytes_per_ms: int, round_trip_ms: int = 0
+    ) -> NarrowLink:
+        """Put these processes behind one link with a rate. Call this before any process starts."""
+        assert not self._alive
+        self.is_paced = True
+        self._narrow = NarrowLink(self.world, names, bytes_per_ms, round_trip_ms)
+        return self._narrow
 
     def cut(self, source: NodeName, target: NodeName) -> None:
         """Block all frames from `source` to `target` until `heal`."""
@@ -271,6 +286,14 @@ class Network:
         return True
 
     def _fly(self, wire: Wire, direction: int, frame: bytes) -> None:
+        source, target = wire.ends(direction)
+        if self._narrow is not None and self._narrow.separates(source.name, target.name):
+            go_on = partial(self._cross_weather, wire, direction, frame)
+            self._narrow.carry(wire, target.name, len(frame), go_on)
+        else:
+            self._cross_weather(wire, direction, frame)
+
+    def _cross_weather(self, wire: Wire, direction: int, frame: bytes) -> None:
         world, weather = self.world, self.weather
         self.frames += 1
         arrival = world.now + self._delay()
@@ -315,7 +338,11 @@ class Network:
                 continue
             lost = world.chance(self.weather.heartbeat_drop)
             if not lost and (sockets.name, target.name) not in self._cuts:
-                world.after(self._delay(), partial(target.arrive, FromPublisher(frame)))
+                arrive = partial(target.arrive, FromPublisher(frame))
+                if self._narrow is not None and self._narrow.separates(sockets.name, target.name):
+                    self._narrow.carry(sockets, target.name, len(frame), arrive)
+                else:
+                    world.after(self._delay(), arrive)
 
     def forget_hearers(self) -> None:
         """Forget who subscribes to whom, because a process has changed that."""

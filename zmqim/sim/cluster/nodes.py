@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Final, Generic, NamedTuple, Protocol, TypeVar
 
-from zmqim.bus.effects import Peer, Send, View
+from zmqim.bus.effects import LinkState, Peer, Send, View
 from zmqim.bus.endpoint import BusCore, BusEvent, Endpoint, feed, perform_send
 from zmqim.bus.messages import Answers, Message, NoticeBatches, Propose, Role, Submit
 from zmqim.bus.peers.link_events import Received
@@ -205,6 +205,7 @@ class Node(Generic[CoreT]):
             self.now(),
             open_wires,
             keep=self._keep,
+            paces_all=self.cluster.network.is_paced,
         )
         if self.clock is not None:
             self.endpoint.hear_time = self.clock.hear
@@ -377,6 +378,7 @@ class IdleCore:
 
     def peer_up(self, now: Milliseconds, peer: Peer) -> None: ...
     def peer_down(self, now: Milliseconds, name: NodeName) -> None: ...
+    def link_changed(self, now: Milliseconds, name: NodeName, state: LinkState) -> None: ...
     def view_changed(self, now: Milliseconds, view: View) -> None: ...
     def topology_changed(self, now: Milliseconds, topology: Topology) -> None: ...
     def receive(self, now: Milliseconds, source: NodeName, message: Message) -> None: ...

@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from typing import assert_never
 
-from zmqim.bus.effects import Peer, Send, View
+from zmqim.bus.effects import LinkState, Peer, Send, View
 from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.messages import Message, Role
 from zmqim.ids import Milliseconds, NodeName, NodeUuid
@@ -37,6 +37,9 @@ class StorageBirth:
     def peer_down(self, now: Milliseconds, name: NodeName) -> None:
         self.peers.pop(name, None)
         self.birth.unlinked(name)
+
+    def link_changed(self, now: Milliseconds, name: NodeName, state: LinkState) -> None:
+        """Do nothing: the storage core gets the next state, after a few kilobytes."""
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
         self.view = view

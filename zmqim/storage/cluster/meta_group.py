@@ -570,6 +570,8 @@ class Registry:
         elif self._must_hand_over(core, change):
             self._multi_raft.hand_away(now, change.partition)
             code, text = ChangeCode.REFUSED, f"{self._me} hands the leadership over first"
+        elif self._is_copy_unfinished(core, change):
+            code, text = ChangeCode.REFUSED, f"entries for {change.name} wait for its link"
         else:
             live = {r for r in core.places if self._multi_raft.peers.is_at(now, core, r)}
             try:
@@ -580,6 +582,12 @@ class Registry:
                 code, text = ChangeCode.REFUSED, str(refusal)
         result = ChangeResult(change.partition, change.conf_id, code, text)
         self._send(now, wall_ms, Send(source, result))
+
+    def _is_copy_unfinished(self, core: RaftCore, change: ChangeGroup) -> bool:
+        """Return True if a learner would replace a voter while its entries wait for its link."""
+        is_move = len(core.config.voters) >= len(self._multi_raft.preference[change.partition])
+        is_waiting = self._multi_raft.peers.waits_for_link(core, change.replica)
+        return change.kind == StepKind.PROMOTE and is_move and is_waiting
 
     def _must_hand_over(self, core: RaftCore, change: ChangeGroup) -> bool:
         """Return True if the change removes the leader itself. With a hand-over before the removal,

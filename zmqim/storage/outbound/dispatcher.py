@@ -36,6 +36,8 @@ class Dispatcher:
         partitions that it changed."""
         self.linked: set[NodeName] = set()
         """Routers with a link to this storage."""
+        self.is_congested: dict[NodeName, bool] = {}
+        """By router on another host: True while its link is congested."""
         self._journal = journal
         self._servants = Servants(placement)
         self._seen = _NO_VIEW
@@ -56,6 +58,7 @@ class Dispatcher:
 
     def router_down(self, name: NodeName) -> None:
         self.linked.discard(name)
+        self.is_congested.pop(name, None)
         self._place()
 
     def note_reach(self, router: NodeName, reach: int) -> None:
@@ -168,6 +171,9 @@ class Dispatcher:
             router = self.router(partition)
             notices = duties.notices
             if router is not None:
+                if self.is_congested.get(router):
+                    notices.postpone(now)
+                    duties.outbox.postpone(now)
                 notices.drop_stale(now, router)
                 if notices.missing_from is not None:
                     replica.read_notices(self._journal)

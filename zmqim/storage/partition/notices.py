@@ -103,6 +103,10 @@ class NoticeQueue:
             self.acknowledged = item.index
             self._progress_at = now
 
+    def postpone(self, now: int) -> None:
+        """Give the sent notices more time, because their link is congested."""
+        self._progress_at = now
+
     def forget_sent(self, router: NodeName) -> None:
         """Send all notices to `router` again, because the router has a new link."""
         if self._router == router:

@@ -63,6 +63,10 @@ class Outbox:
         self._sent_at.pop(number, None)
         self._fill()
 
+    def postpone(self, now: int) -> None:
+        """Give the sent rows more time, because their link is congested."""
+        self._sent_at = dict.fromkeys(self._sent_at, now)
+
     def take(self, now: int) -> list[Item]:
         """Return the rows that are due to be sent or repeated."""
         due = [

@@ -19,6 +19,7 @@ from zmqim.bus.effects import Send
 from zmqim.bus.replication import SegmentPart, SegmentPull
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import NodeName
+from zmqim.limits import ANSWER_TRAVEL_MS_MAX
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.peers import NEVER
 from zmqim.segments.layout import segment_name
@@ -49,7 +50,7 @@ class _Place(NamedTuple):
 
 
 class _Request:
-    __slots__ = ("deadline", "fault", "may_be_elsewhere", "silent")
+    __slots__ = ("deadline", "deadline_max", "fault", "may_be_elsewhere", "silent")
 
     def __init__(
         self, fault: SegmentDamaged, silent: set[NodeName], deadline: int, may_be_elsewhere: bool
@@ -57,6 +58,8 @@ class _Request:
         self.fault = fault
         self.silent = silent
         self.deadline = deadline
+        self.deadline_max = deadline + ANSWER_TRAVEL_MS_MAX
+        """The deadline while the link to a silent storage is congested."""
         self.may_be_elsewhere = may_be_elsewhere
 
 
@@ -135,6 +138,8 @@ class SegmentMender:
     def take(self, now: int) -> list[Send | MendSegment]:
         """Return the messages and the changes of files that are due."""
         for place, request in list(self._requests.items()):
+            if any(self._multi_raft.peers.is_congested(name) for name in request.silent):
+                request.deadline = min(now + ANSWER_MS_MAX, request.deadline_max)
             if now >= request.deadline:
                 self._finish(place, Verdict.ELSEWHERE)
         effects, self._effects = self._effects, []

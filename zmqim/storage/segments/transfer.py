@@ -36,6 +36,11 @@ def is_piece(key: bytes) -> bool:
     return not key or not key[0]
 
 
+def announces_file(key: bytes) -> bool:
+    """Return True if `key` belongs to the piece with the size and the name of a file."""
+    return is_piece(key) and not _KEY.unpack(key)[2]
+
+
 class _Check:
     """The comparison of one segment with its checksums."""
 

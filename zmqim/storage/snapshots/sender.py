@@ -2,7 +2,8 @@
 
 The leader opens a snapshot when the store holds exactly the rows as of the last applied entry. The
 follower pulls the rows chunk by chunk, and each turn sends at most one chunk. While no snapshot of
-this storage replaces a lost copy, the chunks come more slowly.
+this storage replaces a lost copy, the chunks come more slowly. Chunks for another host leave ahead
+of the pulls, as far as the link has room (`zmqim.storage.snapshots.chunks_ahead`).
 
 The leader repeats its offer. The offer names the same snapshot as long as the snapshot is useful,
 so that the follower can continue where it stopped.
@@ -33,6 +34,7 @@ from zmqim.storage.partition.replica import Replica
 from zmqim.storage.partition.replicas import HeldReplicas
 from zmqim.storage.segments.transfer import FileSender, is_piece
 from zmqim.storage.sizes import Sizes
+from zmqim.storage.snapshots.chunks_ahead import ChunksAhead
 from zmqim.storage.snapshots.open_notices import OpenNotices
 from zmqim.store.interface import RowSnapshot, RowStore
 
@@ -42,14 +44,16 @@ if TYPE_CHECKING:
 MOVE_SLOWLY_MS = 600_000
 """Maximum time for which the snapshot of a replica that only moves is slow. When reached: its rows
 count as SNAPSHOT_ROW_BYTES, so that a large snapshot ends before SNAPSHOT_AGE_MS_MAX."""
-
-
+FAR_SNAPSHOT_AGE_MS_MAX = 86_400_000
+"""Maximum time for which a snapshot for another host stays open, whose link may be narrow. When
+reached: its receiver starts again."""
 UNFIT_MS: Final = 60_000
 """Time for which a storage offers no snapshot of a partition after it met a damaged segment."""
 
 
 class _Feed:
     __slots__ = (
+        "ahead",
         "files",
         "keys",
         "name",
@@ -78,6 +82,7 @@ class _Feed:
         self.opened_at = now
         self.pulled_at = now
         self.slow_until = now + MOVE_SLOWLY_MS
+        self.ahead = ChunksAhead()
         self.wanted: bytes | None = None
         """The key after which the follower wants rows, or None if the follower waits
         for no rows."""
@@ -95,6 +100,8 @@ class SnapshotSender:
         now: int,
     ) -> None:
         self.counters = dict.fromkeys(("snapshots_opened", "snapshot_bytes_sent"), 0)
+        self.rooms: dict[NodeName, int] = {}
+        """By storage on another host: the number of bytes that its link can take."""
         self._held_replicas = held_replicas
         self._multi_raft = multi_raft
         self._rows = rows
@@ -122,7 +129,7 @@ class SnapshotSender:
     def next_wake(self) -> int:
         if self._is_news:
             return 0
-        if all(feed.wanted is None for feed in self._feeds.values()):
+        if all(self._next_key(feed) is None for feed in self._feeds.values()):
             return NEVER
         missing = 1 - self._tokens
         return 0 if missing <= 0 else self._filled_at + _ms_for(missing)
@@ -234,10 +241,11 @@ class SnapshotSender:
         group = self._held_replicas.replica(partition)
         if group is None or group.raft.lead is None or group.raft.term != feed.offer.term:
             return True
+        age_ms_max = FAR_SNAPSHOT_AGE_MS_MAX if feed.name in self.rooms else SNAPSHOT_AGE_MS_MAX
         return (
             not group.raft.lead.takes_snapshot(replica)
             or now - feed.pulled_at >= SNAPSHOT_SILENCE_MS
-            or now - feed.opened_at >= SNAPSHOT_AGE_MS_MAX
+            or now - feed.opened_at >= age_ms_max
         )
 
     def _close(self, key: tuple[int, int]) -> None:
@@ -254,14 +262,16 @@ class SnapshotSender:
         if (pull.term, pull.snapshot) != (feed.offer.term, feed.offer.snapshot):
             return
         if core.term == pull.term and core.lead.feed_snapshot(now, pull.source, feed.offer.index):
-            feed.wanted = pull.after
+            is_congested = self._multi_raft.peers.is_congested(source)
+            if not feed.ahead.covers(now, pull.after, is_congested=is_congested):
+                feed.wanted = pull.after
             feed.pulled_at = now
             progress = core.lead.progress[pull.source]
             self._open_notices.note(now, pull.partition, progress, feed.offer.index)
 
     def chunks(self, now: int) -> list[Send]:
         """Return at most one chunk, so that the turn has time for other work."""
-        asked = [key for key, feed in self._feeds.items() if feed.wanted is not None]
+        asked = [key for key, feed in self._feeds.items() if self._next_key(feed) is not None]
         elapsed, self._filled_at = now - self._filled_at, now
         filled = self._tokens + elapsed * SNAPSHOT_BYTES_PER_SECOND // 1_000
         self._tokens = min(filled, SNAPSHOT_BYTES_PER_SECOND // 8)
@@ -271,16 +281,29 @@ class SnapshotSender:
             feed = self._feeds[key]
             if lead is None or not lead.feed_snapshot(now, key[1], feed.offer.index):
                 feed.wanted = None
+                feed.ahead.forget()
         for key in asked if self._tokens > 0 else []:
             feed = self._feeds[key]
-            if feed.wanted is not None:
+            after = self._next_key(feed)
+            if after is not None:
                 # Move this snapshot to the end, so that all followers get chunks in turn.
                 self._feeds[key] = self._feeds.pop(key)
                 try:
-                    return [Send(feed.name, self._chunk(now, feed, feed.wanted))]
+                    chunk = self._chunk(now, feed, after)
                 except SegmentDamaged as fault:
                     self._cannot_feed(now, key, fault)
+                    continue
+                if feed.name in self.rooms:
+                    self.rooms[feed.name] -= sum([len(row[0]) + len(row[1]) for row in chunk.rows])
+                    feed.ahead.sent(now, chunk)
+                return [Send(feed.name, chunk)]
         return []
+
+    def _next_key(self, feed: _Feed) -> bytes | None:
+        """Return the key after which the follower may get a chunk now, or None."""
+        if feed.wanted is None and self.rooms.get(feed.name, 0) > 0:
+            return feed.ahead.next_key
+        return feed.wanted
 
     def _cannot_feed(self, now: int, key: tuple[int, int], fault: SegmentDamaged) -> None:
         """Hand the leadership to another replica, because a segment here is damaged."""

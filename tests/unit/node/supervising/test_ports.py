@@ -9,9 +9,9 @@ from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from helpers.machine.network_namespace import CLONE_NEWNET
 from helpers.machine.ordinary_user import ordinary_user
 
+from tools.chaos.network_namespace import CLONE_NEWNET
 from zmqim.errors import PortInUse
 from zmqim.node.supervising.ports import check_ports
 from zmqim.topology import Process, parse

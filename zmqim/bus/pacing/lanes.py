@@ -1,0 +1,88 @@
+"""Lanes: the queues of a link whose frames travel in pieces, and the joining of these pieces.
+
+The frames of one lane stay in order, and the pieces of different lanes can alternate.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from typing import Final
+
+from zmqim.bus.frames.frame_errors import LinkFault
+from zmqim.bus.messages import Piece
+from zmqim.limits import BUS_FRAME_BYTES_MAX
+
+DIRECT: Final = 0
+"""The lane of all messages that do not wait for the window."""
+ENTRIES: Final = 1
+SNAPSHOTS: Final = 2
+ANSWERS: Final = 3
+LONG_ANSWERS: Final = 4
+LANE_COUNT: Final = 5
+
+
+class Parcel:
+    """A frame in a lane. `answers` is the (origin, request) of the read that the frame answers."""
+
+    __slots__ = ("answers", "frame", "queued_at")
+
+    def __init__(
+        self, frame: bytearray, queued_at: int, answers: tuple[int, int] | None = None
+    ) -> None:
+        self.frame = frame
+        self.queued_at = queued_at
+        self.answers = answers
+
+
+class Lane:
+    """The sender's end of one lane."""
+
+    def __init__(self, number: int) -> None:
+        self.parcels: deque[Parcel] = deque()
+        self.size = 0
+        """Number of bytes that are not sent yet."""
+        self._number = number
+        self._offset = 0
+
+    def add(self, parcel: Parcel) -> None:
+        self.parcels.append(parcel)
+        self.size += len(parcel.frame)
+
+    def cut(self, size_max: int) -> Piece:
+        """Remove and return the next piece. The lane must not be empty."""
+        frame, offset = self.parcels[0].frame, self._offset
+        part = bytes(memoryview(frame)[offset : offset + size_max])
+        self._offset += len(part)
+        self.size -= len(part)
+        if self._offset == len(frame):
+            self.drop_first()
+        return Piece(self._number, offset, len(frame), part)
+
+    def drop_first(self) -> None:
+        """Remove the oldest frame. The receiver drops its pieces when the next frame begins."""
+        self.size -= len(self.parcels.popleft().frame) - self._offset
+        self._offset = 0
+
+
+class Joiner:
+    """The receiver's end of all lanes of one link."""
+
+    def __init__(self) -> None:
+        self._begun: dict[int, bytearray] = {}
+
+    def take(self, piece: Piece) -> bytearray | None:
+        """Return the frame that this piece completes, or None.
+
+        Raise `LinkFault` and drop the frame if the piece does not continue the frame.
+        """
+        frame = self._begun.pop(piece.lane, None)
+        if frame is None or not piece.offset:
+            frame = bytearray()
+        fits = piece.offset + len(piece.part) <= piece.size <= BUS_FRAME_BYTES_MAX
+        if not (fits and piece.offset == len(frame) and 0 <= piece.lane < LANE_COUNT):
+            raise LinkFault("bad_piece", f"offset {piece.offset} does not fit lane {piece.lane}")
+        frame += piece.part
+        if len(frame) == piece.size:
+            return frame
+        self._begun[piece.lane] = frame
+        return None

@@ -1,0 +1,239 @@
+"""Fits the frames of one link between hosts to the rate of the link (docs/internals/links.md).
+
+- A large frame travels in pieces, so the link is never silent.
+- A *transfer* (entries, a chunk of a snapshot, a part of a segment, a large answer) waits in a lane
+  if it does not fit the window. The lanes take turns, and all other messages pass them.
+- The core learns how much it may add to the lanes, and whether a retry would be useless.
+
+This module does no input or output.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Sequence
+from typing import Final
+
+from zmqim.bus.effects import LinkState
+from zmqim.bus.frames.codes import MESSAGE_CODES
+from zmqim.bus.frames.envelope import TYPE_OFFSET, append, seal
+from zmqim.bus.frames.outbox import QUEUE_FULL, TOO_LARGE, Outbox
+from zmqim.bus.messages import Answers, Mark, Message, Outcomes, Receipt, Underway, Welcome
+from zmqim.bus.pacing.lanes import (
+    ANSWERS,
+    DIRECT,
+    ENTRIES,
+    LANE_COUNT,
+    LONG_ANSWERS,
+    SNAPSHOTS,
+    Joiner,
+    Lane,
+    Parcel,
+)
+from zmqim.bus.pacing.window import Window
+from zmqim.bus.replication import Appends, SegmentPart, SnapshotChunk
+from zmqim.limits import (
+    ANSWER_TRAVEL_MS_MAX,
+    BUS_FRAME_BYTES_MAX,
+    KB,
+    LINK_PING_MS,
+    MB,
+    REQUEST_RETRY_MS,
+)
+
+LANE_BYTES_MAX: Final = 32 * MB
+"""Maximum size of the transfers in one lane of a link between hosts. When reached: the message goes
+back to the core of the process."""
+DIRECT_ANSWER_BYTES_MAX: Final = 4 * KB
+"""Maximum size of an answer that never waits for the window of a link. When reached: the answer is
+a transfer."""
+SHORT_ANSWER_BYTES_MAX: Final = 256 * KB
+"""Maximum size of an answer in the lane of ordinary pages. When reached: the answer takes another
+lane, so that these pages pass it."""
+CONGESTED_MS: Final = REQUEST_RETRY_MS // 2
+"""Time that bytes must take for their link to count as congested."""
+
+_LANES: Final[dict[type[Message], int]] = {
+    Appends: ENTRIES,
+    SnapshotChunk: SNAPSHOTS,
+    SegmentPart: ANSWERS,
+    Outcomes: ANSWERS,
+    Answers: ANSWERS,
+}
+_WELCOME_CODE: Final = MESSAGE_CODES[Welcome]
+
+
+class Pacer:
+    """Stands between the send queue of a link and its socket."""
+
+    def __init__(self, outbox: Outbox, header: bytes) -> None:
+        self.joiner = Joiner()
+        self.window = Window()
+        self._outbox = outbox
+        self._header = header
+        self._lanes = [Lane(number) for number in range(LANE_COUNT)]
+        self._turns = deque(self._lanes[DIRECT + 1 :])
+        """The lanes of transfers. The first one sends next."""
+        self._last_piece = 0
+        """Position of the last piece of a transfer."""
+        self._frame: bytearray | None = None
+        """The frame that ZeroMQ has not accepted yet."""
+        self._receipt = 0
+        """Position of the peer's last Mark, until its Receipt is sent."""
+        self._must_mark = False
+        self._slow_until = 0
+        """Time until which the direction to the peer counts as congested."""
+        self._congested_until = 0
+        """The same for either direction, or 0 once the time has passed."""
+
+    # ---- messages of the core --------------------------------------------------------------------
+
+    def put(self, now: int, message: Message) -> str:
+        """Queue a message. Return an empty string, or the name of the counter for a refusal."""
+        outbox, lanes = self._outbox, self._lanes
+        number = _LANES.get(type(message), DIRECT)
+        if number == DIRECT:
+            return outbox.put(message)
+        if not lanes[number].size:
+            refusal = outbox.put(message, self.window.room - outbox.bytes)
+            if refusal != TOO_LARGE:
+                return refusal
+        large: list[tuple[int, int, int, Message]]
+        bound = DIRECT_ANSWER_BYTES_MAX
+        if isinstance(message, Outcomes):
+            outcomes = [one for one in message.items if len(one.result) <= bound]
+            large = [
+                (one.origin, one.request, len(one.result), Outcomes([one]))
+                for one in message.items
+                if len(one.result) > bound
+            ]
+            return self._put_answers(now, Outcomes(outcomes) if outcomes else None, large)
+        if isinstance(message, Answers):
+            answers = [item for item in message.items if len(item.result) <= bound]
+            large = [
+                (0, item.request, len(item.result), Answers([item]))
+                for item in message.items
+                if len(item.result) > bound
+            ]
+            return self._put_answers(now, Answers(answers) if answers else None, large)
+        return self._add(number, Parcel(self._framed([message]), now))
+
+    def _put_answers(
+        self, now: int, small: Message | None, large: list[tuple[int, int, int, Message]]
+    ) -> str:
+        """Queue the parts of a batch of answers. `large` has (origin, request, size, message)."""
+        refusal = "" if small is None else self._outbox.put(small)
+        for origin, request, size, message in large:
+            number = ANSWERS if size <= SHORT_ANSWER_BYTES_MAX else LONG_ANSWERS
+            parcel = Parcel(self._framed([message]), now, (origin, request))
+            refusal = self._add(number, parcel) or refusal
+        if large and not refusal:
+            self._outbox.put(Underway([(one[0], one[1]) for one in large]))
+        return refusal
+
+    def _add(self, number: int, parcel: Parcel) -> str:
+        lane = self._lanes[number]
+        if len(parcel.frame) > BUS_FRAME_BYTES_MAX:
+            return TOO_LARGE
+        if lane.size + len(parcel.frame) > LANE_BYTES_MAX:
+            return QUEUE_FULL
+        lane.add(parcel)
+        return ""
+
+    def state(self) -> LinkState:
+        """Return the state for the core. A lane gets a little more than the window takes, so that
+        the link does not wait for the core's next turn."""
+        room, lanes = self.window.room + self.window.size // 2, self._lanes
+        return LinkState(
+            room - lanes[ENTRIES].size, room - lanes[SNAPSHOTS].size, self._congested_until > 0
+        )
+
+    # ---- messages of the peer, and time ----------------------------------------------------------
+
+    def take_mark(self, now: int, mark: Mark) -> bool:
+        """Plan the Receipt for a Mark. Return True if the state has changed."""
+        self._receipt = max(self._receipt, mark.position)
+        is_news = mark.is_congested and not self._congested_until
+        if mark.is_congested:
+            self._congested_until = now + REQUEST_RETRY_MS
+        return is_news
+
+    def take_receipt(self, now: int, receipt: Receipt) -> None:
+        # Only progress shows congestion. So a dead peer delays no retry for long.
+        if self.window.confirm(now, receipt.position) >= CONGESTED_MS:
+            self._slow_until = self._congested_until = now + REQUEST_RETRY_MS
+
+    @property
+    def is_at_rest(self) -> bool:
+        """True if `tick` has nothing to do."""
+        return self.window.is_at_rest and not self._congested_until
+
+    def tick(self, now: int) -> bool:
+        """Do what is due. Return True if the state has changed."""
+        self._must_mark = self.window.waited_ms(now) >= LINK_PING_MS  # A frame may be lost.
+        reads: list[tuple[int, int]] = []
+        for lane in self._lanes[ANSWERS:]:
+            while lane.parcels and now - lane.parcels[0].queued_at >= ANSWER_TRAVEL_MS_MAX:
+                lane.drop_first()
+            reads += [one.answers for one in lane.parcels if one.answers is not None]
+        if reads:
+            self._outbox.put(Underway(reads))
+        is_free = 0 < self._congested_until <= now
+        if is_free:
+            self._congested_until = 0
+        return self.window.rest(now) or is_free
+
+    # ---- frames ----------------------------------------------------------------------------------
+
+    def next_frame(self, now: int) -> bytearray | None:
+        """Return the next frame that may leave, or None. Call `taken` if ZeroMQ accepts it."""
+        if self._frame is None:
+            self._frame = self._choose(now)
+        return self._frame
+
+    def taken(self) -> None:
+        self._frame = None
+
+    def _choose(self, now: int) -> bytearray | None:
+        window, outbox, direct = self.window, self._outbox, self._lanes[DIRECT]
+        if self._receipt:
+            position, self._receipt = self._receipt, 0
+            return self._framed([Receipt(position)])
+        if self._must_mark or window.sent - window.marked >= window.piece_size:
+            return self._framed([self._mark(now, now)])
+        if outbox.messages and not direct.size:
+            frame = outbox.next_frame()
+            outbox.taken()
+            # The peer takes pieces only after its Welcome.
+            if len(frame) <= window.piece_size or frame[TYPE_OFFSET] == _WELCOME_CODE:
+                window.sent += len(frame)
+                return frame
+            direct.add(Parcel(frame, now))
+        if direct.size:
+            return self._piece_of(now, direct)
+        # Transfers go on slowly even if direct messages keep the window full.
+        if window.room or window.confirmed >= self._last_piece:
+            for place, lane in enumerate(self._turns):
+                if lane.size:
+                    self._turns.rotate(-place - 1)
+                    frame = self._piece_of(now, lane)
+                    self._last_piece = window.sent
+                    return frame
+        return None
+
+    def _piece_of(self, now: int, lane: Lane) -> bytearray:
+        queued_at = lane.parcels[0].queued_at
+        piece = lane.cut(self.window.piece_size)
+        self.window.sent += len(piece.part)
+        return self._framed([self._mark(now, queued_at), piece])
+
+    def _mark(self, now: int, queued_at: int) -> Mark:
+        self._must_mark = False
+        return Mark(self.window.mark(now, queued_at), now < self._slow_until)
+
+    def _framed(self, messages: Sequence[Message]) -> bytearray:
+        frame = bytearray(self._header)
+        for message in messages:
+            append(frame, message)
+        seal(frame)
+        return frame
