@@ -21,6 +21,8 @@ from zmqim.storage.sizes import Sizes
 KEEP_MS = 18_000
 """Time after which messages end in some runs. A gateway retries a message for 15 s. If messages
 ended earlier, a retry could store a message a second time."""
+RUSH_US = 5 * SECOND
+"""Time for which the users with many calls act. Their calls are most of the cost of a run."""
 ZONES = (
     "aaabbbccc+ad",
     "aaabbbccc+ad",
@@ -81,10 +83,13 @@ def mix(seed: int, features: Collection[str] | None = None) -> Plan:
     faults = [fault for fault in plan.faults if fault != "clock"]  # Wrong clocks are features.
     random.shuffle(faults)
     plan = replace(small(plan), faults=tuple(faults), skew_ms=0, features=tuple(chosen))
+    pause_ms = random.choice(((200, 700), (500, 1_500)))
+    plan = replace(plan, safety_us=random.randint(5, 8) * SECOND, fault_pause_ms=pause_ms)
     for name, feature in FEATURES.items():
         if name in chosen:
             plan = feature.change(plan, Random(f"{seed} {name}"))
-    return plan
+    begin = random.randint(0, plan.safety_us - RUSH_US)
+    return replace(plan, rush_us=(begin, begin + RUSH_US))
 
 
 def small(plan: Plan) -> Plan:
@@ -190,12 +195,12 @@ def _refusals(plan: Plan, random: Random) -> Plan:
 
 def _deletes(plan: Plan, random: Random) -> Plan:
     sizes = plan.sizes._replace(erase_wait_ms=random.choice((200, 2_000)))
-    return replace(plan, deletes=True, readers=True, sizes=sizes)
+    return replace(plan, deletes=True, readers=random.random() < 0.6, sizes=sizes)
 
 
 def _retention(plan: Plan, _: Random) -> Plan:
     sizes = plan.sizes._replace(keep_ms=((0, KEEP_MS),), day_ms=1_000)
-    return replace(plan, sizes=sizes, safety_us=max(plan.safety_us, (KEEP_MS + 10_000) * MS))
+    return replace(plan, sizes=sizes, safety_us=max(plan.safety_us, (KEEP_MS + 8_000) * MS))
 
 
 def _seals(plan: Plan, random: Random) -> Plan:
@@ -215,6 +220,7 @@ def _long_lists(plan: Plan, _: Random) -> Plan:
 FEATURES: Final = {
     "large": Feature(0.0, _large),
     "busy": Feature(0.08, _busy),
+    "long_faults": Feature(0.1, _setting(safety_us=20 * SECOND, fault_pause_ms=(800, 4_000))),
     "long_split": Feature(0.03, _long_split),
     "replacing": Feature(0.02, _replacing),
     "zones": Feature(0.07, _zones),
@@ -230,8 +236,9 @@ FEATURES: Final = {
     "clock_jumps": Feature(0.12, _striking("clock", alone=0.3)),
     "clock_leaps": Feature(0.08, _striking("clock_leap", "clock_leap", "kill_everyone")),
     "deletes": Feature(0.35, _deletes),
-    "deleted_streams": Feature(0.35, _setting(deletes_streams=True), "deletes"),
-    "retention": Feature(0.3, _retention, "deletes"),
+    "deleted_streams": Feature(0.35, _setting(deletes_streams=True, readers=True), "deletes"),
+    "retention": Feature(0.2, _retention, "deletes"),
+    "erased_strangers": Feature(0.35, _setting(erases_strangers=True), "deletes"),
     "purges": Feature(0.3, _setting(purges=True), "deletes"),
     "seals": Feature(0.5, _seals, "deletes"),
     "erasure_status": Feature(0.4, _setting(asks_erasure=True), "seals"),
@@ -261,7 +268,8 @@ APART: Final = (
     ("retention", _WRONG_CLOCKS, "the checks calculate the age of a message from the right time"),
     ("files", _WRONG_CLOCKS, "the check calculates the end of a file from the right time"),
     ("notifications", ("clock_jumps", "clock_leaps"), "a message that looks old is not notified"),
-    ("retention", ("notifications", "purges"), "these users expect their messages to stay"),
+    ("retention", ("notifications", "purges", "erased_strangers"), "their messages must stay"),
+    ("friends_only", ("notifications", "erased_strangers"), "their users write to strangers"),
     ("clock_leaps", ("clock_jumps",), "a jump stands for a leap that a process believes"),
     ("elections", ("moves", "replacing"), "the check knows only the first place of each replica"),
     ("long_split", ("replacing", "zones"), "each needs its own number of storages"),

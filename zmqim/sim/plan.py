@@ -87,6 +87,8 @@ class Plan:
     plans also keep messages for a short time only."""
     deletes_streams: bool = False
     """True if a plan with `deletes` and `readers` also has streams, whose messages are deleted."""
+    erases_strangers: bool = False
+    """True if a plan with `deletes` also erases a pest, and a user whose uid gets a new owner."""
     purges: bool = False
     """True if a plan with `deletes` also has erasure jobs, whose runs break off."""
     seals: bool = False
@@ -143,6 +145,8 @@ class Plan:
     """Number of groups whose members send read marks as EVENTs."""
     editors: int = 0
     """Number of groups whose messages change while devices are away."""
+    rush_us: tuple[int, int] | None = None
+    """The part of `safety_us` in which the users with many calls act, or None for all of it."""
     features: tuple[str, ...] = ()
     """The features from which the plan was mixed, for its report."""
 

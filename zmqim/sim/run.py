@@ -8,7 +8,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from functools import partial
 from traceback import format_exc
@@ -244,7 +244,6 @@ class Simulation:
         self.webhook: Webhook | None = None
         self.phones: Phones | None = None
         self.list_keeper: ListKeeper | None = None
-        self.actors: list[Actor] = []
         self.callers: list[Editor | Markers | Subscriber | ListReceiver] = []
         """The actors that only need their answers at the end."""
         self.backups: BackupOperator | None = None
@@ -518,8 +517,8 @@ class Simulation:
                 )
             )
 
-    def _make_actors(self) -> list[Actor]:
-        """Make the actors that need no setup, and return all actors in the order of their start."""
+    def _make_rush(self) -> list[Actor]:
+        """Return the actors with many calls. They would make a long run slow."""
         plan, stage = self.plan, (self.world, self.history, self.gateways)
         rivals = list(self.rival_backends)
         for kind in [RivalAdmins] * plan.rival_admins + [RivalJoiners] * plan.rival_joiners:
@@ -533,22 +532,26 @@ class Simulation:
             self.uploaders = Uploaders(*stage, plan.partitions, plan.uploaders)
         if plan.reporters:
             self.reporters = Reporters(*stage, plan.partitions)
-        if plan.phones:
-            self.phones = Phones(*stage, plan.phones)
-        actors: list[Actor | None] = [*self.clients[plan.listeners :], self.backend, *rivals]
-        actors += [self.deleter, self.sealing, self.list_keeper, self.backups, *self.callers]
-        actors += [self.onlookers, self.uploaders, self.reporters, self.phones]
-        actors += self.phone_changers
-        actors += self.audience.actors if self.audience else []
-        return [actor for actor in actors if actor is not None]
+        others: list[Actor | None] = [self.list_keeper, self.uploaders, self.reporters]
+        return [*rivals, *self.callers, *filter(None, others)]
+
+    def _let_act(self, actors: Iterable[Actor | None], begin_us: int, end_us: int) -> None:
+        for actor in filter(None, actors):
+            self.world.after(begin_us, actor.live)
+            self.world.after(end_us, partial(setattr, actor, "is_quiet", True))
 
     def _do_harm(self) -> None:
         self.network.weather = self.plan.weather
         for client in self.clients:
             client.connect()
-        self.actors = self._make_actors()
-        for actor in self.actors:
-            actor.live()
+        if self.plan.phones:
+            self.phones = Phones(self.world, self.history, self.gateways, self.plan.phones)
+        actors: list[Actor | None] = [*self.clients[self.plan.listeners :], self.backend]
+        actors += [self.deleter, self.sealing, self.backups, self.onlookers, self.phones]
+        actors += self.phone_changers
+        actors += self.audience.actors if self.audience else []
+        self._let_act(actors, 0, self.plan.safety_us)
+        self._let_act(self._make_rush(), *self.plan.rush_us or (0, self.plan.safety_us))
         if self.webhook is not None:
             self.webhook.live()
             if self.plan.removes_webhook:
@@ -573,8 +576,6 @@ class Simulation:
         self.network.weather = CALM
         self.nemesis.stop()
         self.operator.stop()
-        for actor in self.actors:
-            actor.is_quiet = True
         if self.absences is not None:
             self.absences.is_quiet = True
         self.world.run_until(self.world.now + BOOTED_US)

@@ -22,10 +22,11 @@ from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.mix import small
 from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes
 
-_ALSO = {"I-15", "I-50", "I-51"}
+_ALSO = {"I-15"}
 """The checks that notice erased messages which look alive."""
 
 
@@ -133,4 +134,5 @@ class KeepsDeadConversations(StorageCore):
 @pytest.mark.plain_source
 @pytest.mark.parametrize("storage", [CountsErasedMessages, KeepsDeadConversations])
 def test_the_traces_of_an_erased_stranger_are_noticed(storage) -> None:
-    assert first_catch("I-51 ", _calm_plan(0), Cores(storage=storage))
+    plan = replace(_calm_plan(0), erases_strangers=True, safety_us=3 * SECOND)
+    assert first_catch("I-51 ", plan, Cores(storage=storage))

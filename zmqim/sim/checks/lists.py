@@ -16,17 +16,18 @@ def lists_are_in_force(history: History) -> Iterator[str]:
     for owner in history.list_owners:
         for send in owner.sends:
             if send.answered:
-                yield from _wrong_outcome(owner, send)
+                yield from _wrong_outcome(history, owner, send)
         yield from _wrong_rows(owner)
 
 
-def _wrong_outcome(owner: ListOwner, send: RuledSend) -> Iterator[str]:
+def _wrong_outcome(history: History, owner: ListOwner, send: RuledSend) -> Iterator[str]:
     reasons = _reasons(owner, send, send.answered)
     if send.reason not in reasons:
         yield f"{send} to {owner.name}: the rules give the reasons {sorted(reasons)}"
     is_stored = send.client_msg_no in owner.stored
     if send.reason == Reason.SUCCESS:
-        if not is_stored:
+        may_be_too_old = 0 < history.keep_us <= history.ended - send.began
+        if not is_stored and not may_be_too_old:
             yield f"{send} to {owner.name} was accepted, and is not stored"
     elif is_stored:
         # Another copy may arrive late, when the rules accept the message

@@ -52,7 +52,7 @@ class Deleter:
         self._channels = list(channels)
         self._random = world.fork()
         self._partitions = plan.partitions
-        self._purges = plan.purges
+        self._plan = plan
         backend.add_members(GROUP, HOME[1], [ERASED, WATCHER])
 
     @property
@@ -63,11 +63,10 @@ class Deleter:
     def live(self) -> None:
         """Delete something from time to time, until `is_quiet` is set."""
         self._calls.run(self._live())
-        if self._purges:
+        if self._plan.purges:
             purger = Purger(self._world, self._history, self._partitions)
             self._calls.run(purger.live(lambda: self.is_quiet))
-        # Retention would remove the messages that the reuser expects.
-        if not self._history.keep_us:
+        if self._plan.erases_strangers:
             reuser = UidReuser(self._history, self._calls, self._world.fork(), self._partitions)
             self._calls.run(reuser.live(lambda: self.is_quiet))
             pest = Pest(self._history, self._world.fork(), self._partitions)
