@@ -132,6 +132,52 @@ def test_the_periodic_check_clears_what_a_removed_member_sees(cluster, monkeypat
     assert rows(cluster, ann, 5_000) == rows(cluster, eve) == [TEAM | {"uids": []}]
 
 
+def hold_next_right(cluster, device, monkeypatch):
+    """Keep the next answer about a right from the gateway. Return its callback and the answer."""
+    reads, held = device.gateway.core.subscriptions.reads, []
+    access = reads.access
+
+    def slow_access(now, uid, channel, answer):
+        access(now, uid, channel, lambda _, right: held.append((answer, right)))
+
+    with monkeypatch.context() as patch:
+        patch.setattr(reads, "access", slow_access)
+        cluster.until(lambda: held)
+    return held[0]
+
+
+@pytest.mark.plain_source
+@pytest.mark.promise("P12")
+@pytest.mark.parametrize("is_first", [True, False])
+@pytest.mark.parametrize("channel", [TEAM, BEN], ids=["group", "person"])
+def test_a_slow_check_shows_no_login_after_the_end_of_the_right(
+    cluster, monkeypatch, channel, is_first
+):
+    monkeypatch.setattr(subscriptions, "RECHECK_MS", 3_000)
+    write(cluster, "ben", "ann")
+    ann = watcher(cluster, "ann", channel)
+    if not is_first:
+        events(cluster, ann)
+    answer, right = hold_next_right(cluster, ann, monkeypatch)
+    cluster.done("/channel/subscriber_remove", **TEAM, subscribers=["ann"])
+    cluster.done("/user/block", uid="ben", uids=["ann"])
+    come(cluster, "ben")
+    cluster.wait(1_000)
+    answer(ann.gateway.now(), right)
+    assert rows(cluster, ann) == [channel | {"uids": []}]
+
+
+@pytest.mark.plain_source
+def test_a_row_comes_later_if_the_second_read_of_its_right_fails(cluster, monkeypatch):
+    come(cluster, "ben")
+    ann = watcher(cluster, "ann", TEAM)
+    answer, right = hold_next_right(cluster, ann, monkeypatch)
+    answer(ann.gateway.now(), right)
+    answer, _ = hold_next_right(cluster, ann, monkeypatch)
+    answer(ann.gateway.now(), None)
+    assert rows(cluster, ann) == [TEAM | {"uids": ["ben"]}]
+
+
 def test_a_former_member_does_not_come_and_a_new_member_does(cluster):
     ann = watcher(cluster, "ann", TEAM)
     come(cluster, "dan")

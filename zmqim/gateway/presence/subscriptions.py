@@ -1,8 +1,9 @@
 """Takes the subscriptions of sessions, and pushes who is online in their channels.
 
 A change makes a view *stale*. Before the session gets the view's row, a *check* reads the user's
-rights, and in a group also the version of the members. So nobody sees a change after a block or a
-removal. Without changes, a subscription needs only one check every few minutes.
+rights, and in a group also the version of the members. If the row may be newer than these rights,
+the check reads them again. So nobody sees a change after a block or a removal. Without changes, a
+subscription needs only one check every few minutes.
 
 The user's budget pays for checks and rows, and the checks of a heavy user wait.
 """
@@ -190,9 +191,22 @@ class Subscriptions:
         if subscription.stale or subscription.rows:
             self._plan_round(now, subscription)
 
+    def _offer_row(self, now: int, view: View, row: Row | None) -> None:
+        """End the check, unless the row may show a change that came after the read of rights."""
+        may_be_newer = view.is_new or view in view.subscription.stale
+        view.is_new = False
+        if row is None or not may_be_newer or view.shows_nothing:
+            self._end_check(now, view, row)
+            return
+        view.held_row = row
+        uid = view.subscription.session.uid
+        self._budgets.charge(now, uid, _CHECK_WORK)
+        self.reads.access(now, uid, view.channel, partial(self._access_read, view))
+
     def _end_check(self, now: int, view: View, row: Row | None) -> None:
         subscription = view.subscription
         view.is_checking = False
+        view.held_row = None
         subscription.checking -= 1
         if row is not None:
             subscription.rows[view] = row
@@ -202,6 +216,8 @@ class Subscriptions:
             self._plan_round(now, subscription)
 
     def _retry_check(self, now: int, view: View) -> None:
+        if view.held_row is not None:
+            view.forget_rows()
         self._end_check(now, view, None)
         self._mark_stale(now, view)
 
@@ -253,6 +269,9 @@ class Subscriptions:
             self._hidden.setdefault(view.channel, {})[view] = None
             self._end_check(now, view, view.peer_row(False, 0))
             return
+        if view.held_row is not None:
+            self._end_check(now, view, view.held_row)
+            return
         if not view.is_allowed:
             self._attach(now, view)
         if view.group is None:
@@ -267,7 +286,7 @@ class Subscriptions:
         if view.awaits_peer:
             return
         if person.is_online or not self.shows_last_seen:
-            self._end_check(now, view, view.peer_row(person.is_online, 0))
+            self._offer_row(now, view, view.peer_row(person.is_online, 0))
         else:
             self._budgets.charge(now, view.subscription.session.uid, _CHECK_WORK)
             self.reads.last_seen(now, view.peer, partial(self._last_seen_read, view))
@@ -283,13 +302,14 @@ class Subscriptions:
             seconds = stored.seconds
             if person.left_at is not None:
                 seconds = max(seconds, (person.left_at + self.wall_offset_ms) // 1_000)
-        self._end_check(now, view, view.peer_row(person.is_online, seconds))
+        self._offer_row(now, view, view.peer_row(person.is_online, seconds))
 
     # ---- watchers ----------------------------------------------------------------------------
 
     def _attach(self, now: int, view: View) -> None:
         self._detach(view)
         view.is_allowed = True
+        view.is_new = True
         if view.peer:
             self._watch(now, view.peer, view)
             return
@@ -428,7 +448,7 @@ class Subscriptions:
     def _end_group_checks(self, now: int, group: Group) -> None:
         if not group.unknown:
             for view in self._end_read(now, group):
-                self._end_check(now, view, view.group_row(group))
+                self._offer_row(now, view, view.group_row(group))
 
     def _end_read(self, now: int, group: Group) -> list[View]:
         """Return the views that have waited for the read, and plan the next read."""

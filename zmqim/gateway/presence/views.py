@@ -41,8 +41,10 @@ class View:
         "changes",
         "channel",
         "group",
+        "held_row",
         "is_allowed",
         "is_checking",
+        "is_new",
         "is_over",
         "peer",
         "shown_id",
@@ -62,6 +64,10 @@ class View:
         self.is_allowed = False
         self.is_checking = False
         self.is_over = False
+        self.is_new = True
+        """True if the next row has users whose changes have not made the view stale."""
+        self.held_row: Row | None = None
+        """The row that waits for a second read of the rights."""
         self.awaits_peer = False
         """True if the check waits until a router has answered about the peer."""
         self.told: tuple[bool, int] | None = None
@@ -69,6 +75,17 @@ class View:
         self.changes: dict[str, bool] | None = None
         """For each changed member: True if the session sees the member as online. None if the
         session needs all members."""
+
+    @property
+    def shows_nothing(self) -> bool:
+        """True if the last row is the row that a user without the right gets too."""
+        return self.told == (False, 0)
+
+    def forget_rows(self) -> None:
+        """Let the next row tell everything, because the session does not get the last row."""
+        self.told = None
+        self.changes = None
+        self.is_new = True
 
     def note(self, uid: str, was_online: bool) -> None:
         """Note that a member of the group has come or left."""
