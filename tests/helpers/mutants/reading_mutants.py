@@ -302,6 +302,12 @@ def _reading(plan: Plan) -> Plan:
     return with_faults(dataclasses.replace(plan, readers=True))
 
 
+def _reading_alone(plan: Plan) -> Plan:
+    """Return such a plan with one storage and two channels, which the readers visit often."""
+    small = dataclasses.replace(plan, gateways=1, routers=1, storages=1, replicas=1, partitions=2)
+    return _reading(dataclasses.replace(small, people=2, groups=1, kinds=False, fickle=False))
+
+
 def _reading_through_faults(plan: Plan) -> Plan:
     """Return a plan with readers, in which requests and notices are often repeated."""
     return with_faults(_reading(plan), "kill_router", "reset")
@@ -310,9 +316,7 @@ def _reading_through_faults(plan: Plan) -> Plan:
 def _reading_after_cuts(plan: Plan) -> Plan:
     """Return a small plan in which devices often miss a command, and get the next command."""
     manners = dataclasses.replace(plan.manners, think_ms=(10, 40), cut=0.2, pause_ms=(50, 300))
-    small = dataclasses.replace(plan, gateways=1, routers=1, storages=1, replicas=1, partitions=2)
-    few = dataclasses.replace(small, people=2, groups=1, kinds=False, fickle=False)
-    return dataclasses.replace(_reading(few), manners=manners, safety_us=6 * SECOND)
+    return dataclasses.replace(_reading_alone(plan), manners=manners, safety_us=6 * SECOND)
 
 
 def _reading_while_deleting(plan: Plan) -> Plan:
@@ -337,7 +341,7 @@ def _streaming_through_restarts(plan: Plan) -> Plan:
 
 
 def _seeds(core: type[StorageCore]) -> Seeds:
-    return Seeds(Cores(storage=core), _reading)
+    return Seeds(Cores(storage=core), _reading_alone)
 
 
 READING_MUTANTS: tuple[Mutant, ...] = (
@@ -391,6 +395,6 @@ READING_MUTANTS: tuple[Mutant, ...] = (
     Mutant(
         "a device's acknowledgement not stored",
         "I-19 ",
-        Seeds(Cores(gateway=StoresNoRecvacks), _reading),
+        Seeds(Cores(gateway=StoresNoRecvacks), _reading_alone),
     ),
 )
