@@ -189,6 +189,10 @@ def _long_split(plan: Plan, random: Random) -> Plan:
     )
 
 
+def _narrow_link(plan: Plan, random: Random) -> Plan:
+    return replace(plan, narrow_link=(random.choice((250, 2_500)), random.choice((0, 10))))
+
+
 def _refusals(plan: Plan, random: Random) -> Plan:
     return replace(plan, weather=replace(plan.weather, refuse=random.choice((0.02, 0.25))))
 
@@ -231,6 +235,7 @@ FEATURES: Final = {
     "short_logs": Feature(0.15, _setting(short_logs=True)),
     "sliced_reads": Feature(0.15, _sizing(slice_work=8)),
     "host_faults": Feature(0.15, _striking(*HOST_FAULTS)),
+    "narrow_link": Feature(0.4, _narrow_link),
     "refusals": Feature(0.1, _refusals),
     "clock_skew": Feature(0.15, _setting(skew_ms=2_000)),
     "clock_jumps": Feature(0.12, _striking("clock", alone=0.3)),

@@ -145,6 +145,8 @@ class Plan:
     """Number of groups whose members send read marks as EVENTs."""
     editors: int = 0
     """Number of groups whose messages change while devices are away."""
+    narrow_link: tuple[int, int] | None = None
+    """The bytes per millisecond and the round trip in milliseconds of the link to one host."""
     rush_us: tuple[int, int] | None = None
     """The part of `safety_us` in which the users with many calls act, or None for all of it."""
     features: tuple[str, ...] = ()

@@ -234,6 +234,9 @@ class Simulation:
             *self.gateways,
             *self.idle,
         ]
+        if plan.narrow_link is not None:
+            host = self.everyone[:: max(2, plan.storages)]
+            self.network.narrow([node.name for node in host], *plan.narrow_link)
         self.backend = Backend(self.world, self.history, self.gateways, self.plan.manners)
         self.clients: list[Client] = []
         self.channels: Channels = {}

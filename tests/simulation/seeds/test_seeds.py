@@ -20,8 +20,27 @@ from zmqim.sim.plan import ALL_FAULTS, Plan
 from zmqim.sim.run import run
 from zmqim.sim.world import MS, SECOND
 
-QUICK_SEEDS = (14, 863)
-SLOW_SEEDS = (74, 120, 395, 400, 417, 458, 560, 566, 574, 582, 621, 677, 686, 872, 968)
+QUICK_SEEDS = (815, 920)
+SLOW_SEEDS = (
+    16,
+    34,
+    341,
+    407,
+    458,
+    468,
+    473,
+    535,
+    574,
+    686,
+    747,
+    763,
+    788,
+    812,
+    838,
+    925,
+    938,
+    991,
+)
 """Cheap seeds that have each feature and each fault among them. A plan does not depend on the
 product, so only a change of the mix calls for other seeds."""
 
