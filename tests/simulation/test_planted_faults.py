@@ -128,7 +128,9 @@ def _removing(plan: Plan) -> Plan:
 
 def _restarting_routers(plan: Plan) -> Plan:
     """Return a plan in which routers restart while writes wait for a paused follower."""
-    return dataclasses.replace(with_faults(plan, "kill_router", "pause"), storages=2, replicas=2)
+    manners = dataclasses.replace(plan.manners, think_ms=(20, 150))
+    busy = dataclasses.replace(plan, routers=1, storages=2, replicas=2, manners=manners)
+    return with_faults(busy, "kill_router", "pause")
 
 
 ALL_MUTANTS = (
