@@ -181,7 +181,7 @@ def test_each_kind_meets_its_declared_fate(new, end):
         after = rows_of(states, kind)
         for values, body in rows_of(new.states, kind).items():
             fate = kind.with_user if end == "erasure" and "ann" in values else Fate.KEPT
-            if fate is Fate.DELETED or has_message(kind, values, body, 1):
+            if fate in (Fate.DELETED, Fate.MEASURE) or has_message(kind, values, body, 1):
                 assert values not in after, kind
             elif kind is not COUNTER:  # It counts the deletion.
                 assert (after.get(values) == body) == (fate is Fate.KEPT), kind

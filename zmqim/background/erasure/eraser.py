@@ -38,7 +38,8 @@ Together = Callable[[Iterable[Awaitable[object]]], Awaitable[None]]
 
 class Eraser:
     """One erasure of a user. With `leaves`, the memberships and the own lists go too. With
-    `clears`, so do other users' person conversations in which only this user has written."""
+    `clears`, so do other users' person conversations in which only this user has written. With
+    `is_own`, the measures against the uid stay."""
 
     def __init__(
         self,
@@ -48,6 +49,7 @@ class Eraser:
         *,
         leaves: bool,
         clears: bool = False,
+        is_own: bool = False,
     ) -> None:
         self.channel_count = 0
         """Number of channels that the erasure has dealt with so far."""
@@ -56,6 +58,7 @@ class Eraser:
         self._together = together
         self._leaves = leaves
         self._clears = clears
+        self._is_own = is_own
         self._forgotten: set[tuple[int, str]] = set()
         self._lists_upto = 0
         """The log index in the user's partition at which the lists were empty, or 0."""
@@ -77,11 +80,12 @@ class Eraser:
         await self._wait_for_outboxes()
         begun_at = tuple(one.log_index for one in self._begun)
         stamps = tuple(one.hlc for one in self._begun)
-        end = EndErasure(self._uid, number, begun_at, stamps, request_id(), tuple(self._last_index))
+        reported = tuple(self._last_index)
+        end = EndErasure(self._uid, number, begun_at, stamps, request_id(), reported, self._is_own)
         await self._asker.write(end)
 
     async def _begin(self, partition: int, number: int) -> None:
-        begin = BeginErasure(self._uid, number, request_id(), self._clears)
+        begin = BeginErasure(self._uid, number, request_id(), self._clears, self._is_own)
         self._begun[partition] = await self._asker.write(begin.at(partition))
         self._last_index[partition] = self._begun[partition].log_index
 
@@ -155,7 +159,7 @@ class Eraser:
         partition = self._asker.partition_of_channel(channel)
         begun_at = self._begun[partition].log_index
         stays = not self._leaves and row.channel_type != _TEMPORARY
-        forget = ForgetUser(*channel, self._uid, begun_at, request_id(), stays)
+        forget = ForgetUser(*channel, self._uid, begun_at, request_id(), stays, self._is_own)
         done = await self._asker.write(forget)
         self._last_index[partition] = max(self._last_index[partition], done.log_index)
         if row.channel_type != _TEMPORARY:

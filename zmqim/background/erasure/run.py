@@ -138,7 +138,9 @@ class JobRun:
             await tools.together(self._end_groups_in(asker, one) for one in asker.partitions)
         self._step = ERASURE
         self._number = await tools.log_out(asker, uid)
-        self._eraser = Eraser(asker, uid, tools.together, leaves=True, clears=is_purge)
+        self._eraser = Eraser(
+            asker, uid, tools.together, leaves=True, clears=is_purge, is_own=not is_purge
+        )
         await self._eraser.erase(self._number)
 
     async def _end_groups_in(self, asker: Asker, partition: int) -> None:

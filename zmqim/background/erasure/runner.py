@@ -53,7 +53,7 @@ class ErasureJobs:
     async def start(self, asker: Asker, uid: str, *, is_purge: bool) -> ErasureJob:
         """Store a job, and begin its work. Raise `Problem` unless the partition confirms the job.
 
-        Without `is_purge`, the job does the work of /user/erase with `leave_channels`.
+        Without `is_purge`, the job is the user's own erasure.
         """
         start = StartErasureJob(uid, is_purge, request_id())
         job = await asker.write(start)

@@ -22,7 +22,8 @@ RESULTS: Final = [struct for feature in FEATURES for struct in feature.results]
 DELETED_WITH_MESSAGE: Final = [
     one for one in ROW_KINDS.values() if one.with_message is Fate.DELETED
 ]
-DELETED_WITH_USER: Final = [one for one in ROW_KINDS.values() if one.with_user is Fate.DELETED]
+DELETED_WITH_USER: Final = [one for one in ROW_KINDS.values() if one.goes_with_user]
+MEASURE_TAGS: Final = tuple([one.tag for one in DELETED_WITH_USER if one.with_user is Fate.MEASURE])
 
 
 def backup_tags(*treatments: Backup) -> list[bytes]:

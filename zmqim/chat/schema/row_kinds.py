@@ -48,6 +48,8 @@ class Fate(Enum):
     KEPT = auto()
     DELETED = auto()
     """The partition deletes the row. The feature needs no code for this."""
+    MEASURE = auto()
+    """As DELETED, but the row outlasts a user's own erasure, because it restricts the user."""
     OWN_RULE = auto()
     """A rule of the feature deletes the row, or removes its content."""
 
@@ -78,13 +80,18 @@ class RowKind:
             raise ValueError(f"{self.tag!r} is COPIED: begin its key with CHANNEL or USER")
         if self.with_message is Fate.DELETED and not has_message:
             raise ValueError(f"{self.tag!r} has no message: begin its key with CHANNEL, SEQUENCE")
-        if self.with_user is Fate.DELETED and self.key.count(Part.USER) != 1:
+        if self.goes_with_user and self.key.count(Part.USER) != 1:
             raise ValueError(f"{self.tag!r} goes with a user: its key needs exactly one USER")
+
+    @property
+    def goes_with_user(self) -> bool:
+        """True if an operator's erasure deletes these rows without code of their feature."""
+        return self.with_user is Fate.DELETED or self.with_user is Fate.MEASURE
 
     @property
     def needs_user_index(self) -> bool:
         """True if an erasure must find these rows, although their keys do not begin with a uid."""
-        return self.with_user is Fate.DELETED and self.key[0] is not Part.USER
+        return self.goes_with_user and self.key[0] is not Part.USER
 
     def key_of(self, *values: KeyValue) -> bytes:
         """Return the key with these parts. With fewer parts, return the start of such keys."""

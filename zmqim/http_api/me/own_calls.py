@@ -98,9 +98,10 @@ async def erase_account(
     account_rates: Annotated[AccountRates, Given],
 ) -> Ok:
     """Erase the own account. End all logins and memberships of the user, and delete the user's
-    messages, files and data for good. The server finishes the work after the answer."""
+    messages, files and data for good. Mutes, bans and the use of daily limits stay with the uid.
+    The server finishes the work after the answer."""
     assert caller.user is not None
-    if caller.user.send_ban:  # An erasure would lift the ban.
+    if caller.user.send_ban:
         hint = "ask the operator to erase the account"
         raise Problem(403, "banned", "the user has a send ban", hint=hint)
     account_rates.admit_erasure(caller.uid)

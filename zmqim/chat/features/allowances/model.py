@@ -20,7 +20,7 @@ WAIT_MS_END: Final = 1 << 40
 _LIMITS_MAX: Final = 16
 
 ALLOWANCE: Final = RowKind(
-    b"qa", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"qa", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
 )
 
 

@@ -23,6 +23,7 @@ from zmqim.chat.features.groups.apply import NO_GROUP, NO_MEMBER, change_group, 
 from zmqim.chat.features.groups.model import ADMIN, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
 from zmqim.chat.features.groups.rows import group_of, is_admin, record
 from zmqim.chat.features.joining.rows import bar, has_asked, requests_in
+from zmqim.chat.features.owners.measures import ever_joined
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.machine.rows.heads import Channel
@@ -86,7 +87,7 @@ def _out_of_reach(
 ) -> Decision | None:
     own = _RANKS.index(group.roles.get(mute.uid, MEMBER))
     for uid in mute.uids:
-        if state.sets.of_member(channel, uid) is None:
+        if not ever_joined(state, channel, uid):
             return Decision("not_a_member", f"{uid} never was a member of the group")
         if mute.uid and _RANKS.index(group.roles.get(uid, MEMBER)) >= own:
             return Decision("role_too_low", f"only a higher role than that of {uid} may do this")
@@ -114,7 +115,7 @@ def _expel(state: Tables, expel: Expel) -> Change | Decision:
 
 
 def _is_known(state: Tables, channel: Channel, uid: str) -> bool:
-    return state.sets.of_member(channel, uid) is not None or has_asked(state, channel, uid)
+    return ever_joined(state, channel, uid) or has_asked(state, channel, uid)
 
 
 def _recall_all(state: Tables, channel: Channel, uid: str) -> Derived:

@@ -34,11 +34,11 @@ RIGHTS: Final = (SEND, ADD, PIN, MENTION_ALL)
 
 _OF_USER: Final = (Part.CHANNEL, Part.USER)
 MUTED: Final = RowKind(
-    b"jm", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"jm", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
 )
 """The time at which the user's mute ends. The row outlasts the membership."""
 LAST_SEND: Final = RowKind(
-    b"js", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"js", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
 )
 """The time of the user's last message in slow mode."""
 HIDDEN: Final = RowKind(b"jh", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT)

@@ -24,22 +24,22 @@ from zmqim.chat.notices import UserNotice
 from zmqim.ring.partitions import partition_of
 
 
-def erase_messages(state: Tables, uid: str) -> None:
+def erase_messages(state: Tables, uid: str, keeps_measures: bool = False) -> None:
     """Delete the messages and files of `uid` here, and the rows of channels that go with `uid`."""
     count_erasure(state, uid)
     state.deletions.erase(state.applied.hlc, uid)
     state.file_endings.end_uploads(uid, state.applied.hlc)
     state.heads.forget_newest()
-    state.rows.delete_naming(uid)
+    state.rows.delete_naming(uid, keeps_measures)
 
 
-def erase_rows(state: Tables, uid: str) -> UserNotice:
+def erase_rows(state: Tables, uid: str, keeps_measures: bool = False) -> UserNotice:
     """Delete the rows of a user of this partition. Return the notice that ends the sessions."""
     notice = state.users.clear_token(state.applied.index, ClearToken(uid, EVERY_FLAG))
     count_ending(state, notice)
     state.users.forget(uid)
     state.conversations.uncache(uid)
-    state.rows.delete_of_user(uid)
+    state.rows.delete_of_user(uid, keeps_measures)
     return notice
 
 

@@ -24,7 +24,7 @@ LAST_PURGE: Final = RowKind(
 )
 """The `ErasureJob` of the user's last finished purge."""
 MAKER: Final = RowKind(
-    b"wm", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"wm", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
 )
 """Names the first owner of a group, also after this user has left. The body is the group's id."""
 

@@ -35,6 +35,7 @@ from zmqim.chat.features.groups.rows import acting_role, group_of, moderates, pu
 from zmqim.chat.features.joining.rows import end_entrance, is_barred
 from zmqim.chat.features.members.apply import add_members, remove_members
 from zmqim.chat.features.members.model import AddMembers, RemoveMembers
+from zmqim.chat.features.owners.measures import ever_joined
 from zmqim.chat.features.partition.model import Derived, Rejected
 from zmqim.chat.features.profiles.model import ACCEPTED, NO_PROFILE, Decision
 from zmqim.chat.machine.rows.heads import Channel
@@ -112,8 +113,8 @@ def _add_by_member(state: Tables, channel: Channel, change: ChangeGroup) -> Deci
     if state.sets.holds(DENY_TAG, channel, change.uid):
         return _NO_ADMIN
     for uid in change.uids:
-        former = state.sets.of_member(channel, uid)
-        if (former is not None and not former.present) or is_barred(state, channel, uid):
+        is_former = ever_joined(state, channel, uid) and not state.sets.is_member(channel, uid)
+        if is_former or is_barred(state, channel, uid):
             return Decision("cannot_add", f"only an owner or an admin may bring {uid} back")
     return None
 

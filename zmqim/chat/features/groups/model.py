@@ -42,7 +42,7 @@ GROUP: Final = RowKind(
     b"gg", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
 )
 RESERVATIONS: Final = RowKind(
-    b"gr", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"gr", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
 )
 """A list with each `Reservation` of the user's last day."""
 SUCCESSION: Final = RowKind(

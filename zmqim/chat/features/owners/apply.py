@@ -19,7 +19,9 @@ from zmqim.chat.features.erasure_jobs.rows import after_erasure
 from zmqim.chat.features.groups.ending import end_group
 from zmqim.chat.features.groups.rows import after_members, end_role
 from zmqim.chat.features.members.apply import forget_member
+from zmqim.chat.features.owners.measures import blank_reservations, keeps_measures, restore_bans
 from zmqim.chat.features.owners.model import (
+    FORMER_MEMBER,
     OWNER,
     BeginErasure,
     Begun,
@@ -43,7 +45,7 @@ def _prepare(state: Tables, operation: PrepareErasure) -> None:
 
 def _begin(state: Tables, operation: BeginErasure) -> Begun:
     uid = operation.uid
-    erase_messages(state, uid)
+    erase_messages(state, uid, keeps_measures(state, operation))
     if operation.number > state.owners.fence(uid):
         state.owners.set_fence(uid, operation.number)
         state.owners.set_erased_at(uid, state.applied.hlc)
@@ -77,6 +79,8 @@ def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     # Another erasure at the same time may have reported that the member stays.
     reports = membership_reports(heads, channel, index, [], uids, partitions)
     notice = forget_member(state, channel, uid)
+    if kind == ChannelType.GROUP and keeps_measures(state, operation):
+        state.rows.put(FORMER_MEMBER, (channel.chan16, uid), b"")
     events = after_members(state, channel, [], uids, None)
     if member.present:
         end_group(state, channel)
@@ -87,7 +91,11 @@ def _end(state: Tables, operation: EndErasure) -> Change:
     uid = operation.uid
     owner = _latest(state.owners.owner(uid), operation)
     rows = _rows_of_next_owner(state, operation)
-    notice = erase_rows(state, uid)
+    user, is_own = state.users.find(uid), keeps_measures(state, operation)
+    notice = erase_rows(state, uid, is_own)
+    if is_own:
+        restore_bans(state, uid, user)
+        blank_reservations(state, uid)
     after_erasure(state, uid, operation.number)
     state.rows.put(OWNER, (uid,), encode(owner))
     for row in rows:

@@ -34,6 +34,11 @@ ERASED_AT: Final = RowKind(
 OWNER: Final = RowKind(
     b"uo", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
 )
+FORMER_MEMBER: Final = RowKind(
+    b"xf", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+)
+"""The uid was in this group before an own erasure. Admins can still mute or bar the uid, and no
+plain member can add it. Unlike a tombstone, the row gives no right to read."""
 
 SENDER_ERASED: Final = Rejected(
     Reason.AUTH_FAILED, "the sender is being erased; nothing was stored"
@@ -62,6 +67,8 @@ class BeginErasure(Operation["Begun"], tag=86, frozen=True):
     request_id: bytes = b""
     clears: bool = False
     """True if an operator removes an abuser, and False if a user asks to be forgotten."""
+    is_own: bool = False
+    """True if the user has made the call, which then ends no measure against the uid."""
 
 
 class ForgetUser(Operation[Done], tag=87, frozen=True):
@@ -77,6 +84,7 @@ class ForgetUser(Operation[Done], tag=87, frozen=True):
     begun_at: int
     request_id: bytes = b""
     stays: bool = False
+    is_own: bool = False
 
 
 class EndErasure(Operation[Done], tag=88, frozen=True):
@@ -93,6 +101,7 @@ class EndErasure(Operation[Done], tag=88, frozen=True):
     stamps: tuple[int, ...]
     request_id: bytes = b""
     reported: tuple[int, ...] = ()
+    is_own: bool = False
 
 
 class Begun(Result, tag=86, frozen=True):
@@ -107,7 +116,7 @@ def _check_channel(operation: ForgetUser) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[FENCE, FENCE_FILTER, ERASED_AT, OWNER],
+    rows=[FENCE, FENCE_FILTER, ERASED_AT, OWNER, FORMER_MEMBER],
     operations=[
         OperationKind(
             PrepareErasure,

@@ -10,7 +10,7 @@ from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 
 USER_BANS: Final = RowKind(
-    b"bu", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"bu", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
 )
 CHANNEL_BANS: Final = RowKind(
     b"bc", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT

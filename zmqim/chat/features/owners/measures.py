@@ -1,0 +1,48 @@
+"""The measures and counts that outlast a user's own erasure (ADR 0072).
+
+Most of them are rows with `Fate.MEASURE`, and need no code. The others share a row with the user's
+data, which must go.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.groups.model import RESERVATIONS, Reservation
+from zmqim.chat.features.owners.model import FORMER_MEMBER, BeginErasure, EndErasure, ForgetUser
+from zmqim.chat.features.users.model import SetUser, User
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.releases import V0_6
+
+_decode_reservations: Final = msgspec.msgpack.Decoder(list[Reservation]).decode
+
+
+def keeps_measures(state: Tables, step: BeginErasure | ForgetUser | EndErasure) -> bool:
+    """Return True if the step belongs to an own erasure, and all replicas know this rule."""
+    return step.is_own and state.version.number >= V0_6.log_version
+
+
+def ever_joined(state: Tables, channel: Channel, uid: str) -> bool:
+    """Return True if `uid` is or was a member of a group, also before an own erasure."""
+    if state.sets.of_member(channel, uid) is not None:
+        return True
+    return state.rows.get(FORMER_MEMBER, (channel.chan16, uid)) is not None
+
+
+def restore_bans(state: Tables, uid: str, erased: User | None) -> None:
+    """Give the uid the bans of its erased user."""
+    if erased is not None and (erased.ban or erased.send_ban):
+        state.users.set_bans(state.applied.index, SetUser(uid, erased.ban, erased.send_ban))
+
+
+def blank_reservations(state: Tables, uid: str) -> None:
+    """Keep only the times at which the user created groups. Otherwise an equal request of the next
+    owner would count as a repeat, and get the id of the old group."""
+    body = state.rows.get(RESERVATIONS, (uid,))
+    if body is not None:
+        times = [Reservation(b"", "", one.time_ms) for one in _decode_reservations(body)]
+        state.rows.put(RESERVATIONS, (uid,), encode(times))
