@@ -23,6 +23,7 @@ from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
 from zmqim.http_api.me.gate import Gate
 from zmqim.http_api.me.own_calls import OWN_ROUTES, login, renew
 from zmqim.http_api.me.policy import as_user, check_feature, check_rights, user_field
+from zmqim.http_api.me.stray_uids import check_stray_uids
 from zmqim.http_api.me.user_caller import UserCaller
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.notifications.renewal import subscriber_of
@@ -163,7 +164,10 @@ class Guard:
         self, call: Call, request: Request, claims: Claims, caller: UserCaller
     ) -> object:
         route, body = call.route, call.types.body
+        text = b"" if call.types.takes_file else await _await_body(request, BODY_BYTES_MAX)
         values = await call.read(request)
+        check_stray_uids(caller.uid, call, request.query, text)
+        del text  # The call may wait for seconds.
         if caller.public is not None:
             if route.user_cost is Cost.MESSAGE:  # An ended login must not use up the user's limit.
                 await caller.check()
@@ -204,8 +208,9 @@ def _with_optional_uid(body: Any) -> Any:
     return msgspec.defstruct(body.__name__, [optional], bases=(body,), kw_only=True)
 
 
-async def _await_body(request: Request, bytes_max: int) -> None:
+async def _await_body(request: Request, bytes_max: int) -> bytes:
     body = await request.body.take(bytes_max)
     if body.startswith(GZIP_START):
         raise bad_request("the calls under /me/ take no gzip", "send the body unpacked")
     request.body = Body.of(body)
+    return body

@@ -62,11 +62,17 @@ def as_user(uid: str, fields: Fields) -> dict[str, Any]:
     """Return a request in the name of `uid`. Raise `Problem` if only a backend may send it."""
     acting = user_field(fields)
     if fields[acting] not in ("", uid):
-        raise Problem(403, "backend_only", f"{acting} names another user", hint="leave it out")
+        raise names_another_user(acting)
     for name in BACKEND_FIELDS:
         if fields.get(name):
             raise Problem(403, "backend_only", f"only a backend sets {name}", hint="leave it out")
     return {**fields, acting: uid}
+
+
+def names_another_user(field: str) -> Problem:
+    """Return the refusal of a request that would act for another user."""
+    hint = "leave it out: a call under /me/ acts only as the user who logged in"
+    return Problem(403, "backend_only", f"{field} names another user", hint=hint)
 
 
 def channels_in(uid: str, declared: ChannelFields, fields: Fields) -> list[ChannelName]:

@@ -48,7 +48,7 @@ async def list_audit(data: AuditRequest, caller: GivenCaller) -> AuditEntries:
     """Return who deleted, banned, muted, removed, erased or changed a role, newest first. An owner
     or admin gets the entries of the group. With a filter, a page before the last can be empty."""
     channel = await moderated_channel(caller, data)
-    query = AuditQuery(data.uid, *channel, int(data.cursor or 0), data.limit)
+    query = AuditQuery(data.uid, *channel, data.before, data.limit)
     page = await caller.read(query)
     entries = [_shown(*entry, for_user=bool(data.login_uid)) for entry in page.entries]
     return AuditEntries(entries, str(page.next_before or ""))

@@ -134,7 +134,7 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
     is_own = bool(uid) and not data.channel_id
     channel = (0, "") if is_own else await moderated_channel(caller, data)
     wanted = data.status != "resolved", data.status != "open"
-    query = ReportsQuery(uid, *channel, *wanted, int(data.cursor or 0), data.limit)
+    query = ReportsQuery(uid, *channel, *wanted, data.before, data.limit)
     page = await caller.read(query)
     reports = [_shown(*row) for row in page.reports]
     if uid:

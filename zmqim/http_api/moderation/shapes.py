@@ -63,6 +63,11 @@ class PageRequest(ModeratorRequest, kw_only=True):
     ] = ""
     limit: Annotated[int, Meta(ge=1, le=PAGE_ROWS_MAX), about("Maximum number of rows.")] = 50
 
+    @property
+    def before(self) -> int:
+        """The number in `cursor`, or 0. In Python, the pattern also lets a last line end pass."""
+        return int(self.cursor.rstrip() or 0)
+
 
 class ListReportsRequest(PageRequest, kw_only=True):
     """Body of /report/list."""
