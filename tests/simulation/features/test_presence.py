@@ -113,6 +113,20 @@ def test_a_stranger_shows_after_writing_and_a_block_hides_the_next_change(cluste
     assert rows(cluster, ann) == []
 
 
+@pytest.mark.plain_source
+def test_a_block_hides_a_member_of_a_group_only_from_the_blocked_user(cluster, monkeypatch):
+    monkeypatch.setattr(subscriptions, "RECHECK_MS", 5_000)
+    ben, ann = come(cluster, "ben"), watcher(cluster, "ann", TEAM)
+    assert rows(cluster, ann) == [TEAM | {"uids": ["ben"]}]
+    cluster.done("/user/block", uid="ben", uids=["ann"])
+    assert rows(cluster, ann, 5_000) == [TEAM | {"came": [], "left": ["ben"]}]
+    leave(ben)
+    assert rows(cluster, ann) == []
+    come(cluster, "ben")
+    assert rows(cluster, watcher(cluster, "cy", TEAM)) == [TEAM | {"uids": ["ann", "ben"]}]
+    assert rows(cluster, ann) == [TEAM | {"came": ["cy"], "left": []}]
+
+
 def test_a_block_also_hides_the_user_in_an_agent_channel(cluster):
     agent = {"channel_id": "ann@ben", "channel_type": 11}
     cluster.done("/message/send", **agent, from_uid="ben", payload="aGk=")

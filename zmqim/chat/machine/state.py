@@ -24,7 +24,7 @@ from zmqim.chat.features.controls.sending import held_back, note_send
 from zmqim.chat.features.conversations.rows import first_message_reports
 from zmqim.chat.features.long_changes.apply import must_wait
 from zmqim.chat.features.long_changes.model import UNDER_WAY
-from zmqim.chat.features.messages.addressees import addressee_reason
+from zmqim.chat.features.messages.addressees import addressee_reason, is_first_contact
 from zmqim.chat.features.messages.model import (
     DELETED_FLAG,
     MessageRow,
@@ -257,7 +257,7 @@ class ChatState(Tables):
         return self._requests.result(self.applied.hlc, request_id) if request_id else None
 
     def early_answer(self, send: SendMessage) -> bytes | None:
-        """Return `Strangers` for a message to a new person channel, if the message would get this
+        """Return `Strangers` for a message to a new channel, if the message would get this
         answer now. It needs no log entry, because the sender only comes back with more facts."""
         return _STRANGERS if send.stranger == _ASK and self.refusal(send) == _STRANGERS else None
 
@@ -341,6 +341,8 @@ class ChatState(Tables):
             return None if held is None else encode(held)
         stranger = send.stranger if reason is _SUCCESS else 0
         if stranger and stranger != _FRIENDS_ONLY and send.channel_type != _PERSON:
+            if stranger == _ASK and is_first_contact(self, base, send):
+                return _STRANGERS
             reason = addressee_reason(self, base, send)
         elif stranger == _FRIENDS_ONLY and self.version.number >= LATER_RULES_VERSION:
             if not is_friend(base.head, send.from_uid):

@@ -15,6 +15,7 @@ may send again.
 If two users never exchanged a message, the partition answers `Strangers`. Then the gateway reads
 whether the receiver accepts messages of strangers, and sends the SENDs again with this answer
 (ADR 0010). In other channels whose id names a user, the gateway reads this user's answer first.
+Under `[public]` these channels answer `Strangers` too, so that the gateway can count the contact.
 """
 
 from __future__ import annotations
@@ -40,6 +41,7 @@ from zmqim.chat.channels import (
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.allowances.refusal import Refusal
+from zmqim.chat.features.profiles.model import ConsentQuery, Unwilling
 from zmqim.chat.later_rules import guarded, unguarded
 from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.queries import UserQuery
@@ -50,6 +52,7 @@ from zmqim.gateway.budgets.prices import FIRST_MESSAGE_WORK
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.inbound.lanes import Lane, Waiting, batch_of
 from zmqim.gateway.inbound.public_sends import PublicSends
+from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.plugin import CloseReason, TransientSent
 from zmqim.gateway.requests.requests import (
     BAD_REQUEST,
@@ -185,6 +188,7 @@ class Sender:
         payload = packet.payload
         flags = packet.flags & _STORED_FLAGS
         client_msg_no = packet.client_msg_no or f"{self._random.getrandbits(128):032x}"
+        asks = packet.channel_type == _PERSON or (self.public is not None and lane.addressee != "")
         message = SendMessage(
             packet.channel_type,
             lane.channel_id,
@@ -197,7 +201,7 @@ class Sender:
             packet.topic,
             session.origin,
             session.uid in self._system.uids,
-            _ASK if packet.channel_type == _PERSON else 0,
+            _ASK if asks else 0,
             False,
             session.owner,
         )
@@ -396,7 +400,12 @@ class Sender:
         if lane.reads_receiver:
             return
         lane.reads_receiver = True
-        receiver = peer_of(lane.channel_id, self._session_of(lane).uid)
+        uid = self._session_of(lane).uid
+        if lane.addressee:  # Only a person channel knows the allow lists of its users.
+            query, deadline_ms = ConsentQuery(uid, True, [lane.addressee]), limits.READ_DEADLINE_MS
+            self._requests.send(now, query, deadline_ms, self._friendship_read, lane, True)
+            return
+        receiver = peer_of(lane.channel_id, uid)
         self._requests.ask(
             now,
             ItemKind.READ,
@@ -418,14 +427,27 @@ class Sender:
         if row is None:
             self._retry(now, lane, code)
             return
-        if row.allow_stranger and self.public is not None:
-            lane.reads_receiver = True
-            uid, then = self._session_of(lane).uid, partial(self._stranger_counted, lane)
-            self.public.meet_stranger(now, uid, peer_of(lane.channel_id, uid), then)
+        if row.allow_stranger:
+            self._count_stranger(now, lane)
         else:
-            self._send_again(
-                now, lane, Stranger.WELCOME if row.allow_stranger else Stranger.UNWELCOME
-            )
+            self._send_again(now, lane, Stranger.UNWELCOME)
+
+    def _friendship_read(self, now: int, lane: Lane, found: Unwilling | Problem) -> None:
+        lane.reads_receiver = False
+        if not lane.flight or not isinstance(found, Unwilling):
+            return  # The lane's timer repeats its SENDs.
+        if found.uids:
+            self._count_stranger(now, lane)
+        else:
+            self._send_again(now, lane, Stranger.WELCOME)
+
+    def _count_stranger(self, now: int, lane: Lane) -> None:
+        if self.public is None:
+            self._send_again(now, lane, Stranger.WELCOME)
+            return
+        lane.reads_receiver = True
+        uid, then = self._session_of(lane).uid, partial(self._stranger_counted, lane)
+        self.public.meet_stranger(now, uid, lane.addressee or peer_of(lane.channel_id, uid), then)
 
     def _stranger_counted(self, lane: Lane, now: int, refusal: Refusal | None) -> None:
         lane.reads_receiver = False

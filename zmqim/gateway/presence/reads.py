@@ -1,4 +1,4 @@
-"""Reads rights and last seen for all subscriptions, with one request for each storage.
+"""Reads rights, blocks and last seen for all subscriptions, with one request for each storage.
 
 A partition takes part in one request at a time. So a partition without a leader delays only its
 own reads, and thousands of new subscriptions leave room for logins.
@@ -32,19 +32,23 @@ _READER: Final = "@presence"
 
 
 class _Part:
-    """The reads of one user's rights, or with an empty `uid` of last seen, in one partition."""
+    """Reads of one kind in one partition: the rights of `uid`, the blocks against `watcher`, or
+    without these two names last seen."""
 
-    __slots__ = ("answers", "items", "partition", "uid")
+    __slots__ = ("answers", "items", "partition", "uid", "watcher")
 
-    def __init__(self, partition: int, uid: str) -> None:
+    def __init__(self, partition: int, uid: str, watcher: str) -> None:
         self.partition = partition
         self.uid = uid
+        self.watcher = watcher
         self.items: list[Any] = []
         """Channels, or uids."""
         self.answers: list[Callback] = []
 
     def query(self) -> AccessQuery | LastSeenQuery:
-        return AccessQuery(self.uid, self.items) if self.uid else LastSeenQuery(self.items)
+        if self.uid:
+            return AccessQuery(self.uid, self.items)
+        return LastSeenQuery(self.items, self.watcher)
 
 
 class Reads:
@@ -67,11 +71,18 @@ class Reads:
         """Read the `LastSeen` of a user."""
         self._add(now, route_key_of_user(uid), "", uid, answer)
 
-    def _add(self, now: int, key: bytes, uid: str, item: object, answer: Callback) -> None:
+    def block(self, now: int, uid: str, watcher: str, answer: Callback) -> None:
+        """Read whether a user has blocked `watcher`."""
+        self._add(now, route_key_of_user(uid), "", uid, answer, watcher)
+
+    def _add(
+        self, now: int, key: bytes, uid: str, item: object, answer: Callback, watcher: str = ""
+    ) -> None:
         partition = partition_of(key, self.ring.partitions)
         queue = self._queues.setdefault(partition, deque())
-        if not queue or queue[-1].uid != uid or len(queue[-1].items) >= limits.HEADS_PER_QUERY_MAX:
-            queue.append(_Part(partition, uid))
+        is_other_kind = not queue or queue[-1].uid != uid or queue[-1].watcher != watcher
+        if is_other_kind or len(queue[-1].items) >= limits.HEADS_PER_QUERY_MAX:
+            queue.append(_Part(partition, uid, watcher))
         queue[-1].items.append(item)
         queue[-1].answers.append(answer)
         self._send_at(now + GATHER_MS)
@@ -135,6 +146,8 @@ def _take(now: int, part: _Part, page: object) -> bool:
     rows: list[Any] = []
     if isinstance(page, AccessPage):
         rows = page.channels
+    elif isinstance(page, LastSeenPage) and part.watcher:
+        rows = [uid in page.blockers for uid in part.items]
     elif isinstance(page, LastSeenPage):
         rows = page.rows
     if len(rows) != len(part.items):

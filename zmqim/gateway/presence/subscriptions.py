@@ -140,6 +140,8 @@ class Subscriptions:
         subscription = self._by_session.get(number)
         if subscription is not None:
             for view in subscription.views.values():
+                if view.group is not None and view.blockers is not None:
+                    view.blockers.doubt(view.group.online - {subscription.session.uid})
                 self._mark_stale(now, view)
             self._wheel.add(now + RECHECK_MS, self._recheck, number)
 
@@ -448,7 +450,26 @@ class Subscriptions:
     def _end_group_checks(self, now: int, group: Group) -> None:
         if not group.unknown:
             for view in self._end_read(now, group):
-                self._offer_row(now, view, view.group_row(group))
+                self._ask_for_blockers(now, view, group)
+
+    def _ask_for_blockers(self, now: int, view: View, group: Group) -> None:
+        watcher, blockers = view.subscription.session.uid, view.blockers
+        assert blockers is not None
+        asked = blockers.begin(view.group_row(group), group.online)
+        self._budgets.charge(now, watcher, len(asked) * ROW_WORK)
+        for uid in asked:
+            self.reads.block(now, uid, watcher, partial(self._blocker_read, view, uid))
+        if not asked:
+            self._offer_row(now, view, blockers.finish())
+
+    def _blocker_read(self, view: View, uid: str, now: int, has_blocked: bool | None) -> None:
+        if view.is_over or view.blockers is None:
+            return
+        view.blockers.take(uid, has_blocked)
+        if has_blocked is None:
+            self._mark_stale(now, view)
+        if not view.blockers.open_count:
+            self._offer_row(now, view, view.blockers.finish())
 
     def _end_read(self, now: int, group: Group) -> list[View]:
         """Return the views that have waited for the read, and plan the next read."""

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.channels import peer_of
+from zmqim.gateway.presence.blockers import Blockers
 from zmqim.gateway.presence.events import Row
 from zmqim.gateway.presence.rights import TYPES_OF_TWO
 from zmqim.gateway.sessions.sessions import Session
@@ -38,6 +39,7 @@ class View:
 
     __slots__ = (
         "awaits_peer",
+        "blockers",
         "changes",
         "channel",
         "group",
@@ -61,6 +63,7 @@ class View:
         if channel[0] in TYPES_OF_TWO:
             self.peer = peer_of(channel[1], subscription.session.uid)
         self.group: Group | None = None
+        self.blockers = None if self.peer else Blockers(Row(shown_id, channel[0]))
         self.is_allowed = False
         self.is_checking = False
         self.is_over = False

@@ -7,6 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.formats.json_reader import JsonObject
@@ -16,6 +17,7 @@ from zmqim.http_api.conversations.shapes import ChannelKeys
 from zmqim.http_api.me.policy import channels_in
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
+from zmqim.limits import HEADS_PER_QUERY_MAX
 
 MEMBERS_MAX: Final = 2_000
 """Maximum number of members that one call looks at. Its groups get equal shares. When reached: the
@@ -56,7 +58,15 @@ async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]
     others = sorted({one for some in users.values() for one in some} - {caller.uid})
     sessions = await caller.online_sessions(others) if others else []
     online = {session.uid for session in sessions}
+    online -= await _blockers(caller, online & {uid for one in groups for uid in users[one]})
     return [
         OnlineUsers(key.channel_id, one[0], sorted(online & users.get(one, set())), one in cut)
         for key, one in zip(data.channels, channels, strict=True)
     ]
+
+
+async def _blockers(caller: Caller, uids: set[str]) -> set[str]:
+    """Return the users among `uids` who have blocked the caller."""
+    parts = caller.split_users(sorted(uids), HEADS_PER_QUERY_MAX)
+    pages = await caller.read_all(LastSeenQuery(part, caller.uid) for part in parts)
+    return {uid for page in pages for uid in page.blockers}

@@ -315,7 +315,7 @@ class Proposals:
             check_message(operation)
             # The first write to a channel has passed this check, so later messages can skip it.
             if not replica.state.heads.find(operation.channel_type, operation.channel_id).chan16:
-                early = replica.state.early_answer(operation) if is_usual else None
+                early = replica.state.early_answer(operation)
                 replica.state.heads.trim()
                 check_route(operation, item.partition, self._partition_count)
                 if early is not None:

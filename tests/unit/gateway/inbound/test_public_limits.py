@@ -156,6 +156,27 @@ def test_each_stranger_counts_once_and_known_people_do_not_count():
     assert rig.accepted(ann, strangers(2, "later")) == 1
 
 
+@pytest.mark.parametrize("flags", [0, TYPING])
+@pytest.mark.parametrize(("kind", "name"), [(3, "{}|shop"), (11, "ann@{}"), (11, "{}@ann")])
+def test_strangers_count_in_each_channel_whose_id_names_them(kind, name, flags):
+    rig = PublicRig(strangers_per_day=2, channel_types=["person", "customer_service", "agent"])
+    ann, fields = rig.connect("ann"), {"channel_type": kind, "flags": flags}
+    assert rig.write(ann, "bob") == 1
+    assert rig.accepted(ann, map(name.format, ["bob", *strangers(3)]), **fields) == 2
+    assert rig.write(ann, name.format("joe"), **fields).limit == "strangers_per_day"
+    assert rig.write(rig.connect("joe"), name.format("joe"), channel_type=kind) == 1
+    rig.done("/channel/whitelist_add", channel_id="friend", channel_type=1, uids=["ann"])
+    assert rig.accepted(ann, map(name.format, ["joe", "friend"]), **fields) == 2
+
+
+def test_the_staff_of_a_shop_writes_first_without_a_count():
+    rig = PublicRig(strangers_per_day=1, channel_types=["customer_service"])
+    names = ["bob|shop", "joe|shop"]
+    for name in names:
+        rig.done("/channel/subscriber_add", channel_id=name, channel_type=3, subscribers=["ann"])
+    assert rig.accepted(rig.connect("ann"), names, channel_type=3) == 2
+
+
 def test_additions_count_strangers_in_all_groups_and_a_retry_is_free():
     rig = PublicRig(additions_per_day=10)
     assert rig.write(rig.connect("friend"), "owner") == rig.write(rig.connect("owner"), "x") == 1

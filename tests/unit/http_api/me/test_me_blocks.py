@@ -4,6 +4,7 @@ import json
 from base64 import b64decode, b64encode
 
 import pytest
+from helpers.clients.group_rig import GroupRig
 from helpers.clients.me_rig import ALL_FEATURES, MeRig
 
 from zmqim.chat.features.conversations.blocked import HIDDEN_LOOK_MAX
@@ -105,3 +106,11 @@ def test_without_the_setting_a_block_hides_nothing():
         scene.say("eve", "rude", mention={"all": 1})
         assert scene.shown() == ("rude", 1, 1)
         assert "blocked" not in scene.me("/conversation/overview")
+
+
+def test_a_blocked_member_of_a_group_does_not_see_the_user_online():
+    rig = GroupRig()
+    rig.done("/group/add", **rig.group, uids=["ada"])
+    rig.done("/user/block", uid="ada", uids=["owner"])
+    answers = [rig.ask(uid, "/online", channels=[rig.group]) for uid in ("owner", "member")]
+    assert [one.json()[0]["uids"] for one in answers] == [[], ["ada"]]

@@ -17,6 +17,7 @@ from zmqim.chat.features.last_seen.model import (
     NoteSightings,
     Sighting,
 )
+from zmqim.chat.features.messages.addressees import has_blocked
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
@@ -58,6 +59,9 @@ def _hide(state: Tables, operation: HideLastSeen) -> None:
 
 
 def _page(state: Tables, query: LastSeenQuery, hlc: int) -> LastSeenPage:
+    if query.watcher:
+        blockers = [uid for uid in query.uids if has_blocked(state, uid, query.watcher)]
+        return LastSeenPage([], tuple(blockers))
     return LastSeenPage([_row(state, uid) for uid in query.uids])
 
 

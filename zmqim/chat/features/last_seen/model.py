@@ -49,15 +49,18 @@ class HideLastSeen(Operation[Done], tag=161, frozen=True):
 
 
 class LastSeenQuery(Query["LastSeenPage"], tag=160, frozen=True):
-    """Read the last seen of users of one partition."""
+    """Read the last seen of users of one partition. With `watcher`, read instead which of these
+    users have blocked the watcher."""
 
     uids: list[str]
+    watcher: str = ""
 
 
 class LastSeenPage(Result, tag=160, frozen=True):
-    """A row for each uid of the query."""
+    """A row for each uid of the query, or the users who have blocked its `watcher`."""
 
     rows: list[LastSeen]
+    blockers: tuple[str, ...] = ()
 
 
 def _check_sightings(operation: NoteSightings) -> None:

@@ -13,19 +13,32 @@ from zmqim.chat.features.owners.floors import shared_floor
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
 from zmqim.chat.machine.tables import Tables
-from zmqim.releases import V0_5
+from zmqim.releases import V0_5, V0_6
 
 
 def welcome_of(state: Tables, uid: str, sender: str) -> Stranger:
     """Return the answer of a user of this partition to a message of `sender`."""
     if state.version.number < V0_5.log_version:
         return Stranger.UNSAID
-    lists, user = state.heads.find(int(ChannelType.PERSON), uid), state.users.find(uid)
-    if lists.head.deny_count and state.sets.holds(DENY_TAG, lists, sender):
+    if has_blocked(state, uid, sender):
         return Stranger.BLOCKED
+    lists, user = state.heads.find(int(ChannelType.PERSON), uid), state.users.find(uid)
     if user is None or user.allow_stranger or state.sets.holds(ALLOW_TAG, lists, sender):
         return Stranger.WELCOME
     return Stranger.UNWELCOME
+
+
+def has_blocked(state: Tables, uid: str, other: str) -> bool:
+    """Return True if a user of this partition has `other` on the deny list."""
+    lists = state.heads.find(int(ChannelType.PERSON), uid)
+    return lists.head.deny_count > 0 and state.sets.holds(DENY_TAG, lists, other)
+
+
+def is_first_contact(state: Tables, channel: Channel, send: SendMessage) -> bool:
+    """Return True if a message with ASK gets `Strangers`, so that the gateway can count it."""
+    if send.privileged or send.backend or state.version.number < V0_6.log_version:
+        return False
+    return is_stranger(state, channel, send.from_uid)
 
 
 def addressee_reason(state: Tables, channel: Channel, send: SendMessage) -> Reason:

@@ -68,6 +68,7 @@ class SendMessage(Operation["Sent | SentBeforeErasure | Strangers"], tag=1, froz
     `stranger` is a `zmqim.chat.codes.Stranger`. In a person channel the gateway first sends ASK. If
     the result is `Strangers`, the gateway reads the receiver's setting and sends the message again
     with WELCOME or UNWELCOME. In other channels with an addressee it first reads `UserRow.welcome`.
+    There ASK takes the place of WELCOME if the gateway counts strangers for `[public]`.
 
     `owner` is `UserRow.owner` of the sender. A partition rejects the message if this owner of the
     uid is erased. With -1 the partition does not check that.

@@ -1,0 +1,71 @@
+"""Takes the members who have blocked a watcher out of the watcher's rows of a group.
+
+Only a member's own partition knows the member's blocks. So a check asks about each member whom
+its row would show for the first time.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.gateway.presence.events import Row
+
+RECHECKED_MEMBERS_MAX: Final = 100
+"""Maximum number of online members whose blocks the periodic check reads, per group. When
+exceeded: a new block hides a member only from the member's next change on."""
+
+
+class Blockers:
+    """The blocks against one watcher in one group."""
+
+    __slots__ = ("_doubtful", "_hidden", "_row", "_shown", "open_count")
+
+    def __init__(self, row: Row) -> None:
+        """`row` is an empty row of the group."""
+        self.open_count = 0
+        """Number of answers that the running check waits for."""
+        self._row = row
+        self._shown: list[str] = []
+        """The members whom the running check adds to the watcher's screen."""
+        self._hidden: set[str] = set()
+        """The online members whom the watcher does not see."""
+        self._doubtful: set[str] = set()
+        """Further members about whom the next check asks."""
+
+    def doubt(self, online: set[str]) -> None:
+        """Let the next check also look for blocks that have begun or ended."""
+        self._doubtful |= online if len(online) <= RECHECKED_MEMBERS_MAX else self._hidden
+
+    def begin(self, row: Row | None, online: set[str]) -> list[str]:
+        """Take the row that ignores blocks. Return the members about whom `take` must hear."""
+        row = row or Row(self._row.channel_id, self._row.channel_type)
+        if row.uids is not None:
+            self._hidden, self._doubtful = set(), set()
+        new, left = set(row.uids or row.came or []), row.left or []
+        self._row = replace(row, left=[uid for uid in left if uid not in self._hidden])
+        self._hidden = (self._hidden - set(left)) | new
+        asked = sorted(new | (self._doubtful & online))
+        self._doubtful, self.open_count = set(), len(asked)
+        return asked
+
+    def take(self, uid: str, has_blocked: bool | None) -> None:
+        """Take the answer about a member. With None the member stays hidden or shown for now."""
+        self.open_count -= 1
+        if has_blocked is None:
+            self._doubtful.add(uid)
+        elif has_blocked and uid not in self._hidden:
+            self._hidden.add(uid)
+            self._row = replace(self._row, left=[*(self._row.left or []), uid])
+        elif not has_blocked and uid in self._hidden:
+            self._hidden.remove(uid)
+            self._shown.append(uid)
+
+    def finish(self) -> Row | None:
+        """Return the row for the watcher, or None if the watcher sees no change."""
+        row, shown = self._row, sorted(self._shown)
+        self._row, self._shown = Row(row.channel_id, row.channel_type), []
+        if row.uids is not None:
+            return replace(row, uids=shown, left=None)
+        return replace(row, came=shown) if shown or row.left else None
