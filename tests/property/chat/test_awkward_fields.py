@@ -91,6 +91,7 @@ OPERATIONS = [
     leftovers.DropLeftGroups("ada", ["g"]),
     leftovers.ForgetLists("ada", ListName.DENY),
     owners.ForgetUser(GROUP, "g", "ada", 5),
+    owners.LeaveAllowList(GROUP, "g", "ada", 5),
     owners.EndErasure("ada", 5, (5,), (5,)),
     changes.EditMessage(GROUP, "g", 1, "ada", b"", b"new", 0, FRESH),
     changes.RecallMessage(GROUP, "g", 1, "ada"),

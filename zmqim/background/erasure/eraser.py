@@ -18,7 +18,13 @@ from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.leftovers.model import DropLeftovers, ForgetLists, TracesQuery
-from zmqim.chat.features.owners.model import BeginErasure, Begun, EndErasure, ForgetUser
+from zmqim.chat.features.owners.model import (
+    BeginErasure,
+    Begun,
+    EndErasure,
+    ForgetUser,
+    LeaveAllowList,
+)
 from zmqim.chat.operations import BindCommands, ChangeList, DeleteMessages
 from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
 from zmqim.gateway.partitions.asker import Asker, request_id
@@ -37,9 +43,9 @@ Together = Callable[[Iterable[Awaitable[object]]], Awaitable[None]]
 
 
 class Eraser:
-    """One erasure of a user. With `leaves`, the memberships and the own lists go too. With
-    `clears`, so do other users' person conversations in which only this user has written. With
-    `is_own`, the measures against the uid stay."""
+    """One erasure of a user. With `leaves`, the memberships, the own lists and the places on allow
+    lists go too. With `clears`, so do other users' person conversations in which only this user has
+    written. With `is_own`, the measures against the uid stay."""
 
     def __init__(
         self,
@@ -137,6 +143,9 @@ class Eraser:
             for channel in found.known_in:
                 if channel not in self._forgotten:
                     await self._forget(ConversationRow(*channel))
+            begun_at = self._begun[partition].log_index
+            for channel in found.allowed_in if self._leaves else []:
+                await self._asker.write(LeaveAllowList(*channel, self._uid, begun_at, request_id()))
             upto = self._lists_upto
             ruled = found.ruled if upto else []
             if found.dead or found.empty_groups or ruled:
@@ -148,8 +157,6 @@ class Eraser:
 
     async def _forget(self, row: ConversationRow) -> None:
         channel = row.channel_type, row.channel_id
-        if channel == SYSTEM_UIDS:
-            return
         self._forgotten.add(channel)
         self.channel_count += 1
         if row.bound:
@@ -158,10 +165,11 @@ class Eraser:
             await self._asker.write(unbind)
         partition = self._asker.partition_of_channel(channel)
         begun_at = self._begun[partition].log_index
-        stays = not self._leaves and row.channel_type != _TEMPORARY
+        is_chat = row.channel_type != _TEMPORARY and channel != SYSTEM_UIDS
+        stays = is_chat and not self._leaves
         forget = ForgetUser(*channel, self._uid, begun_at, request_id(), stays, self._is_own)
         done = await self._asker.write(forget)
         self._last_index[partition] = max(self._last_index[partition], done.log_index)
-        if row.channel_type != _TEMPORARY:
+        if is_chat:
             # The channel counts a change, for open screens and conversation lists.
             await self._asker.write(DeleteMessages(*channel, [], erased_uid=self._uid))

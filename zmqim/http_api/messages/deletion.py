@@ -114,9 +114,9 @@ async def erase_user(data: UserRequest, caller: GivenCaller) -> Ok:
     delete the user's tokens, bans and conversations, and end the user's sessions. Then a new user
     can have the uid.
 
-    The uid leaves temporary channels. Other memberships and all lists stay, unless you set
-    `leave_channels`. If the call fails, repeat it. GET /user/erase says when the content has also
-    left the disks.
+    The uid leaves temporary channels and the system uids. Other memberships and all lists stay,
+    unless you set `leave_channels`. If the call fails, repeat it. GET /user/erase says when the
+    content has also left the disks.
     """
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:

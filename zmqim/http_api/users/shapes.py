@@ -38,7 +38,7 @@ class UserRequest(JsonObject):
 
     uid: Text
     leave_channels: Annotated[
-        Flag, about("1: also end the user's memberships, and empty the user's own lists.")
+        Flag, about("1: also leave all channels and whitelists, and empty the user's own lists.")
     ] = 0
 
 

@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.groups.ending import is_abandoned
@@ -18,10 +20,10 @@ from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.owners.floors import DROPPED
 from zmqim.chat.machine.rows.heads import Channel, Head
-from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.errors import SegmentDamaged
-from zmqim.releases import V0_5
+from zmqim.releases import V0_5, V0_6
 
 DEAD_COMMANDS_MAX: Final = 100
 """Maximum number of commands in a channel that can count as dead. When exceeded: its conversations
@@ -84,7 +86,7 @@ def traces(state: Tables, query: TracesQuery, hlc: int) -> Traces:
         if count == LEFTOVERS_AT_ONCE_MAX or state.view.work > work_max:
             read_upto = key[0]
             break
-    return Traces(found.dead, found.known_in, found.empty_groups, found.ruled, read_upto)
+    return replace(found, read_upto=read_upto)
 
 
 def _look_at(state: Tables, query: TracesQuery, channel: Channel, found: Traces) -> None:
@@ -104,6 +106,14 @@ def _look_at(state: Tables, query: TracesQuery, channel: Channel, found: Traces)
         found.ruled.append(name)
     if is_abandoned(state, channel):
         found.empty_groups.append(name)
+    if state.version.number >= V0_6.log_version and _allows(state, channel, uid):
+        found.allowed_in.append((kind, name))
+
+
+def _allows(state: Tables, channel: Channel, uid: str) -> bool:
+    # During a long change, a list can have entries although its count is 0.
+    has_list = channel.head.allow_count > 0 or channel.chan16 in state.long_changes.under_way
+    return has_list and state.sets.holds(ALLOW_TAG, channel, uid)
 
 
 def _note_dead(dead: DeadChannel | None, channel: Channel, found: Traces) -> None:

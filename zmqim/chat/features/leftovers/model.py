@@ -64,6 +64,9 @@ class Traces(Result, tag=130, frozen=True):
     ruled: list[str] = msgspec.field(default_factory=list)
     """Person channels that have a rule from the user's lists."""
     read_upto: bytes = b""
+    allowed_in: list[tuple[int, str]] = msgspec.field(default_factory=list)
+    """The channels and people whose allow lists name the user. It is empty until the partition
+    takes `LeaveAllowList`."""
 
 
 class DropLeftovers(Operation[Done], tag=130, frozen=True):

@@ -19,6 +19,7 @@ from zmqim.chat.features.erasure_jobs.rows import after_erasure
 from zmqim.chat.features.groups.ending import end_group
 from zmqim.chat.features.groups.rows import after_members, end_role
 from zmqim.chat.features.members.apply import forget_member
+from zmqim.chat.features.owners.allow_lists import leave_allow_list
 from zmqim.chat.features.owners.measures import blank_reservations, keeps_measures, restore_bans
 from zmqim.chat.features.owners.model import (
     FORMER_MEMBER,
@@ -27,6 +28,7 @@ from zmqim.chat.features.owners.model import (
     Begun,
     EndErasure,
     ForgetUser,
+    LeaveAllowList,
     OwnerRow,
     PrepareErasure,
     of_channel,
@@ -155,6 +157,7 @@ RULES: Final[Rules] = Rules(
         PrepareErasure: _prepare,
         BeginErasure: _begin,
         ForgetUser: _forget,
+        LeaveAllowList: leave_allow_list,
         EndErasure: _end,
     },
     queries={},

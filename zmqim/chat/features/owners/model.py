@@ -87,6 +87,17 @@ class ForgetUser(Operation[Done], tag=87, frozen=True):
     is_own: bool = False
 
 
+class LeaveAllowList(Operation[Done], tag=190, frozen=True):
+    """Take `uid` off the allow list of a channel or a person, unless `uid` got there after the log
+    index `begun_at`. The list stays in force."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    begun_at: int
+    request_id: bytes = b""
+
+
 class EndErasure(Operation[Done], tag=88, frozen=True):
     """Delete the tokens, bans and conversations of `uid`, and give the next owner `number`.
 
@@ -111,7 +122,7 @@ class Begun(Result, tag=86, frozen=True):
     hlc: int
 
 
-def _check_channel(operation: ForgetUser) -> None:
+def _check_channel(operation: ForgetUser | LeaveAllowList) -> None:
     check_channel_type(operation.channel_type)
 
 
@@ -136,6 +147,14 @@ FEATURE: Final = Feature(
         ),
         OperationKind(
             ForgetUser, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_channel, log_version=3
+        ),
+        OperationKind(
+            LeaveAllowList,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_channel,
+            log_version=6,
         ),
         OperationKind(
             EndErasure, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=3
