@@ -152,7 +152,10 @@ V0_6: Final = Release(
     feature_level=7,
     disk_mark=8,
     backup_format=4,
-    topology_keys={"files": "credentials credentials_url token_file role_arn"},
+    topology_keys={
+        "files": "credentials credentials_url token_file role_arn",
+        "me": "evidence_days",
+    },
 )
 
 RELEASES: Final = (

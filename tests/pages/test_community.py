@@ -171,12 +171,13 @@ def test_a_community_runs_itself(cluster, chromium, tmp_path, language, resolve)
     wait_count(ann, ".entry", 1)
     close_dialogs(ann)
     console.reload()
-    wait_count(console, ".report", 1)
+    wait_count(console, ".report", 2)  # The group's answer closes nothing for the operator.
     console.wait_text("a threat", ".report blockquote")
     shoot(console, "console")
-    console.click(f"text={resolve}")
+    console.wait_text(resolve, ".report > .row.end")
+    console.click(".report > .row.end button:last-child")
     console.click("dialog .row.end button:last-child")
-    wait_count(console, ".report", 0)
+    wait_count(console, ".report", 1)
 
     # Ben learns both outcomes, takes the own data, and leaves for good.
     send(ben, "goodbye")

@@ -3,15 +3,19 @@
 from __future__ import annotations
 
 import base64
+import io
 import json
 import os
 import signal
+import wave
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import Any
+from urllib.parse import urlencode
 from urllib.request import Request, urlopen
 
 import pytest
+from helpers.clients.file_rig import photo
 from helpers.real.chromium import Chromium, Page
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.webhook_application import Application, hooked
@@ -35,10 +39,10 @@ def application() -> Iterator[Application]:
 def two_gateways(
     tmp_path_factory: pytest.TempPathFactory, application: Application
 ) -> Iterator[RunningCluster]:
-    """A cluster in which each gateway must ask the other one. It has a webhook and search."""
+    """Two gateways that must ask each other, with a webhook, search and files."""
     folder = tmp_path_factory.mktemp("cluster")
     topology = hooked(folder, application, topology_text(gateways=2))
-    running = RunningCluster(folder, f"{topology}\n[search]\n")
+    running = RunningCluster(folder, f"{topology}\n[search]\n[files]\nprivate = true\n")
     try:
         yield running.up()
     finally:
@@ -610,3 +614,43 @@ def test_a_moderator_handles_a_report_and_sees_nothing_else(
     errors = [one for one in page.errors if "status of 401" not in one]
     assert (errors, page.run("window.isHarmed")) == ([], None)
     page.close()
+
+
+def silence() -> bytes:
+    """Return a sound of two seconds."""
+    content = io.BytesIO()
+    with wave.open(content, "wb") as sound:
+        sound.setparams((1, 2, 8_000, 0, "NONE", ""))
+        sound.writeframes(bytes(32_000))
+    return content.getvalue()
+
+
+def test_a_moderator_sees_and_hears_all_of_a_reported_message(two_gateways, page):
+    group = post(two_gateways, "/group/create", owner="eve", name="Hikers", members=["bob"])
+    text = "Hello" + " \n" * 500 + "What a nice day. " * 40 + "I know where you live"
+    reports = []
+    for number, (fields, content) in enumerate(
+        [
+            ({"type": 2, "content": "Your door"}, photo()),
+            ({"type": 4, "timeTrad": 2}, silence()),
+            ({"type": 1, "content": text, "title": HARMFUL}, b""),
+        ]
+    ):
+        named = {**group, "from_uid": "eve", "client_msg_no": str(number)}
+        if content:
+            url = f"{two_gateways.http}/file/upload?{urlencode(named)}"
+            upload = Request(url, content, {"token": two_gateways.api_key})
+            fields["url"] = json.load(urlopen(upload))["url"]
+        payload = base64.b64encode(json.dumps(fields).encode()).decode()
+        sent = post(two_gateways, "/message/send", payload=payload, **named)["data"]
+        report = {"message_id": sent["message_id"], "login_uid": "bob", "reason": "illegal"}
+        reports.append(post(two_gateways, "/report/create", **group, **report))
+    page.click("[data-view=reports]")
+    page.wait_text("I know where you live", ".report blockquote")
+    page.wait_text("Hikers", ".report .facts")
+    for tag, is_loaded in (("img", "naturalWidth"), ("audio", "duration === 2")):
+        found = f"[...document.querySelectorAll('.report {tag}')]"
+        page.wait(f"{found}.filter(one => one.{is_loaded}).length === 3")
+    assert HARMFUL in page.run("document.querySelector('.report details').textContent")
+    for one in reports:
+        post(two_gateways, "/report/resolve", outcome="dismissed", **one)

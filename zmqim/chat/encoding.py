@@ -22,6 +22,13 @@ class Value(msgspec.Struct, array_like=True, frozen=True, gc=False):
 encode: Final = msgspec.msgpack.Encoder().encode
 
 
+def encode_extended(row: Value, old_count: int) -> bytes:
+    """Encode a row that had `old_count` fields in an earlier release. While its later fields are
+    empty, the row has the same bytes as on a replica of that release."""
+    fields = msgspec.structs.astuple(row)
+    return encode(fields if any(fields[old_count:]) else fields[:old_count])
+
+
 class Result(Value, frozen=True):
     """The result of an operation, or the answer to a query."""
 

@@ -30,6 +30,9 @@ class Report(NamedTuple):
     note: str
     resolved_by: str
     resolved_with_key: str
+    group_outcome: str = ""
+    evidence_until_ms: int = 0
+    channel_name: str = ""
 
 
 class AuditEntry(NamedTuple):
@@ -45,6 +48,7 @@ class AuditEntry(NamedTuple):
     uids: list[str]
     details: dict[str, Any]
     is_certain: bool
+    channel_name: str = ""
 
 
 class ReportCalls(ABC):
@@ -86,7 +90,7 @@ class ReportCalls(ABC):
         rows = await self._newest("/report/list", body, "reports", limit)
         for row in rows:
             row["message"] = row["message"] and message_of_row(row["message"])
-        return [Report._make(row[name] for name in Report._fields) for row in rows]
+        return [Report(**_only(row, Report._fields)) for row in rows]
 
     async def resolve_report(
         self,
@@ -107,7 +111,7 @@ class ReportCalls(ABC):
         admin must name the `group`."""
         body = {"login_uid": uid, "channel_id": group, "uid": about}
         rows = await self._newest("/audit/list", body, "entries", limit)
-        return [AuditEntry._make(row[name] for name in AuditEntry._fields) for row in rows]
+        return [AuditEntry(**_only(row, AuditEntry._fields)) for row in rows]
 
     async def _newest(
         self, path: str, body: dict[str, str], field: str, limit: int
@@ -121,3 +125,8 @@ class ReportCalls(ABC):
             if not (cursor := page["next_cursor"]):
                 break
         return rows
+
+
+def _only(row: dict[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
+    """Return these fields. A server of another release can have more fields, or fewer."""
+    return {name: row[name] for name in names if name in row}

@@ -39,6 +39,7 @@ from zmqim.node.machine_checks import Check, check_machine
 from zmqim.node.status.summary import reservation, version_notes
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, is_loopback, load
 from zmqim.topology.notification_settings import ServiceSettings
+from zmqim.topology.user_settings import UserFeature
 from zmqim.version import build_text
 
 CLOCK: Final = "clock"
@@ -66,6 +67,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             *check_file_store(topology, data.path),
             *check_pictures(topology),
             *check_public(topology),
+            *check_evidence(topology),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
     else:
@@ -101,6 +103,7 @@ def _check_running(cluster: Running) -> list[Check]:
         *check_file_store(topology, cluster.data),
         *check_pictures(topology),
         *check_public(topology),
+        *check_evidence(topology),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
         _versions(found["processes"], build_text()),
         *_hosts(cluster, topology),
@@ -129,6 +132,19 @@ def check_public(topology: Topology) -> list[Check]:
         " topology: docs/operate/public.md"
     )
     return [Check("users", f"{urls[0]} serves /me/ to other machines without limits", change)]
+
+
+def check_evidence(topology: Topology) -> list[Check]:
+    """Check that reports keep their evidence, if users can report and erase their accounts."""
+    if not {UserFeature.REPORTS, UserFeature.ACCOUNT} <= set(topology.me.features):
+        return []
+    if days := topology.me.evidence_days:
+        return [Check("reports", f"the evidence outlasts an own erasure for {days} days")]
+    change = (
+        "A reported user who erases the account closes the reports, and deletes their evidence."
+        " Add `evidence_days = 30` to [me]: docs/build/reports.md"
+    )
+    return [Check("reports", "an own erasure deletes the evidence", change)]
 
 
 def _service(service: ServiceSettings, *, reads_key: bool) -> Check:

@@ -295,6 +295,8 @@ def _without_new_rights(wanted: Topology, last: Topology, data: DataFolder) -> T
     kept = [name for name in wanted.me.features if name in last.me.features]
     line = f"features = {json.dumps(kept)}\n" if kept else ""
     text = re.sub(r"(?m)^features = .*\n", line, wanted.text)
+    if not last.me.evidence_days:
+        text = re.sub(r"(?m)^evidence_days = .*\n", "", text)
     if last.files is None or not last.files.remove_location:
         text = re.sub(r"(?m)^remove_location = .*\n", "", text)
     if last.files is None:

@@ -36,6 +36,7 @@ folder = "{data_folder}"      # relative to where `zmqim up` is started
 features = ["profiles", "groups", "members", "settings", "blocks", "joining", "reports", \
 "account", "last_seen"]
 hide_blocked = true        # a block also hides the person's messages in groups
+evidence_days = 30         # a reported user cannot erase the evidence: docs/build/reports.md
 # To let a bot stream its answers with its own token, uncomment this line.
 # stream_uids = ["echo"]
 

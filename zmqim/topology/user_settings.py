@@ -10,6 +10,8 @@ from typing import Final
 from zmqim.formats.toml_tables import Table
 
 _NUMBER_MAX: Final = 10**10
+_EVIDENCE_DAYS_MAX: Final = 90
+"""Maximum of `evidence_days`, because no report gets older. When reached: the file is refused."""
 _MAY_BE_ZERO: Final = ("edit_seconds", "recall_seconds")
 _KEY_PLACES: Final = ("secret_file", "secret_env", "public_key_files", "jwks_url")
 _WITH_SECRET: Final = ("HS256", "HS384", "HS512")
@@ -46,6 +48,8 @@ class MeSettings:
     """The users who may stream their own messages. "*" stands for all users."""
     hide_blocked: bool = False
     """True if a block also hides the person's messages in groups."""
+    evidence_days: int = 0
+    """Time for which the evidence of a report outlasts the reported user's own erasure."""
 
     def may_stream(self, uid: str) -> bool:
         """Return True if the user may add events to own messages."""
@@ -84,6 +88,7 @@ def read_me(table: Table) -> MeSettings:
     del values["features"]
     del values["stream_uids"]
     del values["hide_blocked"]
+    del values["evidence_days"]
     uids = table.array("stream_uids")
     if not all(one and isinstance(one, str) for one in uids):
         table.fault("stream_uids", 'must list uids in quotes, or "*" for all users')
@@ -98,6 +103,7 @@ def read_me(table: Table) -> MeSettings:
         features=features,
         stream_uids=tuple(map(str, uids)),
         hide_blocked=table.flag("hide_blocked", False),
+        evidence_days=table.integer("evidence_days", 0, 0, _EVIDENCE_DAYS_MAX),
     )
 
 

@@ -133,7 +133,7 @@ OPERATIONS = [
     files.ConfirmFile(FILE_ID, files.FileInfo(1), 1_000),
     files.AbandonFile(FILE_ID),
     files.SweepFiles([files.Removal(FILE_ID, 1)]),
-    files.HoldFiles(GROUP, "g", 1, 1_000),
+    files.HoldFiles(GROUP, "g", 1, 1_000, 30, FILE_ID, "ada"),
     reports.server_report(FRESH, "word", (GROUP, "g"), profile=profiles.Profile("Ada")),
     reports.server_report(
         "ada", "", (GROUP, FRESH), message=MessageRow(1, 1, 1, 0, encode(MESSAGE))

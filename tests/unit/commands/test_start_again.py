@@ -88,6 +88,13 @@ def test_only_a_new_quickstart_removes_locations(tmp_path):
     assert started(tmp_path, read_learned(new), new).files.remove_location
 
 
+def test_only_a_new_quickstart_keeps_evidence(tmp_path):
+    new = shipped("quickstart.toml").read_text()
+    last = read_learned(new.replace("\nevidence_days", "\n# evidence_days"))
+    assert started(tmp_path, last, new).me.evidence_days == 0
+    assert started(tmp_path, read_learned(new), new).me.evidence_days == 30
+
+
 def test_only_a_new_quickstart_replaces_recalled_texts(tmp_path):
     new = shipped("quickstart.toml").read_text()
     last = read_learned(new.replace("[notifications]\n", "# "))

@@ -14,6 +14,7 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable, Iterable
 from typing import Final
 
+from zmqim.background.erasure.evidence import keep_reported_files
 from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.conversations.model import ConversationRow
@@ -45,7 +46,8 @@ Together = Callable[[Iterable[Awaitable[object]]], Awaitable[None]]
 class Eraser:
     """One erasure of a user. With `leaves`, the memberships, the own lists and the places on allow
     lists go too. With `clears`, so do other users' person conversations in which only this user has
-    written. With `is_own`, the measures against the uid stay."""
+    written. With `is_own`, the measures against the uid stay, and so does the evidence of open
+    reports for `evidence_days`."""
 
     def __init__(
         self,
@@ -56,6 +58,7 @@ class Eraser:
         leaves: bool,
         clears: bool = False,
         is_own: bool = False,
+        evidence_days: int = 0,
     ) -> None:
         self.channel_count = 0
         """Number of channels that the erasure has dealt with so far."""
@@ -65,6 +68,7 @@ class Eraser:
         self._leaves = leaves
         self._clears = clears
         self._is_own = is_own
+        self._evidence_days = evidence_days if is_own else 0
         self._forgotten: set[tuple[int, str]] = set()
         self._lists_upto = 0
         """The log index in the user's partition at which the lists were empty, or 0."""
@@ -75,6 +79,8 @@ class Eraser:
     async def erase(self, number: int) -> None:
         """Erase the logged-out user, or raise `Problem`. `number` is the logout's log index."""
         partitions = self._asker.partitions
+        if self._evidence_days:
+            await keep_reported_files(self._asker, self._uid, self._evidence_days)
         await self._together(self._begin(partition, number) for partition in partitions)
         if self._leaves:
             await self._empty_list(ListName.DENY)
@@ -91,7 +97,9 @@ class Eraser:
         await self._asker.write(end)
 
     async def _begin(self, partition: int, number: int) -> None:
-        begin = BeginErasure(self._uid, number, request_id(), self._clears, self._is_own)
+        begin = BeginErasure(
+            self._uid, number, request_id(), self._clears, self._is_own, self._evidence_days
+        )
         self._begun[partition] = await self._asker.write(begin.at(partition))
         self._last_index[partition] = self._begun[partition].log_index
 

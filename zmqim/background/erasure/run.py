@@ -54,6 +54,7 @@ class RunTools(NamedTuple):
     log_out: Callable[[Asker, str], Awaitable[int]]
     """Ends all logins of a user, and returns the number for the erasure."""
     lease_ms: int = LEASE_MS
+    evidence_days: int = 0
 
 
 class _Progress(NamedTuple):
@@ -139,7 +140,13 @@ class JobRun:
         self._step = ERASURE
         self._number = await tools.log_out(asker, uid)
         self._eraser = Eraser(
-            asker, uid, tools.together, leaves=True, clears=is_purge, is_own=not is_purge
+            asker,
+            uid,
+            tools.together,
+            leaves=True,
+            clears=is_purge,
+            is_own=not is_purge,
+            evidence_days=tools.evidence_days,
         )
         await self._eraser.erase(self._number)
 

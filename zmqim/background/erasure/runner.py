@@ -38,6 +38,7 @@ def tools_of(port: GatewayPort) -> RunTools:
         sleep_ms=lambda ms: asyncio.sleep(ms / 1_000),
         together=write_together,
         log_out=lambda asker, uid: end_logins(asker, port.context.topology, uid, EVERY_FLAG),
+        evidence_days=port.context.topology.me.evidence_days,
     )
 
 

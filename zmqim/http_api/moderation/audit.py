@@ -11,6 +11,7 @@ from zmqim.http_api.calls.audit import ActionName
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.moderation.group_names import with_group_names
 from zmqim.http_api.moderation.rights import moderated_channel
 from zmqim.http_api.moderation.shapes import AuditEntries, AuditEntry, AuditRequest, ShownKey
 from zmqim.http_api.scopes import Right, Scope
@@ -30,6 +31,7 @@ _ENTRY: Final = {
     "uid_count": 0,
     "details": {"message_seqs": [17]},
     "is_certain": True,
+    "channel_name": "Team",
 }
 
 
@@ -47,10 +49,12 @@ _ENTRY: Final = {
 async def list_audit(data: AuditRequest, caller: GivenCaller) -> AuditEntries:
     """Return who deleted, banned, muted, removed, erased or changed a role, newest first. An owner
     or admin gets the entries of the group. With a filter, a page before the last can be empty."""
-    channel = await moderated_channel(caller, data)
+    channel, _ = await moderated_channel(caller, data)
     query = AuditQuery(data.uid, *channel, data.before, data.limit)
     page = await caller.read(query)
     entries = [_shown(*entry, for_user=bool(data.login_uid)) for entry in page.entries]
+    if not data.login_uid:
+        entries = await with_group_names(caller, entries)
     return AuditEntries(entries, str(page.next_before or ""))
 
 
@@ -83,4 +87,5 @@ def _shown(stamp: int, action: Action, *, for_user: bool) -> AuditEntry:
         action.uid_count,
         msgspec.json.decode(action.details),
         action.is_certain,
+        channel_name="",
     )

@@ -12,14 +12,10 @@ from zmqim.chat.channels import (
     shown_sender,
 )
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.files.model import HoldFiles, MessageFilesQuery
-from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.reports.model import (
-    DAY_MS,
     GROUP,
-    MESSAGE,
-    REPORT_DAYS_MAX,
     USER,
+    WORDS,
     Evidence,
     EvidenceQuery,
     FileReport,
@@ -27,26 +23,26 @@ from zmqim.chat.features.reports.model import (
     Report,
     ReportsQuery,
     ResolveReport,
+    end_ms_of,
+    hold_for,
     report_of,
 )
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.refusals import problem_of
-from zmqim.gateway.stored_message import StoredMessage, stored_messages
+from zmqim.gateway.stored_message import stored_messages
 from zmqim.http_api.calls import example
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.files.addresses import kept_name, url_of
-from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
-from zmqim.http_api.moderation.rights import moderated_channel
+from zmqim.http_api.moderation.context import context_of
+from zmqim.http_api.moderation.group_names import with_group_names
+from zmqim.http_api.moderation.rights import Moderated, moderated_channel
 from zmqim.http_api.moderation.shapes import (
     ContextRequest,
     CreatedReport,
     CreateReportRequest,
-    KeptFile,
     KeptProfile,
     ListReportsRequest,
     ReportContext,
@@ -60,12 +56,8 @@ from zmqim.http_api.partitions.names import channel_read_by, check_group, check_
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller, GivenSigner
-from zmqim.http_api.serving.signer import Signer
 from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
-
-NEIGHBOURS: Final = 5
-"""Number of messages that /report/context shows before a reported message, and after it."""
 
 _ID: Final = "115816896921600000"
 _SHOWN: Final = {
@@ -88,6 +80,9 @@ _SHOWN: Final = {
     "resolved_at_ms": 0,
     "resolved_by": "",
     "resolved_with_key": "",
+    "group_outcome": "",
+    "evidence_until_ms": 0,
+    "channel_name": "Team",
 }
 _report_call: Final = partial(
     post, for_users=Right.OWN, feature=UserFeature.REPORTS, channels=ONE_CHANNEL, tag="moderation"
@@ -111,10 +106,9 @@ async def create_report(data: CreateReportRequest, caller: GivenCaller) -> Creat
     """Report the message `message_id`, the user `target_uid`, or else the group `channel_id`. The
     server keeps the reported version for 90 days, also after a recall. A repeat gets the same
     id."""
-    report_id, report = await file_report(caller, data)
-    if report.kind == MESSAGE and caller.topology.files is not None:
-        channel = report.channel_type, report.channel_id
-        hold = HoldFiles(*channel, report.sequence, _end_of(report_id))
+    report_id, filing = await file_report(caller, data)
+    hold = hold_for(report_id, filing.report, filing.evidence, caller.topology.me.evidence_days)
+    if hold is not None and caller.topology.files is not None:
         await caller.write(hold)
     return CreatedReport(str(report_id))
 
@@ -129,16 +123,18 @@ async def create_report(data: CreateReportRequest, caller: GivenCaller) -> Creat
 async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports:
     """Return reports, newest first. `login_uid` gets the own reports with their outcomes. With
     `channel_id`, an owner or admin gets the group's reports, except those about this user or about
-    the group itself."""
+    the group itself. For an API key, a report stays open after the outcome of a group's admin."""
     uid = data.login_uid
     is_own = bool(uid) and not data.channel_id
-    channel = (0, "") if is_own else await moderated_channel(caller, data)
+    channel, floor = Moderated((0, "")) if is_own else await moderated_channel(caller, data)
     wanted = data.status != "resolved", data.status != "open"
     query = ReportsQuery(uid, *channel, *wanted, data.before, data.limit)
     page = await caller.read(query)
     reports = [_shown(*row) for row in page.reports]
     if uid:
-        reports = [_for_reporter(one, uid) if is_own else _for_admin(one) for one in reports]
+        reports = [_for_reporter(one, uid) if is_own else _for_admin(one, floor) for one in reports]
+    else:
+        reports = await with_group_names(caller, [_for_operator(one) for one in reports])
     return Reports(reports, str(page.next_before or ""))
 
 
@@ -150,22 +146,21 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
     tag="moderation",
     task="See the neighbours and files of a reported message",
     example=Example(
-        {"report_id": _ID}, {"messages": [example.MESSAGE], "files": []}, "The surroundings."
+        {"report_id": _ID},
+        {"messages": [example.MESSAGE], "files": [], "neighbour_files": [], "avatar": None},
+        "The surroundings.",
     ),
 )
 async def report_context(
     data: ContextRequest, caller: GivenCaller, signer: GivenSigner
 ) -> ReportContext:
-    """Return the five messages before and after a reported message, and its files. Both lists are
-    empty for a report about a user or a group."""
+    """Return the five messages before and after a reported message, and their files. For a report
+    about a user or a group, the lists are empty, and `avatar` has the reported picture."""
     report_id = int(data.report_id)
     page = await caller.read(ReportsQuery(before=report_id + 1, limit=1))
     if not page.reports or page.reports[0][0] != report_id:
         raise problem_of("report_not_found", f"there is no report {report_id}")
-    report = page.reports[0][1]
-    if report.kind != MESSAGE:
-        return ReportContext([], [])
-    return ReportContext(await _neighbours(caller, report), await _files(caller, signer, report))
+    return await context_of(caller, signer, *page.reports[0][1:])
 
 
 @_report_call(
@@ -179,8 +174,8 @@ async def report_context(
 )
 async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
     """Close a report with an outcome, which the reporter can read. The call deletes and bans
-    nothing."""
-    _, channel_id = await moderated_channel(caller, data)
+    nothing. Without `login_uid`, the call also overrules the outcome of a group's admin."""
+    (_, channel_id), _ = await moderated_channel(caller, data)
     resolve = ResolveReport(
         int(data.report_id), data.outcome, data.note, data.login_uid, channel_id, caller.key_name
     )
@@ -188,7 +183,7 @@ async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
     return Ok()
 
 
-async def file_report(caller: Caller, data: CreateReportRequest) -> tuple[int, Report]:
+async def file_report(caller: Caller, data: CreateReportRequest) -> tuple[int, FileReport]:
     """Read the evidence, and store the report. Return its id and its facts, or raise `Problem`."""
     report = _draft_of(data)
     await check_bans(caller, report.reporter, reaches_others=False)
@@ -199,7 +194,7 @@ async def file_report(caller: Caller, data: CreateReportRequest) -> tuple[int, R
         raise bad_request("users cannot report themselves")
     filing = FileReport(report, found.evidence, found.owner, reporter_owner)
     filed = await caller.write(filing)
-    return filed.report_id, report
+    return filed.report_id, filing
 
 
 def _draft_of(data: CreateReportRequest) -> Report:
@@ -237,10 +232,6 @@ async def _owner_of(caller: Caller, uid: str) -> int:
     return (await caller.read(UserQuery(uid, 0))).owner
 
 
-def _end_of(report_id: int) -> int:
-    return ms_of(report_id) + REPORT_DAYS_MAX * DAY_MS
-
-
 def _shown(report_id: int, report: Report, evidence: Evidence) -> ShownReport:
     message, profile = None, evidence.profile
     if evidence.message is not None:
@@ -259,7 +250,7 @@ def _shown(report_id: int, report: Report, evidence: Evidence) -> ShownReport:
         str(report.message_id or ""),
         report.sequence,
         ms_of(report_id),
-        _end_of(report_id),
+        end_ms_of(report_id),
         message,
         None if profile is None else KeptProfile(profile.name, profile.avatar),
         "resolved" if report.outcome else "open",
@@ -268,38 +259,30 @@ def _shown(report_id: int, report: Report, evidence: Evidence) -> ShownReport:
         ms_of(report.resolved),
         report.resolver,
         report.resolver_key,
+        report.outcome if report.needs_review else "",
+        report.evidence_until_ms,
+        channel_name="",
     )
 
 
 def _for_reporter(shown: ShownReport, uid: str) -> ShownReport:
     is_personal = shown.channel_type == ChannelType.PERSON
     channel_id = peer_of(shown.channel_id, uid) if is_personal else shown.channel_id
-    return replace(shown, channel_id=channel_id, resolved_by="", resolved_with_key="")
+    return replace(
+        shown, channel_id=channel_id, resolved_by="", resolved_with_key="", evidence_until_ms=0
+    )
 
 
-def _for_admin(shown: ShownReport) -> ShownReport:
-    return replace(shown, reporter="", resolved_with_key="")
+def _for_admin(shown: ShownReport, floor: int) -> ShownReport:
+    """Return the report without the hidden history, and without the words of an erased user."""
+    is_hidden = 0 < shown.message_seq <= floor
+    if is_hidden or shown.evidence_until_ms:
+        comment = "" if is_hidden or shown.reason == WORDS else shown.comment
+        shown = replace(shown, message=None, profile=None, comment=comment)
+    return replace(shown, reporter="", resolved_with_key="", evidence_until_ms=0)
 
 
-async def _neighbours(caller: Caller, report: Report) -> list[StoredMessage]:
-    channel = report.channel_type, report.channel_id
-    start, end = max(report.sequence - NEIGHBOURS, 1), report.sequence + NEIGHBOURS + 1
-    query = MessagesQuery(*channel, "", start, end, pull_mode=1, streams=WITH_SNAPSHOTS)
-    page = await caller.read(query)
-    rows = [row for row in page.messages if not has_expired(row, wall_clock_ms())]
-    return stored_messages(rows, page.streams, report.channel_id, basic=False)
-
-
-async def _files(caller: Caller, signer: Signer, report: Report) -> list[KeptFile]:
-    settings, channel = caller.topology.files, (report.channel_type, report.channel_id)
-    if settings is None:
-        return []
-    query = MessageFilesQuery(*channel, report.sequence)
-    page = await caller.read(query)
-    expiry_ms = wall_clock_ms() + settings.link_seconds * 1_000
-    files = []
-    for row in page.rows:
-        access = signer.access_to(kept_name(row.file_id), expiry_ms)
-        url, info = f"{url_of(settings, row.file_id)}?access={access}", row.info
-        files.append(KeptFile(row.file_id, info.name, info.media_type, info.size, url))
-    return files
+def _for_operator(shown: ShownReport) -> ShownReport:
+    if shown.group_outcome:
+        return replace(shown, status="open", outcome="", resolved_at_ms=0)
+    return shown

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import NamedTuple
+
 from zmqim.chat.features.groups.model import RolesQuery
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.moderation.shapes import ModeratorRequest
@@ -10,19 +12,26 @@ from zmqim.http_api.partitions.decisions import check_bans
 from zmqim.http_api.partitions.names import channel_read_by, check_uid
 
 
-async def moderated_channel(caller: Caller, data: ModeratorRequest) -> tuple[int, str]:
-    """Return the channel of a request, or (0, ""). Raise `Problem` if `login_uid` acts, and is no
-    owner or admin there."""
+class Moderated(NamedTuple):
+    """The channel of a request, or (0, ""), and the last sequence that it hides from the admin."""
+
+    channel: tuple[int, str]
+    floor: int = 0
+
+
+async def moderated_channel(caller: Caller, data: ModeratorRequest) -> Moderated:
+    """Return the channel of a request. Raise `Problem` if `login_uid` acts, and is no owner or
+    admin there."""
     uid, channel = data.login_uid, (0, "")
     if uid:
         check_uid(uid)
     if data.channel_id:
         channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, uid)
     if not uid:
-        return channel
+        return Moderated(channel)
     if data.channel_id:
         roles = await caller.read(RolesQuery(*channel, uid))
         if roles.moderates:
             await check_bans(caller, uid, reaches_others=False)
-            return channel
+            return Moderated(channel, roles.floor)
     raise problem_of("role_too_low", "only an owner or an admin of the group may do this")

@@ -17,6 +17,7 @@ from zmqim.http_api.users.profile_fields import Avatar, Name
 Comment = Annotated[str, Meta(max_length=COMMENT_CHARACTERS_MAX)]
 ReportId = Annotated[Decimal, about("The id of the report.")]
 NextCursor = Annotated[str, about("The `cursor` of the next page. Empty on the last page.")]
+ChannelName = Annotated[str, about("The present name of the group. Only an API key gets it.")]
 KeyName = Annotated[
     str, about("The name of the API key, or api_key, wukongim_key or no_key. Empty for a user.")
 ]
@@ -115,6 +116,13 @@ class ShownReport(Struct):
     resolved_at_ms: Annotated[int, about("Time of the outcome, or 0.")]
     resolved_by: Annotated[str, about("The admin who resolved the report.")]
     resolved_with_key: KeyName
+    group_outcome: Annotated[
+        str, about("The outcome from a group's admin, while the report is open for the operator.")
+    ]
+    evidence_until_ms: Annotated[
+        int, about("End of the evidence, if the reported user has erased the account. Else 0.")
+    ]
+    channel_name: ChannelName
 
 
 class Reports(Struct):
@@ -138,6 +146,7 @@ class KeptFile(Struct):
     content_type: Annotated[str, about("The media type of the file.")]
     size: Annotated[int, about("Size in bytes.")]
     url: Annotated[str, about("A short-lived address, which also works after a recall.")]
+    message_seq: Annotated[int, about("The sequence of the file's message, or 0 for an avatar.")]
 
 
 class ReportContext(Struct):
@@ -145,6 +154,8 @@ class ReportContext(Struct):
 
     messages: Annotated[list[StoredMessage], about("The message and its neighbours as of now.")]
     files: Annotated[list[KeptFile], about("The files of the reported message.")]
+    neighbour_files: Annotated[list[KeptFile], about("The files of the other messages.")]
+    avatar: Annotated[KeptFile | None, about("The reported picture of a user or a group.")]
 
 
 class AuditRequest(PageRequest, kw_only=True):
@@ -168,6 +179,7 @@ class AuditEntry(Struct):
     uid_count: Annotated[int, about("Number of all these users.")]
     details: Annotated[dict[str, Any], about("The numbers, flags and the role in the request.")]
     is_certain: Annotated[bool, about("False if the call ended with status 503.")]
+    channel_name: ChannelName
 
 
 class AuditEntries(Struct):

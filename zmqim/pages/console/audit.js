@@ -4,7 +4,7 @@ import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { showPages } from "./lists.js";
 import { say } from "./texts.js";
-import { badge, field, go, link, number, table, time } from "./tools.js";
+import { badge, field, go, link, namedLink, number, table, time } from "./tools.js";
 
 const UIDS_SHOWN = 5;
 
@@ -41,7 +41,7 @@ function rowOf(entry) {
     element("div", { class: "row" }, entry.login_uid ? link("user", entry.login_uid) : null, entry.key ? badge("", entry.key) : null),
     element("div", { class: "row" }, say(`audit_${entry.action}`), entry.is_certain ? null : badge("warn", say("uncertain"))),
     element("div", { class: "row" }, uids.map((one) => link("user", one)), others > 0 && `+${number(others)}`),
-    entry.channel_id ? link("channel", entry.channel_type, entry.channel_id) : "–",
+    entry.channel_id ? namedLink(entry.channel_name, "channel", entry.channel_type, entry.channel_id) : "–",
     element("span", { class: "text mono small" }, [entry.call, ...details].join(" ")),
   ];
 }

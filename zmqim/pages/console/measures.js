@@ -22,6 +22,9 @@ function measure(name, explanation, path, bodyOf, then, options = { scopes: MODE
 
 const sentence = (name, values) => element("p", {}, say(name, values));
 
+/** Two groups can have the same name, so a dialog shows the id too. */
+const titleOf = (id, name) => (name ? `${name} (${id})` : id);
+
 const choice = (name, checked = false) =>
   element("label", { class: "choice" }, element("input", { type: "checkbox", name, checked }), say(name));
 
@@ -33,10 +36,10 @@ export function deleteButton(message, { id, type }, then) {
   return measure("deleteMessage", explanation, "/message/delete", () => body, then);
 }
 
-export function disbandButton({ id, type }, then) {
+export function disbandButton({ id, type, name }, then) {
   // Only the first call also tells the members' apps.
   const path = type === GROUP ? "/group/disband" : "/channel/delete";
-  return measure("disband", sentence("aboutDisband", { id }), path, () => ({ channel_id: id, channel_type: type }), then);
+  return measure("disband", sentence("aboutDisband", { id: titleOf(id, name) }), path, () => ({ channel_id: id, channel_type: type }), then);
 }
 
 export function banButton(state, then) {
@@ -57,14 +60,14 @@ export function banButton(state, then) {
   );
 }
 
-export function muteButton(uid, { id }, then) {
+export function muteButton(uid, { id, name }, then) {
   const options = MUTE_SECONDS.map((one) => element("option", { value: one }, duration(1_000 * one)));
-  const explanation = [sentence("aboutMute", { uid, id }), element("select", { name: "seconds", "aria-label": say("muteTime") }, options)];
+  const explanation = [sentence("aboutMute", { uid, id: titleOf(id, name) }), element("select", { name: "seconds", "aria-label": say("muteTime") }, options)];
   return measure("muteMember", explanation, "/group/mute", (form) => ({ channel_id: id, uids: [uid], seconds: Number(form.get("seconds")) }), then);
 }
 
-export function removeButton(uid, { id }, then) {
-  const explanation = [sentence("aboutRemove", { uid, id }), choice("forGood", true), choice("recallAll")];
+export function removeButton(uid, { id, name }, then) {
+  const explanation = [sentence("aboutRemove", { uid, id: titleOf(id, name) }), choice("forGood", true), choice("recallAll")];
   const bodyOf = (form) => ({ channel_id: id, uids: [uid], for_good: form.has("forGood"), recall: form.has("recallAll") });
   return measure("removeMember", explanation, "/group/remove", bodyOf, then);
 }

@@ -2,11 +2,12 @@
 
 import { API, call } from "../calls.js";
 import { element } from "../elements.js";
+import { filesOf, keptFile, namedFile, otherFields } from "./evidence.js";
 import { showPages } from "./lists.js";
 import { banButton, deleteButton, disbandButton, muteButton, purgeButton, removeButton, resolveButton } from "./measures.js";
 import { say } from "./texts.js";
-import { shortText } from "./texts_of_messages.js";
-import { badge, bytes, facts, fill, go, link, time } from "./tools.js";
+import { wholeText } from "./texts_of_messages.js";
+import { badge, bytes, facts, fill, go, link, namedLink, time } from "./tools.js";
 
 const PAGE_REPORTS = 10;
 const GROUP = 2;
@@ -30,9 +31,11 @@ export function showReports(place, [asked]) {
 
 function cardOf(report, then) {
   const isOpen = report.status === "open";
-  const channel = { id: report.channel_id, type: report.channel_type };
+  const canDecide = isOpen || Boolean(report.resolved_by);
+  const channel = { id: report.channel_id, type: report.channel_type, name: report.channel_name };
   const context = element("div", { class: "stack" });
-  const readContext = () => report.kind === "message" && fill(context, () => contextOf(report, channel, readContext));
+  const hasContext = report.kind === "message" || Boolean(report.profile?.avatar);
+  const readContext = () => hasContext && fill(context, () => contextOf(report, channel, readContext));
   readContext();
   return element(
     "article",
@@ -40,10 +43,10 @@ function cardOf(report, then) {
     element("div", { class: "row" }, element("h2", {}, say(`reported_${report.kind}`)), badge("warn", say(`reason_${report.reason}`))),
     facts(factsOf(report)),
     report.comment ? [element("h3", {}, say("comment")), element("p", {}, report.comment)] : null,
-    report.message && [element("h3", {}, say("keptVersion")), element("blockquote", {}, shortText(report.message))],
-    report.kind === "message" && context,
+    report.message && [element("h3", {}, say("keptVersion")), element("blockquote", {}, wholeText(report.message)), otherFields(report.message)],
+    hasContext && context,
     isOpen && element("div", { class: "row" }, measuresOf(report, channel, readContext)),
-    isOpen && element("div", { class: "row end" }, resolveButton(report, "dismissed", then), resolveButton(report, "action_taken", then)),
+    canDecide && element("div", { class: "row end" }, resolveButton(report, "dismissed", then), resolveButton(report, "action_taken", then)),
   );
 }
 
@@ -51,10 +54,12 @@ function factsOf(report) {
   const isResolved = report.status === "resolved";
   return [
     report.target_uid && ["user", link("user", report.target_uid)],
-    report.channel_id && ["channel", link("channel", report.channel_type, report.channel_id)],
+    report.channel_id && ["channel", namedLink(report.channel_name, "channel", report.channel_type, report.channel_id)],
     report.profile?.name && ["profileName", report.profile.name],
     ["reporter", report.reporter ? link("user", report.reporter) : "–"],
     ["time", time(report.created_at_ms)],
+    report.evidence_until_ms && ["evidenceUntil", time(report.evidence_until_ms)],
+    report.group_outcome && ["groupOutcome", `${say(`outcome_${report.group_outcome}`)} (${report.resolved_by || "–"})`],
     isResolved && ["outcome", say(`outcome_${report.outcome}`)],
     isResolved && ["resolvedBy", report.resolved_by || report.resolved_with_key || "–"],
     report.note && ["note", report.note],
@@ -73,18 +78,22 @@ function measuresOf(report, channel, then) {
   ].filter(Boolean);
 }
 
-/** Return the reported message as it is now among its neighbours, and links to its kept files. */
+/** Return the kept files, and the reported message as it is now among its neighbours. */
 async function contextOf(report, channel, then) {
-  const { messages, files } = await call("/report/context", { report_id: report.report_id });
-  const lineOf = (one) =>
-    element(
+  const { messages, files, neighbour_files: others = [], avatar } = await call("/report/context", { report_id: report.report_id });
+  if (report.kind !== "message") {
+    return [element("h3", {}, say("reportedAvatar")), avatar ? keptFile(avatar) : namedFile("picture", report.profile.avatar)];
+  }
+  function lineOf(one) {
+    const isReported = one.message_seq === report.message_seq;
+    const rest = isReported ? [] : [...filesOf(one, others.filter((file) => file.message_seq === one.message_seq)), otherFields(one)];
+    return element(
       "li",
-      { "aria-current": one.message_seq === report.message_seq && "true" },
-      element("span", { class: "text" }, element("strong", {}, one.from_uid || say("system")), " ", shortText(one)),
-      one.message_seq === report.message_seq && deleteButton(one, channel, then),
+      { "aria-current": isReported && "true" },
+      element("div", { class: "text" }, element("strong", {}, one.from_uid || say("system")), " ", wholeText(one), rest),
+      isReported && deleteButton(one, channel, then),
     );
-  const fileOf = (one) =>
-    element("p", {}, element("a", { href: new URL(one.url.replace(/^\//, ""), API), target: "_blank", rel: "noreferrer" }, one.name || one.file_id), ` · ${bytes(one.size)}`);
+  }
   const neighbours = [element("h3", {}, say("neighbours")), element("ol", { class: "neighbours" }, messages.map(lineOf))];
-  return [...files.map(fileOf), ...(messages.length ? neighbours : [])];
+  return [...filesOf(report.message, files), ...(messages.length ? neighbours : [])];
 }

@@ -1,6 +1,7 @@
 // Stored messages as texts, and the button that sends one as the system.
 
 import { element, toast } from "../elements.js";
+import { attachmentIn, stringOf } from "../client/files/shapes.js";
 import { bytesOf, decoded, encoded } from "../client/payloads.js";
 import { say } from "./texts.js";
 import { action, attempt } from "./tools.js";
@@ -12,18 +13,22 @@ export const editMark = (message) => (Number(message.version) && !message.is_del
 
 /** Return a short text for a message of any app. */
 export function shortText(message) {
-  const text = editMark(message) + textOf(message);
+  const text = wholeText(message);
   const start = Array.from(text).slice(0, CHARACTERS_MAX).join("");
   return start === text ? text : `${start} …`;
 }
+
+/** Return all words of a message. Blanks become one space, so that they push no word out of sight. */
+export const wholeText = (message) => editMark(message) + textOf(message).replace(/[\s\u2800\u3164]+/g, " ");
 
 function textOf(message) {
   if (message.is_deleted) return say("deleted");
   const streamed = message.event_meta?.events.find((one) => one.event_key === "main")?.snapshot?.text;
   if (streamed) return String(streamed);
   const payload = decoded(message.payload);
-  if (typeof payload.content === "string" && payload.type !== 2) return payload.content;
-  if (payload.type === 2) return say("picture");
+  const file = attachmentIn(payload);
+  if (file) return [say(file.kind), stringOf(payload.name), stringOf(payload.content)].filter(Boolean).join(" ");
+  if (typeof payload.content === "string") return payload.content;
   const bytes = bytesOf(message.payload ?? "");
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);

@@ -4,11 +4,13 @@ import asyncio
 
 import msgspec
 import pytest
+from helpers.clients.me_rig import MeRig
 from helpers.clients.report_rig import ReportRig
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.features.audit import apply, model
 from zmqim.chat.features.audit.model import Action, RecordAction
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.reports.model import REPORTS_KEY
 from zmqim.commands.parts.key_file import add_key
 from zmqim.gateway.plugin import Answer
@@ -17,6 +19,7 @@ from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving import recorder
 from zmqim.node.folders import DataFolder
+from zmqim.releases import V0_6
 
 TROLL = {"channel_id": "troll", "channel_type": 1}
 CALLS = [
@@ -120,6 +123,37 @@ def test_users_push_out_no_entry_of_a_key(rig, monkeypatch):
     first = rig.done("/audit/list", uid="spammer", limit=1)
     second = rig.done("/audit/list", uid="spammer", limit=1, cursor=first["next_cursor"])
     assert (first["entries"], second["entries"][0]["uids"]) == ([], ["spammer"])
+
+
+def mute_in(rig, group, actor):
+    rig.port.partition.apply(RecordAction(Action("mute", "/group/mute", "", actor, 2, group)))
+
+
+def test_a_busy_user_neither_hides_nor_pushes_out_the_entries_of_another_group(rig, monkeypatch):
+    monkeypatch.setattr(model, "AUDIT_ENTRIES_MAX", 5)
+    monkeypatch.setattr(model, "OWN_ENTRIES", 2)
+    monkeypatch.setattr(apply, "SEARCHED_ENTRIES_MAX", 2)
+    mute_in(rig, "quiet", "ann")
+    for _ in range(20):
+        mute_in(rig, "busy", "eve")
+    assert [one["login_uid"] for one in rig.audit(channel_id="quiet", limit=1)] == ["ann"]
+    assert len(rig.audit(channel_id="busy")) == 4
+
+
+def test_the_pages_of_a_group_lead_on_to_the_entries_of_log_version_5(monkeypatch):
+    monkeypatch.setattr(model, "AUDIT_ENTRIES_MAX", 5)
+    with MeRig() as rig:
+        for actor in "abcdef":
+            mute_in(rig, "g", actor)
+        rig.port.partition.apply(RaiseVersion(V0_6.log_version))
+        for actor in "ghi":
+            mute_in(rig, "g", actor)
+        cursor = ""
+        for wanted in ("ih", "gf", "e"):
+            page = rig.done("/audit/list", channel_id="g", limit=2, cursor=cursor)
+            assert "".join(one["login_uid"] for one in page["entries"]) == wanted
+            cursor = page["next_cursor"]
+        assert cursor == ""
 
 
 def test_a_key_for_moderators_has_its_name_in_entries_and_reads_only_around_reports(rig, tmp_path):

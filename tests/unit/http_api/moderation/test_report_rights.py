@@ -60,6 +60,21 @@ def test_hidden_history_cannot_be_reported(rig):
     assert rig.tries("late", "/report/create", **report) == "message_not_found"
 
 
+def test_a_new_admin_gets_no_copy_or_quotation_of_the_hidden_history(rig):
+    rig.done("/group/update", **rig.group, hide_history=True)
+    rig.report(comment="it says insult")
+    rig.done("/group/add", **rig.group, uids=["late"])
+    rig.done("/group/set_role", **rig.group, uids=["late"], role="admin")
+    rig.report(message_id=rig.write("troll", "new"), comment="again")
+
+    def seen_by(user):
+        reports = rig.ask(user, "/report/list").json()["reports"]
+        return [(bool(one["message"]), one["comment"]) for one in reports]
+
+    assert seen_by("late") == [(True, "again"), (False, "")]
+    assert seen_by("admin") == [(True, "again"), (True, "it says insult")]
+
+
 def test_an_admin_gets_no_report_about_the_admin_the_group_or_another_channel(rig):
     other = rig.done("/group/create", owner="troll", name="Other", members=["member", "admin"])
     private = rig.sent("troll", "member", "private", channel_type=1)["message_idstr"]

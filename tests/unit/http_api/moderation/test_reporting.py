@@ -1,24 +1,20 @@
 """Reports keep their evidence for a stated time, and tell their outcome."""
 
-import asyncio
 import json
 
 import pytest
-from helpers.clients.report_rig import DAY_MS, ReportRig, coded, text_of
+from helpers.clients.report_rig import DAY_MS, ReportRig, coded, pass_days, text_of
 
-from zmqim.background.clean_up.records import drop_records_at
 from zmqim.background.webhooks.events import announced_body
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.followers.changes import events_in
 from zmqim.chat.features.messages.model import MessageRow, SendMessage
 from zmqim.chat.features.owners.model import BeginErasure
-from zmqim.chat.features.partition.model import Notified
 from zmqim.chat.features.profiles.model import Profile
 from zmqim.chat.features.reports import model
 from zmqim.chat.features.reports.model import FileReport, server_report
 from zmqim.chat.notices import EventNotice, decode_pushed
 from zmqim.chat.operations import decode_logged
-from zmqim.ids import ms_of
 
 
 @pytest.fixture
@@ -30,14 +26,6 @@ def rig():
 def edit(rig, text, version):
     change = {"expected_version": version, "request_id": text, "payload": coded(text)}
     rig.done("/message/update", **rig.group, message_id=rig.insult, **change)
-
-
-def pass_days(rig, days, gateway_days=None):
-    """Let the partition's clock go on, and make a round of the gateway's clean-up."""
-    partition = rig.port.partition
-    now_ms = ms_of(partition.hlc) + (days if gateway_days is None else gateway_days) * DAY_MS
-    partition.apply(Notified(0), ms=days * DAY_MS + 1)
-    asyncio.run(drop_records_at(rig.gateway_port, now_ms))
 
 
 def test_the_reported_version_outlives_an_edit_and_a_recall(rig):
@@ -145,12 +133,12 @@ def test_a_flood_of_reports_meets_a_rate_and_closes_nothing(rig, monkeypatch):
 @pytest.mark.parametrize("bound", ["REPORTS_MAX", "REPORTS_OF_USER_MAX"])
 def test_a_new_report_pushes_out_only_a_resolved_one(rig, monkeypatch, bound):
     monkeypatch.setattr(model, bound, 2)
+    monkeypatch.setattr(model, "OWN_PLACES", 1)
     first, second = rig.report(), rig.report("admin")
-    assert rig.tries("owner", "/report/create", reason="spam", message_id=rig.insult) == (
-        "too_many_reports"
-    )
+    further = {"reason": "spam", "target_uid": "troll"}
+    assert rig.tries("member", "/report/create", **further) == "too_many_reports"
     rig.done("/report/resolve", report_id=second, outcome="dismissed")
-    third = rig.report("owner")
+    third = rig.report(**further)
     assert [one["report_id"] for one in rig.reports()] == [third, first]
 
 
@@ -164,8 +152,8 @@ def test_the_reporter_learns_the_outcome_and_nothing_else(rig):
     assert (own["message"], own["resolved_by"]) == (None, "")
     assert rig.reports()[0]["resolved_by"] == "admin"
     assert rig.own_reports("troll") == []
-    status, answer = rig.post("/report/resolve", report_id=report_id, outcome="dismissed")
-    assert (status, answer["code"]) == (409, "already_resolved")
+    other = {"report_id": report_id, "outcome": "dismissed"}
+    assert rig.tries("owner", "/report/resolve", **other) == "already_resolved"
     notices = [one for _, one in rig.port.partition.notices if isinstance(one, EventNotice)]
     pushed = [decode_pushed(one.body) for one in notices]
     assert [(one.name, one.only) for one in pushed if one.name.startswith("report.")] == [
@@ -211,7 +199,12 @@ def test_the_context_has_five_neighbours_on_each_side(rig):
     context = rig.done("/report/context", report_id=rig.report(message_id=ids[6]))
     assert [one["message_idstr"] for one in context["messages"]] == ids[1:12]
     about_user = rig.report(target_uid="troll")
-    assert rig.done("/report/context", report_id=about_user) == {"messages": [], "files": []}
+    assert rig.done("/report/context", report_id=about_user) == {
+        "messages": [],
+        "files": [],
+        "neighbour_files": [],
+        "avatar": None,
+    }
     assert rig.post("/report/context", report_id=int(about_user) + 1)[0] == 404
 
 
@@ -259,7 +252,7 @@ def test_an_erasure_takes_the_admin_and_the_note_out_of_a_report(rig):
     assert rig.tries("admin", "/report/resolve", **verdict) == 200
     rig.done("/user/erase", uid="admin")
     (report,) = rig.reports()
-    assert (report["outcome"], report["resolved_by"], report["note"]) == ("dismissed", "", "")
+    assert (report["group_outcome"], report["resolved_by"], report["note"]) == ("dismissed", "", "")
 
 
 def test_an_erasure_takes_the_reporter_out_of_a_report(rig):

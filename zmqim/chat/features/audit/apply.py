@@ -4,12 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
-import msgspec
-
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.audit import model
 from zmqim.chat.features.audit.model import (
-    BY_KEY,
     BY_USER,
     ENTRY,
     Action,
@@ -17,7 +13,19 @@ from zmqim.chat.features.audit.model import (
     AuditQuery,
     RecordAction,
 )
+from zmqim.chat.features.audit.rows import (
+    add_entry,
+    decode_entry,
+    delete_entry,
+    entry_count,
+    newest_entries,
+    newest_in,
+    newest_unindexed,
+    oldest_of_user,
+    sort_of,
+)
 from zmqim.chat.features.reports.model import MODERATION, PAGE_ROWS_MAX
+from zmqim.chat.features.reports.rows import in_channel
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import PULL_BYTES_MAX
@@ -26,39 +34,48 @@ SEARCHED_ENTRIES_MAX = 1_000
 """Maximum number of audit entries that one page with a filter looks through. When reached: the page
 is short, and its cursor leads on."""
 
-_decode: Final = msgspec.msgpack.Decoder(tuple[int, Action]).decode
-
 
 def _record(state: Tables, record: RecordAction) -> None:
-    sort = MODERATION, BY_KEY if record.action.key else BY_USER
-    number = 1
-    for _, body in state.rows.last(ENTRY, sort, 1):
-        number += _decode(body)[0]
-    if number > model.AUDIT_ENTRIES_MAX:
-        for values, body in state.rows.scan(ENTRY, sort, 1):
-            if number - _decode(body)[0] >= model.AUDIT_ENTRIES_MAX:
-                state.rows.delete_one(ENTRY, tuple(values))
-    state.rows.put(ENTRY, (*sort, state.applied.hlc), encode((number, record.action)))
+    action, sort = record.action, sort_of(record.action)
+    add_entry(state, action)
+    if entry_count(state, sort) <= model.AUDIT_ENTRIES_MAX:
+        return
+    own = oldest_of_user(state, action.actor, model.OWN_ENTRIES + 1) if sort == BY_USER else []
+    if len(own) > model.OWN_ENTRIES:
+        delete_entry(state, sort, own[0])
+    else:
+        delete_entry(state, sort, state.rows.scan(ENTRY, (MODERATION, sort), 1)[0][0][-1])
 
 
 def _page(state: Tables, query: AuditQuery, hlc: int) -> AuditPage:
     limit = max(1, min(query.limit, PAGE_ROWS_MAX))
-    wanted = max(SEARCHED_ENTRIES_MAX, limit + 1) if query.uid or query.channel_id else limit + 1
-    rows: list[tuple[int, bytes]] = []
-    for sort in (BY_KEY, BY_USER):
-        last = state.rows.last(ENTRY, (MODERATION, sort), wanted, query.before)
-        rows += [(values[-1], body) for values, body in last]
-    rows = sorted(rows, reverse=True)[:wanted]
+    rows, has_more = _candidates(state, query, limit + 1)
     entries: list[tuple[int, Action]] = []
     size = 0
     for stamp, body in rows:
-        action: Action = _decode(body)[1]
+        action: Action = decode_entry(body)[1]
         if _matches(query, action):
             if len(entries) == limit or size > PULL_BYTES_MAX // 2:
                 return AuditPage(entries, entries[-1][0])
             entries.append((stamp, action))
             size += len(body)
-    return AuditPage(entries, rows[-1][0] if len(rows) == wanted else 0)
+    return AuditPage(entries, rows[-1][0] if has_more else 0)
+
+
+def _candidates(
+    state: Tables, query: AuditQuery, count: int
+) -> tuple[list[tuple[int, bytes]], bool]:
+    """Return the entries among which to look for `count` matches, and whether more may follow."""
+    searched = max(SEARCHED_ENTRIES_MAX, count)
+    wanted = searched if query.uid else count
+    if not query.channel_id:
+        rows = newest_entries(state, wanted, query.before)
+        return rows, len(rows) == wanted
+    rows = newest_in(state, in_channel(query.channel_type, query.channel_id), wanted, query.before)
+    if len(rows) == wanted:
+        return rows, True
+    older = newest_unindexed(state, searched, query.before)
+    return rows + older, len(older) == searched
 
 
 def _matches(query: AuditQuery, action: Action) -> bool:

@@ -23,6 +23,9 @@ AUDIT_DAYS_MAX: Final = 190
 AUDIT_ENTRIES_MAX = 500_000
 """Maximum number of audit entries of API keys, and again of users. When reached: the oldest entry
 of the same sort goes."""
+OWN_ENTRIES = 1_000
+"""Maximum number of entries with which one user pushes others out of a full audit log. When
+reached: this user's oldest entry goes."""
 AUDIT_LIST_MAX: Final = 200
 """Maximum number of uids or messages that an audit entry names. When reached: it names the first
 ones."""
@@ -33,6 +36,17 @@ BY_USER: Final = 1
 ENTRY: Final = moderation_row(b"ae", Part.NUMBER, Part.NUMBER)
 """By BY_KEY or BY_USER, and by stamp: a serial number and the `Action`. So users cannot push out
 the entries of operators."""
+INDEXED: Final = moderation_row(b"ai", Part.TEXT, Part.NUMBER)
+"""An index by channel or acting user, and by stamp. The body is BY_KEY or BY_USER."""
+TALLY: Final = moderation_row(b"ac")
+"""The `Tally`. It exists from the first entry in log version 6."""
+
+
+class Tally(Value, frozen=True):
+    """The stamp from which entries are in INDEXED, and the number of entries of each sort."""
+
+    indexed_from: int
+    counts: list[int]
 
 
 class Action(Value, frozen=True):
@@ -89,7 +103,7 @@ def _check_query(query: AuditQuery) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[ENTRY],
+    rows=[ENTRY, INDEXED, TALLY],
     operations=[
         OperationKind(
             RecordAction,

@@ -7,9 +7,9 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.codes import ChannelType, Reason
-from zmqim.chat.encoding import encode
 from zmqim.chat.features.access.apply import access_of
 from zmqim.chat.features.changes.feed import is_deleted
+from zmqim.chat.features.files.holds import hold_files, is_held
 from zmqim.chat.features.files.model import (
     BY_MESSAGE,
     BY_UPLOADER,
@@ -17,8 +17,6 @@ from zmqim.chat.features.files.model import (
     FILE,
     FILES_PAGE_MAX,
     FILES_PER_MESSAGE_MAX,
-    HELD,
-    HOLD,
     STORED,
     UPLOADING,
     AbandonFile,
@@ -40,7 +38,7 @@ from zmqim.chat.features.files.model import (
     UsageQuery,
     decode_file,
 )
-from zmqim.chat.features.files.rows import bound_to, number_in, place_of
+from zmqim.chat.features.files.rows import bound_to, place_of
 from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.groups.rows import group_of, moderates
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
@@ -137,13 +135,6 @@ def _abandon(state: Tables, abandon: AbandonFile) -> None:
     state.file_endings.end(FileRow(abandon.file_id, UPLOADING), state.applied.hlc)
 
 
-def _hold(state: Tables, hold: HoldFiles) -> None:
-    place = state.heads.find(hold.channel_type, hold.channel_id).chan16, hold.sequence
-    if state.rows.scan(BY_MESSAGE, place, 1):
-        until_ms = max(hold.until_ms, number_in(state.rows.get(HOLD, place)))
-        state.rows.put(HOLD, place, encode(until_ms))
-
-
 def _sweep(state: Tables, sweep: SweepFiles) -> CleanUp:
     for removal in sweep.removed:
         row = state.files.get(removal.file_id)
@@ -170,7 +161,7 @@ def _file(state: Tables, query: FileQuery, hlc: int) -> FilesPage:
     row = state.files.get(query.file_id)
     if row is None or not _is_served(state, row, hlc):
         return FilesPage([])
-    if row.stage == HELD and not query.with_held:
+    if is_held(row, hlc) and not query.with_held:
         return FilesPage([])
     return FilesPage([row] if not query.uid or _may_read(state, query.uid, row) else [])
 
@@ -212,7 +203,7 @@ def _uploads(state: Tables, query: UploadsQuery, hlc: int) -> FilesPage:
     keys = [key for key, _ in state.rows.scan(BY_UPLOADER, (query.uid,), FILES_PAGE_MAX, after)]
     rows = [state.files.get(key[2]) for key in keys]
     shown = [row for row in rows if row is not None and _is_served(state, row, hlc)]
-    shown = [row for row in shown if row.stage != HELD]
+    shown = [row for row in shown if not is_held(row, hlc)]
     return FilesPage(shown, f"{keys[-1][1]}:{keys[-1][2]}" if len(keys) == FILES_PAGE_MAX else "")
 
 
@@ -226,7 +217,7 @@ RULES: Final[Rules] = Rules(
         ConfirmFile: _confirm,
         AbandonFile: _abandon,
         SweepFiles: _sweep,
-        HoldFiles: _hold,
+        HoldFiles: hold_files,
     },
     queries={
         FileQuery: _file,

@@ -17,7 +17,7 @@ def choose_avatar(state: Tables, channel_type: int, channel_id: str, address: st
     for row in state.files.listed(AVATARS, (channel_type, channel_id)):
         if row.file_id not in address:
             if row.bound:
-                state.file_endings.end(row, hlc)
+                state.file_endings.end_avatar(row, hlc)
         elif not row.bound and not state.file_endings.has_ended(row, hlc):
             # A group keeps its avatar when the uploader is erased.
             to = replace(row.attachment, uid="") if channel_type == GROUP_TYPE else row.attachment
@@ -30,7 +30,7 @@ def end_avatar(state: Tables, channel: Channel) -> None:
     if group is None:
         return
     for row in state.files.listed(AVATARS, (GROUP_TYPE, channel.head.channel_id)):
-        state.file_endings.end(row, state.applied.hlc)
+        state.file_endings.end_avatar(row, state.applied.hlc)
         if row.bound:
             group.profile = replace(group.profile, avatar="")
             put_group(state, channel, group)

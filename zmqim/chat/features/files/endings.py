@@ -31,6 +31,7 @@ from zmqim.chat.features.files.model import (
     UPLOADING,
     FileRow,
     Removal,
+    evidence_owner,
 )
 from zmqim.chat.features.files.rows import Files, number_in
 from zmqim.chat.features.owners.model import ERASED_AT
@@ -76,6 +77,13 @@ class FileEndings:
     def end(self, row: FileRow, hlc: int) -> None:
         self._files.put(ended(row, hlc))
 
+    def end_avatar(self, row: FileRow, hlc: int) -> None:
+        """End an avatar, unless a report holds it."""
+        if row.kept_until > without_era(hlc):
+            self._files.put(replace(row, stage=HELD, expires=row.kept_until))
+        else:
+            self.end(row, hlc)
+
     def end_messages(self, chan16: bytes, sequences: list[int], hlc: int) -> None:
         """End the files of these messages, unless a report holds them."""
         if sequences and self._rows.scan(BY_MESSAGE, (chan16,), 1):
@@ -109,7 +117,8 @@ class FileEndings:
     def is_erasing(self, uid: str) -> bool:
         """Return True if the store may still have files from before the user's erasure."""
         erased_at = number_in(self._rows.get(ERASED_AT, (uid,)))
-        return self._mark(ERASED_UPLOADER, (uid,)) > 0 or bool(self.removals(erased_at, 1))
+        marks = [self._mark(ERASED_UPLOADER, (one,)) for one in (uid, evidence_owner(uid))]
+        return any(marks) or bool(self.removals(erased_at, 1))
 
     def removals(self, hlc: int, limit: int) -> list[Removal]:
         """Return the oldest removals that are due at the stamp `hlc`."""

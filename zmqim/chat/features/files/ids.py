@@ -32,6 +32,12 @@ def is_file_id(text: str) -> bool:
     return _ID.fullmatch(text) is not None
 
 
+def file_id_in(address: str) -> str:
+    """Return the id of the file that an address names, or ""."""
+    found = _ID.search(address)
+    return "" if found is None else found.group()
+
+
 def partition_of_file(file_id: str, partitions: int) -> int:
     """Return the partition that has the row of a file."""
     return int(file_id[2 * RANDOM_BYTES :], 16) * partitions // _ROUTES

@@ -18,7 +18,13 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.files.ids import is_file_id, route_of
 from zmqim.chat.features.profiles.model import Decision
-from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
+from zmqim.chat.schema.checks import (
+    ID_CHARACTERS_MAX,
+    check_channel_type,
+    check_count,
+    check_ids,
+    no_check,
+)
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 from zmqim.errors import WireError
@@ -135,6 +141,8 @@ class FileRow(Value, frozen=True):
     expires: int = 0
     removals: tuple[int, ...] = ()
     """The times at which the clean-up must remove the objects of an ENDED file."""
+    kept_until: int = 0
+    """Until this time the file is evidence: `expires` and a new avatar only hide it from users."""
 
     @property
     def is_stored(self) -> bool:
@@ -148,11 +156,17 @@ class FileRow(Value, frozen=True):
     def ends(self) -> int:
         """The time at which the file ends by itself, as a stamp without an era."""
         if self.is_stored and self.bound:
-            return self.expires
+            return max(self.expires, self.kept_until) if self.expires else 0
         return min(self.deadline, self.expires or self.deadline)
 
 
 decode_file: Final = msgspec.msgpack.Decoder(FileRow).decode
+
+
+def evidence_owner(uid: str) -> str:
+    """Return the uploader of the files that outlast the own erasure of `uid`. No user can have this
+    uid, so the files count towards no quota."""
+    return f"#{uid}"
 
 
 class Removal(Value, frozen=True):
@@ -205,12 +219,19 @@ class SweepFiles(Operation["CleanUp"], tag=5, frozen=True):
 
 
 class HoldFiles(Operation[Done], tag=203, frozen=True):
-    """Keep the files of a reported message until `until_ms`, if the message is deleted before."""
+    """Keep the files of a reported message until `until_ms`, if the message is deleted before.
+
+    For `evidence_days` of this time, the files also outlast the message's expiry, and the avatar
+    `avatar_id` outlasts its replacement. With `erased_uid`, they outlast this user's own erasure.
+    """
 
     channel_type: int
     channel_id: str
     sequence: int
     until_ms: int
+    evidence_days: int = 0
+    avatar_id: str = ""
+    erased_uid: str = ""
 
 
 class MessageFilesQuery(Query["FilesPage"], tag=203, frozen=True):
@@ -330,6 +351,9 @@ def _check_uploads(query: UploadsQuery) -> None:
 def _check_message(request: HoldFiles | MessageFilesQuery) -> None:
     check_ids(request)
     _check_numbers(request.sequence, getattr(request, "until_ms", 0))
+    if isinstance(request, HoldFiles):
+        for text in (request.avatar_id, request.erased_uid):
+            check_count(text, ID_CHARACTERS_MAX, "characters in an id")
 
 
 def _check_sweep(sweep: SweepFiles) -> None:

@@ -8,7 +8,7 @@ import msgspec
 from msgspec.structs import replace
 from zlib_ng.zlib_ng import crc32
 
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.files.model import (
     AVATARS,
     BY_AGE,
@@ -20,6 +20,7 @@ from zmqim.chat.features.files.model import (
     FILE,
     FILES_PAGE_MAX,
     FILES_PER_MESSAGE_MAX,
+    HELD,
     REMOVALS,
     USAGE,
     WAITING,
@@ -33,6 +34,7 @@ from zmqim.chat.schema.row_kinds import RowKind
 from zmqim.ids import HLC_COUNTER_BITS, expiry_of, without_era
 from zmqim.releases import V0_5
 
+_FIELDS_IN_0_5: Final = 11
 _BUCKETS: Final = 1 << 14
 _decode_number: Final = msgspec.msgpack.Decoder(int).decode
 
@@ -69,7 +71,7 @@ class Files:
 
     def put(self, row: FileRow) -> None:
         self.delete(row.file_id)
-        self._rows.put(FILE, (row.file_id,), encode(row))
+        self._rows.put(FILE, (row.file_id,), encode_extended(row, _FIELDS_IN_0_5))
         self._index(row, 1)
 
     def delete(self, file_id: str) -> None:
@@ -146,7 +148,7 @@ def number_in(body: bytes | None) -> int:
 def _index_keys(row: FileRow) -> list[tuple[RowKind, KeyValues]]:
     if row.stage == ENDED:
         return [(REMOVALS, (row.removals[0],))]
-    keys = [place_of(row)]
+    keys = [] if row.is_avatar and row.stage == HELD else [place_of(row)]
     if row.attachment.uid:
         keys.append((BY_UPLOADER, (row.attachment.uid, row.created)))
     if row.sequence:

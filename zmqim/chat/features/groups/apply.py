@@ -239,7 +239,8 @@ def _roles(state: Tables, query: RolesQuery, hlc: int) -> Roles:
     channel = state.heads.find(query.channel_type, query.channel_id)
     group = group_of(state, channel) or GroupRow()
     access = access_of(state, query.uid, query.channel_type, query.channel_id)
-    return Roles(group.roles, access.is_member, moderates(state, channel, group, query.uid, hlc))
+    is_moderator = moderates(state, channel, group, query.uid, hlc)
+    return Roles(group.roles, access.is_member, is_moderator, state.floor(query.uid, channel))
 
 
 _RULE_OF_KIND: Final = {

@@ -122,6 +122,8 @@ class Roles(Result, tag=106, frozen=True):
     is_member: bool
     moderates: bool = False
     """True if the user of the query may recall any message now."""
+    floor: int = 0
+    """The last sequence that the channel hides from the user of the query."""
 
 
 def check_group_type(request: Value) -> None:

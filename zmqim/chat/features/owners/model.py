@@ -69,6 +69,8 @@ class BeginErasure(Operation["Begun"], tag=86, frozen=True):
     """True if an operator removes an abuser, and False if a user asks to be forgotten."""
     is_own: bool = False
     """True if the user has made the call, which then ends no measure against the uid."""
+    evidence_days: int = 0
+    """Time for which open reports about the user keep their evidence after an own erasure."""
 
 
 class ForgetUser(Operation[Done], tag=87, frozen=True):

@@ -13,11 +13,9 @@ from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.profiles.model import ACCEPTED, Decision
-from zmqim.chat.features.reports import model
+from zmqim.chat.features.reports.erasure import erase_in_reports
 from zmqim.chat.features.reports.evidence import read_evidence
 from zmqim.chat.features.reports.model import (
-    ACTION_TAKEN,
-    DAY_MS,
     GROUP,
     MESSAGE,
     MODERATION,
@@ -25,8 +23,6 @@ from zmqim.chat.features.reports.model import (
     PAGE_ROWS_MAX,
     REPORT_CREATED,
     REPORT_RESOLVED,
-    USER_ERASED,
-    WORDS,
     DropOldRecords,
     Evidence,
     EvidenceQuery,
@@ -39,55 +35,44 @@ from zmqim.chat.features.reports.model import (
     ResolveReport,
 )
 from zmqim.chat.features.reports.old_records import drop_old, find_old
+from zmqim.chat.features.reports.room import make_room
 from zmqim.chat.features.reports.rows import (
     ALL,
+    ANSWERED,
+    ANY_STAGE,
     OPEN,
     RESOLVED,
     about_user,
     add_report,
     by_reporter,
-    by_resolver,
     change_report,
-    delete_evidence,
-    delete_report,
     evidence_of,
+    has_evidence,
     in_channel,
     listed_report,
     newest,
-    oldest_resolved,
     report_at,
-    report_count,
-    same_source,
     same_target,
 )
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import ms_of
 from zmqim.limits import PULL_BYTES_MAX
+from zmqim.releases import V0_6
 
-_ANY: Final = [OPEN, RESOLVED]
 _SKIPPED_MAX: Final = 2_000
 """Maximum number of reports that a query hides from an admin. When reached: the page ends early."""
-_TOO_MANY: Final = "too_many_reports"
 
 
 def _file(state: Tables, filing: FileReport) -> Change | Filed:
     report, hlc = filing.report, state.applied.hlc
     if _is_erased(state, filing):
         return Filed(0, "user_erased", "the user is being erased, or was erased during the call")
-    for earlier in newest(state, same_target(report), _ANY, 1):
+    for earlier in newest(state, same_target(report), ANY_STAGE, 1):
         if _is_repeat(state, earlier, filing):
             return Filed(earlier)
-    count = model.REPORTS_PER_DAY_MAX
-    recent = newest(state, same_source(report), _ANY, count)
-    if len(recent) == count and ms_of(hlc) - state.version.latest_ms(recent[-1]) < DAY_MS:
-        return Filed(0, _TOO_MANY, f"at most {count} reports are possible in 24 hours")
-    full = _full_list(state, report)
-    if full:
-        oldest = oldest_resolved(state, full)
-        if not oldest:
-            return Filed(0, _TOO_MANY, "too many reports are open")
-        delete_report(state, oldest)
+    refusal = make_room(state, report)
+    if refusal:
+        return Filed(0, "too_many_reports", refusal)
     add_report(state, hlc, report, filing.evidence)
     return Change(None, [_event(REPORT_CREATED, MODERATION, hlc, report)], Filed(hlc))
 
@@ -105,30 +90,28 @@ def _is_repeat(state: Tables, earlier_id: int, filing: FileReport) -> bool:
     about this message has the same version."""
     earlier = listed_report(state, earlier_id)
     if earlier.kind != MESSAGE:
-        return not earlier.outcome
+        return not earlier.outcome and not _is_about_erased_user(state, earlier_id, earlier)
     kept, new = evidence_of(state, earlier_id, earlier), filing.evidence
     return kept.message is None or (_payload(kept), kept.stream) == (_payload(new), new.stream)
+
+
+def _is_about_erased_user(state: Tables, report_id: int, report: Report) -> bool:
+    has_copy = has_evidence(state, report_id, report) and not report.evidence_until_ms
+    return not has_copy and state.version.number >= V0_6.log_version
 
 
 def _payload(evidence: Evidence) -> bytes:
     return b"" if evidence.message is None else decode_send(evidence.message.operation).payload
 
 
-def _full_list(state: Tables, report: Report) -> str:
-    """Return the name of a list that has no room for the report, or ""."""
-    about, count = about_user(report.target_uid), model.REPORTS_OF_USER_MAX
-    if len(newest(state, about, _ANY, count)) == count:
-        return about
-    return ALL if report_count(state) >= model.REPORTS_MAX else ""
-
-
 def _resolve(state: Tables, resolve: ResolveReport) -> Change | Decision:
     report = report_at(state, resolve.report_id)
     if report is None or (resolve.uid and not _is_for(report, resolve.uid, resolve.channel_id)):
         return Decision("report_not_found", f"there is no report {resolve.report_id}")
-    if report.outcome == resolve.outcome:
+    is_operator = not resolve.uid and state.version.number >= V0_6.log_version
+    if report.outcome == resolve.outcome and not (is_operator and report.needs_review):
         return ACCEPTED
-    if report.outcome:
+    if report.outcome and not (is_operator and (report.needs_review or report.resolver)):
         return Decision("already_resolved", f"the report has the outcome {report.outcome}")
     resolved = replace(
         report,
@@ -137,10 +120,16 @@ def _resolve(state: Tables, resolve: ResolveReport) -> Change | Decision:
         resolved=state.applied.hlc,
         resolver=resolve.uid,
         resolver_key=resolve.key,
+        needs_review=_is_group_outcome(state, resolve),
     )
     change_report(state, resolve.report_id, report, resolved)
     event = _event(REPORT_RESOLVED, report.reporter or MODERATION, resolve.report_id, resolved)
     return Change(None, [event], ACCEPTED)
+
+
+def _is_group_outcome(state: Tables, resolve: ResolveReport) -> bool:
+    """Return True if an admin acts without the operator's backend."""
+    return bool(resolve.uid) and not resolve.key and state.version.number >= V0_6.log_version
 
 
 def _is_for(report: Report, admin: str, group_id: str) -> bool:
@@ -164,44 +153,19 @@ def _event(name: str, uid: str, report_id: int, report: Report) -> Derived:
     }
     if report.outcome:
         body["outcome"] = report.outcome
+    if report.needs_review:
+        body["group_outcome"] = report.outcome
     return announcement(int(ChannelType.PERSON), f"{uid}@{uid}", uid, name, body)
-
-
-def _erase(state: Tables, erasure: BeginErasure) -> None:
-    """Remove the user's words from all reports, and close the reports about the user. A purge is a
-    moderator's measure, so it leaves the evidence."""
-    uid, count = erasure.uid, report_count(state)
-    if not count:
-        return
-    for report_id in newest(state, about_user(uid), _ANY, count):
-        old = new = listed_report(state, report_id)
-        if not erasure.clears:
-            delete_evidence(state, report_id, old)
-            new = replace(old, comment="") if old.reason == WORDS else old
-        if not old.outcome:
-            outcome = ACTION_TAKEN if erasure.clears else USER_ERASED
-            new = replace(new, outcome=outcome, resolved=state.applied.hlc)
-        change_report(state, report_id, old, new)
-    for report_id in newest(state, by_reporter(uid), _ANY, count):
-        old = listed_report(state, report_id)
-        change_report(state, report_id, old, replace(old, reporter="", comment=""))
-    for report_id in newest(state, by_resolver(uid), _ANY, count):
-        old = listed_report(state, report_id)
-        change_report(state, report_id, old, replace(old, resolver="", note=""))
 
 
 def _page(state: Tables, query: ReportsQuery, hlc: int) -> ReportsPage:
     is_own = bool(query.uid) and not query.channel_id
     is_admin = bool(query.uid) and not is_own
-    name = by_reporter(query.uid) if is_own else ALL
-    if query.channel_id:
-        name = in_channel(query.channel_type, query.channel_id)
-    stages = ([OPEN] if query.with_open else []) + ([RESOLVED] if query.with_resolved else [])
     limit = max(1, min(query.limit, PAGE_ROWS_MAX))
     wanted = limit + 1 + (_SKIPPED_MAX if is_admin else 0)
     found: list[tuple[int, Report, Evidence]] = []
     size = 0
-    ids = newest(state, name, stages, wanted, query.before)
+    ids = newest(state, _list_of(query), _stages_of(query), wanted, query.before)
     for report_id in ids:
         report = listed_report(state, report_id)
         if is_admin and not _is_for(report, query.uid, query.channel_id):
@@ -214,8 +178,22 @@ def _page(state: Tables, query: ReportsQuery, hlc: int) -> ReportsPage:
     return ReportsPage(found, ids[-1] if len(ids) == wanted else 0)
 
 
+def _list_of(query: ReportsQuery) -> str:
+    if query.channel_id:
+        return in_channel(query.channel_type, query.channel_id)
+    if query.uid:
+        return by_reporter(query.uid)
+    return about_user(query.target_uid) if query.target_uid else ALL
+
+
+def _stages_of(query: ReportsQuery) -> list[int]:
+    with_answered = query.with_resolved if query.uid else query.with_open
+    wanted = {OPEN: query.with_open, ANSWERED: with_answered, RESOLVED: query.with_resolved}
+    return [stage for stage in ANY_STAGE if wanted[stage]]
+
+
 RULES: Final[Rules] = Rules(
     operations={FileReport: _file, ResolveReport: _resolve, DropOldRecords: drop_old},
     queries={EvidenceQuery: read_evidence, ReportsQuery: _page, OldRecordsQuery: find_old},
-    before={BeginErasure: _erase},
+    before={BeginErasure: erase_in_reports},
 )

@@ -9,8 +9,10 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Operation, Query, Result, Value, encode
-from zmqim.chat.features.files.model import HOLD
+from zmqim.chat.features.files.ids import file_id_in
+from zmqim.chat.features.files.model import HOLD, HoldFiles
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.profiles.model import Decision, Profile
 from zmqim.chat.features.streams.model import StreamView
@@ -18,6 +20,7 @@ from zmqim.chat.schema.checks import ID_CHARACTERS_MAX, check_channel_type, chec
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 from zmqim.errors import WireError
+from zmqim.ids import ms_of
 from zmqim.limits import KB
 
 DAY_MS: Final = 86_400_000
@@ -25,9 +28,12 @@ REPORT_DAYS_MAX: Final = 90
 """Maximum age of a report, open or resolved. When reached: the report and its evidence go."""
 REPORTS_MAX = 50_000
 """Maximum number of reports per cluster. When reached: the oldest resolved report goes, and without
-one the new report gets status 429."""
+one a reporter has only OWN_PLACES."""
 REPORTS_OF_USER_MAX = 1_000
 """Maximum number of reports about one user. When reached: as for REPORTS_MAX."""
+OWN_PLACES = 5
+"""Maximum number of open reports per reporter in a full list. No other user can take these places.
+When reached: status 429."""
 REPORTS_PER_DAY_MAX = 50
 """Maximum number of reports in 24 hours per reporter, or without a reporter per reported user. When
 reached: status 429."""
@@ -67,7 +73,7 @@ REPORT: Final = moderation_row(b"mr", Part.NUMBER)
 EVIDENCE: Final = moderation_row(b"me", Part.NUMBER, Part.NUMBER, Part.NUMBER)
 """The `Evidence` by channel type, time of the message and id. Type and time are 0 for a profile."""
 LISTED: Final = moderation_row(b"ml", Part.TEXT, Part.NUMBER, Part.NUMBER)
-"""An index: the name of a list, 1 for an open report or else 0, and the id."""
+"""An index: the name of a list, the stage of the report or a time, and the id."""
 REPORT_COUNT: Final = moderation_row(b"mc")
 
 
@@ -83,7 +89,7 @@ NO_EVIDENCE: Final = Evidence()
 
 
 class Report(Value, frozen=True):
-    """Row `mr`. A report without an `outcome` is open. `sent` and `resolved` are stamps."""
+    """Row `mr`. `sent` and `resolved` are stamps."""
 
     kind: str
     reason: str
@@ -100,6 +106,17 @@ class Report(Value, frozen=True):
     resolved: int = 0
     resolver: str = ""
     resolver_key: str = ""
+    needs_review: bool = False
+    """True if the outcome is a group's, so that the report is still open for the operator."""
+    evidence_until_ms: int = 0
+    """The end of a copy that has outlasted the own erasure of `target_uid`, or 0."""
+    former_reporter: str = ""
+    """The reporter after an own erasure. The rate and a purge need it, and no call shows it."""
+
+    @property
+    def is_open(self) -> bool:
+        """True if the report waits for the operator."""
+        return not self.outcome or self.needs_review
 
 
 class FileReport(Operation["Filed"], tag=200, frozen=True):
@@ -124,7 +141,7 @@ class Filed(Result, tag=200, frozen=True):
 
 
 class ResolveReport(Operation[Decision], tag=201, frozen=True):
-    """Give an open report its outcome.
+    """Give an open report its outcome, or overrule the outcome of a group.
 
     With a `uid`, an admin of the group `channel_id` acts. `key` names the API key of a backend.
     """
@@ -193,6 +210,8 @@ class ReportsQuery(Query["ReportsPage"], tag=201, frozen=True):
     with_resolved: bool = True
     before: int = 0
     limit: int = PAGE_ROWS_MAX
+    target_uid: str = ""
+    """Without a `uid` and a channel: only the reports about this user."""
 
 
 class ReportsPage(Result, tag=201, frozen=True):
@@ -239,6 +258,25 @@ def server_report(
     return FileReport(report_of(base, evidence), evidence, owner)
 
 
+def end_ms_of(report_id: int) -> int:
+    """Return the time at which a report is too old."""
+    return ms_of(report_id) + REPORT_DAYS_MAX * DAY_MS
+
+
+def hold_for(
+    report_id: int, report: Report, evidence: Evidence, evidence_days: int, erased_uid: str = ""
+) -> HoldFiles | None:
+    """Return the operation that holds the files of a report, or None if it can hold none."""
+    avatar_id = "" if evidence.profile is None else file_id_in(evidence.profile.avatar)
+    if report.kind != MESSAGE and not (avatar_id and evidence_days):
+        return None
+    kind, name = report.channel_type, report.channel_id
+    if report.kind == USER:
+        kind, name = int(ChannelType.PERSON), report.target_uid
+    until_ms = end_ms_of(report_id)
+    return HoldFiles(kind, name, report.sequence, until_ms, evidence_days, avatar_id, erased_uid)
+
+
 def check_texts(texts: list[str]) -> None:
     """Reject a text that is longer than the longest id."""
     for text in texts:
@@ -255,6 +293,8 @@ def _check_filing(filing: FileReport) -> None:
     report = filing.report
     if report.kind not in (MESSAGE, USER, GROUP) or report.outcome:
         raise WireError("a new report is about a message, a user or a group, and has no outcome")
+    if report.needs_review or report.evidence_until_ms or report.former_reporter:
+        raise WireError("a new report has no review and no erased user")
     check_channel_type(report.channel_type)
     check_number(report.sent, "sent")
     check_texts([report.reason, report.reporter, report.target_uid, report.channel_id])
@@ -285,10 +325,11 @@ def _check_evidence(query: EvidenceQuery) -> None:
 
 def _check_page(query: ReportsQuery) -> None:
     check_ids(query)
+    check_texts([query.target_uid])
     check_number(query.before, "before")
 
 
-# A late copy undoes nothing: a repeat files no second report, and an outcome is final.
+# A late copy undoes nothing: a repeat files no second report, and the operator's outcome is final.
 FEATURE: Final = Feature(
     rows=[REPORT, EVIDENCE, LISTED, REPORT_COUNT, HOLD],
     operations=[

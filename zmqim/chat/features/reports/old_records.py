@@ -6,9 +6,11 @@ from typing import Final
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX
 from zmqim.chat.features.audit.model import AUDIT_DAYS_MAX, BY_KEY, BY_USER, ENTRY
+from zmqim.chat.features.audit.rows import delete_entry
 from zmqim.chat.features.reports.model import (
     DAY_MS,
     EVIDENCE,
+    LISTED,
     MODERATION,
     REPORT,
     REPORT_DAYS_MAX,
@@ -16,7 +18,13 @@ from zmqim.chat.features.reports.model import (
     OldRecords,
     OldRecordsQuery,
 )
-from zmqim.chat.features.reports.rows import delete_report
+from zmqim.chat.features.reports.rows import (
+    KEPT,
+    change_report,
+    delete_report,
+    end_evidence,
+    listed_report,
+)
 from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.tables import NUMBER_MAX, Tables
 from zmqim.chat.schema.row_kinds import RowKind
@@ -32,6 +40,12 @@ def drop_old(state: Tables, drop: DropOldRecords) -> OldRecords:
     for kind, key in _old(state, now_ms, days, _STEP_ROWS):
         if kind is REPORT:
             delete_report(state, int(key[-1]))
+        elif kind is LISTED:
+            report_id = int(key[-1])
+            report = listed_report(state, report_id)
+            change_report(state, report_id, report, end_evidence(state, report_id, report))
+        elif kind is ENTRY:
+            delete_entry(state, int(key[1]), int(key[2]))
         else:
             state.rows.delete_one(kind, key)
     return OldRecords(bool(_old(state, now_ms, days, 1)))
@@ -52,6 +66,10 @@ def _old(
         (ENTRY, (MODERATION, BY_USER), AUDIT_DAYS_MAX),
     ]
     found: list[tuple[RowKind, KeyValues]] = []
+    # These copies come first, because their reports can go in the same step.
+    for values, _ in state.rows.scan(LISTED, (MODERATION, KEPT), limit):
+        if values[2] <= now_ms:
+            found.append((LISTED, tuple(values)))
     for kind, start, days in by_stamp:
         for values, _ in state.rows.scan(kind, start, limit):
             if state.version.latest_ms(values[-1]) + days * DAY_MS <= now_ms:

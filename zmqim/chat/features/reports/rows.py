@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.reports.model import (
     EVIDENCE,
     LISTED,
@@ -15,6 +16,7 @@ from zmqim.chat.features.reports.model import (
     NO_EVIDENCE,
     REPORT,
     REPORT_COUNT,
+    WORDS,
     Evidence,
     Report,
 )
@@ -24,8 +26,15 @@ from zmqim.ids import ms_of
 
 ALL: Final = "all"
 """The name of the list of all reports."""
-OPEN: Final = 1
+KEPT: Final = "kept"
+"""The name of the list that has `evidence_until_ms` in the place of the stage."""
 RESOLVED: Final = 0
+OPEN: Final = 1
+ANSWERED: Final = 2
+"""The stage of a report that is resolved for its group and its reporter, and open for the
+operator."""
+ANY_STAGE: Final = [RESOLVED, OPEN, ANSWERED]
+_FIELDS_IN_0_5: Final = 15
 
 _decode_report: Final = msgspec.msgpack.Decoder(Report).decode
 _decode_evidence: Final = msgspec.msgpack.Decoder(Evidence).decode
@@ -34,6 +43,11 @@ _decode_evidence: Final = msgspec.msgpack.Decoder(Evidence).decode
 def by_reporter(uid: str) -> str:
     """Return the name of the list of a user's own reports."""
     return f"by#{uid}"
+
+
+def by_former_reporter(uid: str) -> str:
+    """Return the name of the list of the reports that a user made before an own erasure."""
+    return f"was#{uid}"
 
 
 def by_resolver(uid: str) -> str:
@@ -55,17 +69,20 @@ def same_source(report: Report) -> str:
     """Return the name of the list whose rate a report counts towards."""
     if report.reporter:
         return by_reporter(report.reporter)
+    if report.former_reporter:
+        return by_former_reporter(report.former_reporter)
     return f"auto#{report.target_uid or report.channel_id}"
 
 
 def same_target(report: Report) -> str:
     """Return the name of the list of this reporter's reports about the same thing."""
     place = f"{report.channel_type}#{report.channel_id}#{report.message_id}"
-    return f"of#{report.reporter}#{report.kind}#{report.target_uid}#{place}"
+    reporter = same_source(report) if report.former_reporter else report.reporter
+    return f"of#{reporter}#{report.kind}#{report.target_uid}#{place}"
 
 
 def newest(state: Tables, name: str, stages: list[int], limit: int, before: int = 0) -> list[int]:
-    """Return the highest ids in a list, descending. `stages` has OPEN, RESOLVED or both."""
+    """Return the highest ids that have one of these stages in a list, descending."""
     ids: list[int] = []
     for stage in stages:
         found = state.rows.last(LISTED, (MODERATION, name, stage), limit, before)
@@ -103,6 +120,11 @@ def evidence_of(state: Tables, report_id: int, report: Report) -> Evidence:
     return NO_EVIDENCE if body is None else _decode_evidence(body)
 
 
+def has_evidence(state: Tables, report_id: int, report: Report) -> bool:
+    """Return True unless an erasure or the retention has deleted the copy."""
+    return state.rows.get(EVIDENCE, _evidence_key(report_id, report)) is not None
+
+
 def add_report(state: Tables, report_id: int, report: Report, evidence: Evidence) -> None:
     """Store a new report with its copy."""
     _put(state, report_id, report)
@@ -122,6 +144,13 @@ def delete_evidence(state: Tables, report_id: int, report: Report) -> None:
     state.rows.delete_one(EVIDENCE, _evidence_key(report_id, report))
 
 
+def end_evidence(state: Tables, report_id: int, report: Report) -> Report:
+    """Delete all words of the reported user. Return the report as the caller must store it."""
+    delete_evidence(state, report_id, report)
+    comment = "" if report.reason == WORDS else report.comment
+    return replace(report, comment=comment, evidence_until_ms=0)
+
+
 def delete_report(state: Tables, report_id: int) -> None:
     """Delete all rows of a report."""
     report = listed_report(state, report_id)
@@ -132,7 +161,7 @@ def delete_report(state: Tables, report_id: int) -> None:
 
 
 def _put(state: Tables, report_id: int, report: Report) -> None:
-    state.rows.put(REPORT, (MODERATION, report_id), encode(report))
+    state.rows.put(REPORT, (MODERATION, report_id), encode_extended(report, _FIELDS_IN_0_5))
     for key in _list_keys(report_id, report):
         state.rows.put(LISTED, key, b"")
 
@@ -150,8 +179,11 @@ def _list_keys(report_id: int, report: Report) -> list[KeyValues]:
         names.append(in_channel(report.channel_type, report.channel_id))
     if report.resolver:
         names.append(by_resolver(report.resolver))
-    stage = RESOLVED if report.outcome else OPEN
-    return [(MODERATION, name, stage, report_id) for name in names]
+    stage = ANSWERED if report.needs_review else RESOLVED if report.outcome else OPEN
+    keys: list[KeyValues] = [(MODERATION, name, stage, report_id) for name in names]
+    if report.evidence_until_ms:
+        keys.append((MODERATION, KEPT, report.evidence_until_ms, report_id))
+    return keys
 
 
 def _evidence_key(report_id: int, report: Report) -> KeyValues:

@@ -29,8 +29,9 @@ export async function askReport(conversation, message) {
 }
 
 export function showOwnReports() {
-  const outcomeOf = ({ outcome, note }) => [
+  const outcomeOf = ({ outcome, note, groupOutcome }) => [
     element("p", {}, element("span", { class: `badge ${outcome ? "good" : ""}` }, say(`outcome_${outcome}`))),
+    groupOutcome ? element("p", { class: "muted small" }, say("answerOfGroup")) : null,
     note ? element("p", {}, note) : null,
   ];
   showPanel(say("myReports"), async () => listOf(await chat.reports(), outcomeOf));

@@ -73,6 +73,7 @@ export const COMMUNITY_TEXTS = {
   outcome_: ["Open", "处理中"],
   outcome_action_taken: ["Handled", "已处理"],
   outcome_dismissed: ["Dismissed", "已驳回"],
+  answerOfGroup: ["This is the answer of the group's admins. The app's moderators still have your report.", "这是群管理员的答复。平台审核人员仍会收到您的举报。"],
   outcome_user_erased: ["The account is deleted", "账号已注销"],
   action_taken: ["Close as handled", "标记为已处理"],
   dismissed: ["Dismiss", "驳回"],

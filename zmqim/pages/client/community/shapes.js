@@ -52,6 +52,7 @@ export const reportIn = (row) => ({
   message: row.message ? storedMessage(row.message) : null,
   outcome: /** @type {Outcome | "user_erased" | ""} */ (row.outcome),
   note: String(row.note),
+  groupOutcome: /** @type {Outcome | ""} */ (row.group_outcome ?? ""),
 });
 
 /**

@@ -1,0 +1,27 @@
+"""Sets the files of open reports aside before the reported user's own erasure (ADR 0074).
+
+Only the partition of the reports knows which reports are open, and other partitions have the files.
+"""
+
+from __future__ import annotations
+
+from zmqim.chat.features.reports.model import ReportsQuery, hold_for
+from zmqim.gateway.partitions.asker import Asker
+
+
+async def keep_reported_files(asker: Asker, uid: str, days: int) -> None:
+    """Keep these files for `days`, or raise `Problem`. A repeat does not extend the time."""
+    before = 0
+    held: set[tuple[int, str, int, str]] = set()
+    while True:
+        page = await asker.read(ReportsQuery(with_resolved=False, before=before, target_uid=uid))
+        for report_id, report, evidence in page.reports:
+            hold = hold_for(report_id, report, evidence, days, uid)
+            if hold is None:
+                continue
+            place = hold.channel_type, hold.channel_id, hold.sequence, hold.avatar_id
+            if place not in held:
+                held.add(place)
+                await asker.write(hold)
+        if not (before := page.next_before):
+            return

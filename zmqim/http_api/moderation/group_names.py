@@ -1,0 +1,28 @@
+"""Reads the names of groups for moderators, whose key opens no other call about a group."""
+
+from __future__ import annotations
+
+from typing import TypeVar
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.groups.model import GROUP_TYPE
+from zmqim.chat.features.reports.model import EvidenceQuery, Found
+from zmqim.http_api.moderation.shapes import AuditEntry, ShownReport
+from zmqim.http_api.partitions.caller import Caller
+
+_Row = TypeVar("_Row", ShownReport, AuditEntry)
+
+
+async def with_group_names(caller: Caller, rows: list[_Row]) -> list[_Row]:
+    """Return the rows with `channel_name`. It stays empty if the group's partition is down."""
+    ids = sorted({one.channel_id for one in rows if one.channel_type == GROUP_TYPE} - {""})
+    answers = await caller.read_each([EvidenceQuery(GROUP_TYPE, one, "") for one in ids])
+    names: dict[tuple[int, str], str] = {
+        (GROUP_TYPE, channel_id): found.evidence.profile.name
+        for channel_id, found in zip(ids, answers, strict=True)
+        if isinstance(found, Found) and found.evidence.profile is not None
+    }
+    return [
+        replace(one, channel_name=names.get((one.channel_type, one.channel_id), "")) for one in rows
+    ]
