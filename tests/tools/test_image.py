@@ -55,7 +55,8 @@ def in_container(image: Image, data: Path, command: str) -> list[str]:
 @pytest.fixture(scope="module")
 def build(tmp_path_factory):
     images = Images(tmp_path_factory.mktemp("images"))
-    return lambda target: images.build(target, f"--build-arg=ZMQIM_COMPILE={COMPILES}")
+    yield lambda target: images.build(target, f"--build-arg=ZMQIM_COMPILE={COMPILES}")
+    images.close()
 
 
 def test_the_target_for_backups_has_restic_and_the_script(build):

@@ -50,8 +50,12 @@ class Images:
         settings = json.loads(self._buildah("inspect", container))["Docker"]["config"]
         return Image(Path(self._buildah("mount", container)), settings)
 
+    def close(self):
+        """Unmount and remove all containers."""
+        self._buildah("rm", "--all")
+
     def _buildah(self, *words):
-        return _run("buildah", *self._store, "--storage-driver=vfs", *words)
+        return _run("buildah", *self._store, "--storage-driver=overlay", *words)
 
 
 def _make_debian(folder):
