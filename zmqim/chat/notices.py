@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from msgspec.structs import astuple
 
-from zmqim.chat.encoding import Value
+from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.errors import WireError
 
@@ -71,7 +72,7 @@ class EventNotice(Value, tag=40, frozen=True):
 
 class PushedEvent(Value, frozen=True):
     """A stream event as members receive it. If `only` is not empty, only this
-    person receives the event."""
+    person receives the event. The people in `hidden_from` never receive the event."""
 
     message_id: int
     client_msg_no: str
@@ -85,6 +86,7 @@ class PushedEvent(Value, frozen=True):
     occurred_at: int
     payload: bytes
     only: str = ""
+    hidden_from: tuple[str, ...] = ()
 
 
 class PushedEvents(Value, tag=41, frozen=True):
@@ -121,6 +123,13 @@ _pushed: Final[msgspec.msgpack.Decoder[SendMessage | PushedEvents]] = msgspec.ms
     SendMessage | PushedEvents
 )
 decode_detailed: Final = msgspec.msgpack.Decoder(DetailedEvent).decode
+
+
+def encode_stream_events(channel_type: int, channel_id: str, events: list[PushedEvent]) -> bytes:
+    """Encode a `PushedEvents`. Leave out an empty `hidden_from`, because the digests of earlier
+    log versions are made of these bytes."""
+    rows = [astuple(one) if one.hidden_from else astuple(one)[:-1] for one in events]
+    return encode([PushedEvents.__struct_config__.tag, channel_type, channel_id, rows])
 
 
 def without_details(event: ChannelEvent) -> ChannelEvent:

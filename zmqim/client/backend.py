@@ -530,6 +530,7 @@ class BlockingBackend:
     revoke_link = _blocking(Backend.revoke_link)
     preview_group = _blocking(Backend.preview_group)
     join_group = _blocking(Backend.join_group)
+    withdraw_request = _blocking(Backend.withdraw_request)
     join_requests = _blocking(Backend.join_requests)
     decide_requests = _blocking(Backend.decide_requests)
     members = _blocking(Backend.members)

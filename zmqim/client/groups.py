@@ -242,6 +242,10 @@ class GroupCalls(ABC):
         row = await self.call("/group/join", {"login_uid": uid, "code": code})
         return Joined(row["channel_id"], row["state"])
 
+    async def withdraw_request(self, uid: str, code: str) -> None:
+        """End the user's own request to join the group of a link."""
+        await self.call("/group/withdraw", {"login_uid": uid, "code": code})
+
     async def join_requests(self, uid: str, group: str) -> list[JoinRequest]:
         """Return all who ask to join, as an owner or an admin."""
         body = {"login_uid": uid, "channel_id": group}

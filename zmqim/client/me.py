@@ -160,6 +160,7 @@ class Me:
     revoke_link = _own(Backend.revoke_link)
     preview_group = _own(Backend.preview_group)
     join_group = _own(Backend.join_group)
+    withdraw_request = _own(Backend.withdraw_request)
     join_requests = _own(Backend.join_requests)
     decide_requests = _own(Backend.decide_requests)
     members = _own(Backend.members)

@@ -91,6 +91,10 @@ def test_users_join_by_a_link_and_admins_stop_a_troll(cluster):
             assert await ann.links(group) == [link]
             assert (await ben.me.preview_group(link.code)).name == "Hikers"
             assert await ben.me.join_group(link.code) == (group, "asked")
+            await ben.me.withdraw_request(link.code)
+            assert await hear(ben, "user.updated", "withdrawn") == "ben"
+            assert await ann.join_requests(group) == []
+            assert await ben.me.join_group(link.code) == (group, "asked")
             assert [one.uid for one in await ann.join_requests(group)] == ["ben"]
             await ann.decide_requests(group, ["ben"], accept=True)
             assert await hear(ben, "conversation.updated", "joined") == group

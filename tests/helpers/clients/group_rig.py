@@ -10,9 +10,9 @@ from zmqim.releases import CURRENT
 
 
 class GroupRig(MeRig):
-    def __init__(self, settings=ALL_FEATURES):
+    def __init__(self, settings=ALL_FEATURES, release=CURRENT):
         super().__init__(f"me.calls_per_second = 10_000\n{settings}\n")
-        self.port.partition.apply(RaiseVersion(CURRENT.log_version))
+        self.port.partition.apply(RaiseVersion(release.log_version))
         self._tokens = {}
         self.group = self.done(
             "/group/create", owner="owner", name="Team", members=["admin", "member"]

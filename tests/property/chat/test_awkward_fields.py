@@ -116,6 +116,7 @@ OPERATIONS = [
     joining.CreateLink(GROUP, "g", "", FRESH, b"digest", 1, 1, True),
     joining.RevokeLink(GROUP, "g", "", "link"),
     joining.UseLink(GROUP, "g", "bob", b"digest"),
+    joining.WithdrawRequest(GROUP, "g", "bob"),
     joining.DecideRequests(GROUP, "g", "", ["bob"], True),
     groups.ReserveGroup("ada", b"key", "g", 1, True),
     profiles.SetProfile("ada", PATCH),

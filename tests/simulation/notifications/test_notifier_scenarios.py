@@ -7,6 +7,7 @@ from helpers.scenarios.push_stage import GROUP, Phone
 from zmqim.background.notifications.services.values import Answer, Outcome
 from zmqim.background.notifications.stages import audience, delivery, plans
 from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.chat.features.overview.model import ChangeSettings
@@ -247,3 +248,11 @@ def test_a_user_with_several_pages_of_conversations_gets_each_notification(
         stage.say(str(number), stage.near, PERSON, sender=f"friend-{number}")
     assert len([text for _, text, _ in stage.got(3) if text]) == 30
     assert stage.last[-1][1].badge == 30 or bound == 1_000
+
+
+def test_a_removal_with_recall_lowers_the_badge(stage):
+    stage.register(stage.near)
+    stage.say("spam")
+    assert stage.got() == [("phone", "spam", 1)]
+    stage.commit(Expel(GROUP, stage.group, "", ["ann"], recall=True))
+    assert stage.got() == [("phone", "", 0)]

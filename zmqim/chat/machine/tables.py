@@ -96,7 +96,14 @@ class Tables:
         )
         self.changes = Changes(self.rows, heads_max)
         self.erased = ErasedMessages(
-            view, self.version, self.messages, self.changes, self.senders, self.owners, heads_max
+            self.rows,
+            view,
+            self.version,
+            self.messages,
+            self.changes,
+            self.senders,
+            self.owners,
+            heads_max,
         )
         self.files = Files(self.rows, self.version)
         self.file_endings = FileEndings(self.rows, self.files, self.retention)

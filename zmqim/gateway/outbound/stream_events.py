@@ -69,6 +69,7 @@ class Events:
         by_number = self._sessions.by_number
         made: dict[tuple[int, str, bool], Event] = {}
         key = (pushed.channel_type, pushed.channel_id, False)
+        hidden = {(one.message_id, uid) for one in pushed.events for uid in one.hidden_from}
         for number in audience:
             session = by_number.get(number)
             if session is None or session.phase is not OPEN:
@@ -85,6 +86,8 @@ class Events:
             for place, event in enumerate(pushed.events):
                 if erased_at and is_id_before(event.message_id, erased_at):
                     continue  # The stream was for the erased owner of the uid.
+                if hidden and (event.message_id, session.uid) in hidden:
+                    continue
                 is_private = event.only not in ("", session.uid)
                 if is_private and event.event_type != EventType.FINISH:
                     continue

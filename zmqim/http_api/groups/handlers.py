@@ -20,6 +20,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.controls.model import (
+    REACTIONS_LEFT,
     RIGHTS,
     ControlsQuery,
     Expel,
@@ -74,7 +75,7 @@ from zmqim.http_api.partitions.decisions import ask_application, check_bans, che
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.user_reader import profiles_of
-from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import patch_of
 from zmqim.topology.user_settings import UserFeature
@@ -162,7 +163,14 @@ async def remove_from_group(data: RemoveRequest, caller: GivenCaller) -> Ok:
     check_feature(caller, UserFeature.REPORTS)
     how = bool(data.for_good), bool(data.recall)
     expel = Expel(GROUP_TYPE, data.channel_id, data.login_uid, data.uids, *how, request_id())
-    return await _make(caller, change, data, expel)
+    check_group(GROUP_TYPE, change.channel_id)
+    await _check_users(caller, change, data)
+    result = await caller.write(expel)
+    with suppress(Decided):  # The removal stands, even if the user loses the role meanwhile.
+        while result == REACTIONS_LEFT:
+            result = await caller.write(replace(expel, request_id=request_id()))
+            caller.changed_nothing = False
+    return Ok()
 
 
 @group_call(
@@ -170,7 +178,6 @@ async def remove_from_group(data: RemoveRequest, caller: GivenCaller) -> Ok:
     audit=Audit("mute"),
     for_moderators=True,
     feature=UserFeature.REPORTS,
-    cost=Cost.BYTES,
     task="Mute members for a time | silence timeout",
     example=Example({**_WITH_CAROL, "seconds": 600}, DONE, "The users are muted."),
 )

@@ -22,7 +22,7 @@ LinkId = Annotated[
 ]
 UsesMax = Annotated[
     int,
-    Meta(ge=0, le=LINK_USES_MAX, description="Number of joins or requests. 0 is without a limit."),
+    Meta(ge=0, le=LINK_USES_MAX, description="Number of users. 0 is without a limit."),
 ]
 Standing = Annotated[
     Literal["none", "asked", "member"], about("Whether the user is a member, or has asked to join.")
@@ -55,7 +55,7 @@ class GroupLink(Struct):
     creator: Annotated[str, about("The user who made the link. Empty for a backend.")]
     created_at: Annotated[int, about("Milliseconds since 1970.")]
     expires_at: Annotated[int, about("Milliseconds since 1970, or 0.")]
-    uses: Annotated[int, about("Number of joins or requests so far.")]
+    uses: Annotated[int, about("Number of users who have joined or asked so far.")]
     uses_max: UsesMax
     needs_approval: Annotated[bool, about("True if an admin must accept each user.")]
 
@@ -67,7 +67,7 @@ class GroupLinks(Struct):
 
 
 class CodeRequest(JsonObject):
-    """Body of /group/preview and /group/join."""
+    """Body of /group/preview, /group/join and /group/withdraw."""
 
     code: Annotated[str, Meta(min_length=1, max_length=4_096, description="The code of a link.")]
     login_uid: Annotated[OptionalText, about("The user who holds the link.")] = ""

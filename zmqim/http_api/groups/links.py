@@ -16,6 +16,7 @@ from zmqim.chat.features.joining.model import (
     PreviewQuery,
     RevokeLink,
     UseLink,
+    WithdrawRequest,
 )
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
@@ -24,6 +25,7 @@ from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.groups.codes import code_of, read_code
 from zmqim.http_api.groups.handlers import admit, group_call, wait_for_lists
+from zmqim.http_api.groups.link_bans import check_applicants, working_digest
 from zmqim.http_api.groups.link_shapes import (
     CodeRequest,
     CreateLinkRequest,
@@ -71,7 +73,7 @@ async def create_link(
     data: CreateLinkRequest, caller: GivenCaller, signer: GivenSigner
 ) -> GroupLink:
     """Make a link, as an owner or an admin. Whoever has its `code` can join, or ask to join. The
-    link ends with the role of its creator."""
+    link ends with the role of its creator, and lets nobody in while its creator is banned."""
     await admit(caller, "/group/link_create", data, reaches_others=True)
     link_id = secrets.token_hex(8)
     create = CreateLink(
@@ -131,9 +133,9 @@ async def revoke_link(data: RevokeLinkRequest, caller: GivenCaller) -> Ok:
 async def preview_group(data: CodeRequest, caller: GivenCaller) -> GroupPreview:
     """Return the name, the avatar and the size of a link's group. The call changes nothing."""
     code = read_code(data.code)
-    query = PreviewQuery(GROUP_TYPE, code.channel_id, data.login_uid, code.digest)
     check_group(GROUP_TYPE, code.channel_id)
-    seen = await caller.read(query)
+    digest = await working_digest(caller, code)
+    seen = await caller.read(PreviewQuery(GROUP_TYPE, code.channel_id, data.login_uid, digest))
     return GroupPreview(
         code.channel_id,
         GROUP_TYPE,
@@ -152,17 +154,35 @@ async def preview_group(data: CodeRequest, caller: GivenCaller) -> GroupPreview:
 )
 async def join_group(data: CodeRequest, caller: GivenCaller) -> Joined:
     """Let `login_uid` join by a link, or ask to join if the link needs approval. A repeat gets the
-    same answer, and does not count as a use."""
+    same answer. A link counts each user once."""
     if not data.login_uid:
         raise bad_request("login_uid is missing", "name the user who joins")
     code = read_code(data.code)
     group = GroupRequest(channel_id=code.channel_id, login_uid=data.login_uid)
     await admit(caller, "/group/join", group)
-    use = UseLink(*_named(group), code.digest, request_id())
+    use = UseLink(*_named(group), await working_digest(caller, code), request_id())
     seen = await caller.write(use)
     if seen.standing == "member":
         await wait_for_lists(caller, code.channel_id)
     return Joined(code.channel_id, GROUP_TYPE, cast(Standing, seen.standing))
+
+
+@_holder_call(
+    "/group/withdraw",
+    may_conflict=False,
+    cost=Cost.BYTES,
+    task="Withdraw a request to join | cancel",
+    example=Example(_HELD, DONE, "The user has no open request."),
+)
+async def withdraw_request(data: CodeRequest, caller: GivenCaller) -> Ok:
+    """End the request of `login_uid` to join the group of a link, even if the link has ended.
+    Without an open request, the call changes nothing. The user can ask again."""
+    if not data.login_uid:
+        raise bad_request("login_uid is missing", "name the user who has asked to join")
+    group = GroupRequest(channel_id=read_code(data.code).channel_id, login_uid=data.login_uid)
+    await admit(caller, "/group/withdraw", group)
+    await caller.write(WithdrawRequest(*_named(group), request_id()))
+    return Ok()
 
 
 @_admin_call(
@@ -207,7 +227,9 @@ async def decide_requests(data: DecideRequest, caller: GivenCaller) -> Ok:
     """Answer requests, as an owner or an admin. The call skips a user who has no open request. No
     link lets a declined user in, until an admin adds this user."""
     check_uids(data.uids)
-    await admit(caller, "/group/decide", data)
+    await admit(caller, "/group/decide", data, reaches_others=bool(data.accept))
+    if data.accept and data.login_uid:
+        await check_applicants(caller, data)
     decide = DecideRequests(*_named(data), data.uids, bool(data.accept), request_id())
     await caller.write(decide)
     if data.accept:

@@ -70,7 +70,9 @@ class RemoveRequest(GroupUsersRequest, kw_only=True):
     """Body of /group/remove."""
 
     for_good: Annotated[Flag, about("True if no link may let these users in again.")] = False
-    recall: Annotated[Flag, about("True deletes all their messages in the group.")] = False
+    recall: Annotated[Flag, about("True deletes their messages and reactions in the group.")] = (
+        False
+    )
 
 
 class MuteRequest(GroupUsersRequest, kw_only=True):

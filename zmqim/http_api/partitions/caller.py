@@ -23,6 +23,8 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import Directed, Request, encode
+from zmqim.chat.features.changes.model import Changed
+from zmqim.chat.features.profiles.model import UNCHANGED
 from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
@@ -103,6 +105,8 @@ class Caller(Asker):
         self.key_name = key.name if key else ""
         self.public = meter.public if meter else None
         """The limits of `[public]`. Backends and exempt users have none."""
+        self.changed_nothing = False
+        """True if the last write has found everything as it should be."""
         self._meter = meter
         self._holding = holding
 
@@ -208,6 +212,8 @@ class Caller(Asker):
         assert isinstance(operation, Operation)
         finding = self.public and self.public.screen(operation)
         result = await super()._commit(asked)
+        is_repeat = isinstance(result, Changed) and not result.is_new
+        self.changed_nothing = is_repeat or result == UNCHANGED
         if self.public and finding and not isinstance(result, Problem):
             await self.public.report(finding, operation, result)
         return result

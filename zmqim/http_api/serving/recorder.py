@@ -37,7 +37,8 @@ _MESSAGE_IDS: Final = ("message_id", "message_ids")
 async def audited(
     caller: Caller, route: Route, values: Mapping[str, Any], running: Awaitable[object]
 ) -> object:
-    """Return the answer of a call. Record the call, unless it was refused."""
+    """Return the answer of a call. Record the call, unless it was refused, or a user's call has
+    changed nothing."""
     assert route.audit is not None
     data = values.get(BODY)
     if route.audit.only_if is not None and not route.audit.only_if(data):
@@ -53,7 +54,8 @@ async def audited(
         if problem.status == HTTPStatus.SERVICE_UNAVAILABLE:
             await _record(caller, replace(action, is_certain=False), 0)
         raise
-    await _record(caller, action, int(fields.get("message_id") or 0))
+    if not (caller.uid and caller.changed_nothing):
+        await _record(caller, action, int(fields.get("message_id") or 0))
     return answer
 
 

@@ -15,7 +15,7 @@ import { routeOf, untilServed, WEB } from "./server.js";
 /** The paths of each of the topology's `[me] features`. */
 const FEATURES = {
   profiles: /^\/user\/(profile|avatar)/,
-  joining: /^\/group\/(link|preview|join|requests|decide)/,
+  joining: /^\/group\/(link|preview|join|withdraw|requests|decide)/,
   reports: /^\/(report\/|group\/mute)/,
   groups: /^\/group\//,
   members: /^\/channel\/members/,

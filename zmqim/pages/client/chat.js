@@ -171,6 +171,11 @@ export class Chat {
     return room.conversation;
   }
 
+  /** @param {string} code The link by which the user has asked to join. */
+  async withdrawRequest(code) {
+    await this.call("/group/withdraw", { code });
+  }
+
   /** Return the user's own reports with their outcomes, newest first. */
   async reports(limit = 100) {
     const pages = this.#session.api.pages("/report/list", {});

@@ -17,16 +17,23 @@ async function say(group, text, options) {
 }
 const found = async () => texts((await ann.search("word")).hits.map((hit) => hit.message)).sort();
 
-await say(ofBen, "kind word");
+const reactions = (group) => group.messages[0]?.reactions.map((one) => `${one.emoji} ${one.count}`);
+
+const kind = await say(ofBen, "kind word");
+await ofEve.react(kind, "ugly");
 const rude = await say(ofEve, "rude word", { mention: ["ann"] });
 await ofEve.pin(rude);
 await Promise.all([ofAnn.open(), ofTab.open()]);
 await becomes(() => seen(ofAnn), [["kind word", "rude word"], "rude word", ["rude word"], 2, true]);
 await eventually(async () => assert.deepEqual(await found(), ["kind word", "rude word"]));
+assert.deepEqual(reactions(ofTab), ["ugly 1"]);
 
 await ann.block(["eve"]);
 for (const group of [ofAnn, ofTab]) await becomes(() => seen(group), [["kind word"], "kind word", [], 1, false]);
 assert.deepEqual(await found(), ["kind word"]);
+await becomes(() => reactions(ofTab), []);
+for (const group of [ofEve, ofBen]) await group.react(kind, "+");
+await becomes(() => [reactions(ofAnn), reactions(ofTab)], [["+ 1"], ["+ 1"]]);
 
 const announced = [];
 ann.on("message", ({ message }) => announced.push(message.text));
@@ -51,4 +58,5 @@ ofAnn.markRead();
 await becomes(() => [ann.unread, tab.unread], [0, 0]);
 await ann.block(["eve"], false);
 await becomes(() => seen(ofTab), [["kind word", "rude word", "stop", "again"], "again", ["rude word"], 0, false]);
+await becomes(() => reactions(ofTab), ["ugly 1", "+ 2"]);
 for (const chat of chats) chat.close();

@@ -184,3 +184,10 @@ def test_other_members_get_the_finish_of_a_private_lane_without_its_payload(rig:
         ("private", {"error": "secret"}),
         ("public", None),
     ]
+
+
+def test_no_event_reaches_a_member_from_whom_its_message_is_hidden(rig: Rig) -> None:
+    events = [pushed(1), replace(pushed(2), event_type=EventType.FINISH)]
+    rig.deliver(of_channel([1, 2], *[replace(one, hidden_from=("ada",)) for one in events]))
+    effects = rig.turn()
+    assert (numbers(effects, 1), numbers(effects, 2)) == ([], [1, 2])

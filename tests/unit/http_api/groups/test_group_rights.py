@@ -37,6 +37,7 @@ CASES = {
     "/group/decide": ({"uids": ["holder"], "accept": False}, ADMINS),
     "/group/preview": (CODE, EVERYBODY),
     "/group/join": (CODE, EVERYBODY),
+    "/group/withdraw": (CODE, EVERYBODY),
     "/group/set_role": ({"uids": ["other"], "role": "admin"}, OWNERS),
     "/group/disband": ({}, OWNERS),
     "/group/leave": ({}, ("last_owner", OK, OK, OUT, OK, OK, OK, OK, BAN)),

@@ -7,8 +7,9 @@ from helpers.clients.group_rig import GroupRig
 
 from zmqim.chat.features.groups import apply as groups
 from zmqim.chat.features.joining import apply as joining
-from zmqim.chat.features.joining.model import ENTRANCE, JOIN_REQUEST, UseLink
+from zmqim.chat.features.joining.model import ENTRANCE, JOIN_REQUEST, SEATS, UseLink
 from zmqim.chat.features.joining.rows import EACH_TOLD_MAX
+from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.gateway.plugin import HookVerdict
 from zmqim.http_api.groups.codes import Code, read_code
 
@@ -241,3 +242,68 @@ def test_a_thousand_joins_in_a_minute_cause_few_events(rig, needs_approval, kind
     assert links(rig)[0]["uses"] == 1_000
     told = [one for _, one, uid in rig.events() if uid in ("", "admin")]
     assert told == [kind] * (each + 5)
+
+
+def set_bans(rig, uid, **bans):
+    rig.done("/channel/info", channel_id=uid, channel_type=1, **bans)
+
+
+def test_a_link_rests_while_the_server_bans_its_creator(rig):
+    code, other = rig.link(), rig.done("/group/link_create", **rig.group)["code"]
+    set_bans(rig, "admin", ban=1)
+    for path in ("/group/preview", "/group/join"):
+        assert [rig.tries(uid, path, code=code) for uid in ("ann", "member")] == [GONE, OK]
+    assert rig.tries("bob", "/group/join", code=other) == OK
+    set_bans(rig, "admin", ban=0)
+    assert rig.tries("ann", "/group/join", code=code) == OK
+
+
+def test_accepting_a_request_heeds_the_bans_that_stop_an_addition(rig):
+    def accepts(admin, *uids):
+        return rig.tries(admin, "/group/decide", uids=uids, accept=True)
+
+    code = rig.link(needs_approval=True)
+    assert [rig.tries(uid, "/group/join", code=code) for uid in ("ann", "eve")] == [OK, OK]
+    for uid in ("eve", "never asked"):
+        set_bans(rig, uid, ban=1)
+    set_bans(rig, "owner", send_ban=1)
+    refusals = [accepts(uid, "ann", "eve") for uid in ("owner", "admin", "member")]
+    assert refusals == ["send_banned", "cannot_add", "role_too_low"]
+    assert (accepts("admin", "ann", "never asked"), waiting(rig)) == (OK, ["eve"])
+    rig.done("/group/decide", **rig.group, uids=["eve"], accept=True)
+    assert "eve" in rig.roles(), "a backend may add anybody"
+
+
+@pytest.mark.parametrize(
+    ("needs_approval", "way_out"),
+    [(False, "/group/leave"), (True, "/group/withdraw"), (True, "/user/erase")],
+)
+def test_a_user_takes_one_seat_of_each_link(rig, needs_approval, way_out):
+    codes = [rig.link(uses_max=2, needs_approval=needs_approval) for _ in range(2)]
+    for code in [*codes, codes[0]]:
+        eve = rig.log_in("eve")
+        rig.call(eve, "/group/join", code=code).raise_for_status()
+        if way_out == "/user/erase":
+            rig.port.partition.apply(BeginErasure("eve", 0, is_own=True))
+        else:
+            rig.call(eve, way_out, **rig.group, code=code).raise_for_status()
+        assert "eve" not in [*waiting(rig), *rig.roles()]
+    assert [one["uses"] for one in links(rig)] == [1, 1]
+    rig.done("/user/erase", uid="eve")
+    assert rig.port.partition.state.rows.scan(SEATS, (), None) == []
+
+
+def test_a_user_withdraws_only_the_own_request_and_ends_no_measure(rig):
+    code = rig.link(needs_approval=True)
+    assert [rig.tries(uid, "/group/join", code=code) for uid in ("ann", "bob")] == [OK, OK]
+    rig.events()
+    for uid in ("ann", "ann", "member"):
+        assert rig.tries(uid, "/group/withdraw", code=code) == OK
+    assert rig.tries("ann", "/group/withdraw", code=Code(bytes(16), "none").text) == OK
+    assert rig.tries("ann", "/group/withdraw", code=code, login_uid="bob") == "backend_only"
+    assert rig.post("/group/withdraw", code=code)[0] == 400
+    assert rig.tries("admin", "/group/decide", uids=["ann"], accept=True) == OK
+    assert (rig.events(), waiting(rig)) == ([("user.updated", "withdrawn", "ann")], ["bob"])
+    assert rig.tries("admin", "/group/remove", uids=["ann"], for_good=True) == OK
+    assert rig.tries("ann", "/group/withdraw", code=code) == OK
+    assert rig.tries("ann", "/group/join", code=code) == BARRED

@@ -7,6 +7,7 @@ import pytest
 from helpers.clients.group_rig import GroupRig
 from helpers.clients.me_rig import ALL_FEATURES, MeRig
 
+from zmqim.chat.features.conversations import blocked
 from zmqim.chat.features.conversations.blocked import HIDDEN_LOOK_MAX
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.releases import CURRENT
@@ -114,3 +115,43 @@ def test_a_blocked_member_of_a_group_does_not_see_the_user_online():
     rig.done("/user/block", uid="ada", uids=["owner"])
     answers = [rig.ask(uid, "/online", channels=[rig.group]) for uid in ("owner", "member")]
     assert [one.json()[0]["uids"] for one in answers] == [[], ["ada"]]
+
+
+def liked(scene, reactions):
+    """Send a pinned message with these pairs of a uid and an emoji."""
+    named = {**TEAM, "message_id": str(scene.say("ann", "kind")["data"]["message_id"])}
+    scene.done("/message/pin", **named, on=True)
+    for uid, emoji in reactions:
+        scene.done("/message/react", **named, login_uid=uid, emoji=emoji, on=True)
+
+
+def reactions_in(answer):
+    if isinstance(answer, dict) and "emoji" in answer:
+        return {(answer["emoji"], answer["count"], answer["mine"])}
+    parts = list(answer.values()) if isinstance(answer, dict) else answer
+    return set().union(*map(reactions_in, parts)) if isinstance(parts, list) else set()
+
+
+def test_no_call_shows_the_reactions_of_a_blocked_person(scene):
+    cursor = scene.me("/channel/messageupdates", **TEAM)["next_update_cursor"]
+    liked(scene, [("eve", "+"), ("bob", "+"), ("eve", "rude")])
+    fields = {**TEAM, "update_cursor": cursor, "items": [TEAM], "message_seqs": [1], "msg_count": 1}
+    paths = [
+        "/channel/messagesync", "/channel/messagesyncbatch", "/channel/messageupdates", "/messages",
+        "/channel/open", "/channel/pins", "/conversation/overview", "/conversation/sync",
+    ]  # fmt: skip
+    every = {("+", 2, True), ("rude", 1, False)}
+    for on, wanted in ((True, {("+", 1, True)}), (False, every)):
+        scene.me("/user/block", uids=["eve"], on=on)
+        found = {path: reactions_in(scene.me(path, **fields)) for path in paths}
+        assert found == dict.fromkeys(paths, wanted)
+        assert reactions_in(scene.done(paths[0], **TEAM, login_uid="bob")) == every
+
+
+@pytest.mark.plain_source
+def test_a_read_looks_through_the_reactions_of_the_newest_messages(scene, monkeypatch):
+    monkeypatch.setattr(blocked, "HIDDEN_REACTIONS_MAX", 1)
+    scene.me("/user/block", uids=["eve"])
+    for emoji in ("old", "new"):
+        liked(scene, [("eve", emoji)])
+    assert reactions_in(scene.me("/channel/messagesync", **TEAM)) == {("old", 1, False)}

@@ -14,6 +14,7 @@ from zmqim.chat.features.changes.model import (
     Cursor,
     PinsQuery,
 )
+from zmqim.chat.features.conversations.blocked import without_blocked_reactions
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, MessagesFound, decode_send
 from zmqim.chat.features.messages.rows import size_of_messages
 from zmqim.chat.features.streams.model import StreamView
@@ -58,6 +59,7 @@ def read_pins(state: Tables, query: PinsQuery, hlc: int) -> MessagesFound:
     pinned = [] if state.removed_at(uid, channel) else pins_of(state, channel, hlc)[0]
     floor = state.floor(uid, channel)
     shown = state.with_extras(channel, [one for one in pinned if one.sequence > floor], uid)
+    shown = without_blocked_reactions(state, channel, shown, uid, query.blocked)
     streams: list[StreamView] = []
     if shown:
         # If the streams are too large, the last messages come without theirs.
@@ -82,12 +84,12 @@ def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
     limit = max(1, min(query.limit, UPDATES_MAX))
     messages: list[MessageRow] = []
     streams: list[StreamView] = []
-    size = 0
+    size, cursor = 0, end
     found = changes.after(channel.chan16, start.change, limit + 1)
     for count, (change, sequence) in enumerate(found):
         if count == limit or size > PULL_BYTES_MAX // 2:
             cursor = replace(end, change=change - 1)
-            return ChangesPage(cursor, messages, streams, more=True, epoch=end.epoch)
+            break
         message = message_at(state, channel, sequence, hlc)
         if message is not None and sequence > state.floor(uid, channel):
             shown = state.with_extras(channel, [message], uid)
@@ -95,7 +97,8 @@ def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
             size += size_of_messages(shown) + sum([size_of(view) for view in views])
             messages += shown
             streams += views
-    return ChangesPage(end, messages, streams, epoch=end.epoch)
+    messages = without_blocked_reactions(state, channel, messages, uid, query.blocked)
+    return ChangesPage(cursor, messages, streams, more=cursor != end, epoch=end.epoch)
 
 
 def _needs_reset(state: Tables, channel: Channel, start: Cursor, end: Cursor) -> bool:

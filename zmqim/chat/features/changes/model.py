@@ -103,7 +103,7 @@ class CounterRow(Value, frozen=True):
     cleared: int = 0
     """The sequence up to which the channel was cleared."""
     cleared_at: int = 0
-    """The number of the change that cleared the channel."""
+    """The number of the last change that cleared the channel, or recalled all of a sender."""
     recalled: int = 0
     """The highest sequence of a recalled message."""
     trimmed: int = 0
@@ -272,6 +272,8 @@ class ChangesQuery(Query["ChangesPage"], tag=60, frozen=True):
     limit: int = UPDATES_MAX
     past_removal: bool = False
     """As in `MessagesQuery`."""
+    blocked: bytes = b""
+    """As in `MessagesQuery`."""
 
 
 class PinsQuery(Query[MessagesFound], tag=61, frozen=True):
@@ -281,6 +283,8 @@ class PinsQuery(Query[MessagesFound], tag=61, frozen=True):
     channel_id: str
     login_uid: str = ""
     past_removal: bool = False
+    """As in `MessagesQuery`."""
+    blocked: bytes = b""
     """As in `MessagesQuery`."""
 
 

@@ -113,9 +113,14 @@ class Changes:
         """Count the deletion of all messages up to a sequence. Return False for a repeat."""
         if upto <= self.counter(chan16).cleared:
             return False
-        change = self.count(chan16, hlc)
-        self._put_counter(chan16, replace(self.counter(chan16), cleared=upto, cleared_at=change))
+        self._put_counter(chan16, replace(self.counter(chan16), cleared=upto))
+        self.reset_feed(chan16, hlc)
         return True
+
+    def reset_feed(self, chan16: bytes, hlc: int) -> None:
+        """Count a change after which devices must read the channel's history again."""
+        change = self.count(chan16, hlc)
+        self._put_counter(chan16, replace(self.counter(chan16), cleared_at=change))
 
     def after(self, chan16: bytes, change: int, limit: int) -> list[tuple[int, int]]:
         """Return (number of the change, sequence) of the messages that changed after `change`."""
@@ -187,6 +192,20 @@ class Changes:
             self._rows.put(REACTION, (chan16, sequence, uid), encode(emojis))
         else:
             self._rows.delete_one(REACTION, (chan16, sequence, uid))
+
+    def emojis_by_user(self, chan16: bytes, sequence: int) -> dict[str, list[str]]:
+        rows = self._rows.scan(REACTION, (chan16, sequence), None)
+        return {values[2]: _decode_emojis(body) for values, body in rows}
+
+    def remove_reactions(self, chan16: bytes, uid: str, limit: int, hlc: int) -> int:
+        """Remove the reactions of `uid` from at most `limit` messages, and return their number."""
+        keys = self._rows.keys_naming(uid, REACTION, (chan16,), limit)
+        for _, sequence, _ in keys:
+            self.set_emojis(chan16, sequence, uid, [])
+            row = self.state(chan16, sequence)
+            if row.change and not row.is_deleted:
+                self.note(chan16, sequence, row, hlc)
+        return len(keys)
 
     def is_pinned(self, chan16: bytes, sequence: int) -> bool:
         return self._rows.get(PIN, (chan16, sequence)) is not None

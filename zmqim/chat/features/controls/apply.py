@@ -1,4 +1,4 @@
-"""Rules of a group's controls, of mutes, and of removals for good."""
+"""Rules of a group's controls and of mutes."""
 
 from __future__ import annotations
 
@@ -6,8 +6,6 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.announcements.model import announcement
-from zmqim.chat.features.changes.model import UPDATED_EVENT
 from zmqim.chat.features.controls.model import (
     MUTED,
     MUTED_MAX,
@@ -18,18 +16,19 @@ from zmqim.chat.features.controls.model import (
     MuteMembers,
     SetControls,
 )
+from zmqim.chat.features.controls.removal import expel_members
 from zmqim.chat.features.controls.rows import controls_of, muted_until, mutes_in, put_number
 from zmqim.chat.features.groups.apply import NO_GROUP, NO_MEMBER, change_group, refusal_of
 from zmqim.chat.features.groups.model import ADMIN, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
 from zmqim.chat.features.groups.rows import group_of, is_admin, record
-from zmqim.chat.features.joining.rows import bar, has_asked, requests_in
+from zmqim.chat.features.joining.rows import requests_in
 from zmqim.chat.features.owners.measures import ever_joined
-from zmqim.chat.features.partition.model import Derived
-from zmqim.chat.features.profiles.model import ACCEPTED, Decision
+from zmqim.chat.features.profiles.model import ACCEPTED, UNCHANGED, Decision
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
+from zmqim.releases import V0_6
 
 _RANKS: Final = (MEMBER, ADMIN, OWNER)
 
@@ -73,6 +72,9 @@ def _mute(state: Tables, mute: MuteMembers) -> Change | Decision:
     kept = {uid: end for uid, end in wanted.items() if end > now}
     if len(kept) > MUTED_MAX:
         return Decision("too_many_muted", f"a group has at most {MUTED_MAX} muted users")
+    running = {uid: end for uid, end in stored.items() if end > now}
+    if kept == running and state.version.number >= V0_6.log_version:
+        return UNCHANGED
     for uid in wanted:
         if kept.get(uid) != stored.get(uid):
             put_number(state.rows, MUTED, channel, uid, kept.get(uid, 0))
@@ -94,49 +96,6 @@ def _out_of_reach(
     return None
 
 
-def _expel(state: Tables, expel: Expel) -> Change | Decision:
-    change = ChangeGroup(GROUP_TYPE, expel.channel_id, expel.uid, "remove", expel.uids)
-    made = change_group(state, change)
-    if isinstance(made, Decision):
-        return made
-    channel, uids = state.heads.find(GROUP_TYPE, expel.channel_id), list(dict.fromkeys(expel.uids))
-    if expel.for_good:
-        # Users must not fill the rows with names of their own choice.
-        bar(
-            state, channel, [uid for uid in uids if not expel.uid or _is_known(state, channel, uid)]
-        )
-    senders = [uid for uid in uids if expel.recall and state.senders.last(channel, uid)]
-    if not senders:
-        return made
-    events = [_recall_all(state, channel, uid) for uid in senders]
-    group = group_of(state, channel) or GroupRow()
-    events.append(record(state, channel, group, replace(change, kind="recall", uids=senders)))
-    return Change(made.notice, [*made.derived, *events], ACCEPTED)
-
-
-def _is_known(state: Tables, channel: Channel, uid: str) -> bool:
-    return ever_joined(state, channel, uid) or has_asked(state, channel, uid)
-
-
-def _recall_all(state: Tables, channel: Channel, uid: str) -> Derived:
-    """Delete the user's messages and their files without reading any, and return the event. Feeds
-    and devices treat this as they treat the erasure of a sender."""
-    chan16, hlc = channel.chan16, state.applied.hlc
-    state.deletions.delete_of_sender(hlc, chan16, uid)
-    state.file_endings.end_of_sender(chan16, uid, hlc)
-    channel.newest = None
-    state.changes.note_erasure(uid)
-    body: dict[str, object] = {
-        "kind": "erase",
-        "message_id": "0",
-        "message_seq": "0",
-        "version": "0",
-        "change_seq": state.changes.count(chan16, hlc),
-        "uid": uid,
-    }
-    return announcement(GROUP_TYPE, channel.head.channel_id, "", UPDATED_EVENT, body)
-
-
 def _page(state: Tables, query: ControlsQuery, hlc: int) -> ControlsPage | Decision:
     channel, uid, now = state.heads.find(GROUP_TYPE, query.channel_id), query.uid, ms_of(hlc)
     if not channel.exists:
@@ -151,6 +110,6 @@ def _page(state: Tables, query: ControlsQuery, hlc: int) -> ControlsPage | Decis
 
 
 RULES: Final[Rules] = Rules(
-    operations={SetControls: _set, MuteMembers: _mute, Expel: _expel},
+    operations={SetControls: _set, MuteMembers: _mute, Expel: expel_members},
     queries={ControlsQuery: _page},
 )

@@ -44,6 +44,21 @@ LAST_SEND: Final = RowKind(
 HIDDEN: Final = RowKind(b"jh", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT)
 """The last sequence that is hidden from a member. The row stays with the member's tombstone,
 because a former member reads the history too."""
+NEWCOMER: Final = RowKind(
+    b"jn",
+    (Part.CHANNEL, Part.NUMBER, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+)
+"""Lists each row `jh` by its sequence, so that a stream finds the users who must not see it."""
+RECALLED_UPTO: Final = RowKind(
+    b"jx", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+"""The sequence up to which a removal has recalled all messages of the user."""
+
+REACTIONS_LEFT: Final = Decision("", "reactions left")
+"""The success of an `Expel` that the gateway must repeat with a new request id."""
 
 
 class Controls(Value, frozen=True):
@@ -91,7 +106,7 @@ class MuteMembers(Operation[Decision], tag=181, frozen=True):
 
 class Expel(Operation[Decision], tag=182, frozen=True):
     """Remove `uids` as `ChangeGroup` does. With `for_good` no link lets them in again, and `recall`
-    deletes their messages."""
+    deletes their messages and reactions."""
 
     channel_type: int
     channel_id: str
@@ -140,7 +155,7 @@ def _check_mute(mute: MuteMembers) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[MUTED, LAST_SEND, HIDDEN],
+    rows=[MUTED, LAST_SEND, HIDDEN, NEWCOMER, RECALLED_UPTO],
     operations=[
         OperationKind(
             SetControls, Sender.GATEWAY, Route.CHANNEL, Content.CARRIES, _check_set, log_version=5

@@ -4,10 +4,11 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.controls.model import HIDDEN, MUTED, NO_CONTROLS, Controls
+from zmqim.chat.features.controls.model import HIDDEN, MUTED, NEWCOMER, NO_CONTROLS, Controls
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.schema.row_kinds import RowKind
+from zmqim.releases import V0_6
 
 
 def controls_of(channel: Channel) -> Controls:
@@ -45,11 +46,28 @@ def muted_until(rows: DeclaredRows, channel: Channel, uid: str, now_ms: int) -> 
     return until if until > now_ms else 0
 
 
-def hide_history(rows: DeclaredRows, channel: Channel, added: list[str]) -> None:
+def hide_history(rows: DeclaredRows, channel: Channel, added: list[str], log_version: int) -> None:
     """Note where the history begins for new members. The caller has marked the head as changed."""
     controls = controls_of(channel)
     floor = channel.head.last_sequence if controls.hides_history else 0
     if added and (floor or controls.hidden_upto):
         for uid in added:
-            put_number(rows, HIDDEN, channel, uid, floor)
+            set_floor(rows, channel, uid, floor, log_version)
         channel.head.controls = replace(controls, hidden_upto=max(controls.hidden_upto, floor))
+
+
+def set_floor(rows: DeclaredRows, channel: Channel, uid: str, floor: int, log_version: int) -> None:
+    """Store the last sequence that is hidden from a user. With 0, the user has no rows."""
+    if log_version >= V0_6.log_version:
+        if old := number_of(rows, HIDDEN, channel, uid):
+            rows.delete_one(NEWCOMER, (channel.chan16, old, uid))
+        if floor:
+            rows.put(NEWCOMER, (channel.chan16, floor, uid), b"")
+    put_number(rows, HIDDEN, channel, uid, floor)
+
+
+def hidden_from(rows: DeclaredRows, channel: Channel, sequence: int, limit: int) -> list[str]:
+    """Return at most `limit` users from whom the group hides a message."""
+    if sequence > controls_of(channel).hidden_upto:
+        return []
+    return [key[2] for key, _ in rows.scan(NEWCOMER, (channel.chan16,), limit, (sequence,))]

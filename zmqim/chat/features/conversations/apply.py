@@ -8,7 +8,13 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import named_in, peers_of
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.conversations.blocked import blocks_in, is_hidden, last_shown, unread_shown
+from zmqim.chat.features.conversations.blocked import (
+    blocks_in,
+    is_hidden,
+    last_shown,
+    unread_shown,
+    without_blocked_reactions,
+)
 from zmqim.chat.features.conversations.model import (
     EMPTY_HEAD,
     ActiveChannels,
@@ -148,6 +154,7 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         size = size_of_messages(messages)
     shown = state.with_extras(channel, messages, uid, down=True)
     if shown is not messages:
+        shown = without_blocked_reactions(state, channel, shown, uid, blocked)
         messages, size = shown, size_of_messages(shown)
     streams: list[StreamView] = []
     streams_hlc = 0

@@ -1,4 +1,4 @@
-"""Hides the messages of blocked people from a reader's lists and notifications.
+"""Hides the messages of blocked people from lists and notifications, and their reactions.
 
 The reader's partition has the blocks, and the channel's partition has the messages. So a query
 carries the blocks, as a hash of 8 bytes for each uid. Each `blocked` here is such a value.
@@ -8,10 +8,14 @@ from __future__ import annotations
 
 from typing import Final
 
+import msgspec
+from msgspec.structs import replace
 from xxhash import xxh3_64_digest
 
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.emojis import reactions_of
 from zmqim.chat.features.conversations.unread import SENDERS_IN_HEAD
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
 from zmqim.chat.features.messages.rows import RED_DOT
@@ -22,6 +26,11 @@ from zmqim.errors import SegmentDamaged
 HIDDEN_LOOK_MAX: Final = 64
 """Maximum number of unread messages among which a count looks for those of blocked people, between
 the messages of others. When reached: older hidden messages count until the user reads the group."""
+HIDDEN_REACTIONS_MAX = 2_000
+"""Maximum number of reactions among which one read of a channel looks for those of blocked people.
+When reached: further messages show all their reactions."""
+REACTIONS_KEY: Final = encode("reactions")
+"""Each encoded `MessageRow` with reactions has these bytes."""
 _LOOK_BYTES: Final = 64_000
 _PERSON: Final = int(ChannelType.PERSON)
 
@@ -88,3 +97,37 @@ def unread_shown(
             if is_counted and _has(blocked, send.from_uid):
                 count -= 1
     return max(count, 0)
+
+
+def without_blocked_reactions(
+    state: Tables, channel: Channel, messages: list[MessageRow], uid: str, blocked: bytes
+) -> list[MessageRow]:
+    """Return the result of `Tables.with_extras` without the reactions of blocked people."""
+    if not blocked:
+        return messages
+    shown: list[MessageRow] = []
+    room = HIDDEN_REACTIONS_MAX
+    for message in reversed(messages):
+        if REACTIONS_KEY in message.extras:
+            count = sum(state.changes.tally(channel.chan16, message.sequence).values())
+            if count <= room:
+                room -= count
+                message = _recounted(state, channel, message, uid, blocked)
+        shown.append(message)
+    return shown[::-1]
+
+
+def _recounted(
+    state: Tables, channel: Channel, message: MessageRow, uid: str, blocked: bytes
+) -> MessageRow:
+    tally = state.changes.tally(channel.chan16, message.sequence)
+    emojis_of = state.changes.emojis_by_user(channel.chan16, message.sequence)
+    for other, emojis in emojis_of.items():
+        if other != uid and _has(blocked, other):
+            for emoji in emojis:
+                tally[emoji] = tally.get(emoji, 0) - 1
+    tally = {emoji: count for emoji, count in tally.items() if count > 0}
+    fields = msgspec.msgpack.decode(message.extras)
+    if fields.pop("reactions", None) and tally:
+        fields["reactions"] = reactions_of(tally, emojis_of.get(uid, []))
+    return replace(message, extras=encode(fields))

@@ -3,6 +3,8 @@
 An erasure reads no message, so no row says which messages it took. But a channel knows the last
 message of each sender. Example: ann's last message is 40, and the erased eve's is 900. Then 41 to
 900 are erased. Only the unread messages up to 40 must be read, and a cache keeps the result.
+
+A removal with `recall` reads no message either, so its messages count as erased here.
 """
 
 from __future__ import annotations
@@ -12,11 +14,14 @@ from typing import Final, NamedTuple
 from lru import LRU
 
 from zmqim.chat.features.changes.rows import Changes
+from zmqim.chat.features.controls.model import RECALLED_UPTO
+from zmqim.chat.features.controls.rows import number_of
 from zmqim.chat.features.conversations.unread import SENDERS_IN_HEAD, Senders, unread_behind
 from zmqim.chat.features.messages.model import DELETED_FLAG, decode_send
 from zmqim.chat.features.messages.rows import RED_DOT, MessageRows
 from zmqim.chat.features.owners.rows import NO_FENCE, Owners
 from zmqim.chat.features.partition.rows import LogVersion
+from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import PULL_BYTES_MAX
@@ -49,6 +54,7 @@ class ErasedMessages:
 
     def __init__(
         self,
+        rows: DeclaredRows,
         view: RowView,
         version: LogVersion,
         messages: MessageRows,
@@ -58,26 +64,31 @@ class ErasedMessages:
         cached_max: int,
     ) -> None:
         """Cache at most `cached_max` blocks, and as many channels."""
+        self._rows = rows
         self._view = view
         self._version = version
         self._messages = messages
         self._changes = changes
         self._senders = senders
         self._owners = owners
-        self._blocks: LRU[tuple[bytes, int, int], _Block] = LRU(max(cached_max, 1))
-        """By chan16, `_last_erased` or its erasure, and number of the block."""
+        self._blocks: LRU[tuple[bytes, int, int, int], _Block] = LRU(max(cached_max, 1))
+        """By chan16, `Changes.erasures`, `CounterRow.cleared_at`, and number of the block."""
         self._lasts: LRU[bytes, tuple[int, int]] = LRU(max(cached_max, 1))
         """By chan16: `Changes.erasures`, and `_last_erased` at that time."""
+        self._recalls: LRU[tuple[bytes, int], int] = LRU(max(cached_max, 1))
+        """`_last_of_removed` by chan16 and `CounterRow.cleared_at`."""
 
     def unread(self, channel: Channel, floor: int, counts_all: bool) -> int:
         """Return the number of unread messages after the sequence `floor`, as `unread_behind` does,
         but without erased messages."""
         messages, changes = self._messages, self._changes
         count = unread_behind(messages, changes, channel, floor, counts_all)
-        if not (count and self._owners.has_fences) or self._version.number < V0_5.log_version:
+        if not count or self._version.number < V0_5.log_version:
+            return count
+        last_erased = max(self._last_erased(channel), self._last_of_removed(channel))
+        if not last_erased:
             return count
         floor = max(floor, messages.first_kept(channel) - 1)
-        last_erased = self._last_erased(channel)
         if last_erased <= floor:
             return count
         try:
@@ -105,6 +116,8 @@ class ErasedMessages:
 
     def _is_erased(self, channel: Channel, uid: str, sequence: int) -> bool:
         """Return True if all messages of `uid` are gone, given the sequence of the last one."""
+        if self._went_with_removal(channel, uid, sequence):
+            return True
         if self._owners.fence(uid) == NO_FENCE:
             return False
         if sequence < self._messages.first_kept(channel):
@@ -123,6 +136,8 @@ class ErasedMessages:
 
     def _last_erased(self, channel: Channel) -> int:
         """Return a sequence after which no message is erased."""
+        if not self._owners.has_fences:
+            return 0
         erasures, known = self._changes.erasures, self._lasts.get(channel.chan16)
         if known is not None and known[0] == erasures:
             return known[1]
@@ -136,6 +151,23 @@ class ErasedMessages:
         last = max(lasts, default=0)
         self._lasts[channel.chan16] = erasures, last
         return last
+
+    def _last_of_removed(self, channel: Channel) -> int:
+        """Return a sequence after which no removal has recalled a message."""
+        cleared_at = self._changes.counter(channel.chan16).cleared_at
+        if not cleared_at:
+            return 0
+        last = self._recalls.get((channel.chan16, cleared_at))
+        if last is None:
+            rows = self._rows.scan(RECALLED_UPTO, (channel.chan16,), ERASED_SENDERS_MAX)
+            last = max([int.from_bytes(body, "big") for _, body in rows], default=0)
+            self._recalls[channel.chan16, cleared_at] = last
+        return last
+
+    def _went_with_removal(self, channel: Channel, uid: str, sequence: int) -> bool:
+        if sequence > self._last_of_removed(channel):
+            return False
+        return sequence <= number_of(self._rows, RECALLED_UPTO, channel, uid)
 
     def _count(self, channel: Channel, floor: int, last: int, counts_all: bool) -> int:
         """Return the number of erased messages after `floor` up to `last`, newest first."""
@@ -151,9 +183,10 @@ class ErasedMessages:
 
     def _block(self, channel: Channel, number: int, size: int, work_max: int) -> _Block:
         """Return a block with at least `size` sequences, or with fewer after too much work."""
-        key = channel.chan16, self._changes.erasures, number
+        counter = self._changes.counter(channel.chan16)
+        key = channel.chan16, self._changes.erasures, counter.cleared_at, number
         known, every, red = self._blocks.get(key) or _Block(0, 0, 0)
-        start, recalled = number * _BLOCK, self._changes.counter(channel.chan16).recalled
+        start, recalled = number * _BLOCK, counter.recalled
         known = max(known, self._messages.first_kept(channel) - start)
         while known < size and self._view.work <= work_max:
             first, last = start + known, start + size - 1
@@ -166,7 +199,8 @@ class ErasedMessages:
                     continue
                 if sequence <= recalled and self._is_recalled(channel, sequence):
                     continue
-                if self._owners.is_of_erased_owner(send.from_uid, message):
+                is_erased = self._owners.is_of_erased_owner(send.from_uid, message)
+                if is_erased or self._went_with_removal(channel, send.from_uid, sequence):
                     every |= 1 << (sequence - start)
                     red |= 1 << (sequence - start) if send.flags & RED_DOT else 0
             self._blocks[key] = _Block(known, every, red)

@@ -37,12 +37,13 @@ from zmqim.chat.features.members.apply import add_members, remove_members
 from zmqim.chat.features.members.model import AddMembers, RemoveMembers
 from zmqim.chat.features.owners.measures import ever_joined
 from zmqim.chat.features.partition.model import Derived, Rejected
-from zmqim.chat.features.profiles.model import ACCEPTED, NO_PROFILE, Decision
+from zmqim.chat.features.profiles.model import ACCEPTED, NO_PROFILE, UNCHANGED, Decision
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import HLC_COUNTER_BITS, ms_of
+from zmqim.releases import V0_6
 
 NO_GROUP: Final[Decision] = Decision("channel_not_found", "the group does not exist")
 NO_MEMBER: Final[Decision] = Decision(
@@ -65,7 +66,12 @@ def change_group(state: Tables, change: ChangeGroup) -> Change | Decision:
     refusal = refusal_of(state, channel, group, change)
     if refusal is None:
         return _RULE_OF_KIND[change.kind](state, channel, group, change)
-    return ACCEPTED if refusal is _DISBANDED and change.kind == "disband" else refusal
+    return unchanged(state) if refusal is _DISBANDED and change.kind == "disband" else refusal
+
+
+def unchanged(state: Tables) -> Decision:
+    """Return the result of a measure without an effect."""
+    return UNCHANGED if state.version.number >= V0_6.log_version else ACCEPTED
 
 
 def refusal_of(
@@ -155,7 +161,7 @@ def _remove(
         return _LAST_OWNER
     put_group(state, channel, group)
     made = remove_members(state, RemoveMembers(GROUP_TYPE, change.channel_id, change.uids), change)
-    return Change(made.notice, made.derived, ACCEPTED)
+    return Change(made.notice, made.derived, unchanged(state) if made.notice is None else ACCEPTED)
 
 
 def _leave(
@@ -199,7 +205,7 @@ def _set_role(
         else:
             roles[uid] = change.role
     if roles == group.roles:
-        return ACCEPTED
+        return unchanged(state)
     if OWNER not in roles.values():
         return _LAST_OWNER
     if len(roles) > GROUP_ROLES_MAX:

@@ -25,7 +25,7 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
-from zmqim.releases import V0_5
+from zmqim.releases import V0_5, V0_6
 
 _HEIRS_MAX: Final = 200
 """Number of members among whom a group looks for its next owner. All replicas must use the same."""
@@ -105,7 +105,7 @@ def after_members(
     for uid in removed:
         group.roles.pop(uid, None)
     forget_if_ended(state, channel, group)
-    hide_history(state.rows, channel, added)
+    hide_history(state.rows, channel, added, state.version.number)
     note_added(state, channel, added)
     name = channel.head.channel_id
     events: list[Derived] = []
@@ -144,14 +144,16 @@ def end_role(state: Tables, channel: Channel, uid: str) -> list[Derived]:
 
 def _pass_on(state: Tables, channel: Channel, group: GroupRow, last_choice: str) -> list[Derived]:
     """Give a group whose last owner has gone to its first admin, or else to its first member.
-    Denied members come last, and so do erased uids, which a stranger may get."""
+    Denied and muted members come last, and so do erased uids, which a stranger may get."""
     if not group.is_owned or OWNER in group.roles.values() or not channel.head.member_count:
         return []
+    heeds_mutes, now = state.version.number >= V0_6.log_version, ms_of(state.applied.hlc)
 
-    def drawbacks(uid: str) -> tuple[bool, bool, bool]:
+    def drawbacks(uid: str) -> tuple[bool, bool, bool, bool]:
         # An erasure ends a role, so an admin's uid is in use again.
         is_erased = uid not in group.roles and state.owners.fence(uid) != NO_FENCE
-        return uid == last_choice, state.sets.holds(DENY_TAG, channel, uid), is_erased
+        is_muted = heeds_mutes and muted_until(state.rows, channel, uid, now) > 0
+        return uid == last_choice, state.sets.holds(DENY_TAG, channel, uid), is_muted, is_erased
 
     members = state.sets.page(MEMBER_TAG, channel, "", _HEIRS_MAX).uids
     heir = min([*group.roles, *members], key=drawbacks)

@@ -19,6 +19,7 @@ from zmqim.chat.features.joining.model import (
     LINKS_MAX,
     OPEN_REQUESTS_MAX,
     REQUESTS_PAGE_MAX,
+    SEATS,
     CreateLink,
     DecideRequests,
     Entrance,
@@ -34,6 +35,7 @@ from zmqim.chat.features.joining.model import (
     PreviewQuery,
     RevokeLink,
     UseLink,
+    WithdrawRequest,
 )
 from zmqim.chat.features.joining.rows import (
     bar,
@@ -44,15 +46,18 @@ from zmqim.chat.features.joining.rows import (
     is_event_due,
     put_entrance,
     requests_in,
+    seats_of,
 )
 from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.features.profiles.apply import user_event
 from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import is_over, ms_of
+from zmqim.releases import V0_6
 
 _NO_LINK: Final = Decision("link_not_found", "the link is wrong, revoked, expired or used up")
 _BARRED: Final = Decision("cannot_join", "the group does not let this user join")
@@ -204,12 +209,19 @@ def _use(state: Tables, use: UseLink) -> Change | Preview | Decision:
         made, standing = _ask(state, channel, group, link, use.uid), "asked"
     if isinstance(made, Decision):
         return made
-    _take_seat(state, channel, link)
+    _take_seat(state, channel, link, use.uid)
     return Change(made.notice, made.derived, replace(seen, standing=standing))
 
 
-def _take_seat(state: Tables, channel: Channel, link: Link) -> None:
+def _take_seat(state: Tables, channel: Channel, link: Link, uid: str) -> None:
+    """Count a use of the link, unless the link has counted this user before."""
+    seats = seats_of(state, channel, uid)
+    if link.link_id in seats:
+        return
     entrance = _entrance(state, channel, state.applied.hlc)
+    if state.version.number >= V0_6.log_version:
+        kept = [one.link_id for one in entrance.links if one.link_id in seats]
+        state.rows.put(SEATS, (channel.chan16, uid), encode([*kept, link.link_id]))
     entrance.links[entrance.links.index(link)] = replace(link, uses=link.uses + 1)
     put_entrance(state, channel, entrance)
 
@@ -230,6 +242,16 @@ def _ask(
     return Change(None, events)
 
 
+def _withdraw(state: Tables, request: WithdrawRequest) -> Change | Decision:
+    channel, uid = state.heads.find(GROUP_TYPE, request.channel_id), request.uid
+    if not (channel.exists and has_asked(state, channel, uid)):
+        return ACCEPTED
+    state.rows.delete_one(JOIN_REQUEST, (channel.chan16, uid))
+    # After an unknown kind of `conversation.updated`, clients would read a group that refuses them.
+    event = user_event(state, uid, "withdrawn", [], {"group_id": request.channel_id})
+    return Change(None, [event], ACCEPTED)
+
+
 def _own_requests(state: Tables, query: OwnRequestsQuery, hlc: int) -> OwnRequests:
     tag = JOIN_REQUEST.tag
     index = state.rows.scan(USER_INDEX, (query.uid,), REQUESTS_PAGE_MAX, (max(query.after, tag),))
@@ -245,7 +267,13 @@ def _own_requests(state: Tables, query: OwnRequestsQuery, hlc: int) -> OwnReques
 
 
 RULES: Final[Rules] = Rules(
-    operations={CreateLink: _create, RevokeLink: _revoke, UseLink: _use, DecideRequests: _decide},
+    operations={
+        CreateLink: _create,
+        RevokeLink: _revoke,
+        UseLink: _use,
+        DecideRequests: _decide,
+        WithdrawRequest: _withdraw,
+    },
     queries={
         LinksQuery: _links,
         PreviewQuery: _preview,

@@ -31,7 +31,7 @@ DIGEST_BYTES: Final = 32
 ENTRANCE: Final = RowKind(
     b"jl", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
 )
-"""The `Entrance` of a group. A group without this row has no rows of the other two kinds."""
+"""The `Entrance` of a group. A group without this row has no rows of the other kinds."""
 JOIN_REQUEST: Final = RowKind(
     b"jr", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
 )
@@ -39,6 +39,10 @@ BARRED: Final = RowKind(
     b"jb", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
 )
 """A user whom no link lets in. Users can erase themselves, so an erasure keeps the row."""
+SEATS: Final = RowKind(
+    b"ju", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+)
+"""The ids of the links that have counted this user."""
 
 
 class Link(Value, frozen=True):
@@ -111,6 +115,15 @@ class DecideRequests(Operation[Decision], tag=186, frozen=True):
     uid: str
     uids: list[str]
     accepts: bool
+    request_id: bytes = b""
+
+
+class WithdrawRequest(Operation[Decision], tag=187, frozen=True):
+    """Delete the open request of `uid`, if there is one."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
     request_id: bytes = b""
 
 
@@ -202,7 +215,7 @@ def _check_decide(decide: DecideRequests) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[ENTRANCE, JOIN_REQUEST, BARRED],
+    rows=[ENTRANCE, JOIN_REQUEST, BARRED, SEATS],
     operations=[
         OperationKind(
             CreateLink, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_create, log_version=5
@@ -220,6 +233,14 @@ FEATURE: Final = Feature(
             Content.NONE,
             _check_decide,
             log_version=5,
+        ),
+        OperationKind(
+            WithdrawRequest,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            check_group_type,
+            log_version=6,
         ),
     ],
     queries=[

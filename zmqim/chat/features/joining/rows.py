@@ -8,7 +8,14 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.joining.model import BARRED, ENTRANCE, JOIN_REQUEST, Entrance, JoinRequest
+from zmqim.chat.features.joining.model import (
+    BARRED,
+    ENTRANCE,
+    JOIN_REQUEST,
+    SEATS,
+    Entrance,
+    JoinRequest,
+)
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
@@ -19,6 +26,7 @@ reached: a group has one such event in 10 seconds."""
 _TOLD_EVERY_MS: Final = 10_000
 
 _decode_entrance: Final = msgspec.msgpack.Decoder(Entrance).decode
+_decode_seats: Final = msgspec.msgpack.Decoder(list[str]).decode
 decode_request: Final = msgspec.msgpack.Decoder(JoinRequest).decode
 
 
@@ -41,6 +49,12 @@ def has_asked(state: Tables, channel: Channel, uid: str) -> bool:
 def requests_in(state: Tables, channel: Channel) -> dict[str, bytes]:
     """Return each encoded `JoinRequest` of a group by uid."""
     return {key[1]: body for key, body in state.rows.scan(JOIN_REQUEST, (channel.chan16,), None)}
+
+
+def seats_of(state: Tables, channel: Channel, uid: str) -> list[str]:
+    """Return the ids of the links that have counted the user. Some of the links may have ended."""
+    body = state.rows.get(SEATS, (channel.chan16, uid))
+    return [] if body is None else _decode_seats(body)
 
 
 def is_barred(state: Tables, channel: Channel, uid: str) -> bool:

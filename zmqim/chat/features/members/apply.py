@@ -24,8 +24,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.encoding import Done, encode
-from zmqim.chat.features.controls.model import HIDDEN
-from zmqim.chat.features.controls.rows import controls_of
+from zmqim.chat.features.controls.rows import controls_of, set_floor
 from zmqim.chat.features.conversations.rows import membership_reports
 from zmqim.chat.features.files.avatars import end_avatar
 from zmqim.chat.features.groups.model import ChangeGroup
@@ -132,7 +131,7 @@ def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | 
     removed = state.sets.remove(MEMBER_TAG, channel, [uid], Membership(False, index))
     state.sets.forget(channel, uid)
     if controls_of(channel).hidden_upto:
-        state.rows.delete_one(HIDDEN, (channel.chan16, uid))
+        set_floor(state.rows, channel, uid, 0, state.version.number)
     if not removed:
         return None
     state.heads.changed(channel)

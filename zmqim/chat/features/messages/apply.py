@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.features.conversations.blocked import without_blocked_reactions
 from zmqim.chat.features.messages.look_up import messages_by
 from zmqim.chat.features.messages.model import MessagesBy, MessagesPage, MessagesQuery
 from zmqim.chat.features.streams.model import StreamView
@@ -35,6 +36,7 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
     if not found:
         return MessagesPage([], False, visible, first_sequence=kept, epoch=state.changes.epoch)
     found = state.with_extras(channel, found, uid, down=not upwards)
+    found = without_blocked_reactions(state, channel, found, uid, query.blocked)
     streams: list[StreamView] = []
     if query.streams and not query.command:
         mode = query.streams

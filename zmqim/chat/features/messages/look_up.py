@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
+from zmqim.chat.features.conversations.blocked import without_blocked_reactions
 from zmqim.chat.features.messages.model import MessageRow, MessagesBy, MessagesFound
 from zmqim.chat.features.streams.model import EventsQuery, StreamView
 from zmqim.chat.features.streams.rows import Stream
@@ -41,6 +42,7 @@ def messages_by(state: Tables, query: MessagesBy, hlc: int) -> MessagesFound:
             break
         found.append(message)
     fitting = state.with_extras(channel, found, uid)
+    fitting = without_blocked_reactions(state, channel, fitting, uid, query.blocked)
     streams: list[StreamView] = []
     if query.streams and fitting:
         fitting, streams = with_streams(state, channel, fitting, uid, query.streams, hlc)

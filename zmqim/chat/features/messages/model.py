@@ -126,6 +126,8 @@ class MessagesQuery(Query["MessagesPage"], tag=6, frozen=True):
     snapshots, 2 with snapshots."""
     past_removal: bool = False
     """True if a removed member sees the messages after the removal too."""
+    blocked: bytes = b""
+    """The people whose reactions the page leaves out, as `packed_blocks` gives them."""
 
     def packed(self) -> Directed[PackedMessages]:
         """Return this query for a reader who wants the messages still encoded."""
@@ -152,6 +154,8 @@ class MessagesBy(Query["MessagesFound"], tag=10, frozen=True):
     """As in `MessagesQuery`."""
     only_own: bool = False
     """True if only `login_uid` counts as a sender of the client_msg_nos."""
+    blocked: bytes = b""
+    """As in `MessagesQuery`."""
 
 
 class Sent(Result, tag=1, frozen=True):

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.changes.feed import message_at
 from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.leftovers.model import DropConversations
@@ -65,7 +66,7 @@ class News:
         elif isinstance(operation, MarkRead):
             for mark in operation.marks:
                 self._add_read(mark.uid, mark.channel_type, mark.channel_id)
-        elif isinstance(operation, (RecallMessage, DeleteMessages)):
+        elif isinstance(operation, (RecallMessage, DeleteMessages, Expel)):
             self._channels[operation.channel_type, operation.channel_id] = None
         elif isinstance(operation, DeriveConversations) and operation.sequence:
             for uid in operation.uids:

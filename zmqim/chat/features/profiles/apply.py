@@ -40,12 +40,16 @@ def _row(state: Tables, uid: str) -> ProfileRow:
     return _NO_ROW if body is None else _decode(body)
 
 
-def _event(state: Tables, uid: str, kind: str, uids: list[str]) -> Derived:
+def user_event(
+    state: Tables, uid: str, kind: str, uids: list[str], more: dict[str, object] | None = None
+) -> Derived:
+    """Return the event `user.updated` for the devices of `uid`, with `more` fields."""
     body: dict[str, object] = {
         "kind": kind,
         "uid": uid,
         "uids": uids,
         "version": state.applied.index,
+        **(more or {}),
     }
     return announcement(_PERSON, f"{uid}@{uid}", uid, USER_UPDATED, body)
 
@@ -57,7 +61,7 @@ def _set_profile(state: Tables, change: SetProfile) -> Change | Decision:
         return ACCEPTED
     state.rows.put(PROFILE, (change.uid,), encode(new))
     choose_avatar(state, _PERSON, change.uid, new.profile.avatar)
-    return Change(None, [_event(state, change.uid, "profile", [])], ACCEPTED)
+    return Change(None, [user_event(state, change.uid, "profile", [])], ACCEPTED)
 
 
 def _block(state: Tables, block: Block) -> Change | Decision:
@@ -72,7 +76,7 @@ def _block(state: Tables, block: Block) -> Change | Decision:
     action = ListAction.ADD if block.on else ListAction.REMOVE
     made = change_list(state, ChangeList(_PERSON, uid, int(ListName.DENY), int(action), uids))
     assert not isinstance(made, Rejected), "each partition serves person channels"
-    event = _event(state, uid, "block" if block.on else "unblock", uids)
+    event = user_event(state, uid, "block" if block.on else "unblock", uids)
     return Change(None, [*made.derived, event], ACCEPTED)
 
 

@@ -80,13 +80,15 @@ class Block(Operation["Decision"], tag=102, frozen=True):
 
 
 class Decision(Result, tag=102, frozen=True):
-    """The code and the sentence of a refusal. Both are empty after a success."""
+    """The code and the sentence of a refusal. The code is empty after a success."""
 
     code: str = ""
     text: str = ""
 
 
 ACCEPTED: Final = Decision()
+UNCHANGED: Final = Decision("", "unchanged")
+"""The success of a measure that found everything as it should be."""
 
 
 class ProfilesQuery(Query["Profiles"], tag=103, frozen=True):

@@ -25,6 +25,7 @@ from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import PUBLIC, EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import details_have_content
+from zmqim.chat.features.controls.rows import hidden_from
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.features.messages.permissions import is_friend, judge
@@ -47,6 +48,7 @@ from zmqim.chat.features.streams.rows import (
     own_event_id,
 )
 from zmqim.chat.features.streams.snapshots import ENDING, end_of, fault_of
+from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.notices import (
@@ -56,6 +58,7 @@ from zmqim.chat.notices import (
     PushedEvents,
     decode_notice,
     decode_pushed,
+    encode_stream_events,
     without_details,
 )
 from zmqim.ids import ms_of
@@ -69,6 +72,9 @@ OPEN_STREAMS_MAX = 64
 new stream is refused."""
 STREAMS_ENDED_MAX = 4
 """Maximum number of broken streams that one event ends in addition to its own."""
+STREAM_NEWCOMERS_MAX: Final = 200
+"""Maximum number of users who join a group with hidden history during one stream. All replicas must
+use the same. When exceeded: only the sender gets further events, and members read the history."""
 
 _FIRST: Final = struct.Struct(">QQB")
 """Body of a row `E i`: number of the event, digest of its content, and
@@ -107,6 +113,7 @@ class Streams:
         self._heads = heads
         self._sets = sets
         self._messages = messages
+        self._declared = DeclaredRows(keys, view)
         self.rows = StreamRows(keys, view)
 
     # ---- applying --------------------------------------------------------------------------------
@@ -129,7 +136,7 @@ class Streams:
             if event.friends_only and not is_friend(channel.head, event.from_uid):
                 return Rejected(Reason.NOT_IN_WHITELIST), None
         stamp = Stamp(index, hlc)
-        pushed = self._end_broken(stamp, stream)
+        pushed = self._addressed(channel, stream, self._end_broken(stamp, stream))
         refused = _refusal_of(stream, event)
         if refused is None and _opens(stream, event):
             refused, ended = self._check_open_streams(stamp, channel)
@@ -138,10 +145,12 @@ class Streams:
         if refused is not None:
             answer = refused
         else:
-            answer = self._put(stamp, channel, stream, event, pushed)
+            added: list[PushedEvent] = []
+            answer = self._put(stamp, channel, stream, event, added)
+            pushed += self._addressed(channel, stream, added)
         if not pushed:
             return answer, None
-        body = encode(PushedEvents(event.channel_type, event.channel_id, pushed))
+        body = encode_stream_events(event.channel_type, event.channel_id, pushed)
         audience = self._heads.find(*members_channel(event.channel_type, event.channel_id))
         version = audience.head.member_version
         return answer, EventNotice(event.channel_type, event.channel_id, version, body)
@@ -150,6 +159,17 @@ class Streams:
         """Read the parts of segments that `append` needs. Raises `SegmentDamaged` if one is
         damaged, so that the event does not get into the log."""
         self._stream_of(self._heads.find(event.channel_type, event.channel_id), event)
+
+    def _addressed(
+        self, channel: Channel, stream: Stream, events: list[PushedEvent]
+    ) -> list[PushedEvent]:
+        """Return the events so that they pass over the members who cannot see their message."""
+        if not events or channel.head.controls is None:
+            return events
+        uids = hidden_from(self._declared, channel, stream.sequence, STREAM_NEWCOMERS_MAX + 1)
+        if len(uids) > STREAM_NEWCOMERS_MAX:
+            return [replace(one, only=one.from_uid) for one in events]
+        return [replace(one, hidden_from=tuple(uids)) for one in events]
 
     def _stream_of(self, channel: Channel, event: AppendEvent) -> Stream | None:
         """Return the stream for the event, or None if the sender has no
@@ -287,7 +307,10 @@ class Streams:
             return encode(replace(notice, body=encode(without_details(pushed))))
         channel = self._heads.find(pushed.channel_type, pushed.channel_id)
         events = [one for one in pushed.events if self._has_message(channel, one)]
-        return encode(replace(notice, body=encode(replace(pushed, events=events))))
+        if len(events) == len(pushed.events):
+            return body
+        kept = encode_stream_events(pushed.channel_type, pushed.channel_id, events)
+        return encode(replace(notice, body=kept))
 
     def _has_message(self, channel: Channel, event: PushedEvent) -> bool:
         """Return True if the event's message is neither deleted nor too old."""
@@ -319,7 +342,7 @@ class Streams:
             if ended < STREAMS_ENDED_MAX:
                 ending = self._end_broken(stamp, other)
                 ended += bool(ending)
-                pushed += ending
+                pushed += self._addressed(channel, other, ending)
             count += has_open_lane(other.row)
         if count < OPEN_STREAMS_MAX:
             return None, pushed

@@ -60,6 +60,16 @@ class DeclaredRows:
         rows = self._view.scan(start, stop, reverse=True, limit=limit)
         return [(kind.values_of(key[PREFIX_BYTES:]), body) for key, body in rows]
 
+    def keys_naming(
+        self, uid: str, kind: RowKind, values: KeyValues, limit: int
+    ) -> list[list[Any]]:
+        """Return the parts of the keys that begin with `values` and name `uid`. The kind must have
+        `needs_user_index`."""
+        index = self._prefix + USER_INDEX.key_of(uid)
+        start = index + kind.key_of(*values)
+        rows = self._view.scan(start, key_above(start), limit=limit)
+        return [kind.values_of(key[len(index) :]) for key, _ in rows]
+
     def delete(self, kind: RowKind, values: KeyValues) -> None:
         """Delete the rows whose keys begin with `values`."""
         for found, _ in self.scan(kind, values, None):

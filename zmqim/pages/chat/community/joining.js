@@ -70,9 +70,13 @@ function askLink() {
 export async function openLink(code) {
   try {
     const { name, memberCount, needsApproval, state } = await chat.previewLink(code);
+    if (state === "asked" && needsApproval) {
+      await offerWithdrawal(code, name);
+      return null;
+    }
     const size = element("p", { class: "muted" }, say("memberCount", { count: memberCount }));
     const question = { title: name, button: say(needsApproval ? "askToJoin" : "join"), fields: [size], read: () => true };
-    if (state === "none" && !(await ask(question))) return null;
+    if (state !== "member" && !(await ask(question))) return null;
     const group = await chat.join(code);
     if (!group) toast(say("asked"));
     return group;
@@ -80,4 +84,11 @@ export async function openLink(code) {
     toast(problemOf(error), "bad");
     return null;
   }
+}
+
+async function offerWithdrawal(code, title) {
+  const fields = [element("p", { class: "muted" }, say("asked"))];
+  if (!(await ask({ title, button: say("withdrawRequest"), fields, read: () => true }))) return;
+  await chat.withdrawRequest(code);
+  toast(say("withdrawn"));
 }

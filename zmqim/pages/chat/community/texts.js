@@ -26,6 +26,8 @@ export const COMMUNITY_TEXTS = {
   join: ["Join", "加入群聊"],
   askToJoin: ["Ask to join", "申请加入"],
   asked: ["You have asked to join. An admin will answer.", "已提交申请，请等待管理员处理。"],
+  withdrawRequest: ["Withdraw the request", "撤回申请"],
+  withdrawn: ["You have withdrawn your request.", "您已撤回申请。"],
   declined: ["An admin has declined your request.", "管理员拒绝了您的申请。"],
   somebodyAsks: ["Somebody asks to join {name}.", "有人申请加入“{name}”。"],
   refused_link_not_found: ["This link does not work any more.", "此链接已失效。"],

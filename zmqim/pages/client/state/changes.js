@@ -42,7 +42,11 @@ export class Changes {
     const skipped = event.skipped ?? [];
     // The counts of a later event do not tell which reactions are the user's own.
     const hidesOwn = skipped.some(({ uid }) => uid === this.#session.api.uid);
-    if (!event.change || hidesOwn || this.isUnsure || this.#early.size > EARLY_MAX) {
+    // The counts of an event include the reactions of blocked people.
+    const [blocked] = this.#session.people.hidden ?? [];
+    const showsBlocked = event.kind === "reaction" && this.#room.hides(blocked);
+    const needsFeed = !event.change || hidesOwn || showsBlocked;
+    if (needsFeed || this.isUnsure || this.#early.size > EARLY_MAX) {
       const { unread, history } = this.#room;
       this.#readUpTo(number);
       const isMark = event.kind === "reaction" || event.kind === "pin";

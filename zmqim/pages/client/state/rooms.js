@@ -99,7 +99,7 @@ export class Rooms {
     const absent = new Set(expected);
     for await (const page of this.#session.api.pages("/conversation/overview", body, Infinity)) {
       readAt = Math.min(readAt, page.read_at ?? 0);
-      if (!body.channels) this.#session.people.hidden = page.blocked ? new Set(page.blocked) : null;
+      if (!body.channels) this.#takeBlocked(page.blocked);
       for (const given of [...page.conversations, ...(page.unchanged ?? [])]) {
         const room = this.at(channelIn(given));
         absent.delete(room);
@@ -120,5 +120,17 @@ export class Rooms {
     }
     this.#session.changed();
     return lacking;
+  }
+
+  /** @param {string[] | undefined} uids After a change, all known reactions can be wrong. */
+  #takeBlocked(uids) {
+    const { people } = this.#session;
+    if (people.hidden && `${[...people.hidden]}` !== `${uids}`) {
+      for (const room of this.all) {
+        room.history.cursor = "";
+        room.markOld();
+      }
+    }
+    people.hidden = uids ? new Set(uids) : null;
   }
 }

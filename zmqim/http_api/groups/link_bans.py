@@ -1,0 +1,43 @@
+"""Applies the bans of users to links and requests. The group's partition does not know these bans,
+and a ban can begin long after a link or a request was made."""
+
+from __future__ import annotations
+
+from hmac import compare_digest
+
+from zmqim.chat.features.groups.model import GROUP_TYPE
+from zmqim.chat.features.joining.model import JoinRequestsQuery, LinksQuery
+from zmqim.chat.features.users.model import UserQuery
+from zmqim.gateway.partitions.refusals import Decided, problem_of
+from zmqim.http_api.groups.codes import Code
+from zmqim.http_api.groups.link_shapes import DecideRequest
+from zmqim.http_api.partitions.caller import Caller
+
+
+async def working_digest(caller: Caller, code: Code) -> bytes:
+    """Return the digest of a code, or a digest of no link while the link's creator is banned. So
+    the holder gets the same answers as for a revoked link."""
+    try:
+        found = await caller.read(LinksQuery(GROUP_TYPE, code.channel_id, ""))
+    except Decided:  # A stranger must not learn that the group does not exist.
+        return b""
+    creators = [one.creator for one in found.links if compare_digest(one.digest, code.digest)]
+    return b"" if await _banned_among(caller, creators) else code.digest
+
+
+async def check_applicants(caller: Caller, data: DecideRequest) -> None:
+    """Raise `Problem` if an admin accepts the request of a banned user."""
+    banned, after = await _banned_among(caller, data.uids), ""
+    while banned:
+        query = JoinRequestsQuery(GROUP_TYPE, data.channel_id, data.login_uid, after)
+        page = await caller.read(query)
+        if refused := [uid for uid, _ in page.requests if uid in banned]:
+            raise problem_of("cannot_add", f"the user may not add {', '.join(refused)}")
+        if not page.more:
+            return
+        after = page.requests[-1][0]
+
+
+async def _banned_among(caller: Caller, uids: list[str]) -> set[str]:
+    rows = await caller.read_all([UserQuery(uid, 0) for uid in set(uids) if uid])
+    return {row.uid for row in rows if row.ban}
