@@ -155,6 +155,7 @@ V0_6: Final = Release(
     topology_keys={
         "files": "credentials credentials_url token_file role_arn",
         "me": "evidence_days",
+        "public": "known_uids_only",
     },
 )
 

@@ -41,6 +41,7 @@ evidence_days = 30         # a reported user cannot erase the evidence: docs/bui
 # stream_uids = ["echo"]
 
 [public]                   # limits that people never meet, and scripts do: docs/operate/public.md
+known_uids_only = true     # users reach only uids that have had a token or a login
 # To let a bot send more than a person, uncomment this line.
 # exempt_uids = ["echo"]
 

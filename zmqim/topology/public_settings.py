@@ -28,6 +28,8 @@ class PublicSettings:
     """Maximum number of connections of one address that have not logged in yet."""
     exempt_uids: tuple[str, ...] = ()
     words_file: str = ""
+    known_uids_only: bool = False
+    """True if users can add, block and write to only uids that have had a token or a login."""
 
 
 def read_public(table: Table, type_names: Sequence[str]) -> PublicSettings:
@@ -40,6 +42,7 @@ def read_public(table: Table, type_names: Sequence[str]) -> PublicSettings:
     }
     if "channel_types" in table:
         values["channel_types"] = _channel_types(table, type_names)
+    values["known_uids_only"] = table.flag("known_uids_only", False)
     uids = table.array("exempt_uids")
     if not all(one and isinstance(one, str) for one in uids):
         table.fault("exempt_uids", "must list uids in quotes")

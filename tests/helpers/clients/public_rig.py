@@ -1,5 +1,6 @@
 """Sessions at several gateways and calls under /me/, with `[public]` and one real partition."""
 
+import json
 from itertools import count
 from random import Random
 
@@ -17,7 +18,7 @@ class PublicRig(GroupRig):
     """`keys` go into `[public]`. The first of `gateways` also serves the calls."""
 
     def __init__(self, gateways=1, me="", **keys):
-        table = ", ".join(f"{key} = {value!r}" for key, value in keys.items())
+        table = ", ".join(f"{key} = {json.dumps(value)}" for key, value in keys.items())
         super().__init__(f"{ALL_FEATURES}{me}\npublic = {{ {table} }}")
         self.gateways = [self.gateway, *(Rig() for _ in range(gateways - 1))]
         self.writes = 0

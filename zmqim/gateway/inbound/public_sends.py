@@ -119,6 +119,10 @@ class PublicSends:
             now, _WRITE, REPORTS_KEY, filing, deadline_ms, _ignore_answer, None, True
         )
 
+    def reaches_any_uid(self, uid: str) -> bool:
+        """Return True if the user may write to a uid that never had a token or a login."""
+        return not self._allowances.settings.known_uids_only or uid in self._allowances.exempt_uids
+
     def meet_stranger(self, now: int, uid: str, stranger: str, then: OnVerdict) -> None:
         """Count a first message to a stranger. Call `then` once, with the refusal or with None."""
         allowances = self._allowances

@@ -45,7 +45,7 @@ from zmqim.chat.features.profiles.model import ConsentQuery, Unwilling
 from zmqim.chat.later_rules import guarded, unguarded
 from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.queries import UserQuery
-from zmqim.chat.results import Rejected, Sent, Strangers, decode_result
+from zmqim.chat.results import Rejected, Sent, Strangers, UserRow, decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.prices import FIRST_MESSAGE_WORK
@@ -423,7 +423,7 @@ class Sender:
         lane.reads_receiver = False
         if not lane.flight:
             return
-        row = user_row(result) if code == DONE else None
+        row = self._receiver_in(lane, result) if code == DONE else None
         if row is None:
             self._retry(now, lane, code)
             return
@@ -431,6 +431,16 @@ class Sender:
             self._count_stranger(now, lane)
         else:
             self._send_again(now, lane, Stranger.UNWELCOME)
+
+    def _receiver_in(self, lane: Lane, result: bytes) -> UserRow | None:
+        """Return the receiver's row. With `known_uids_only`, an unknown uid refuses strangers."""
+        row, public = user_row(result), self.public
+        if row is None or public is None or not lane.flight or row.is_known:
+            return row
+        if row.uid in self._system.uids or public.reaches_any_uid(self._session_of(lane).uid):
+            return row
+        welcome = row.welcome if row.welcome == Stranger.BLOCKED else int(Stranger.UNWELCOME)
+        return replace(row, allow_stranger=False, welcome=welcome)
 
     def _friendship_read(self, now: int, lane: Lane, found: Unwilling | Problem) -> None:
         lane.reads_receiver = False
@@ -487,7 +497,7 @@ class Sender:
 
     def _addressee_read(self, now: int, lane: Lane, code: int, result: bytes) -> None:
         lane.reads_receiver = False
-        row = user_row(result) if code == DONE else None
+        row = self._receiver_in(lane, result) if code == DONE else None
         if row is None or not lane.flight:
             return
         lane.needs_welcome = False

@@ -72,6 +72,7 @@ from zmqim.http_api.groups.shapes import (
 from zmqim.http_api.partitions.additions import count_additions, count_first_members
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import ask_application, check_bans, check_feature
+from zmqim.http_api.partitions.known_uids import check_known
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.user_reader import profiles_of
@@ -368,6 +369,7 @@ async def _check_users(caller: Caller, change: ChangeGroup, data: Struct) -> Non
     await ask_application(caller, channel, f"/group/{change.kind}", data)
     await check_bans(caller, uid, reaches_others=adds or change.kind == "update")
     if adds:
+        await check_known(caller, change.uids)
         await _check_consent(caller, uid, [one for one in change.uids if one != uid])
     if change.kind == "add":
         await count_additions(caller, change.uids, data)

@@ -37,8 +37,9 @@ from zmqim.http_api.calls.route import Route
 from zmqim.http_api.me.user_caller import UserCaller
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
+from zmqim.http_api.partitions.known_uids import check_known_peers
 from zmqim.http_api.partitions.user_reader import is_blocked_in
-from zmqim.http_api.scopes import Right
+from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
 
@@ -107,6 +108,8 @@ async def check_rights(caller: UserCaller, route: Route, fields: Fields, wall_ms
     channels = channels_in(caller.uid, route.channels, fields)
     if caller.public is not None and right in (Right.WRITE, Right.SEND, Right.STREAM, Right.EDIT):
         caller.public.check_types(kind for kind, _ in channels)
+    if route.scope is not Scope.READ:
+        await check_known_peers(caller, channels)
     if right in (Right.OWN, Right.HISTORY, Right.MEMBER):
         # A user whom the id names is always a member, so only the other channels need a read.
         channels = [one for one in channels if caller.uid not in named_in(*one)]

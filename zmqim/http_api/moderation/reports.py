@@ -52,6 +52,7 @@ from zmqim.http_api.moderation.shapes import (
 )
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import check_bans
+from zmqim.http_api.partitions.known_uids import check_known
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
@@ -186,6 +187,7 @@ async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
 async def file_report(caller: Caller, data: CreateReportRequest) -> tuple[int, FileReport]:
     """Read the evidence, and store the report. Return its id and its facts, or raise `Problem`."""
     report = _draft_of(data)
+    await check_known(caller, () if report.channel_id else [report.target_uid])
     await check_bans(caller, report.reporter, reaches_others=False)
     reporter_owner = await _owner_of(caller, report.reporter)
     found = await _evidence_for(caller, report, int(data.message_id))

@@ -24,6 +24,7 @@ from zmqim.http_api.calls.shapes import (
 )
 from zmqim.http_api.partitions.batches import read_list
 from zmqim.http_api.partitions.decisions import ask_application, check_bans
+from zmqim.http_api.partitions.known_uids import check_known
 from zmqim.http_api.partitions.names import check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
 from zmqim.http_api.partitions.user_reader import profiles_of
@@ -150,6 +151,7 @@ async def block(data: BlockRequest, caller: GivenCaller) -> Ok:
     check_uids([uid, *data.uids])
     if data.on and uid in data.uids:
         raise bad_request("users cannot block themselves")
+    await check_known(caller, data.uids if data.on else ())
     await ask_application(caller, (_PERSON, uid), "/user/block", data)
     await caller.write(Block(_PERSON, uid, data.uids, bool(data.on), request_id()))
     await wait_for_outbox(caller, (_PERSON, uid))

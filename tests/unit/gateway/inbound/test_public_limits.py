@@ -78,8 +78,9 @@ def test_sockets_and_calls_share_the_messages_of_a_minute():
 def test_a_user_at_the_limit_of_messages_can_still_read_block_and_leave():
     rig = PublicRig(messages_per_minute=1)
     assert rig.accepted(rig.connect("member"), ["bob"] * 2) == 1
-    calls = ("/conversations/clearUnread", "/channel/messagesync", "/user/block", "/group/leave")
-    assert [rig.tries("member", path, uids=["eve"]) for path in calls] == [200] * 4
+    calls = ("/conversations/clearUnread", "/channel/messagesync", "/group/leave")
+    assert rig.tries("member", "/user/block", uids=["eve"]) == 200
+    assert [rig.tries("member", path) for path in calls] == [200] * 3
 
 
 def test_typing_has_its_own_count():

@@ -155,6 +155,11 @@ class UserRow(Result, tag=4, frozen=True):
     welcome: int = 0
     """The `SendMessage.stranger` for a message of `UserQuery.sender` with this addressee."""
 
+    @property
+    def is_known(self) -> bool:
+        """True if the uid belongs to a user, or did until an erasure."""
+        return self.exists or self.owner > 0
+
 
 FEATURE: Final = Feature(
     rows=[USER, TOKEN, LOGOUT, ENDINGS],

@@ -1,0 +1,49 @@
+"""Applies `known_uids_only` of `[public]` to a user's calls.
+
+A member, a block and a conversation keep rows after their end, and only an erasure of the uid
+removes some of them. Nobody erases an invented uid, so the gateway lets no such row begin.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from zmqim.chat.channels import named_in, person_channel_id
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.users.model import UserQuery
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import access_of
+from zmqim.ids import Channel
+
+
+async def check_known(caller: Caller, uids: Iterable[str]) -> None:
+    """Raise `Problem` if the caller may not name one of `uids`."""
+    chats = ((int(ChannelType.PERSON), person_channel_id(caller.uid, uid)) for uid in uids)
+    await check_known_peers(caller, chats)
+
+
+async def check_known_peers(caller: Caller, channels: Iterable[Channel]) -> None:
+    """Raise `Problem` if the id of a channel names the caller together with an unknown uid."""
+    settings = caller.topology.public
+    if caller.public is None or settings is None or not settings.known_uids_only:
+        return
+    peers = {
+        channel: uid
+        for channel in channels
+        if caller.uid in named_in(*channel)
+        for uid in named_in(*channel)
+        if uid != caller.uid and uid not in caller.system_uids
+    }
+    if not peers:
+        return
+    rows = await caller.read_all([UserQuery(uid, 0) for uid in peers.values()])
+    doubtful = [channel for channel, row in zip(peers, rows, strict=True) if not row.is_known]
+    if not doubtful:
+        return
+    for channel, access in (await access_of(caller, doubtful)).items():
+        # A backend can send for a uid without a login, and the receiver must be able to block it.
+        is_person = channel[0] == ChannelType.PERSON
+        if access.is_stranger if is_person else not access.has_peer_written:
+            hint = "check the spelling, or wait until this user has logged in once"
+            raise Problem(403, "unknown_user", f"there is no user {peers[channel]!r}", hint=hint)
