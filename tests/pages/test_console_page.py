@@ -576,7 +576,7 @@ def test_a_moderator_handles_a_report_and_sees_nothing_else(
 ):
     *measures, resolve, closed = words.split("|")
     troll, name = f"troll-{language}", f"mods-{language}".lower()
-    group = post(two_gateways, "/group/create", owner="ada", name=name, members=["bob", troll])
+    group = post(two_gateways, "/group/create", owner="ada", name="Cafe", members=["bob", troll])
     for sender, text in (("ada", "Good morning"), (troll, HARMFUL), ("bob", "Stop that")):
         payload = base64.b64encode(json.dumps({"type": 1, "content": text}).encode()).decode()
         sent = post(two_gateways, "/message/send", from_uid=sender, payload=payload, **group)
