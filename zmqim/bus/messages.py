@@ -154,10 +154,11 @@ class Piece(Body, frozen=True):
 
 
 class Mark(Body, frozen=True):
-    """Asks for a Receipt. `is_congested`: the sender's messages take long on this link."""
+    """Asks for a Receipt. `queued_at` is the sender's monotonic time, in milliseconds, at which the
+    bytes before this Mark began to wait."""
 
     position: int
-    is_congested: bool
+    queued_at: int
 
 
 class Receipt(Body, frozen=True):
@@ -169,7 +170,8 @@ class Receipt(Body, frozen=True):
 class Underway(Body, frozen=True):
     """The answers to these reads wait for a link, so a retry is useless.
 
-    `reads` has items (origin, request). For a gateway the origin is 0.
+    `reads` has items (origin, request). For a gateway the origin is 0. Without items, a router says
+    that all answers may be late, because its link to a storage is congested.
     """
 
     reads: list[tuple[int, int]]

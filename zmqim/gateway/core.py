@@ -643,6 +643,8 @@ class GatewayCore:
                 partitions = frozenset(message.partitions)
                 self._sender.leader_moved(now, source, partitions)
                 self._requests.leader_moved(now, source, partitions)
+            case Underway() if not message.reads:
+                self._routers.note_slow_storage(now, source)
             case Underway():
                 for _, request in message.reads:
                     self._requests.answer_underway(now, request)

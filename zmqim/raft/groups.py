@@ -637,6 +637,8 @@ class MultiRaft:
             replica = place.replica
             if core.lead is None or replica == core.replica:
                 continue
+            if self.peers.waits_for_link(core, replica):
+                continue
             is_fit = core.lead.progress[replica].has_rows and self.peers.is_at(now, core, replica)
             if is_fit and core.hand_over(now, replica):
                 self.touched.add(partition)

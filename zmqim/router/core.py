@@ -67,6 +67,8 @@ sessions."""
 PRESENCE_SETTLE_MS_MAX = 3_000
 """Maximum time for which a new router waits for the sessions of all gateways. When reached: it
 begins with the sessions that it knows."""
+CONGESTION_REPORT_MS = 250
+"""Interval at which a router tells the gateways that its link to a storage is congested."""
 
 PLAN_NUMBER_BITS: Final = 48
 _GATEWAY: Final = int(Role.GATEWAY)
@@ -94,6 +96,7 @@ class RouterCore:
         """The gateways without a link, with the time at which the router forgets each."""
         self._reach = Reach()
         self._blind_spells = BlindSpells()
+        self._tell_congestion_at = 0
         self._must_count = False
         """True if the reach may have changed in this turn."""
         self._sends: list[Send] = []
@@ -163,6 +166,11 @@ class RouterCore:
     def link_changed(self, now: Milliseconds, name: NodeName, state: LinkState) -> None:
         """Note whether the link to another host is congested."""
         self.fanout.is_congested[name] = state.is_congested
+        is_storage = self._peers[name].role == Role.STORAGE
+        if state.is_congested and is_storage and now >= self._tell_congestion_at:
+            self._tell_congestion_at = now + CONGESTION_REPORT_MS
+            gateways = [one for one in self._linked if self._peers[one].role == _GATEWAY]
+            self._sends += [Send(one, Underway([])) for one in gateways]
 
     def view_changed(self, now: Milliseconds, view: View) -> None:
         """Apply a new view of gossip."""

@@ -208,7 +208,7 @@ class MemberReads:
         """Repeat a query later, because its answer is under way."""
         reading = self._by_request.get(request)
         if reading is not None:
-            reading.due = Milliseconds(now + REQUEST_RETRY_MS)
+            reading.due = Milliseconds(now + 2 * REQUEST_RETRY_MS)
 
     def leader_moved(self, now: Milliseconds, partition: PartitionId) -> None:
         """Repeat the partition's query, because its leader changed."""

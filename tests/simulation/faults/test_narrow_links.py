@@ -72,6 +72,17 @@ def test_a_follower_gets_a_burst_once() -> None:
     assert burst(far).violations() == []
 
 
+def test_requests_and_their_notices_cross_once_if_the_only_router_is_far() -> None:
+    far, size = FarHost(1), 900_000
+    for node in (far.storages[2], *far.routers[:2]):
+        node.kill()
+    far.world.run_until(far.world.now + 4 * SECOND)
+    far.link.bytes_per_ms, before = 2 * MBIT, far.link.inward.carried
+    far.store(size, 30_000)
+    far.world.run_until(far.world.now + 10 * SECOND)
+    assert 2 * size < far.link.inward.carried - before < 1.5 * 2 * size
+
+
 @pytest.mark.parametrize("scenario", [entries, answer])
 def test_processes_that_ignore_the_rate_are_noticed(
     scenario: Callable[[FarHost], Transfer],

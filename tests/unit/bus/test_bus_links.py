@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator
 
 import msgspec
 import pytest
+from msgspec.structs import replace
 
 from zmqim.bus.effects import Peer
 from zmqim.bus.frames.envelope import NO_INCARNATION, NO_NODE, Header
@@ -165,6 +166,21 @@ def kinds(events: Iterable[LinkEvent]) -> list[type]:
 
 
 # ---- coming up ---------------------------------------------------------------------------------
+
+
+@pytest.mark.parametrize(
+    ("name", "can_pace", "is_paced"),
+    [("gateway-1", True, False), ("elsewhere", True, True), ("elsewhere", False, False)],
+)
+def test_only_a_link_between_hosts_that_both_know_pieces_is_paced(
+    name: str, can_pace: bool, is_paced: bool
+) -> None:
+    dialer, acceptor = End(name), End("router-1")
+    dialer.links._hello = replace(dialer.links._hello, can_pace=can_pace)
+    linked(dialer, acceptor)
+    links = dialer.links.link_to(acceptor.me.name), acceptor.links.link_to(dialer.me.name)
+    assert [link and link.is_paced for link in links] == [is_paced] * 2
+    assert acceptor.links.can_pace(dialer.me.name) == can_pace
 
 
 def test_hello_and_welcome_bring_both_ends_up() -> None:

@@ -22,7 +22,7 @@ from zmqim.bus.messages import (
     Welcome,
 )
 from zmqim.bus.pacing.lanes import LANE_COUNT, Joiner
-from zmqim.bus.pacing.pacer import CONGESTED_MS, LANE_BYTES_MAX, Pacer
+from zmqim.bus.pacing.pacer import ANSWER_WAIT_MS_MAX, CONGESTED_MS, LANE_BYTES_MAX, Pacer
 from zmqim.bus.pacing.window import PIECE_BYTES_MIN, WINDOW_BYTES_MIN, Window
 from zmqim.bus.replication import Append, Appends
 from zmqim.ids import ClusterId, Incarnation, NodeUuid
@@ -106,12 +106,21 @@ def test_shorter_answers_pass_a_long_one() -> None:
 
 def test_a_waiting_answer_is_announced_until_its_reader_has_given_up() -> None:
     link = Link(Answers([Answer(5, 0, bytes(MB))]))
+    assert link.flush() == [Underway([(0, 5)])]
     link.pacer.tick(ANSWER_TRAVEL_MS_MAX - 1)
-    assert link.flush() == [Underway([(0, 5)])] * 2
+    assert link.flush() == [Underway([(0, 5)])]
     link.pacer.tick(ANSWER_TRAVEL_MS_MAX)
     later = Answers([Answer(6, 0, bytes(MB))])
     link.pacer.put(ANSWER_TRAVEL_MS_MAX, later)
     assert link.drain(ANSWER_TRAVEL_MS_MAX) == [Underway([(0, 6)]), later]
+
+
+def test_an_overloaded_link_begins_no_answer_too_late() -> None:
+    begun = Answers([Answer(5, 0, bytes(MB))])
+    link = Link(begun, Answers([Answer(6, 0, bytes(MB))]))
+    link.flush()
+    link.pacer.tick(ANSWER_WAIT_MS_MAX)
+    assert link.drain(ANSWER_WAIT_MS_MAX) == [Underway([(0, 5)]), begun]
 
 
 def test_a_full_lane_refuses_only_its_own_messages() -> None:
@@ -121,17 +130,24 @@ def test_a_full_lane_refuses_only_its_own_messages() -> None:
     assert pacer.put(0, Ping(False)) == ""
 
 
-def test_late_receipts_show_congestion_to_both_ends_and_silence_does_not() -> None:
+def test_late_bytes_show_congestion_to_both_ends_and_silence_does_not() -> None:
     link, peer = Link(appends(MB)), Link()
     link.flush()
     link.pacer.take_receipt(CONGESTED_MS, Receipt(link.marks[0].position))
     link.flush(CONGESTED_MS)
+    assert not peer.pacer.take_mark(0, link.marks[0])
     assert peer.pacer.take_mark(CONGESTED_MS, link.marks[-1])
     assert peer.flush() == [Receipt(link.marks[-1].position)]
     for pacer in (link.pacer, peer.pacer):
         assert pacer.state().is_congested
         assert pacer.tick(CONGESTED_MS + REQUEST_RETRY_MS)
         assert not pacer.state().is_congested
+
+
+def test_a_drifting_clock_is_no_congestion() -> None:
+    pacer = Link().pacer
+    times = range(0, 3_600_000, 700)
+    assert not any(pacer.take_mark(ms + ms // 2_000, Mark(ms, ms)) for ms in times)
 
 
 def test_lost_and_invented_receipts_do_not_stop_a_transfer() -> None:

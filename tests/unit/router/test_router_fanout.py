@@ -22,7 +22,7 @@ from helpers.cores.router_rig import (
     to,
 )
 
-from zmqim.bus.effects import Send, View
+from zmqim.bus.effects import LinkState, Send, View
 from zmqim.bus.messages import (
     Announce,
     Deliver,
@@ -42,6 +42,7 @@ from zmqim.bus.messages import (
     Propose,
     RoutedItem,
     Submit,
+    Underway,
     UserChanged,
 )
 from zmqim.bus.replication import Leading
@@ -382,6 +383,25 @@ def test_a_message_that_is_deleted_while_it_waits_for_the_members_loses_its_cont
     assert to(page(rig, asked, 5, ["bob"]), GATEWAY_2, Deliver) == [
         Deliver(1, [delivery(marker, [2])])
     ]
+
+
+def test_a_member_query_is_not_repeated_while_its_answer_is_under_way() -> None:
+    rig = rig_with_people()
+    group = message("group", 1, channel_type=2, member_version=5)
+    sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, group)))
+    (asked,) = [send.message for send in sends if isinstance(send.message, Propose)]
+    for _ in range(3):
+        assert rig.say(STORAGE_2, Underway([(rig.origin, asked.items[0].request)])) == []
+        assert queries(rig.wait(REQUEST_RETRY_MS)) == []
+    assert page(rig, sends, 5, ["bob"]) == [Send(GATEWAY_2, Deliver(1, [delivery(group, [2])]))]
+
+
+def test_no_push_is_repeated_while_its_link_is_congested() -> None:
+    rig = rig_with_people()
+    sends = rig.say(STORAGE_2, notices(PARTITION, 0, (7, message("cid@bob", 1))))
+    for is_congested, repeated in ((True, []), (False, sends)):
+        rig.core.link_changed(rig.now, GATEWAY_2, LinkState(0, 0, is_congested))
+        assert rig.wait(REQUEST_RETRY_MS) + rig.wait(REQUEST_RETRY_MS) == repeated
 
 
 def test_an_unanswered_or_refused_member_query_is_repeated() -> None:

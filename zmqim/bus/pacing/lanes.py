@@ -55,10 +55,21 @@ class Lane:
         self._offset += len(part)
         self.size -= len(part)
         if self._offset == len(frame):
-            self.drop_first()
+            self._drop_first()
         return Piece(self._number, offset, len(frame), part)
 
-    def drop_first(self) -> None:
+    def drop_old(self, waiting_since: int, begun_since: int) -> None:
+        """Remove the frames that were queued at `waiting_since` or earlier. For a frame that has
+        begun to leave, `begun_since` counts."""
+        parcels = self.parcels
+        if self._offset and parcels[0].queued_at <= begun_since:
+            self._drop_first()
+        place = 1 if self._offset else 0
+        while len(parcels) > place and parcels[place].queued_at <= waiting_since:
+            self.size -= len(parcels[place].frame)
+            del parcels[place]
+
+    def _drop_first(self) -> None:
         """Remove the oldest frame. The receiver drops its pieces when the next frame begins."""
         self.size -= len(self.parcels.popleft().frame) - self._offset
         self._offset = 0

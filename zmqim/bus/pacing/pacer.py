@@ -50,6 +50,9 @@ a transfer."""
 SHORT_ANSWER_BYTES_MAX: Final = 256 * KB
 """Maximum size of an answer in the lane of ordinary pages. When reached: the answer takes another
 lane, so that these pages pass it."""
+ANSWER_WAIT_MS_MAX: Final = ANSWER_TRAVEL_MS_MAX // 2
+"""Maximum time until an answer begins to cross a link between hosts. When reached: the answer is
+dropped. Otherwise an overloaded link would begin each answer too late to finish it."""
 CONGESTED_MS: Final = REQUEST_RETRY_MS // 2
 """Time that bytes must take for their link to count as congested."""
 
@@ -81,10 +84,10 @@ class Pacer:
         self._receipt = 0
         """Position of the peer's last Mark, until its Receipt is sent."""
         self._must_mark = False
-        self._slow_until = 0
-        """Time until which the direction to the peer counts as congested."""
+        self._quickest: tuple[int, int] | None = None
+        """The peer's quickest Mark: its arrival by our clock, and its start by the peer's clock."""
         self._congested_until = 0
-        """The same for either direction, or 0 once the time has passed."""
+        """Time until which the link counts as congested, or 0 once this time has passed."""
 
     # ---- messages of the core --------------------------------------------------------------------
 
@@ -151,17 +154,27 @@ class Pacer:
     # ---- messages of the peer, and time ----------------------------------------------------------
 
     def take_mark(self, now: int, mark: Mark) -> bool:
-        """Plan the Receipt for a Mark. Return True if the state has changed."""
+        """Plan the Receipt for a Mark. Return True if the core should get the state."""
         self._receipt = max(self._receipt, mark.position)
-        is_news = mark.is_congested and not self._congested_until
-        if mark.is_congested:
+        is_late = self._lateness_ms(now, mark) >= CONGESTED_MS
+        if is_late:
             self._congested_until = now + REQUEST_RETRY_MS
-        return is_news
+        return is_late
+
+    def _lateness_ms(self, now: int, mark: Mark) -> int:
+        """Return how much longer this Mark has taken than the quickest one."""
+        arrived_at, queued_at = self._quickest or (now, mark.queued_at)
+        passed_ms = now - arrived_at
+        # The two clocks may drift apart by a thousandth.
+        late_ms = passed_ms - passed_ms // 1_000 - (mark.queued_at - queued_at)
+        if late_ms < 0 or self._quickest is None:
+            self._quickest = now, mark.queued_at
+        return late_ms
 
     def take_receipt(self, now: int, receipt: Receipt) -> None:
         # Only progress shows congestion. So a dead peer delays no retry for long.
         if self.window.confirm(now, receipt.position) >= CONGESTED_MS:
-            self._slow_until = self._congested_until = now + REQUEST_RETRY_MS
+            self._congested_until = now + REQUEST_RETRY_MS
 
     @property
     def is_at_rest(self) -> bool:
@@ -173,8 +186,7 @@ class Pacer:
         self._must_mark = self.window.waited_ms(now) >= LINK_PING_MS  # A frame may be lost.
         reads: list[tuple[int, int]] = []
         for lane in self._lanes[ANSWERS:]:
-            while lane.parcels and now - lane.parcels[0].queued_at >= ANSWER_TRAVEL_MS_MAX:
-                lane.drop_first()
+            lane.drop_old(now - ANSWER_WAIT_MS_MAX, now - ANSWER_TRAVEL_MS_MAX)
             reads += [one.answers for one in lane.parcels if one.answers is not None]
         if reads:
             self._outbox.put(Underway(reads))
@@ -229,7 +241,7 @@ class Pacer:
 
     def _mark(self, now: int, queued_at: int) -> Mark:
         self._must_mark = False
-        return Mark(self.window.mark(now, queued_at), now < self._slow_until)
+        return Mark(self.window.mark(now, queued_at), queued_at)
 
     def _framed(self, messages: Sequence[Message]) -> bytearray:
         frame = bytearray(self._header)

@@ -328,7 +328,7 @@ class Sender:
             self._sessions.end(self._session_of(lane), CloseReason.UNKNOWN_OUTCOME)
         elif now < lane.retry_at:
             self._look_at(lane, lane.retry_at)
-        elif lane.router is not None and self._routers.is_congested.get(lane.router):
+        elif lane.router is not None and self._routers.is_slow(now, lane.router):
             self._look_at(lane, now + limits.REQUEST_RETRY_MS)
         else:
             if lane.router is not None:

@@ -246,8 +246,8 @@ class Requests:
         if pending is None:
             return
         is_overdue = pending.retry_at <= now < pending.deadline
-        if is_overdue and pending.router and self._routers.is_congested.get(pending.router):
-            self._postpone(now, pending)
+        if is_overdue and pending.router and self._routers.is_slow(now, pending.router):
+            self._postpone(pending, now + limits.REQUEST_RETRY_MS)
         if pending.router is not None and now >= pending.retry_at:
             pending.proposed = True
             pending.tries += 1
@@ -269,12 +269,13 @@ class Requests:
         pending = self._pending.get(request)
         if pending is not None and pending.router is not None and pending.item.kind == _READ:
             pending.is_underway = True
+            until = now + 2 * limits.REQUEST_RETRY_MS
             latest = pending.since + limits.ANSWER_TRAVEL_MS_MAX
-            pending.deadline = max(pending.deadline, min(now + 2 * limits.REQUEST_RETRY_MS, latest))
-            self._postpone(now, pending)
+            pending.deadline = max(pending.deadline, min(until, latest))
+            self._postpone(pending, until)
 
-    def _postpone(self, now: int, pending: PendingRequest) -> None:
-        pending.retry_at = now + limits.REQUEST_RETRY_MS
+    def _postpone(self, pending: PendingRequest, until: int) -> None:
+        pending.retry_at = until
         self._wheel.add(min(pending.retry_at, pending.deadline), self._due, pending.item.request)
 
     def _finish(self, now: int, pending: PendingRequest, code: int, result: bytes) -> None:

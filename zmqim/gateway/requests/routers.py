@@ -9,6 +9,7 @@ from zmqim.bus.effects import Send, View
 from zmqim.bus.frames.batches import runs_in_frames
 from zmqim.bus.messages import Item, Submit
 from zmqim.ids import NodeName, PartitionId
+from zmqim.limits import REQUEST_RETRY_MS
 from zmqim.ring.document import RingDocument
 from zmqim.ring.partitions import partition_of
 from zmqim.ring.routers import Servants, far_reaching, owner_of
@@ -37,7 +38,8 @@ class Routers:
         self.linked: dict[NodeName, int] = {}
         """The linked routers, each with the number of gateways that it reaches."""
         self.is_congested: dict[NodeName, bool] = {}
-        """By router on another host: True while a retry would only wait behind its original."""
+        """By router on another host: True while the link to it is congested."""
+        self._slow_until: dict[NodeName, int] = {}
         self._seen: tuple[NodeName, ...] = ()
         self._by_partition: dict[int, tuple[NodeName, ...]] = {}
         self._submits: dict[NodeName, tuple[list[Sequence[Item]], list[int]]] = {}
@@ -63,6 +65,7 @@ class Routers:
         """Take the news that the link to a router is down."""
         self.linked.pop(name, None)
         self.is_congested.pop(name, None)
+        self._slow_until.pop(name, None)
         self._submits.pop(name, None)
         self._changed()
 
@@ -70,6 +73,14 @@ class Routers:
         """Take the news of how many gateways a router reaches."""
         if name in self.linked:
             self.linked[name] = reach
+
+    def note_slow_storage(self, now: int, name: NodeName) -> None:
+        """Take the news that the link from a router to a storage is congested."""
+        self._slow_until[name] = now + REQUEST_RETRY_MS
+
+    def is_slow(self, now: int, name: NodeName) -> bool:
+        """Return True if a retry through this router would only wait behind its original."""
+        return self.is_congested.get(name, False) or now < self._slow_until.get(name, 0)
 
     def best_informed(self) -> list[NodeName]:
         """Return the live routers that know best who is online."""
