@@ -9,7 +9,7 @@ Options:
   --json       For programs: {"file", "cluster", "partitions", "replicas", "guarantee",
                "processes": [{"name", "role", "host", "bus", "listeners"}], "metrics",
                "tables": {name: {key: value}}, "secrets": [{"name", "place", "hosts",
-               "required", "found"}], "notes", "warnings"}. A table that is off is null.
+               "required", "found"}], "words", "notes", "warnings"}. A table that is off is null.
   -h --help    Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. If the file has faults, the
@@ -17,6 +17,7 @@ command prints each one with its line and key, and ends with exit code 2.
 
 A warning names a secret or certificate because of which `zmqim up` would refuse to start on this
 machine. Warnings leave the exit code at 0, because the cluster may run on other machines.
+Doubts about a list of words stop no start, so --json has them under "notes".
 """
 
 from __future__ import annotations
@@ -77,7 +78,13 @@ def run(arguments: Mapping[str, Any]) -> int:
     notes += [*_about_certificates(topology, host)]
     notes += library_warnings(topology, topology.processes(host))
     refusals = list(dict.fromkeys(_refusals(topology, host, data, secrets)))
+    words = None
+    try:
+        words = check_words(topology, topology.processes(host))
+    except UsageError as error:
+        refusals.append(error.what)
     if arguments["--json"]:
+        notes += words.warnings if words else []
         facts = {
             "file": str(path),
             "cluster": topology.cluster,
@@ -88,6 +95,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             "metrics": topology.metrics,
             "tables": tables_of(topology),
             "secrets": [_facts_of_secret(one, data) for one in secrets],
+            "words": len(words.words) if words else None,
         }
         print_json(facts | {"notes": notes, "warnings": refusals})
         return EXIT_OK
@@ -95,6 +103,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     print(f"{topology.partitions} partitions; {guarantee(topology)}.")
     _print_tables(topology)
     _print_secrets(secrets, data)
+    if words:
+        print(*words.lines, sep="\n")
     for note in notes:
         print(f"Note: {note}.")
     for refusal in refusals:
@@ -135,7 +145,6 @@ def _refusals(
     for hook in hooks_of(topology, processes):
         yield from _refusal(partial(check_hook_secrets, [hook]))
     yield from _refusal(partial(check_search, topology, processes))
-    yield from _refusal(partial(check_words, topology, processes))
     for name, listener in _tls_listeners(topology, host):
         for what in _refusal(CertificateFiles(dict(listener.settings)).load):
             yield f"{name} cannot start here: {what}"

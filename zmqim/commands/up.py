@@ -123,7 +123,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     wait_for_own_name(topology.processes(host))
     topology, named_keys = _learn_from_cluster(topology, host, data)
     processes = topology.processes(host)
-    check_settings(topology, processes)
+    remarks = check_settings(topology, processes)
     if not data.locked():
         check_stored_data(topology, data, processes)
     if not data.run.exists():
@@ -145,6 +145,8 @@ def run(arguments: Mapping[str, str | None]) -> int:
     write_json(data.cluster, _description(topology, host, path, data, key_path))
     terminal = Terminal(topology, data, host, key_path, path, has_bus_key=has_bus_key)
     terminal.begin()
+    for remark in remarks:
+        terminal.say(remark)
     for warning in library_warnings(topology, processes):
         terminal.say(f"Warning: {warning}.")
     if has_changed(topology, wanted):

@@ -196,6 +196,7 @@ class Shell:
         self._watchers: list[Callable[[SessionChanged], None]] = []
         self._transient_watchers: list[Callable[[TransientSent], None]] = []
         self._turned_away = TurnedAway()
+        self._word_watch: WordWatch | None = None
         self._reports: dict[str, str] = {}
         self._serve_call: Callable[[bytes], Awaitable[bytes]] | None = None
         self._hook: BeforeSend | None = None
@@ -254,7 +255,8 @@ class Shell:
             self._core.use_hook()
         self._core.limit_users(context.topology)
         if words_file := context.topology.words_file:
-            self._call_application(WordWatch(words_file, self._core.use_words, self.report).run())
+            self._word_watch = WordWatch(words_file, self._core.use_words, self.report)
+            self._call_application(self._word_watch.run())
         if not context.topology.check_tokens:
             self._core.accept_any_token()
         if jwt := context.topology.jwt:
@@ -549,6 +551,8 @@ class Shell:
         self._turned_away.look(now, self._core.counters.by_name)
         problems += self._turned_away.recent(now, PROBLEMS)
         notes = self._turned_away.recent(now, NOTES)
+        if self._word_watch is not None:
+            notes += self._word_watch.notes
         few_files = files_warning(self.context.topology.limits.sessions_max, len(self._connections))
         return {
             **self._endpoint.seen(),

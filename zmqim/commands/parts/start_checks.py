@@ -12,7 +12,7 @@ from zmqim.errors import DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.gateway.jwts.keys import local_keys
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.secret_files import SecretPlace, secret_of
-from zmqim.gateway.words.word_file import read_words
+from zmqim.gateway.words.word_file import WordFile, read_words
 from zmqim.ids import ClusterId
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.rollout_shell import HostChange
@@ -68,13 +68,14 @@ def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[
             )
 
 
-def check_settings(topology: Topology, processes: Sequence[Process]) -> None:
+def check_settings(topology: Topology, processes: Sequence[Process]) -> list[str]:
     """Raise UsageError if these processes could not use a file, secret or library that the topology
-    names."""
+    names. Return lines for the operator."""
     check_search(topology, processes)
-    check_words(topology, processes)
+    words = check_words(topology, processes)
     check_hook_secrets(hooks_of(topology, processes))
     check_certificates(processes)
+    return words.lines if words else []
 
 
 def check_change(change: HostChange) -> None:
@@ -123,10 +124,11 @@ def check_search(topology: Topology, processes: Sequence[Process]) -> None:
         raise UsageError(f"[search] cannot work: {fault}.", hint=SQLITE_ADVICE)
 
 
-def check_words(topology: Topology, processes: Sequence[Process]) -> None:
-    """Raise UsageError if the gateways here could not read the words of `[public]`."""
+def check_words(topology: Topology, processes: Sequence[Process]) -> WordFile | None:
+    """Return the words of `[public]` if a gateway here needs them, or raise UsageError."""
     if topology.words_file and any(one.role is Role.GATEWAY for one in processes):
-        read_words(topology.words_file)
+        return read_words(topology.words_file)
+    return None
 
 
 def _last_cluster(data: DataFolder, cluster: ClusterId | None) -> str:

@@ -21,12 +21,15 @@ _UNSPACED: Final = re.compile(
 _FILLERS: Final = "\u034f\u115f\u1160\u17b4\u17b5\u180b\u180c\u180d\u2800\u3164\uffa0"
 """Invisible characters that Unicode counts as letters, marks or symbols."""
 _SELECTORS: Final = re.compile("[\ufe00-\ufe0f\U000e0000-\U000e0fff]")
-_ACCENTS: Final = re.compile("[\u0300-\u036f\u0488\u0489\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20f0]")
+ACCENTS: Final = re.compile("[\u0300-\u036f\u0488\u0489\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20f0]")
 """Marks that are left when all letters are composed, such as a stroke through each letter. An
 accent that belongs to its letter stays, because it makes another word in Vietnamese."""
 _STOPS: Final = "\u3001\u3002\uff01\uff0c\uff1b\uff1f"
 """Chinese punctuation. No word goes across it."""
-_STOP: Final = "\uffff"
+STOP: Final = "\uffff"
+BLANK: Final = "\0"
+"""The token for the white space between two others."""
+_OWN_CASES: Final = {"ß": "ß", "\u1e9e": "ß", "\u0130": "i"}
 _COMBINING: Final = "+"
 _LOOK_ALIKES: Final = str.maketrans(
     "\u0430\u0441\u0435\u04bb\u0456\u0458\u043a\u043e\u0440\u0455\u0445\u0443"  # Cyrillic
@@ -46,16 +49,16 @@ _CHINESE_RUN: Final = re.compile("(?:[\u4e00-\u9fff] )+")
 def _plain(character: str) -> str:
     """Return a character without its width and case, or "" if it is invisible."""
     is_control = category(character) in ("Cc", "Cf", "Cs") and not character.isspace()
-    if is_control or character in _FILLERS + _STOP or _SELECTORS.match(character):
+    if is_control or character in _FILLERS + STOP or _SELECTORS.match(character):
         return ""
-    return _STOP if character in _STOPS else normalize("NFKC", character).casefold()
+    return STOP if character in _STOPS else normalize("NFKC", character).casefold()
 
 
 def _spaced(character: str) -> str:
     """Return a plain character as a part of a word, as a word of its own, or as a space."""
-    if _ACCENTS.match(character):
+    if ACCENTS.match(character):
         return ""
-    if character == _STOP:
+    if character == STOP:
         return " . "
     if category(character)[0] not in "LMN":
         return " "
@@ -68,6 +71,12 @@ def _at_once(character: str) -> str:
     if any(category(one)[0] == "M" or "\u1160" <= one <= "\u11ff" for one in plain):
         return _COMBINING
     return "".join(map(_spaced, plain))
+
+
+def _apart(character: str) -> str:
+    """Return a plain character with spaces around it, unless it is a part of a longer word."""
+    is_part = category(character)[0] in "LMN" and not _UNSPACED.match(character)
+    return character if is_part else f" {character} "
 
 
 class _Table(dict[int, str]):
@@ -86,6 +95,8 @@ class _Table(dict[int, str]):
 _PLAIN: Final = _Table(_plain)
 _SPACED: Final = _Table(_spaced)
 _AT_ONCE: Final = _Table(_at_once)
+_SPELLED: Final = _Table(lambda character: _OWN_CASES.get(character) or _plain(character))
+_APART: Final = _Table(_apart)
 
 
 def folded(text: str) -> str:
@@ -99,6 +110,17 @@ def folded(text: str) -> str:
             quick = normalize("NFC", text.translate(_PLAIN)).translate(_SPACED)
         spaced = quick.encode()
     return f" {b' '.join(spaced.split()).decode('latin-1')} "
+
+
+def spelled(text: str) -> str:
+    """Return a text without case, width and invisible characters, but with its own letters and
+    signs."""
+    return " ".join(normalize("NFC", text.translate(_SPELLED)).split())
+
+
+def tokens_of(text: str) -> list[str]:
+    """Return each word, sign and blank of the spelled text."""
+    return spelled(text).replace(" ", BLANK).translate(_APART).split()
 
 
 def sketch_of_text(text: str) -> str | None:

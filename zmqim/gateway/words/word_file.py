@@ -4,19 +4,38 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Callable
+from typing import Final, NamedTuple
 
 from zmqim.errors import UsageError
+from zmqim.formats.words import amount
+from zmqim.gateway.words.encodings import decoded
+from zmqim.gateway.words.layouts import entries_in
 from zmqim.gateway.words.word_list import WordList
 from zmqim.system.paths import absolute_path
 from zmqim.topology.secrets import WORDS_FILE_BYTES_MAX
 
 LOOK_SECONDS = 2.0
 """Interval between two looks at the file of words."""
+WORD_WARNINGS_MAX: Final = 10
+"""Maximum number of warnings about a file of words. When reached: one more counts the others."""
 
 _Stamp = tuple[int, int, int] | None
 
 
-def read_words(file: str) -> WordList:
+class WordFile(NamedTuple):
+    """The words of a file, and sentences about it without full stops."""
+
+    words: WordList
+    summary: str
+    warnings: list[str]
+
+    @property
+    def lines(self) -> list[str]:
+        """The sentences as a command prints them."""
+        return [f"{self.summary}.", *(f"Warning: {one}." for one in self.warnings)]
+
+
+def read_words(file: str) -> WordFile:
     """Return the words of a file. Raise UsageError if the file cannot be used."""
     path = absolute_path(file)
     try:
@@ -24,17 +43,25 @@ def read_words(file: str) -> WordList:
             content = opened.read(WORDS_FILE_BYTES_MAX + 1)
         if len(content) > WORDS_FILE_BYTES_MAX:
             raise ValueError(f"it has more than {WORDS_FILE_BYTES_MAX:,} bytes")
-        return WordList(content.decode("utf-8-sig").split("\n"))
+        return _parsed(file, content)
     except OSError as error:
         fault = error.strerror
-    except UnicodeDecodeError:
-        fault = "it is not UTF-8"
     except ValueError as error:
         fault = str(error)
     raise UsageError(
         f"words_file of [public] names {str(path)!r}, which cannot be used: {fault}.",
-        hint="Each host with a gateway needs this file, with one word or phrase in each line.",
+        hint="Each host with a gateway needs this file, best in UTF-8 with one word in each line.",
     )
+
+
+def _parsed(file: str, content: bytes) -> WordFile:
+    text, guess = decoded(content)
+    doubts = [guess] if guess else []
+    words = WordList(entries_in(text, doubts.append))
+    warnings = [f"in the words of {file}, {one}" for one in doubts[:WORD_WARNINGS_MAX]]
+    if further := len(doubts) - len(warnings):
+        warnings.append(f"the words of {file} have {amount(further, 'more warning')}")
+    return WordFile(words, f"Read {amount(len(words), 'word')} from {file}", warnings)
 
 
 class WordWatch:
@@ -48,7 +75,9 @@ class WordWatch:
         self._take = take
         self._report = report
         self._seen = self._used = self._stamp()
-        take(read_words(file))
+        self.notes: list[str] = []
+        """The first warning about the words in use, for `zmqim status`."""
+        self._use(read_words(file))
 
     async def run(self) -> None:
         """Watch the file, until cancelled."""
@@ -63,10 +92,14 @@ class WordWatch:
             return
         self._used, problem = self._seen, ""
         try:
-            self._take(await asyncio.to_thread(read_words, self._file))
+            self._use(await asyncio.to_thread(read_words, self._file))
         except UsageError as error:
             problem = f"{error.what} The old words stay in use, but the gateway cannot restart."
         self._report("words", problem)
+
+    def _use(self, found: WordFile) -> None:
+        self._take(found.words)
+        self.notes = found.warnings[:1]
 
     def _stamp(self) -> _Stamp:
         try:

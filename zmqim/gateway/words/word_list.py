@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
+from itertools import accumulate
 from typing import Final, NamedTuple
 
 import ahocorasick
 
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.allowances.refusal import Refusal
-from zmqim.gateway.words.folding import folded, sketch_of_text, sketch_of_word
+from zmqim.gateway.words.folding import folded, sketch_of_text, sketch_of_word, spelled
+from zmqim.gateway.words.spelling import Spelling, Tokens
 
 FORBIDDEN_WORD: Final = Refusal(
     int(Reason.NOT_ALLOWED),
@@ -22,8 +24,9 @@ FORBIDDEN_WORD: Final = Refusal(
 REPORTED_WORDS_MAX: Final = 10
 """Maximum number of words that a report names. When reached: it leaves out the others."""
 
-_ALLOW, _REPORT, _REFUSE = range(3)
-_PREFIXES: Final = {"allow": _ALLOW, "report": _REPORT}
+ALLOW, REPORT, REFUSE = range(3)
+_NO_SIGN: Final = " "
+_SIMPLE: Final = re.compile("[a-zA-Z0-9 \u4e00-\u9fff]+")
 _MARKUP: Final = dict.fromkeys(map(ord, "*_~`|"))
 _ESCAPE: Final = re.compile(r"\\u([0-9a-fA-F]{4})|\\.")
 _values_of: Final = json.JSONDecoder(
@@ -44,38 +47,36 @@ class Finding(NamedTuple):
         return ", ".join(self.words[:REPORTED_WORDS_MAX])
 
 
-class _Entry(NamedTuple):
+class Entry(NamedTuple):
+    """A word or a phrase of a list, with ALLOW, REPORT or REFUSE."""
+
     action: int
-    length: int
     word: str
 
 
 class WordList:
-    """The words of one file."""
+    """The words of one file. A quick search finds candidates, and `Spelling` decides about them.
 
-    def __init__(self, lines: Iterable[str]) -> None:
-        """Raise `ValueError` for a line without a letter or a digit."""
-        self._automaton = automaton = ahocorasick.Automaton()
+    The automata have two values for each key: its signs and its entries. A text with the key is a
+    candidate only if it has one of the signs too. So "a$$" does not slow down each text with "a".
+    """
+
+    def __init__(self, entries: Iterable[Entry]) -> None:
+        self._automaton = ahocorasick.Automaton()
         self._sketches = ahocorasick.Automaton()
-        for number, line in enumerate(map(str.strip, lines), 1):
-            if not line or line.startswith("#"):
-                continue
-            prefix, colon, rest = line.partition(":")
-            action = _PREFIXES.get(prefix.lower(), _REFUSE) if colon else _REFUSE
-            word = line if action == _REFUSE else rest.strip()
-            key = folded(word)
-            if not key.strip(" ."):
-                raise ValueError(f"line {number} has no letter and no digit")
-            self._sketches.add_word(sketch_of_word(key), None)
-            known = automaton.get(key, None)
-            if known is None or action < known.action:
-                automaton.add_word(key, _Entry(action, len(key), word))
-        automaton.make_automaton()
+        self._has_signs = False
+        self._lone_signs: set[str] = set()
+        """A sign of each entry without letters, of which folding leaves nothing."""
+        distinct = {(one.action, one.word.lower()): one for one in entries}
+        for entry in distinct.values():
+            self._add(entry)
+        self._count = len(distinct)
+        self._automaton.make_automaton()
+        self._sketches.add_word("\0", ("", ()))  # An automaton without keys cannot search.
         self._sketches.make_automaton()
-        self._is_empty = not len(automaton)
 
     def __len__(self) -> int:
-        return len(self._automaton)
+        return self._count
 
     def in_payload(self, payload: bytes, *texts: str) -> Finding | None:
         """Search all strings of a JSON payload, or any other payload as text, and further texts."""
@@ -87,39 +88,82 @@ class WordList:
 
     def in_texts(self, texts: Iterable[str]) -> Finding | None:
         """Search each text as it is, and without the characters of Markdown."""
-        found: list[_Entry] = []
+        found: list[Entry] = []
         for text in filter(self._may_be_in, filter(None, texts)):
-            found += self._entries_in(folded(text))
+            found += self._entries_in(text)
             if _has_markup(text):
-                found += self._entries_in(folded(text.translate(_MARKUP)))
+                found += self._entries_in(text.translate(_MARKUP))
         if not found:
             return None
-        is_refused = any(one.action == _REFUSE for one in found)
+        is_refused = any(one.action == REFUSE for one in found)
         return Finding(is_refused, list(dict.fromkeys(one.word for one in found)))
+
+    def _add(self, entry: Entry) -> None:
+        key = quick_key = folded(entry.word)
+        sign = _NO_SIGN
+        if not _SIMPLE.fullmatch(entry.word):
+            spelling = Spelling(entry.word)
+            key, sign = spelling.key, spelling.sign or _NO_SIGN
+            self._has_signs |= sign != _NO_SIGN
+        _extend(self._automaton, key, "", entry)
+        if quick_key.strip(" ."):
+            _extend(self._automaton, quick_key, sign)
+            _extend(self._sketches, sketch_of_word(quick_key), sign)
+        else:
+            self._lone_signs.add(sign)
 
     def _may_be_in(self, text: str) -> bool:
         """Return False if the text surely has no listed word."""
-        if self._is_empty:
+        if not self._count:
             return False
         sketch = sketch_of_text(text)
         hits = self._automaton.iter(folded(text)) if sketch is None else self._sketches.iter(sketch)
-        for _ in hits:
+        wanted = self._lone_signs
+        for _, (signs, _) in hits:
+            if _NO_SIGN in signs:
+                return True
+            if not wanted.issuperset(signs):
+                wanted = wanted.union(signs)
+        if wanted and not wanted.isdisjoint(text if sketch else spelled(text)):
             return True
         return _has_markup(text) and self._may_be_in(text.translate(_MARKUP))
 
-    def _entries_in(self, text: str) -> list[_Entry]:
-        hits: list[tuple[int, _Entry]] = list(self._automaton.iter(text))
-        if not hits:
-            return []
-        # In the order of their starts, an allowed phrase comes before the words that it covers.
-        spans = sorted((end - one.length, one.action, end, one) for end, one in hits)
+    def _entries_in(self, text: str) -> list[Entry]:
+        tokens = Tokens(text)
+        spans = list(self._spans(tokens, with_signs=False))
+        if self._has_signs:
+            spans += self._spans(tokens, with_signs=True)
         found, allowed_until = [], -1
-        for _, action, end, entry in spans:
-            if action == _ALLOW:
-                allowed_until = max(allowed_until, end)
-            elif end > allowed_until:
+        # In the order of their starts, an allowed phrase comes before the words that it covers.
+        for _, entry, last in sorted(spans):
+            if entry.action == ALLOW:
+                allowed_until = max(allowed_until, last)
+            elif last > allowed_until:
                 found.append(entry)
         return found
+
+    def _spans(self, tokens: Tokens, with_signs: bool) -> Iterator[tuple[int, Entry, int]]:
+        """Yield the entries in a text, each between the indexes of its first and last token."""
+        places = tokens.places(with_signs)
+        ends = accumulate([len(tokens.keys[at]) + 1 for at in places])
+        counts = {end: count for count, end in enumerate(ends, 1)}
+        spellings: dict[Entry, Spelling] = {}
+        for end, (_, entries) in self._automaton.iter(tokens.key(places)):
+            for entry in entries:
+                one = spellings.get(entry) or spellings.setdefault(entry, Spelling(entry.word))
+                if bool(one.sign) == with_signs:
+                    own = places[counts.get(end - len(one.key) + 1, 0) : counts[end]]
+                    if one.is_at(tokens, own):
+                        yield own[0], entry, own[-1]
+                        break
+
+
+def _extend(automaton: ahocorasick.Automaton, key: str, sign: str, *added: Entry) -> None:
+    """Add to the values of a key. The mildest entry comes first, and wins."""
+    signs, entries = automaton.get(key, ("", ()))
+    if added:
+        entries = tuple(sorted(entries + added))
+    automaton.add_word(key, (signs if sign in signs else signs + sign, entries))
 
 
 def _has_markup(text: str) -> bool:

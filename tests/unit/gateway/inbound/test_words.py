@@ -15,8 +15,10 @@ from zmqim.chat.schema.feature import Content
 from zmqim.errors import UsageError
 from zmqim.gateway.words.changes import finding_in
 from zmqim.gateway.words.folding import folded
+from zmqim.gateway.words.layouts import entries_in
+from zmqim.gateway.words.spelling import Spelling, Tokens
 from zmqim.gateway.words.word_file import WordWatch, read_words
-from zmqim.gateway.words.word_list import WordList
+from zmqim.gateway.words.word_list import REFUSE, Entry, WordList
 
 LINES = """
 # type
@@ -31,7 +33,11 @@ report: crypto
 allow: 反对赌博
 allow: ass kicking
 """
-WORDS = WordList(LINES.split("\n"))
+WORDS = WordList(entries_in(LINES, pytest.fail))
+
+
+def refusing(word):
+    return WordList([Entry(REFUSE, word)])
 
 
 def payloads(text):
@@ -95,10 +101,59 @@ PIECES = st.lists(st.sampled_from([*"aB赌博 *,\uff0c\x01\u0430"]), min_size=1,
 
 @given(PIECES, PIECES, PIECES)
 def test_the_quick_search_misses_no_word(before, word, after):
-    assume(folded(word).strip(" ."))
-    text = before + word + after
-    assume(folded(word) in folded(text))
-    assert WordList([word]).in_texts([text])
+    entry, text = Spelling(word), before + word + after
+    assume(entry.sign or folded(word).strip(" ."))
+    tokens = Tokens(text)
+    assume(entry.key in tokens.key(tokens.places(bool(entry.sign))))
+    assert refusing(word)._may_be_in(text)
+
+
+@given(st.text(), st.text())
+def test_any_text_is_a_list_whose_entries_find_themselves(content, text):
+    for entry in entries_in(content, [].append):
+        assert refusing(entry.word).in_texts([text, entry.word])
+
+
+@pytest.mark.parametrize(
+    ("entry", "refused", "passed"),
+    [
+        ("a$$", "you A\uff04\u200b$!", "have a nice day for 5$"),
+        ("$hit", "oh **$hit**", "5$ hit the road"),
+        ("18+", "18+ only", "at 18:30, 18 + 5 or 118+"),
+        ("f***", "f*** you", "press F"),
+        ("s&m", "S&M", "sizes S, M & L"),
+        ("t.me", "https://t.me/x", "It isn't me."),
+        ("9-11", "on 9-11", "at 9:11 - or so"),
+        ("buy-now", "buy now", "buy-nowhere"),
+        ("我*你", "我*你啊", "我 你"),
+        ("🖕", "you🖕🏽", "fine 👍"),
+        ("🍆💦", "🍆\ufe0f💦", "🍆"),
+        ("eat 💩", "EAT  💩", "eat well"),
+        ("$$$", "earn $$$", "5$"),
+        ("🈲", "🈲", "禁止"),
+        ("1\ufe0f\u20e3", "1\u20e3", "1"),
+        ("sik", "S\u0130K", "s\u0131k"),
+        ("am\u0131", "Am\u0131", "mon ami"),
+        ("amc\u0131k", "AMCIK", "amca"),
+        ("ass", "\u0430\u0455\u0455", "ich aß"),
+        ("scheisse", "Scheiße", "Scheibe"),
+        ("cok", "c\u043ek", "\u0441\u043e\u043a"),
+        ("\u0441\u043e\u0440", "\u0441o\u0440", "cop"),
+        ("ok\u1ecd\u0301", "OK\u1ecc\u0301", "ok\u1ecd\u0300"),
+        ("กู", "กูไป", "กู้เงิน"),
+        ("시발", "아 시 발", "다시 발견"),
+    ],
+)
+def test_an_entry_does_not_become_another_word(entry, refused, passed):
+    words = WordList(entries_in(entry, pytest.fail))
+    assert [words.in_payload(one).words for one in payloads(refused)] == [[entry]] * 3
+    assert [words.in_payload(one) for one in payloads(passed)] == [None] * 3
+
+
+def test_prefixes_hold_for_entries_with_signs_and_the_mildest_wins():
+    words = WordList(entries_in("a$$\nallow: kick a$$\nkick\n🖕\nreport: 🖕", pytest.fail))
+    assert words.in_texts(["we kick a$$ 🖕"]) == (False, ["🖕"])
+    assert words.in_texts(["kick a$$, a$$"]) == (True, ["a$$"])
 
 
 def rig_with_words(**keys):
@@ -179,7 +234,7 @@ def test_the_retry_of_a_stored_message_passes_a_list_that_has_changed():
     rig = rig_with_words()
     ann = rig.connect("ann")
     assert rig.write(ann, "bob", b"casino", client_msg_no="n") == 1
-    rig.gateway.core.use_words(WordList(["casino"]))
+    rig.gateway.core.use_words(refusing("casino"))
     assert (rig.write(ann, "bob", b"casino", client_msg_no="n"), rig.sendack.message_seq) == (1, 1)
     assert rig.write(ann, "bob", b"casino").code == "forbidden_word"
 
@@ -211,6 +266,7 @@ def test_a_bad_file_is_named_and_leaves_the_old_words_in_use(tmp_path):
 
     assert taken[-1].in_payload(b"one").is_refused
     assert write(b"one\ntwo\n") == (2, "")
-    for content, fault in ((b"\xff", "not UTF-8"), (b"one\n***\nthree", "line 2 has no letter")):
-        count, problem = write(content)
-        assert (count, fault in problem) == (2, True)
+    count, problem = write(b"one\n\xff")
+    assert (count, "line 2 is not UTF-8" in problem, watch.notes) == (2, True, [])
+    assert write(b"one\n***") == (1, "")
+    assert "line 2 has '***'" in watch.notes[0]

@@ -1,0 +1,152 @@
+"""Finds the entries in the text of a list: in lines, between separators, in a table or in JSON.
+
+No text is an error. Where a line has two readings, a warning names the line and the chosen reading.
+"""
+
+from __future__ import annotations
+
+import json
+import re
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import suppress
+from typing import Final, NamedTuple
+from unicodedata import category
+
+from zmqim.gateway.words.folding import STOP, spelled
+from zmqim.gateway.words.word_list import ALLOW, REFUSE, REPORT, Entry
+
+Warn = Callable[[str], None]
+
+_PREFIXES: Final = {"allow": ALLOW, "report": REPORT}
+_SEPARATORS: Final = ",;\t\uff0c\uff1b\u3001\u060c"
+_SEPARATOR: Final = re.compile(f"[{_SEPARATORS}]")
+_QUOTED: Final = re.compile(r""""(?:[^"]|"")*"|'[^']*'|\u201c[^\u201c\u201d]*\u201d""")
+_CELL, _CELL_BETWEEN_BARS = (
+    re.compile(rf"(?:^|[{signs}]) *((?:{_QUOTED.pattern})(?= *(?:[{signs}]|$))|[^{signs}]*)")
+    for signs in (_SEPARATORS, "|")
+)
+_THOUSANDS: Final = re.compile(r"(?<=\d),(?=000)")
+_NUMBER: Final = re.compile(r"[\d.]+")
+_HEADER: Final = re.compile(r"(?i)(key|bad.?)?words?|text|term|phrase|profanity|敏感词|关键[词字]")
+_PATTERN: Final = re.compile(r'^\*\w|\w\*$|\.[*+]|\\[bdsw]|\s(#|//)\s|":')
+_SURE_LIST_CELLS: Final = 5
+"""A line with so many cells is a list, also among lines that have one entry each."""
+_LONG_PHRASE_WORDS: Final = 8
+
+
+class _Line(NamedTuple):
+    number: int
+    action: int
+    text: str
+    cells: list[str]
+
+
+def entries_in(text: str, warn: Warn) -> Iterator[Entry]:
+    """Yield the entries of a list, and call `warn` for each doubt."""
+    text = text.replace("\ufeff", "")
+    for line, word in _in_json(text) or _in_lines(list(_lines_of(text)), warn):
+        if not word.isalnum():
+            place = f"line {line.number} has {word[:30]!r}"
+            if all(one == STOP or category(one)[0] in "PZM" for one in spelled(word)):
+                warn(f"{place}, which is left out: it has no letter, digit or symbol")
+                continue
+            if _PATTERN.search(word) and line.text != f'"{word}"':
+                warn(f"{place}, which is no pattern here: a text must have these very signs")
+            elif len(word.split()) >= _LONG_PHRASE_WORDS and word == line.text:
+                warn(f"{place}, which counts as one phrase: put it in quotes, or split the line")
+        yield Entry(line.action, word)
+
+
+def _in_json(text: str) -> list[tuple[_Line, str]]:
+    """Return the strings of a JSON array, or of the arrays in an object."""
+    value = None
+    with suppress(ValueError, RecursionError):
+        value = json.loads(text)
+    arrays = value.values() if isinstance(value, dict) else [value]
+    words = [one for array in arrays if isinstance(array, list) for one in array]
+    found, offset, number = [], 0, 1
+    strings = re.finditer(r'"(?:[^"\\]|\\.)*"', text)
+    for word in (one for one in words if isinstance(one, str) and one.strip()):
+        start = next((one.start() for one in strings if json.loads(one[0]) == word), offset)
+        number, offset = number + text.count("\n", offset, start), start
+        found.append((_Line(number, REFUSE, "", []), word.strip()))
+    return found
+
+
+def _lines_of(text: str) -> Iterator[_Line]:
+    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+        if line.isalnum():
+            yield _Line(number, REFUSE, line, [line])
+        elif not line.startswith("#"):
+            prefix, colon, rest = line.partition(":")
+            action = _PREFIXES.get(prefix.lower(), REFUSE) if colon else REFUSE
+            if body := (line if action == REFUSE else rest).strip().rstrip(_SEPARATORS + " "):
+                yield _Line(number, action, body, _cells_of(body))
+
+
+def _cells_of(text: str) -> list[str]:
+    separators = len(_SEPARATOR.findall(_THOUSANDS.sub("", text)))
+    cell = _CELL if separators and separators >= text.count("|") else _CELL_BETWEEN_BARS
+    # The space keeps an empty first cell apart from the second.
+    cells = [one.strip() for one in cell.findall(" " + text)]
+    return [
+        one[1:-1].replace('""', '"').strip() if _QUOTED.fullmatch(one) else one for one in cells
+    ]
+
+
+def _in_lines(lines: list[_Line], warn: Warn) -> Iterator[tuple[_Line, str]]:
+    rows = [one for one in lines if len(one.cells) > 1 and one.action == REFUSE]
+    is_separated = 2 * len(rows) > sum(one.action == REFUSE for one in lines)
+    column = _column_of(rows) if is_separated else None
+    if column is not None:
+        warn(
+            f"line {rows[0].number} begins a table, of which only column {column + 1} is read; "
+            "if that is wrong, put each word on its own line"
+        )
+    elif is_separated and len(rows) > 1 and all(len(one.cells) < _SURE_LIST_CELLS for one in rows):
+        warn(f"line {rows[0].number} may begin a table, but no column is left out")
+    for line in lines:
+        words = list(filter(None, line.cells))
+        if len(line.cells) == 1:
+            yield from ((line, word) for word in words)
+            continue
+        if column is not None and line.action == REFUSE:
+            is_header = line is rows[0] and any(map(_HEADER.fullmatch, line.cells))
+            words = [] if is_header else list(filter(None, line.cells[column : column + 1]))
+        elif not _is_list(line, words, is_separated):
+            words = [line.text]
+            warn(
+                f"line {line.number} has {line.text[:30]!r}, which counts as one phrase: "
+                "put it in quotes, or split the line"
+            )
+        elif len(rows) == 1 and len(words) == 2:
+            warn(f"line {line.number} counts as two words: put it in quotes if it is one phrase")
+        for word in words:
+            yield line, word
+
+
+def _is_list(line: _Line, words: list[str], is_separated: bool) -> bool:
+    """Return False for a phrase with a comma, whose parts may be ordinary words."""
+    if len(words) >= _SURE_LIST_CELLS or _QUOTED.match(line.text):
+        return True
+    has_phrases = 2 * sum(" " in one for one in words) >= len(words)
+    return is_separated and line.action != ALLOW and not has_phrases
+
+
+def _column_of(rows: list[_Line]) -> int | None:
+    """Return the column with the words if the rows are a table. A table has a header, or a column
+    of numbers or of repeated values."""
+    if len(rows) == 1:
+        return None
+    for column, cell in enumerate(rows[0].cells):
+        if _HEADER.fullmatch(cell) and all(len(one.cells) <= len(rows[0].cells) for one in rows):
+            return column
+    width, count = Counter(len(one.cells) for one in rows).most_common(1)[0]
+    if 2 * count <= len(rows):
+        return None
+    has_words = [
+        2 * len({one for one in cells if not _NUMBER.fullmatch(one)}) > count
+        for cells in zip(*(one.cells for one in rows if len(one.cells) == width), strict=True)
+    ]
+    return has_words.index(True) if any(has_words) and not all(has_words) else None
