@@ -34,6 +34,7 @@ MEASURED = (
     "tests/unit/http_api/conversations/test_leftovers.py",
     "tests/unit/http_api/conversations/test_parking.py",
     "tests/unit/http_api/conversations/test_sync_costs.py",
+    "tests/unit/http_api/files/test_export.py",
     "tests/unit/http_api/groups/",
     "tests/unit/http_api/me/test_devices.py",
     "tests/unit/http_api/me/test_me_blocks.py",

@@ -1,19 +1,30 @@
-"""Writes a zip file piece by piece, so that no export lies whole in memory or on a disk."""
+"""Writes a zip file piece by piece, so that no export lies whole in memory or on a disk.
+
+Java's `ZipInputStream` reads an entry of unknown size only if it is deflated, and if its sizes take
+64 bits exactly when they need them. `ZipFile` decides that before it knows the size. So it writes
+only the headers and the table of contents here.
+"""
 
 from __future__ import annotations
 
 import asyncio
 import io
 import re
+import struct
 import time
+import zlib
 from collections.abc import AsyncIterator, Sequence
 from typing import Any, Final
-from zipfile import ZIP_DEFLATED, ZIP_STORED, ZipFile, ZipInfo
+from zipfile import ZIP_DEFLATED, ZipFile, ZipInfo
 
 import msgspec
 
 _UNSAFE: Final = re.compile(r'[\x00-\x1f\x7f\\/:*?"<>|]')
 _NAME_BYTES: Final = 200
+_SIZES_FOLLOW: Final = 0x08
+_SIZES_MARK: Final = b"PK\x07\x08"
+_SILENT_SECONDS: Final = 5
+"""A list without a new item gets a space after this time, so that no proxy ends the download."""
 
 
 class _Output(io.RawIOBase):
@@ -21,14 +32,47 @@ class _Output(io.RawIOBase):
 
     def __init__(self) -> None:
         self._pieces: list[bytes] = []
+        self._size = 0
 
     def write(self, data: Any) -> int:
         self._pieces.append(bytes(data))
+        self._size += len(data)
         return len(data)
+
+    def tell(self) -> int:
+        return self._size
 
     def take(self) -> bytes:
         pieces, self._pieces = self._pieces, []
         return b"".join(pieces)
+
+
+class _Entry:
+    """Writes one file: its header, its deflated bytes, and then its sizes."""
+
+    def __init__(self, output: _Output, path: str, level: int = zlib.Z_DEFAULT_COMPRESSION) -> None:
+        self._output = output
+        self._deflater = zlib.compressobj(level, wbits=-zlib.MAX_WBITS)
+        info = self._info = ZipInfo(path, max(time.gmtime()[:6], ZipInfo().date_time))
+        info.compress_type, info.flag_bits = ZIP_DEFLATED, _SIZES_FOLLOW
+        info.header_offset, info.CRC = output.tell(), 0
+        info.external_attr = 0o600 << 16
+        output.write(info.FileHeader(zip64=False))
+
+    def write(self, data: bytes) -> None:
+        info, deflater = self._info, self._deflater
+        info.CRC = zlib.crc32(data, info.CRC)
+        info.file_size += len(data)
+        info.compress_size += self._output.write(deflater.compress(data))
+        info.compress_size += self._output.write(deflater.flush(zlib.Z_SYNC_FLUSH))
+
+    def finish(self) -> ZipInfo:
+        info = self._info
+        info.compress_size += self._output.write(self._deflater.flush())
+        sizes = info.compress_size, info.file_size
+        layout = "<4sLQQ" if max(sizes) >> 32 else "<4sLLL"
+        self._output.write(struct.pack(layout, _SIZES_MARK, info.CRC, *sizes))
+        return info
 
 
 class Archive:
@@ -36,32 +80,37 @@ class Archive:
 
     def __init__(self) -> None:
         self._output = _Output()
-        self._zip = ZipFile(self._output, "w")
+        self._contents: list[ZipInfo] = []
 
     def add_object(self, path: str, value: object) -> bytes:
         """Add a small JSON file."""
-        text = msgspec.json.format(msgspec.json.encode(value), indent=2)
-        self._zip.writestr(_entry(path, ZIP_DEFLATED), text + b"\n")
+        entry = _Entry(self._output, path)
+        entry.write(msgspec.json.format(msgspec.json.encode(value), indent=2) + b"\n")
+        self._contents.append(entry.finish())
         return self._output.take()
 
     def add_list(self, path: str, pages: AsyncIterator[Sequence[object]]) -> AsyncIterator[bytes]:
         """Add a JSON file with one array of the items of all pages."""
-        return self._add(_entry(path, ZIP_DEFLATED), _array_of(pages))
+        return self._add(path, zlib.Z_DEFAULT_COMPRESSION, _array_of(pages))
 
     def add_file(self, path: str, chunks: AsyncIterator[bytes]) -> AsyncIterator[bytes]:
         """Add a file without compression, because most uploads are compressed already."""
-        return self._add(_entry(path, ZIP_STORED), chunks)
+        return self._add(path, zlib.Z_NO_COMPRESSION, chunks)
 
     def finish(self) -> bytes:
         """Add the table of contents. Without it, no program takes the zip file for whole."""
-        self._zip.close()
+        with ZipFile(self._output, "w") as table:
+            table.filelist += self._contents
         return self._output.take()
 
-    async def _add(self, entry: ZipInfo, chunks: AsyncIterator[bytes]) -> AsyncIterator[bytes]:
-        with self._zip.open(entry, "w", force_zip64=True) as file:
-            async for chunk in chunks:
-                await asyncio.to_thread(file.write, chunk)
-                yield self._output.take()
+    async def _add(
+        self, path: str, level: int, chunks: AsyncIterator[bytes]
+    ) -> AsyncIterator[bytes]:
+        entry = _Entry(self._output, path, level)
+        async for chunk in chunks:
+            await asyncio.to_thread(entry.write, chunk)
+            yield self._output.take()
+        self._contents.append(entry.finish())
 
 
 def safe_name(name: str) -> str:
@@ -70,18 +119,15 @@ def safe_name(name: str) -> str:
     return ending.decode(errors="ignore").strip(". ") or "file"
 
 
-def _entry(path: str, compression: int) -> ZipInfo:
-    entry = ZipInfo(path, max(time.gmtime()[:6], ZipInfo().date_time))
-    entry.compress_type = compression
-    return entry
-
-
 async def _array_of(pages: AsyncIterator[Sequence[object]]) -> AsyncIterator[bytes]:
     """Yield a line for each item. Indentation would blow up a deeply nested payload."""
-    separator = b"\n"
+    separator, spaced_at = b"\n", time.monotonic()
     yield b"["
     async for items in pages:
         if items:
             yield separator + b",\n".join(map(msgspec.json.encode, items))
             separator = b",\n"
+        elif time.monotonic() - spaced_at >= _SILENT_SECONDS:
+            yield b" "
+            spaced_at = time.monotonic()
     yield b"\n]\n"

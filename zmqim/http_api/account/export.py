@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import AsyncGenerator, AsyncIterator
-from contextlib import suppress
+from contextlib import AsyncExitStack
 from typing import Final, cast
 
 from zmqim.chat.features.files.model import FileRow
@@ -50,7 +50,10 @@ class Export:
                 add("groups.json", data.groups()),
                 add("join_requests.json", data.join_requests()),
                 add("messages.json", data.messages()),
+                add("commands.json", data.messages(commands=True)),
+                add("reactions.json", data.reactions()),
                 add("reports.json", data.reports()),
+                add("resolved_reports.json", data.resolved_reports()),
                 self._files(),
                 add("files.json", self._file_list()),
             ):
@@ -67,11 +70,16 @@ class Export:
         async for rows in self._data.uploads():
             for row in rows[: EXPORTED_FILES_MAX - len(self._exported)]:
                 await self._data.check_login()
-                with suppress(ObjectMissing):  # A recall has removed the file meanwhile.
-                    async with self._port.files.open(row.file_id) as reading:
-                        async for piece in self._archive.add_file(_path_of(row), reading.chunks):
-                            yield piece
-                    self._exported.add(row.file_id)
+                async with AsyncExitStack() as stack:
+                    try:
+                        reading = await stack.enter_async_context(
+                            self._port.files.open(row.file_id)
+                        )
+                    except ObjectMissing:  # A recall has removed the file meanwhile.
+                        continue
+                    async for piece in self._archive.add_file(_path_of(row), reading.chunks):
+                        yield piece
+                self._exported.add(row.file_id)
 
     async def _file_list(self) -> AsyncIterator[list[Json]]:
         async for rows in self._data.uploads():

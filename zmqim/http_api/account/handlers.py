@@ -32,12 +32,12 @@ async def export_user(
     port: GivenPort,
     account_rates: Annotated[AccountRates, Given],
 ) -> ZipDownload:
-    """Return a zip file with a user's profile, settings, conversations, groups, own messages and
-    uploaded files. If the download breaks off, repeat the call."""
+    """Return a zip file with a user's profile, settings, conversations, groups, own messages,
+    commands, reactions, reports and uploaded files. If the download breaks off, repeat the call."""
     check_uid(data.uid)
     export = Export(caller, port, data.uid)
     first = await export.begin()
     if caller.user is None:
         return ZipDownload(first, export.rest())
     account_rates.admit_export(data.uid)
-    return ZipDownload(first, account_rates.held_by(export.rest()))
+    return ZipDownload(first, account_rates.places.held_by(data.uid, export.rest()))

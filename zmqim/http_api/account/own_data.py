@@ -4,13 +4,14 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
+from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Any, Final, TypeVar
 
 import msgspec
 
 from zmqim.backoff import growing_pause
-from zmqim.chat.channels import SYSTEM_UIDS
+from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.encoding import Result
 from zmqim.chat.features.controls.model import ControlsQuery
@@ -22,6 +23,14 @@ from zmqim.chat.features.conversations.model import (
     HeadWanted,
 )
 from zmqim.chat.features.devices.model import DevicesQuery
+from zmqim.chat.features.exports.model import (
+    NextSentQuery,
+    OwnOutcomesQuery,
+    OwnReaction,
+    OwnReactionsQuery,
+    SentRange,
+    SentRangesQuery,
+)
 from zmqim.chat.features.files.model import FileRow, UploadsQuery
 from zmqim.chat.features.joining.model import LinksQuery, OwnRequestsQuery
 from zmqim.chat.features.last_seen.model import LastSeenQuery
@@ -37,7 +46,9 @@ from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_me
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.profile_fields import extra_of
+from zmqim.ids import seconds_of
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+from zmqim.ring.partitions import partition_of
 
 ResultT = TypeVar("ResultT", bound=Result)
 Json = dict[str, Any]
@@ -48,6 +59,7 @@ READ_RETRIES_MAX: Final = 4
 _WITH_SNAPSHOTS: Final = 2
 _UPWARDS: Final = 1
 _OF_REPORT: Final = ("kind", "reason", "comment", "target_uid", "outcome", "note")
+_OF_OUTCOME: Final = ("channel_id", "channel_type", "outcome", "note")
 
 
 class OwnData:
@@ -117,12 +129,44 @@ class OwnData:
                 if not (after := page.next_after):
                     break
 
-    async def messages(self) -> AsyncIterator[list[Json]]:
-        """Yield the messages that the user has sent, in their present version."""
-        async for rows in self._conversation_rows():
-            for row in rows:
-                async for page in self._messages_in(row):
-                    yield page
+    async def messages(self, commands: bool = False) -> AsyncIterator[list[Json]]:
+        """Yield the messages or the commands that the user has sent, in their present version."""
+        async for ranges in self._sent_ranges():
+            yield []  # The archive keeps the connection alive during a long search.
+            for one in ranges:
+                if one.command == commands:
+                    async for page in self._messages_in(one):
+                        yield page
+
+    async def reactions(self) -> AsyncIterator[list[Json]]:
+        for partition in self._caller.partitions:
+            after = b""
+            with suppress(StorageTooOld):  # Fallback for 0.5: its exports have no reactions.
+                while True:
+                    page = await self._read(OwnReactionsQuery(self._uid, after).at(partition))
+                    yield [
+                        self._channel(one)
+                        | {"message_id": str(one.message_id), "message_seq": one.sequence}
+                        | {"emojis": one.emojis}
+                        for one in page.rows
+                    ]
+                    if not (after := page.next_after):
+                        break
+
+    async def resolved_reports(self) -> AsyncIterator[list[Json]]:
+        """Yield the outcomes and notes that the user has given as an admin. The rest of a report
+        belongs to other people."""
+        after = b""
+        with suppress(StorageTooOld):  # Fallback for 0.5: its exports have no notes.
+            while True:
+                page = await self._read(OwnOutcomesQuery(self._uid, after))
+                yield [
+                    {"report_id": str(number), "time": time_of(seconds_of(report.resolved))}
+                    | {name: getattr(report, name) for name in _OF_OUTCOME}
+                    for number, report in page.rows
+                ]
+                if not (after := page.next_after):
+                    break
 
     async def reports(self) -> AsyncIterator[list[Json]]:
         """Yield the reports that the user has made, without the content of other people."""
@@ -196,12 +240,48 @@ class OwnData:
         query = HeadsQuery(self._uid, [wanted], with_cards=True)
         return (await self._read(query)).heads[0]
 
-    async def _messages_in(self, row: ConversationRow) -> AsyncIterator[list[Json]]:
-        kind, name = row.channel_type, row.channel_id
-        start, last = 1, (await self._head(row)).sent
-        while start <= last:
+    async def _sent_ranges(self) -> AsyncIterator[list[SentRange]]:
+        too_old = set()
+        for partition in self._caller.partitions:
+            after = b""
+            try:
+                while True:
+                    page = await self._read(SentRangesQuery(self._uid, after).at(partition))
+                    yield page.rows
+                    if not (after := page.next_after):
+                        break
+            except StorageTooOld:
+                if after:
+                    raise
+                too_old.add(partition)
+        if too_old:  # Fallback for 0.5: only conversations lead to the messages in its storages.
+            count = len(self._caller.partitions)
+            async for rows in self._conversation_rows():
+                for row in rows:
+                    channel = row.channel_type, row.channel_id
+                    if partition_of(route_key_of_channel(*channel), count) in too_old:
+                        yield [SentRange(*channel, False, (await self._head(row)).sent)]
+
+    async def _messages_in(self, row: SentRange) -> AsyncIterator[list[Json]]:
+        kind, name, start = row.channel_type, row.channel_id, 1
+        while start <= row.last:
+            with suppress(StorageTooOld):  # Fallback for 0.5: the gateway reads all messages.
+                found = await self._read(NextSentQuery(kind, name, self._uid, row.command, start))
+                if not found.is_found:
+                    start = max(found.sequence, start + 1)
+                    yield []
+                    continue
+                start = found.sequence
             query = MessagesQuery(
-                kind, name, "", start, last + 1, PAGE_ROWS, _UPWARDS, streams=_WITH_SNAPSHOTS
+                kind,
+                name,
+                "",
+                start,
+                row.last + 1,
+                PAGE_ROWS,
+                _UPWARDS,
+                row.command,
+                _WITH_SNAPSHOTS,
             )
             page = await self._read(query)
             own = [one for one in page.messages if decode_send(one.operation).from_uid == self._uid]
@@ -217,7 +297,9 @@ class OwnData:
                 return
             start = page.messages[-1].sequence + 1
 
-    def _channel(self, row: ConversationRow) -> Json:
+    def _channel(self, row: ConversationRow | SentRange | OwnReaction) -> Json:
+        if row.channel_type == ChannelType.TEMPORARY:  # A user must not learn a backend's lists.
+            return {"channel_id": "", "channel_type": row.channel_type}
         shown = channel_shown(row.channel_type, row.channel_id, self._uid)
         return {"channel_id": shown, "channel_type": row.channel_type}
 

@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import AsyncGenerator
-from contextlib import aclosing
 from time import monotonic
 from typing import Final
 
-from zmqim.http_api.admission.rates import RateLimit, TooManyRequests
+from zmqim.http_api.account.places import ExportPlaces
+from zmqim.http_api.admission.rates import RateLimit
 from zmqim.http_api.workers.siblings import Siblings
 
-OPEN_EXPORTS_MAX: Final = 16
-"""Maximum number of exports that users download at once, per listener. When reached: status 429."""
 EXPORTS_PER_DAY_MAX: Final = 3
 """Maximum number of exports that a user begins in a day, per listener. When reached: status 429."""
 ERASURES_PER_DAY_MAX: Final = 3
@@ -26,7 +23,7 @@ class AccountRates:
     def __init__(self, siblings: Siblings) -> None:
         self._exports = _daily("exports of this user", EXPORTS_PER_DAY_MAX, siblings)
         self._erasures = _daily("erasures of this user", ERASURES_PER_DAY_MAX, siblings)
-        self._open = 0
+        self.places = ExportPlaces()
 
     def admit_erasure(self, uid: str) -> None:
         """Count an erasure, which reads in all partitions. Raise `TooManyRequests` above the
@@ -35,19 +32,8 @@ class AccountRates:
 
     def admit_export(self, uid: str) -> None:
         """Count a new export. Raise `TooManyRequests` if the user must wait."""
-        if self._open >= OPEN_EXPORTS_MAX:
-            raise TooManyRequests("exports at once", 60)
+        self.places.check(uid)
         self._exports.take(monotonic(), uid)
-
-    async def held_by(self, pieces: AsyncGenerator[bytes]) -> AsyncGenerator[bytes]:
-        """Yield the pieces of an export, and hold a place meanwhile."""
-        self._open += 1
-        try:
-            async with aclosing(pieces):
-                async for piece in pieces:
-                    yield piece
-        finally:
-            self._open -= 1
 
 
 def _daily(what: str, count: int, siblings: Siblings) -> RateLimit:

@@ -3,22 +3,29 @@
 import asyncio
 import io
 import json
+import struct
+import zlib
 from base64 import b64encode
 from dataclasses import replace
-from zipfile import BadZipFile, ZipFile
+from zipfile import ZIP_DEFLATED, BadZipFile, ZipFile
 
 import httpx
 import pytest
 from helpers.clients.file_rig import BACKEND, TEAM, FileRig
 from helpers.clients.me_rig import MeRig, outcome
 
+from zmqim.chat import queries
+from zmqim.chat.encoding import decoder_for
+from zmqim.chat.features.exports.model import FEATURE, FOUND_ROWS_MAX, SEARCHED_ROWS_MAX
 from zmqim.chat.features.files.model import FILES_PAGE_MAX
 from zmqim.client import Me
+from zmqim.http_api.account import archive, places
 from zmqim.http_api.account.archive import safe_name
 from zmqim.http_api.account.own_data import PAGE_ROWS, OwnData
 from zmqim.http_api.account.rates import EXPORTS_PER_DAY_MAX
 
 FEATURES = 'me.features = ["account"]\n'
+WITHOUT_FILES = pytest.mark.parametrize("file_place", ["folder"], indirect=True)
 
 
 @pytest.fixture
@@ -35,9 +42,23 @@ def ask(rig, by="ann", headers=(), **body):
     return rig.client.post(path, json=body, headers={**rig.login_of(by), **dict(headers)})
 
 
+def streamed(content):
+    """Read the entries from the front, by the rules of Java's ZipInputStream."""
+    while content.startswith(b"PK\3\4"):
+        method, name_size, extra_size = struct.unpack_from("<8xH16xHH", content)
+        assert method == ZIP_DEFLATED
+        inflater, rest = zlib.decompressobj(-zlib.MAX_WBITS), content[30 + name_size + extra_size :]
+        data = inflater.decompress(rest)
+        sizes = len(rest) - len(inflater.unused_data), len(data)
+        assert struct.unpack_from("<4xLLL", inflater.unused_data) == (zlib.crc32(data), *sizes)
+        yield content[30 : 30 + name_size].decode(), data
+        content = inflater.unused_data[16:]
+
+
 def unpacked(content):
-    with ZipFile(io.BytesIO(content)) as archive:
-        files = {name: archive.read(name) for name in archive.namelist()}
+    with ZipFile(io.BytesIO(content)) as opened:
+        files = {name: opened.read(name) for name in opened.namelist()}
+    assert dict(streamed(content)) == files
     return {name: one if "/" in name else json.loads(one) for name, one in files.items()}
 
 
@@ -87,6 +108,8 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
         ("team", "payload_base64", "/wA="),
     ]
     assert [one["path"] for one in found.pop("files.json")] == [f"files/{kept}/猫.txt"]
+    for name in ("commands", "reactions", "resolved_reports"):
+        assert found.pop(f"{name}.json") == []
     assert found == {f"files/{kept}/猫.txt": b"kept"}
 
 
@@ -101,6 +124,90 @@ def test_an_export_has_all_pages_also_of_a_group_that_the_user_has_left(rig):
     assert [one["payload"] for one in found["messages.json"]] == list(range(PAGE_ROWS + 1))
     assert len({found[one["path"]] for one in found["files.json"]}) == FILES_PAGE_MAX + 1
     assert found["groups.json"] == []
+
+
+def places_in(items):
+    return sorted((one["payload"], one["channel_id"]) for one in items)
+
+
+@WITHOUT_FILES
+def test_an_export_has_commands_and_the_messages_without_a_conversation(rig, monkeypatch):
+    monkeypatch.setattr(archive, "_SILENT_SECONDS", 0)
+    live, command = {"channel_id": "show", "channel_type": 9}, {"header": {"sync_once": 1}}
+    rig.done("/channel", **live)
+    send(rig, "ann", b"1", **live)
+    send(rig, "ann", b"2", **TEAM, **command)
+    send(rig, "ann", b"3", channel_id="eve", channel_type=1, **command)
+    send(rig, "ann", b"4", subscribers=["ann", "bob"], **command)
+    send(rig, "ann", b"5", subscribers=["bob"], **command)
+    send(rig, "bob", b"6", **TEAM, **command)
+    send(rig, "bob", b"7", channel_id="eve", channel_type=1, **command)
+    found = unpacked(ask(rig).content)
+    assert places_in(found["messages.json"]) == [(1, "show")]
+    assert places_in(found["commands.json"]) == [(2, "team"), (3, "eve"), (4, "")]
+
+
+@WITHOUT_FILES
+def test_an_export_has_all_reactions_and_the_notes_of_an_admin(rig):
+    rig.done("/group/update", **TEAM, name="The team")
+    ids = [send(rig, "bob", b"rude")["data"]["message_id"] for _ in range(FOUND_ROWS_MAX + 2)]
+    for number, one in enumerate(ids):
+        rig.done("/message/react", **TEAM, login_uid="ann", message_id=one, emoji="👎")
+        uid = f"reporter-{number % 3}"
+        if number < 3:
+            rig.done("/channel/subscriber_add", **TEAM, subscribers=[uid])
+        made = rig.done("/report/create", **TEAM, login_uid=uid, message_id=one, reason="spam")
+        outcome = {"report_id": made["report_id"], "outcome": "dismissed", "note": str(number)}
+        rig.done("/report/resolve", **TEAM, **outcome, login_uid="ann")
+    rig.done("/message/react", **TEAM, login_uid="bob", message_id=ids[0], emoji="👍")
+    rig.done("/message/recall", **TEAM, login_uid="bob", message_id=ids[-1])
+    found = unpacked(ask(rig).content)
+    assert found["reactions.json"] == [
+        {**TEAM, "message_id": str(one), "message_seq": sequence, "emojis": ["👎"]}
+        for sequence, one in enumerate(ids[:-1], 1)
+    ]
+    notes = found["resolved_reports.json"]
+    assert [int(one["note"]) for one in notes] == list(range(len(ids)))
+    assert set(notes[0]) == {*TEAM, "report_id", "time", "outcome", "note"}
+
+
+@WITHOUT_FILES
+def test_an_export_searches_past_many_channels_and_the_messages_of_others(rig):
+    count = SEARCHED_ROWS_MAX + 1
+    for number in range(count):
+        send(rig, "bob", b"0")
+        send(rig, "ann", b"%d" % number, channel_id=f"user-{number}", channel_type=1)
+    rig.port.partition.turn()
+    send(rig, "ann", b"%d" % count)
+    found = unpacked(ask(rig, BACKEND, uid="ann").content)["messages.json"]
+    assert sorted(one["payload"] for one in found) == list(range(count + 1))
+
+
+@WITHOUT_FILES
+def test_a_storage_of_the_previous_release_gives_the_messages_of_conversations(rig, monkeypatch):
+    new = {one.struct for one in FEATURE.queries}
+    known = [one for one in queries.QUERIES if one not in new]
+    monkeypatch.setattr(queries, "QUERIES", known)
+    monkeypatch.setattr(queries, "_query", decoder_for(known))
+    send(rig, "ann", b"1")
+    send(rig, "ann", b"2", **TEAM, header={"sync_once": 1})
+    found = unpacked(ask(rig).content)
+    assert (places_in(found["messages.json"]), found["commands.json"]) == ([(1, "team")], [])
+
+
+@WITHOUT_FILES
+def test_a_user_gets_the_place_of_another_users_second_download(rig, monkeypatch):
+    async def endless(self):
+        yield []
+        if self._uid == "ann":
+            await asyncio.Event().wait()
+
+    monkeypatch.setattr(OwnData, "groups", endless)
+    monkeypatch.setattr(places, "OPEN_EXPORTS_MAX", 2)
+    request = {"method": "POST", "url": "/me/user/export", "headers": rig.login_of("ann")}
+    with rig.client.stream(**request, json={}), rig.client.stream(**request, json={}):
+        assert outcome(ask(rig)) == (429, "too_many_requests")
+        assert unpacked(ask(rig, "bob").content)["profile.json"]["uid"] == "bob"
 
 
 def test_an_export_has_a_mute_also_beside_a_closed_group(rig):

@@ -1,0 +1,1 @@
+"""Finds the data of a user that no conversation of the user leads to."""
