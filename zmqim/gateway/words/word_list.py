@@ -5,7 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterable, Iterator
-from itertools import accumulate
+from itertools import accumulate, islice
 from typing import Final, NamedTuple
 
 import ahocorasick
@@ -23,6 +23,9 @@ FORBIDDEN_WORD: Final = Refusal(
 )
 REPORTED_WORDS_MAX: Final = 10
 """Maximum number of words that a report names. When reached: it leaves out the others."""
+CANDIDATES_MAX: Final = 1_000
+"""Maximum number of places per text whose spelling is compared. When reached: each further place
+counts as its listed word, also inside an allowed phrase."""
 
 ALLOW, REPORT, REFUSE = range(3)
 _NO_SIGN: Final = " "
@@ -64,7 +67,7 @@ class WordList:
     def __init__(self, entries: Iterable[Entry]) -> None:
         self._automaton = ahocorasick.Automaton()
         self._sketches = ahocorasick.Automaton()
-        self._has_signs = False
+        self._signs: set[str] = set()
         self._lone_signs: set[str] = set()
         """A sign of each entry without letters, of which folding leaves nothing."""
         distinct = {(one.action, one.word.lower()): one for one in entries}
@@ -104,7 +107,7 @@ class WordList:
         if not _SIMPLE.fullmatch(entry.word):
             spelling = Spelling(entry.word)
             key, sign = spelling.key, spelling.sign or _NO_SIGN
-            self._has_signs |= sign != _NO_SIGN
+            self._signs.update(spelling.sign)
         _extend(self._automaton, key, "", entry)
         if quick_key.strip(" ."):
             _extend(self._automaton, quick_key, sign)
@@ -131,7 +134,7 @@ class WordList:
     def _entries_in(self, text: str) -> list[Entry]:
         tokens = Tokens(text)
         spans = list(self._spans(tokens, with_signs=False))
-        if self._has_signs:
+        if not self._signs.isdisjoint(tokens.all):
             spans += self._spans(tokens, with_signs=True)
         found, allowed_until = [], -1
         # In the order of their starts, an allowed phrase comes before the words that it covers.
@@ -148,7 +151,8 @@ class WordList:
         ends = accumulate([len(tokens.keys[at]) + 1 for at in places])
         counts = {end: count for count, end in enumerate(ends, 1)}
         spellings: dict[Entry, Spelling] = {}
-        for end, (_, entries) in self._automaton.iter(tokens.key(places)):
+        hits = (one for one in self._automaton.iter(tokens.key(places)) if one[1][1])
+        for end, (_, entries) in islice(hits, CANDIDATES_MAX):
             for entry in entries:
                 one = spellings.get(entry) or spellings.setdefault(entry, Spelling(entry.word))
                 if bool(one.sign) == with_signs:
@@ -156,6 +160,9 @@ class WordList:
                     if one.is_at(tokens, own):
                         yield own[0], entry, own[-1]
                         break
+        for entry in {entries[0] for _, (_, entries) in hits}:
+            if entry.action != ALLOW:
+                yield len(tokens.all), entry, len(tokens.all)
 
 
 def _extend(automaton: ahocorasick.Automaton, key: str, sign: str, *added: Entry) -> None:

@@ -18,7 +18,7 @@ from zmqim.gateway.words.folding import folded
 from zmqim.gateway.words.layouts import entries_in
 from zmqim.gateway.words.spelling import Spelling, Tokens
 from zmqim.gateway.words.word_file import WordWatch, read_words
-from zmqim.gateway.words.word_list import REFUSE, Entry, WordList
+from zmqim.gateway.words.word_list import CANDIDATES_MAX, REFUSE, Entry, WordList
 
 LINES = """
 # type
@@ -148,6 +148,13 @@ def test_an_entry_does_not_become_another_word(entry, refused, passed):
     words = WordList(entries_in(entry, pytest.fail))
     assert [words.in_payload(one).words for one in payloads(refused)] == [[entry]] * 3
     assert [words.in_payload(one) for one in payloads(passed)] == [None] * 3
+
+
+def test_no_number_of_harmless_candidates_hides_a_word():
+    harmless = "aß " * CANDIDATES_MAX
+    assert WORDS.in_texts([harmless]) is None
+    assert WORDS.in_texts([harmless + "ass kicking ass"]).words == ["ass"]
+    assert refusing("a$$").in_texts(["a $ " * 2 * CANDIDATES_MAX]) is None
 
 
 def test_prefixes_hold_for_entries_with_signs_and_the_mildest_wins():
