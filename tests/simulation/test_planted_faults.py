@@ -14,7 +14,7 @@ from typing import Any
 
 import msgspec
 import pytest
-from helpers.cores.seeds import seeds
+from helpers.cores.seeds import SMALL_PLAN, seeds
 from helpers.mutants import reading_mutants, storage_mutants
 from helpers.mutants.reading_mutants import READING_MUTANTS
 from helpers.mutants.storage_mutants import MUTANTS, Directed, Mutant, Seeds, with_faults
@@ -41,7 +41,8 @@ from zmqim.router.proposals import Proposals
 from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.plan import Plan, draw
-from zmqim.sim.run import run
+from zmqim.sim.run import Simulation, run
+from zmqim.sim.world import MS, SECOND
 from zmqim.storage.core import StorageCore
 
 
@@ -126,13 +127,6 @@ def _removing(plan: Plan) -> Plan:
     return dataclasses.replace(with_faults(plan), fickle=True)
 
 
-def _restarting_routers(plan: Plan) -> Plan:
-    """Return a plan in which routers restart while writes wait for a paused follower."""
-    manners = dataclasses.replace(plan.manners, think_ms=(20, 150))
-    busy = dataclasses.replace(plan, routers=1, storages=2, replicas=2, manners=manners)
-    return with_faults(busy, "kill_router", "pause")
-
-
 ALL_MUTANTS = (
     *MUTANTS,
     *READING_MUTANTS,
@@ -142,11 +136,6 @@ ALL_MUTANTS = (
         Seeds(Cores(gateway=TellsNoDigests), _losing_frames),
     ),
     Mutant("removals not heard", "I-11 ", Seeds(Cores(router=NeverHearsOfRemovals), _removing)),
-    Mutant(
-        "origins of an earlier life",
-        "AssertionError: stray answers",
-        Seeds(Cores(router=CountsOriginsFromZero), _restarting_routers),
-    ),
     Mutant("gathered in disorder", "I-8 ", Seeds(Cores(router=GathersNewestFirst), _losing_frames)),
     Mutant("absence not skipped", "I-11 ", Seeds(Cores(gateway=FillsEveryHole), _removing)),
 )
@@ -160,6 +149,30 @@ def test_a_mutant_is_found_by_its_rule(mutant: Mutant) -> None:
         assert caught is None, caught
     else:
         assert caught is not None, f"nothing that begins with {mutant.rule!r} was found"
+
+
+def _restart_during_a_write(router: type[RouterCore]) -> None:
+    """Restart the router and the gateway while writes wait for a paused follower."""
+    plan = dataclasses.replace(SMALL_PLAN, gateways=1, routers=1, storages=2, replicas=2)
+    simulation = Simulation(0, Cores(router=router), plan)
+    simulation._set_up()
+    world = simulation.world
+    for storage in simulation.storages:
+        storage.pause(400 * MS)
+        for post in simulation.backend.posts * 20:
+            simulation.backend.post(*post, "waits")
+        world.run_until(world.now + 50 * MS)
+        for node in (*simulation.routers, *simulation.gateways):
+            node.kill()
+            node.start()
+        world.run_until(world.now + 2 * SECOND)
+
+
+@pytest.mark.slow
+def test_a_router_with_the_origins_of_its_earlier_life_is_found() -> None:
+    _restart_during_a_write(RouterCore)
+    with pytest.raises(AssertionError, match="stray answers"):
+        _restart_during_a_write(CountsOriginsFromZero)
 
 
 @pytest.mark.parametrize("module", [storage_mutants, reading_mutants])

@@ -139,7 +139,7 @@ def _busy(plan: Plan, random: Random) -> Plan:
 def _few_heartbeats(plan: Plan, _: Random) -> Plan:
     """Make the cluster large enough to skip heartbeats, and let the faults meet calm processes."""
     pause_ms = (2 * CALM_AFTER_MS, 3 * CALM_AFTER_MS)
-    idle = SMALL_PROCESSES + 1 - plan.processes
+    idle = plan.idle_gateways + max(0, SMALL_PROCESSES + 1 - plan.processes)
     return replace(plan, idle_gateways=idle, fault_pause_ms=pause_ms, safety_us=20 * SECOND)
 
 
@@ -275,6 +275,7 @@ APART: Final = (
     ("notifications", ("clock_jumps", "clock_leaps"), "a message that looks old is not notified"),
     ("retention", ("notifications", "purges", "erased_strangers"), "their messages must stay"),
     ("friends_only", ("notifications", "erased_strangers"), "their users write to strangers"),
+    ("notifications", ("few_heartbeats", "large"), "their idle gateways cannot run the notifier"),
     ("clock_leaps", ("clock_jumps",), "a jump stands for a leap that a process believes"),
     ("elections", ("moves", "replacing"), "the check knows only the first place of each replica"),
     ("long_split", ("replacing", "zones"), "each needs its own number of storages"),

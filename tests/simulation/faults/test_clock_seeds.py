@@ -17,6 +17,7 @@ from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.mix import small
 from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import Simulation
+from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 
 pytestmark = pytest.mark.slow
@@ -54,7 +55,7 @@ def leaping(seed: int, replicas: int, cores: Cores) -> tuple[str, ...]:
     """Return the violations of a run in which clocks leap by days and by centuries."""
     faults = ("clock_leap", "clock_leap", "kill_storage", "kill_everyone")
     plan = replace(SMALL_PLAN, storages=replicas, replicas=replicas)
-    plan = replace(plan, faults=faults, fault_pause_ms=(500, 2_000))
+    plan = replace(plan, faults=faults, fault_pause_ms=(500, 2_000), safety_us=10 * SECOND)
     return Simulation(seed, cores, plan).run().violations
 
 
@@ -66,10 +67,13 @@ def test_the_promises_hold_while_clocks_leap(seed: int, replicas: int) -> None:
 
 
 @pytest.mark.parametrize(
-    "cores",
-    [Cores(clock=BelievesEveryReading), Cores(storage=NeverRewinds)],
+    ("cores", "days"),
+    [(Cores(clock=BelievesEveryReading), 22_000), (Cores(storage=NeverRewinds), 30)],
     ids=["clock", "storage"],
 )
-def test_a_leap_that_leaves_a_trace_is_found(cores: Cores) -> None:
+def test_a_leap_that_leaves_a_trace_is_found(
+    cores: Cores, days: int, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("zmqim.sim.cluster.clocks.LEAPS_DAYS", (days,))
     found = (one for seed in range(30) for one in leaping(seed, 1, cores))
     assert any(one.startswith("I-36 ") for one in found)

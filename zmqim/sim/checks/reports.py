@@ -28,6 +28,9 @@ class Incident:
     outcomes: list[tuple[str, str]] = field(default_factory=list)
     """The id and the outcome of each accepted resolution."""
     listed: list[Listed] = field(default_factory=list)
+    began: int = 0
+    may_be_too_old: bool = False
+    """True if retention may have taken the copy before the reports were listed."""
 
 
 def report_complaints(incidents: dict[str, Incident]) -> Iterator[str]:
@@ -41,7 +44,8 @@ def report_complaints(incidents: dict[str, Incident]) -> Iterator[str]:
         for report in one.listed:
             if one.is_erased and report.payload is not None:
                 yield f"the report {report.report_id} keeps a message of the erased user {name}"
-            if not one.is_erased and report.payload != one.payload:
+            is_excused = one.is_erased or (one.may_be_too_old and report.payload is None)
+            if not is_excused and report.payload != one.payload:
                 yield f"the report {report.report_id} lacks the reported version"
         final = {(report.report_id, report.outcome) for report in one.listed}
         for report_id, outcome in sorted(set(one.outcomes) - final):

@@ -42,6 +42,8 @@ class Reporters:
     ) -> None:
         self.is_quiet = False
         self.calls = Calls(world, gateways)
+        self._world = world
+        self._keep_us = history.keep_us
         self._incidents = history.incidents
         self._random = world.fork()
         self._caller = partition_calls(self._random, partitions)
@@ -55,6 +57,7 @@ class Reporters:
         for troll, incident in self._incidents.items():
             request = ListReportsRequest(channel_id=troll)
             page = yield from handling(list_reports.fn(request, self._caller))
+            incident.may_be_too_old = 0 < self._keep_us <= self._world.now - incident.began
             for one in page.reports:
                 payload = one.message and b64decode(one.message.payload)
                 incident.listed.append(Listed(one.report_id, one.reporter, payload, one.outcome))
@@ -62,7 +65,7 @@ class Reporters:
     def _live(self) -> Steps:
         while not self.is_quiet:
             troll = f"troll-{len(self._incidents)}"
-            self._incidents[troll] = Incident(f"insult of {troll}".encode())
+            self._incidents[troll] = Incident(f"insult of {troll}".encode(), began=self._world.now)
             yield from handling(self._begin(troll))
             yield self._random.randint(100, 600) * MS
 
