@@ -173,8 +173,10 @@ def test_a_slow_check_shows_no_login_after_the_end_of_the_right(
     if not is_first:
         events(cluster, ann)
     answer, right = hold_next_right(cluster, ann, monkeypatch)
-    cluster.done("/channel/subscriber_remove", **TEAM, subscribers=["ann"])
-    cluster.done("/user/block", uid="ben", uids=["ann"])
+    if channel is TEAM:
+        cluster.done("/channel/subscriber_remove", **TEAM, subscribers=["ann"])
+    else:
+        cluster.done("/user/block", uid="ben", uids=["ann"])
     come(cluster, "ben")
     cluster.wait(1_000)
     answer(ann.gateway.now(), right)
