@@ -61,6 +61,10 @@ def test_the_feature_of_the_page_works(tmp_path):
         copytree(ROOT / folder, tmp_path / folder, ignore=ignore_patterns("node_modules"))
     copy(ROOT / "setup.cfg", tmp_path)
     follow_page(tmp_path, STARS + MUTES)
+    copy(ROOT / "pyproject.toml", tmp_path)
+    names = [name for _, name, _ in STARS + MUTES]
+    for words in (["check"], ["format", "--diff"]):
+        subprocess.run([sys.executable, "-m", "ruff", *words, *names], cwd=tmp_path, check=True)
     tests = re.findall(r"tests/\S+", re.search(r"```sh(.*?)```", PAGE, re.DOTALL)[1])
     done = subprocess.run(
         [sys.executable, "-m", "pytest", *tests],
