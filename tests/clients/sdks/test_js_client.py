@@ -124,6 +124,11 @@ def test_a_case_of_presence(project, server, case):
     run(project, "node", "presence.mjs", case, env=environment(server))
 
 
+def test_the_client_asks_for_presence_if_the_gateway_pushes_none(project, new_cluster, tmp_path):
+    server = new_cluster("check_tokens = false\n" + topology(tmp_path, UserFeature)).up()
+    run(project, "node", "presence.mjs", "polled", env=environment(server))
+
+
 def test_apps_return_spread_after_a_restart_and_see_nobody_leave(project, server):
     command = ["timeout", "240", "node", "presence.mjs", "restart"]
     with subprocess.Popen(

@@ -1,5 +1,5 @@
 // Who is online. The client subscribes once the app looks, and the gateway then pushes each change.
-// If the gateway offers no subscription, `read` calls /me/online.
+// With `check_tokens = false` the gateway offers no subscription, so `read` calls /me/online.
 
 import { nullIfRefused } from "./errors.js";
 import { channelIn, fieldsOf, PERSON } from "./message.js";
