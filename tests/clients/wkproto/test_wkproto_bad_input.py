@@ -346,7 +346,7 @@ def test_a_connection_that_says_nothing_is_closed_after_10_seconds(raw: Any) -> 
     slow.socket.sendall(b"\x10\x20")
     assert silent.is_closed(30)
     assert slow.is_closed(30)
-    assert time.monotonic() - begun > 8
+    assert 8 < time.monotonic() - begun < 15
 
 
 def test_a_half_open_connection_still_gets_its_answers(cluster: Any, api: Api) -> None:
