@@ -146,7 +146,6 @@ FEATURE: Final = Feature(
             Content.CARRIES,
             _check_leftovers,
             log_version=5,
-            has_fallback=True,
             may_be_late=True,
         ),
         OperationKind(
@@ -164,7 +163,6 @@ FEATURE: Final = Feature(
             Content.NONE,
             _check_groups,
             log_version=5,
-            has_fallback=True,
             may_be_late=True,
         ),
         OperationKind(
@@ -174,7 +172,6 @@ FEATURE: Final = Feature(
             Content.CARRIES,
             no_check,
             log_version=5,
-            has_fallback=True,
         ),
     ],
     queries=[

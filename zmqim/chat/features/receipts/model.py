@@ -187,7 +187,6 @@ FEATURE: Final = Feature(
             Content.NONE,
             _check_marks,
             log_version=5,
-            has_fallback=True,
             may_be_late=True,
         )
     ],

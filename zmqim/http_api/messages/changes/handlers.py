@@ -39,8 +39,6 @@ from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import ms_of
 
-"""The status and the hint of each refusal."""
-
 _NAMED: Final = {**SEEN_BY_ALICE, "message_id": MESSAGE["message_idstr"]}
 _CHANGED: Final = {
     "data": {
