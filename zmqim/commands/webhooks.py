@@ -3,13 +3,13 @@
 Usage:
   zmqim webhooks list [--json] [--data DIR]
   zmqim webhooks show LETTER [--json] [--data DIR]
-  zmqim webhooks replay (--all | LETTER...) [--force] [--json] [--data DIR]
+  zmqim webhooks replay (--all | LETTER...) [--strict] [--json] [--data DIR]
   zmqim webhooks drop (--all | LETTER...) [--json] [--data DIR]
   zmqim webhooks forget NAME [--data DIR] [--api URL --key KEY]
 
 Options:
   --all       Every dead letter of this host.
-  --force     Post the letters as they are on the disk, even if their messages are deleted.
+  --strict    Keep each letter that its gateway cannot check for deleted messages.
   --json      For programs. list: [{"letter", "webhook", "event", "why", "at", "bytes"}]; show: the
               same and "body", the JSON that was posted; replay and drop: {"done": [letter],
               "left": [{"letter", "why"}]}.
@@ -20,12 +20,12 @@ Options:
   -h --help   Show this.
 
 A dead letter is on the disk of the gateway that sent the event. So look on each host that has a
-gateway with the webhook.
+gateway with the webhook. The cluster need not run.
 
 `replay` posts each event with a new signature, and splits a batch that the application does not
 accept as a whole. A dead letter keeps only the refused items. Without such items it is dropped.
-The letter's gateway first removes deleted content, and applies edits. So a letter with messages
-stays while that gateway does not run.
+The letter's gateway first removes deleted content, and applies edits. If that gateway does not run,
+`replay` warns and can post deleted text, unless you give --strict.
 
 `forget` removes the position that the cluster keeps for a webhook. Use it after you removed the
 webhook from the topology, and the gateways of all hosts have restarted. A gateway that still runs
@@ -46,13 +46,13 @@ from typing import Any, NamedTuple
 
 from rich.table import Table
 
-from zmqim.background.webhooks.check_socket import checked_by_gateway
 from zmqim.background.webhooks.letters import DeadLetters, Letter, all_letters
 from zmqim.background.webhooks.posters import AnyPoster
 from zmqim.background.webhooks.redaction import UNCHECKED
 from zmqim.background.webhooks.replay import post_letter, poster_of
 from zmqim.commands.output.tables import print_table
 from zmqim.commands.parts.access import access_of
+from zmqim.commands.parts.replay_checks import ReplayChecks
 from zmqim.errors import EXIT_OK, EXIT_REFUSED, NotRunning, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.topology import load
@@ -96,7 +96,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if arguments["show"]:
         return _show(chosen[0], for_machines=arguments["--json"])
     if arguments["replay"]:
-        done, left = asyncio.run(_replay(data, chosen, is_forced=arguments["--force"]))
+        done, left = asyncio.run(_replay(data, chosen, is_strict=arguments["--strict"]))
         return _report(done, left, arguments)
     for one in chosen:
         one.letters.drop(one.name)
@@ -182,14 +182,14 @@ def _report(done: list[str], left: list[tuple[str, str]], arguments: Mapping[str
         if any(why == UNCHECKED for _, why in left):
             print(
                 "A letter's gateway must run the installed version, and reach the storages: see"
-                " `zmqim status`. With --force, `replay` posts without the check.",
+                " `zmqim status`.",
                 file=sys.stderr,
             )
     return EXIT_REFUSED if left else EXIT_OK
 
 
 async def _replay(
-    data: DataFolder, chosen: list[_Found], *, is_forced: bool
+    data: DataFolder, chosen: list[_Found], *, is_strict: bool
 ) -> tuple[list[str], list[tuple[str, str]]]:
     """Post each letter once. Return the accepted letters, and the others with their reasons."""
     if not data.topology.exists():
@@ -198,13 +198,14 @@ async def _replay(
         )
     topology = load(data.topology, key_needed=False)
     posters: dict[tuple[str, str], AnyPoster] = {}
+    checks = ReplayChecks(data.path, is_strict=is_strict)
     done, left = [], []
     try:
         for one, letter in _still_there(chosen):
             place = (one.gateway, letter.webhook)
             if place not in posters:
                 posters[place] = poster_of(topology, *place)
-            redact = _unchecked if is_forced else partial(checked_by_gateway, data.path, *place)
+            redact = partial(checks.checked, *place)
             why = await post_letter(posters[place].post, one.letters, one.name, redact)
             if not why:
                 done.append(one.title)
@@ -214,7 +215,3 @@ async def _replay(
         for poster in posters.values():
             await poster.close()
     return done, left
-
-
-async def _unchecked(body: bytes) -> bytes:
-    return body

@@ -224,7 +224,7 @@ def test_what_is_refused_becomes_a_dead_letter_that_can_be_shown_replayed_and_dr
     application.status = 200
     deleted = {"channel_id": "ada@bob", "channel_type": 1, "message_seqs": [1]}
     assert api.call("POST", "/message/delete", deleted)[0] == 200
-    done = _webhooks(cluster, "replay", first["letter"], "--json")
+    done = _webhooks(cluster, "replay", first["letter"], "--strict", "--json")
     assert json.loads(done.stdout) == {"done": [first["letter"]], "left": []}
     assert application.texts() == ["the next goes on", "{}"]
     assert _webhooks(cluster, "drop", second["letter"]).stdout == "dropped: 1\n"
@@ -235,11 +235,16 @@ def test_what_is_refused_becomes_a_dead_letter_that_can_be_shown_replayed_and_dr
         SECONDS,
         "status has forgotten the dead letters",
     )
+    (checks,) = (cluster.data / "run").glob("*.checks")
+    checks.unlink()  # Only the HTTP API is left, as with an older gateway.
+    shutil.copytree(tmp_path / "copy", cluster.data, dirs_exist_ok=True)
+    assert "the check misses edits" in _webhooks(cluster, "replay", "--all").stderr
+    assert application.texts()[2:] == ["{}", "this one neither"]
     cluster.down()
     shutil.copytree(tmp_path / "copy", cluster.data, dirs_exist_ok=True)
-    assert "--force" in _webhooks(cluster, "replay", "--all", code=8).stderr
-    _webhooks(cluster, "replay", second["letter"], "--force")
-    assert application.texts() == ["the next goes on", "{}", "this one neither"]
+    assert "must run" in _webhooks(cluster, "replay", "--all", "--strict", code=8).stderr
+    assert _webhooks(cluster, "replay", "--all").stderr.count("posted with their content") == 1
+    assert application.texts()[4:] == ["nobody wants it", "this one neither"]
 
 
 def _webhooks(

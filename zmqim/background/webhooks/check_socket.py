@@ -26,6 +26,10 @@ CHECK_SECONDS_MAX: Final = 30
 """Maximum time for the check of one event before its replay. When reached: its letter stays."""
 
 
+class NobodyListens(Unanswered):
+    """The gateway does not run, or has no socket for checks."""
+
+
 async def serve_checks(port: GatewayPort, webhook: str) -> None:
     """Answer `checked_by_gateway`, until cancelled."""
     try:
@@ -51,6 +55,8 @@ async def checked_by_gateway(data: Path, gateway: str, webhook: str, body: bytes
                 writer.write_eof()
                 # The decoder notices an answer that is missing or cut.
                 return bytes(msgspec.json.decode(await reader.read(), type=msgspec.Raw))
+    except (FileNotFoundError, ConnectionRefusedError):
+        raise NobodyListens from None
     except (OSError, msgspec.DecodeError):
         raise Unanswered from None
 

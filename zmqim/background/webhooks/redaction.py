@@ -11,6 +11,7 @@ import asyncio
 from base64 import b64encode
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from functools import partial
 from time import monotonic
 from typing import Any, Final, NamedTuple
 
@@ -55,6 +56,8 @@ class History(NamedTuple):
 
 Redact = Callable[[bytes], Awaitable[bytes]]
 """Returns the body of an event without deleted content, or raises `Unanswered`."""
+FindRows = Callable[[History, set[int]], Awaitable[dict[int, MessageRow | None]]]
+"""Returns messages by their sequence, with None for a deleted one. It may leave out the others."""
 
 
 class _Message(msgspec.Struct):
@@ -89,6 +92,11 @@ def has_content(body: bytes) -> bool:
 async def redacted(port: GatewayPort, body: bytes, *, is_replay: bool = False) -> bytes:
     """Return the body of an event without deleted content. Raise `Unanswered` if a partition does
     not answer."""
+    return await redacted_by(partial(_rows_of, port), body, is_replay=is_replay)
+
+
+async def redacted_by(find_rows: FindRows, body: bytes, *, is_replay: bool = False) -> bytes:
+    """Do the same as `redacted`, with another source of the messages."""
     messages = _messages_in(body)
     wanted: dict[History, set[int]] = {}
     for message in messages:
@@ -96,7 +104,7 @@ async def redacted(port: GatewayPort, body: bytes, *, is_replay: bool = False) -
             wanted.setdefault(message.history, set()).add(message.message_seq)
     if not wanted:
         return body
-    rows = {history: await _rows_of(port, history, wanted[history]) for history in wanted}
+    rows = {history: await find_rows(history, wanted[history]) for history in wanted}
     event = msgspec.json.decode(body)
     items = event if isinstance(event, list) else [event]
     before = [dict(fields) for fields in items]
