@@ -60,8 +60,8 @@ def test_the_doctor_asks_the_other_hosts(new_cluster: ClusterMaker, tmp_path: Pa
         text = text.replace(f'"{name}"\n', f'"{name}"\nhost = "{host}"\n')
     left, right = (new_cluster(text, host).up(wait=False) for host in ("left", "right"))
     wait_for(lambda: "Serving" in left.output(), 40, left.output)
-    assert "storage-1 answers in" in checks("--data", str(left.data))["host right"]["found"]
-    assert "router-1 answers in" in checks("--data", str(right.data))["host left"]["found"]
+    assert "round trip to storage-1" in checks("--data", str(left.data))["host right"]["found"]
+    assert "round trip to router-1" in checks("--data", str(right.data))["host left"]["found"]
     right.down()
     gone = checks("--data", str(left.data))["host right"]
     assert gone["found"] == "storage-1 gives no answer"
