@@ -1,6 +1,9 @@
 """A file in memory works on each Python."""
 
+import inspect
 import os
+import runpy
+import sys
 from pathlib import Path
 
 from zmqim.system.memory_file import memory_file
@@ -13,3 +16,8 @@ def test_a_python_without_memfd_create_reads_the_content_and_leaves_no_file(monk
         assert str(Path(path).readlink()).startswith("/memfd:")
         assert not os.get_inheritable(int(Path(path).name))
     assert not Path(path).exists()
+
+
+def test_a_python_without_ctypes_can_import_the_module(monkeypatch):
+    monkeypatch.setitem(sys.modules, "ctypes", None)
+    assert "memory_file" in runpy.run_path(inspect.getmodule(memory_file).__file__)
