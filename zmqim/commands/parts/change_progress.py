@@ -134,9 +134,9 @@ class ChangeProgress:
         self._clear()
         return ZmqimError(
             "\n".join(f"The change has halted at {host}: {why}" for host, why in failures.items()),
-            hint="No further process restarts. Remove the cause, and the change goes on by itself;"
-            " a failed storage also needs `zmqim restart`. Or apply a corrected file, or go back"
-            " with `zmqim apply --undo`.",
+            hint="No further process restarts. Remove the cause, and the change goes on by itself"
+            " after a few seconds; a failed storage also needs `zmqim restart`. Or apply a"
+            " corrected file, or go back with `zmqim apply --undo`.",
         )
 
     def _check_processes(self, supervisor: Mapping[str, Any]) -> None:
