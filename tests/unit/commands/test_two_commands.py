@@ -135,7 +135,7 @@ def test_a_restart_notices_that_apply_removes_processes(
         return {"processes": dict(processes), "version": build_text()}
 
     monkeypatch.setattr(cluster, "ask", ask)
-    monkeypatch.setattr(restart, "_missing", lambda _: "")
+    monkeypatch.setattr(restart, "_missing", lambda *_: "")
     assert main(["restart", what, "--data", str(locked.path)]) == code
     assert said in "".join(capsys.readouterr())
 
