@@ -37,7 +37,6 @@ class Export:
     async def begin(self) -> bytes:
         """Return the first piece, or raise `Problem`. The caller can still refuse the call."""
         profile, settings = await self._data.profile(), await self._data.settings()
-        await anext(self._data.uploads())  # A storage of an earlier release refuses this query.
         add = self._archive.add_object
         return add("profile.json", profile) + add("settings.json", settings)
 

@@ -348,8 +348,7 @@ async def admit(
 async def _make(
     caller: Caller, change: ChangeGroup, data: GroupRequest, wider: Operation | None = None
 ) -> Ok:
-    """Commit `change`, or a `wider` operation that includes it. Only the first works while a
-    cluster upgrades from 0.4."""
+    """Commit `change`, or a `wider` operation that includes it."""
     check_group(GROUP_TYPE, change.channel_id)
     await _check_users(caller, change, data)
     await caller.write(wider or change)
