@@ -25,8 +25,8 @@ async def check_known(caller: Caller, uids: Iterable[str]) -> None:
 
 async def check_known_peers(caller: Caller, channels: Iterable[Channel]) -> None:
     """Raise `Problem` if the id of a channel names the caller together with an unknown uid."""
-    settings = caller.topology.public
-    if caller.public is None or settings is None or not settings.known_uids_only:
+    settings = None if caller.public is None else caller.topology.public
+    if settings is None or not settings.known_uids_only:
         return
     peers = {
         channel: uid
