@@ -140,11 +140,9 @@ def check_evidence(topology: Topology) -> list[Check]:
         return []
     if days := topology.me.evidence_days:
         return [Check("reports", f"the evidence outlasts an own erasure for {days} days")]
-    change = (
-        "A reported user who erases the account closes the reports, and deletes their evidence."
-        " Add `evidence_days = 30` to [me]: docs/build/reports.md"
-    )
-    return [Check("reports", "an own erasure deletes the evidence", change)]
+    # This is the operator's choice. A `change` would fail the scripts that watch the exit code.
+    advice = "we advise `evidence_days = 30` in [me]: docs/build/reports.md"
+    return [Check("reports", f"a reported user can erase the evidence; {advice}")]
 
 
 def _service(service: ServiceSettings, *, reads_key: bool) -> Check:

@@ -79,8 +79,10 @@ def test_without_the_setting_an_own_erasure_closes_the_report_and_the_doctor_say
         erase_account(plain, "troll")
         (report,) = plain.reports()
         assert (report["outcome"], report["message"]) == ("user_erased", None)
-        assert "evidence_days = 30" in check_evidence(plain.port.context.topology)[0].change
-    assert not check_evidence(rig.port.context.topology)[0].change
+        (advice,) = check_evidence(plain.port.context.topology)
+    assert "evidence_days = 30" in advice.found
+    assert not advice.change, "advice must not change the exit code"
+    assert "for 30 days" in check_evidence(rig.port.context.topology)[0].found
 
 
 def test_a_user_who_returns_can_be_reported_again(rig):
