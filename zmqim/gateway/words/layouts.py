@@ -11,7 +11,7 @@ from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Final, NamedTuple
-from unicodedata import category
+from unicodedata import category, east_asian_width
 
 from zmqim.gateway.words.folding import STOP, spelled
 from zmqim.gateway.words.word_list import ALLOW, REFUSE, REPORT, Entry
@@ -30,6 +30,11 @@ _THOUSANDS: Final = re.compile(r"(?<=\d),(?=000)")
 _NUMBER: Final = re.compile(r"[\d.]+")
 _HEADER: Final = re.compile(r"(?i)(key|bad.?)?words?|text|term|phrase|profanity|敏感词|关键[词字]")
 _PATTERN: Final = re.compile(r'^\*\w|\w\*$|\.[*+]|\\[bdsw]|\s(#|//)\s|":')
+_WILDCARDS: Final = re.compile(r"(?:\.?\*)?(\w.*\w)(\.?\*)?")
+_STEM_LETTERS: Final = 3
+"""After fewer letters, a star hides the rest of a word, as in "as*"."""
+_ENDING_LETTERS: Final = 5
+"""Before fewer letters, a star hides the first letter of a word, as in "*hit"."""
 _SURE_LIST_CELLS: Final = 5
 """A line with so many cells is a list, also among lines that have one entry each."""
 _LONG_PHRASE_WORDS: Final = 8
@@ -52,10 +57,23 @@ def entries_in(text: str, warn: Warn) -> Iterator[Entry]:
                 warn(f"{place}, which is left out: it has no letter, digit or symbol")
                 continue
             if _PATTERN.search(word) and line.text != f'"{word}"':
+                if (stem := _without_wildcards(word)) != word:
+                    warn(f"{place}, which counts as {stem[:30]!r}: list longer words too")
+                    yield Entry(line.action, stem)
+                    continue
                 warn(f"{place}, which is no pattern here: a text must have these very signs")
             elif len(word.split()) >= _LONG_PHRASE_WORDS and word == line.text:
                 warn(f"{place}, which counts as one phrase: put it in quotes, or split the line")
         yield Entry(line.action, word)
+
+
+def _without_wildcards(word: str) -> str:
+    """Return "casino" for "casino*". Keep the stars that stand for letters, as in "f***"."""
+    found = _WILDCARDS.fullmatch(word)
+    if found is None:
+        return word
+    letters = sum(2 if east_asian_width(one) == "W" else 1 for one in found[1] if one.isalpha())
+    return found[1] if letters >= (_STEM_LETTERS if found[2] else _ENDING_LETTERS) else word
 
 
 def _in_json(text: str) -> list[tuple[_Line, str]]:

@@ -47,7 +47,11 @@ def test_the_usual_separators_and_line_ends_are_read(between, form):
         ("ads,a\nads,b", ["a", "b"], [1]),
         ("a,b\nc,d", list("abcd"), [1]),
         ("a b c d e f g h", ["a b c d e f g h"], [1]),
-        ("# note\ncasino*\n---", ["casino*"], [2, 3]),
+        ("# note\ncasino*\n---", ["casino"], [2, 3]),
+        ("*casino*\n*casino\ncasino.*", ["casino"] * 3, [1, 2, 3]),
+        ("sex*\n赌博*\nbuy now*", ["sex", "赌博", "buy now"], [1, 2, 3]),
+        ("as*\n*hit\n100*", ["as*", "*hit", "100*"], [1, 2, 3]),
+        ('f***\nmother******\n"casino*"', ["f***", "mother******", "casino*"], []),
     ],
 )
 def test_a_line_with_two_readings_gets_a_warning(text, words, lines):
