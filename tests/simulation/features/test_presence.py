@@ -127,6 +127,23 @@ def test_a_block_hides_a_member_of_a_group_only_from_the_blocked_user(cluster, m
     assert rows(cluster, ann) == [TEAM | {"came": ["cy"], "left": []}]
 
 
+@pytest.mark.plain_source
+def test_a_member_with_a_silent_partition_delays_no_other_member(cluster, monkeypatch):
+    read, held = subscriptions.Reads.block, []
+
+    def block(reads, now, uid, watcher, answer):
+        read(reads, now, uid, watcher, (lambda *_: held.append(answer)) if uid == "ben" else answer)
+
+    monkeypatch.setattr(subscriptions.Reads, "block", block)
+    come(cluster, "ben")
+    come(cluster, "cy")
+    ann = watcher(cluster, "ann", TEAM)
+    assert rows(cluster, ann) == [TEAM | {"uids": ["cy"]}]
+    (answer,) = held
+    answer(ann.gateway.now(), False)
+    assert rows(cluster, ann) == [TEAM | {"came": ["ben"], "left": []}]
+
+
 def test_a_block_also_hides_the_user_in_an_agent_channel(cluster):
     agent = {"channel_id": "ann@ben", "channel_type": 11}
     cluster.done("/message/send", **agent, from_uid="ben", payload="aGk=")

@@ -12,7 +12,7 @@ def check(blockers, row, online, **answers):
     """Run one check, which must ask exactly about the members in `answers`."""
     assert blockers.begin(row, set(online)) == sorted(answers)
     for uid, has_blocked in answers.items():
-        blockers.take(uid, has_blocked)
+        blockers.take(blockers.check, uid, has_blocked)
     assert blockers.open_count == 0
     return blockers.finish()
 
@@ -39,3 +39,15 @@ def test_the_periodic_check_asks_about_all_members_only_in_a_small_group():
     crowd = {"a", "b", *map(str, range(RECHECKED_MEMBERS_MAX))}
     blockers.doubt(crowd)
     assert check(blockers, None, crowd, a=True) is None
+
+
+def test_a_late_answer_counts_unless_its_member_has_changed_since():
+    blockers = Blockers(Row("g", 2))
+    blockers.begin(Row("g", 2, list("abc")), set("abc"))
+    assert blockers.finish() == Row("g", 2, [])
+    blockers.take(0, "a", False)
+    blockers.take(0, "b", False)
+    assert check(blockers, change(left="bc"), "a") == change("a")
+    assert check(blockers, change("c"), "ac", c=True) is None
+    blockers.take(0, "c", False)
+    assert check(blockers, None, "ac") is None

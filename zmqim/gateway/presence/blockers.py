@@ -1,7 +1,7 @@
 """Takes the members who have blocked a watcher out of the watcher's rows of a group.
 
 Only a member's own partition knows the member's blocks. So a check asks about each member whom
-its row would show for the first time.
+its row would show for the first time. An answer that comes too late counts in the next check.
 """
 
 from __future__ import annotations
@@ -15,17 +15,25 @@ from zmqim.gateway.presence.events import Row
 RECHECKED_MEMBERS_MAX: Final = 100
 """Maximum number of online members whose blocks the periodic check reads, per group. When
 exceeded: a new block hides a member only from the member's next change on."""
+BLOCKS_WAIT_MS: Final = 1_000
+"""Maximum time for which a group's row of presence waits for the blocks of members. When reached:
+the row leaves out these members, and they come later."""
 
 
 class Blockers:
     """The blocks against one watcher in one group."""
 
-    __slots__ = ("_doubtful", "_hidden", "_row", "_shown", "open_count")
+    __slots__ = ("_asked", "_doubtful", "_hidden", "_late", "_row", "_shown", "check", "open_count")
 
     def __init__(self, row: Row) -> None:
         """`row` is an empty row of the group."""
         self.open_count = 0
         """Number of answers that the running check waits for."""
+        self.check = 0
+        """The number of the running check, or else of the next one."""
+        self._asked: dict[str, int] = {}
+        """The number of the check that has asked, for each member without an answer."""
+        self._late: dict[str, bool] = {}
         self._row = row
         self._shown: list[str] = []
         """The members whom the running check adds to the watcher's screen."""
@@ -43,19 +51,37 @@ class Blockers:
         row = row or Row(self._row.channel_id, self._row.channel_type)
         if row.uids is not None:
             self._hidden, self._doubtful = set(), set()
+            self._asked, self._late = {}, {}
         new, left = set(row.uids or row.came or []), row.left or []
         self._row = replace(row, left=[uid for uid in left if uid not in self._hidden])
         self._hidden = (self._hidden - set(left)) | new
-        asked = sorted(new | (self._doubtful & online))
+        for uid in [*new, *left]:  # A block may lie between an earlier answer and this change.
+            self._asked.pop(uid, None)
+            self._late.pop(uid, None)
+        asked = sorted(new | (self._doubtful & online).difference(self._asked, self._late))
+        self._asked.update(dict.fromkeys(asked, self.check))
+        for uid, has_blocked in self._late.items():
+            self._apply(uid, has_blocked)
+        self._late = {}
         self._doubtful, self.open_count = set(), len(asked)
         return asked
 
-    def take(self, uid: str, has_blocked: bool | None) -> None:
+    def take(self, check: int, uid: str, has_blocked: bool | None) -> None:
         """Take the answer about a member. With None the member stays hidden or shown for now."""
-        self.open_count -= 1
+        if self._asked.get(uid) != check:
+            return
+        del self._asked[uid]
+        if check == self.check:
+            self.open_count -= 1
         if has_blocked is None:
             self._doubtful.add(uid)
-        elif has_blocked and uid not in self._hidden:
+        elif check == self.check:
+            self._apply(uid, has_blocked)
+        else:
+            self._late[uid] = has_blocked
+
+    def _apply(self, uid: str, has_blocked: bool) -> None:
+        if has_blocked and uid not in self._hidden:
             self._hidden.add(uid)
             self._row = replace(self._row, left=[*(self._row.left or []), uid])
         elif not has_blocked and uid in self._hidden:
@@ -64,6 +90,7 @@ class Blockers:
 
     def finish(self) -> Row | None:
         """Return the row for the watcher, or None if the watcher sees no change."""
+        self.check, self.open_count = self.check + 1, 0
         row, shown = self._row, sorted(self._shown)
         self._row, self._shown = Row(row.channel_id, row.channel_type), []
         if row.uids is not None:

@@ -30,6 +30,7 @@ from zmqim.gateway.budgets.prices import (
 )
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.partitions.refusals import Problem
+from zmqim.gateway.presence.blockers import BLOCKS_WAIT_MS
 from zmqim.gateway.presence.events import Row, channels_in, error_event, rows_event
 from zmqim.gateway.presence.people import People, Person
 from zmqim.gateway.presence.reads import Reads
@@ -457,18 +458,29 @@ class Subscriptions:
         assert blockers is not None
         asked = blockers.begin(view.group_row(group), group.online)
         self._budgets.charge(now, watcher, len(asked) * ROW_WORK)
+        check = view, blockers.check
         for uid in asked:
-            self.reads.block(now, uid, watcher, partial(self._blocker_read, view, uid))
-        if not asked:
-            self._offer_row(now, view, blockers.finish())
+            self.reads.block(now, uid, watcher, partial(self._blocker_read, check, uid))
+        if asked:
+            self._wheel.add(now + BLOCKS_WAIT_MS, self._end_wait_for_blockers, check)
+        else:
+            self._end_wait_for_blockers(now, check)
 
-    def _blocker_read(self, view: View, uid: str, now: int, has_blocked: bool | None) -> None:
+    def _blocker_read(
+        self, check: tuple[View, int], uid: str, now: int, has_blocked: bool | None
+    ) -> None:
+        view, number = check
         if view.is_over or view.blockers is None:
             return
-        view.blockers.take(uid, has_blocked)
-        if has_blocked is None:
+        view.blockers.take(number, uid, has_blocked)
+        if has_blocked is None or number != view.blockers.check:
             self._mark_stale(now, view)
         if not view.blockers.open_count:
+            self._end_wait_for_blockers(now, check)
+
+    def _end_wait_for_blockers(self, now: int, check: tuple[View, int]) -> None:
+        view, number = check
+        if not view.is_over and view.blockers is not None and number == view.blockers.check:
             self._offer_row(now, view, view.blockers.finish())
 
     def _end_read(self, now: int, group: Group) -> list[View]:

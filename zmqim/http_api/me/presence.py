@@ -7,7 +7,7 @@ from typing import Final
 from msgspec import Struct
 
 from zmqim.chat.channels import members_channel, named_in
-from zmqim.chat.features.last_seen.model import LastSeenQuery
+from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.formats.json_reader import JsonObject
@@ -66,7 +66,10 @@ async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]
 
 
 async def _blockers(caller: Caller, uids: set[str]) -> set[str]:
-    """Return the users among `uids` who have blocked the caller."""
+    """Return the users among `uids` who have blocked the caller, or whose blocks are unknown."""
     parts = caller.split_users(sorted(uids), HEADS_PER_QUERY_MAX)
-    pages = await caller.read_all(LastSeenQuery(part, caller.uid) for part in parts)
-    return {uid for page in pages for uid in page.blockers}
+    pages = await caller.read_each(LastSeenQuery(part, caller.uid) for part in parts)
+    hidden: set[str] = set()
+    for part, page in zip(parts, pages, strict=True):
+        hidden.update(page.blockers if isinstance(page, LastSeenPage) else part)
+    return hidden
