@@ -26,11 +26,14 @@ from zmqim.chat.features.owners.model import (
     ForgetUser,
     LeaveAllowList,
 )
+from zmqim.chat.features.reports.model import REPORTS_KEY
 from zmqim.chat.operations import BindCommands, ChangeList, DeleteMessages
 from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
 from zmqim.gateway.partitions.asker import Asker, request_id
+from zmqim.gateway.partitions.bans import banned_heirs
 from zmqim.gateway.partitions.refusals import Problem
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
+from zmqim.ring.partitions import partition_of
 
 LOOKS_AT_ONCE_MAX: Final = 8
 """Maximum number of partitions whose channels an erasure looks through at the same time. When
@@ -79,9 +82,7 @@ class Eraser:
     async def erase(self, number: int) -> None:
         """Erase the logged-out user, or raise `Problem`. `number` is the logout's log index."""
         partitions = self._asker.partitions
-        if self._evidence_days:
-            await keep_reported_files(self._asker, self._uid, self._evidence_days)
-        await self._together(self._begin(partition, number) for partition in partitions)
+        await self._begin_everywhere(number)
         if self._leaves:
             await self._empty_list(ListName.DENY)
             await self._empty_list(ListName.ALLOW)
@@ -95,6 +96,14 @@ class Eraser:
         reported = tuple(self._last_index)
         end = EndErasure(self._uid, number, begun_at, stamps, request_id(), reported, self._is_own)
         await self._asker.write(end)
+
+    async def _begin_everywhere(self, number: int) -> None:
+        partitions = list(self._asker.partitions)
+        if self._evidence_days:
+            # From this step on, no further report about the user is accepted.
+            await self._begin(partitions.pop(partition_of(REPORTS_KEY, len(partitions))), number)
+            await keep_reported_files(self._asker, self._uid, self._evidence_days)
+        await self._together(self._begin(partition, number) for partition in partitions)
 
     async def _begin(self, partition: int, number: int) -> None:
         begin = BeginErasure(
@@ -175,7 +184,10 @@ class Eraser:
         begun_at = self._begun[partition].log_index
         is_chat = row.channel_type != _TEMPORARY and channel != SYSTEM_UIDS
         stays = is_chat and not self._leaves
-        forget = ForgetUser(*channel, self._uid, begun_at, request_id(), stays, self._is_own)
+        banned = await banned_heirs(self._asker, channel, self._uid)
+        forget = ForgetUser(
+            *channel, self._uid, begun_at, request_id(), stays, self._is_own, banned
+        )
         done = await self._asker.write(forget)
         self._last_index[partition] = max(self._last_index[partition], done.log_index)
         if is_chat:

@@ -1,6 +1,7 @@
-"""Sets the files of open reports aside before the reported user's own erasure (ADR 0074).
+"""Sets the files of open reports aside during the reported user's own erasure (ADR 0074).
 
 Only the partition of the reports knows which reports are open, and other partitions have the files.
+So the erasure begins there, and in the other partitions only after this step.
 """
 
 from __future__ import annotations

@@ -44,6 +44,7 @@ from zmqim.chat.features.profiles.model import (
     ConsentQuery,
 )
 from zmqim.gateway.partitions.asker import request_id
+from zmqim.gateway.partitions.bans import banned_heirs
 from zmqim.gateway.partitions.refusals import Decided, problem_of
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL, ONE_CHANNEL
@@ -351,6 +352,9 @@ async def _make(
     """Commit `change`, or a `wider` operation that includes it."""
     check_group(GROUP_TYPE, change.channel_id)
     await _check_users(caller, change, data)
+    if change.kind == "leave":
+        banned = await banned_heirs(caller, (GROUP_TYPE, change.channel_id), change.uid)
+        change = replace(change, banned=banned)
     await caller.write(wider or change)
     if change.kind == "add":
         await wait_for_lists(caller, change.channel_id)

@@ -1,13 +1,22 @@
 """With `evidence_days`, the reported user cannot take a file away from the moderators."""
 
+import asyncio
+
 import pytest
 from helpers.clients.file_rig import TEAM, FileRig, photo
 from helpers.clients.me_rig import ALL_FEATURES
 from helpers.clients.report_rig import DAY_MS, erase_account
 
-from zmqim.chat.features.files.model import SweepFiles
+from zmqim.background.erasure.eraser import Eraser
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.features.files.model import HoldFiles, SweepFiles
+from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.reports.model import REPORTS_KEY
+from zmqim.chat.operations import decode_operation
+from zmqim.gateway.partitions.asker import Asker, write_together
 from zmqim.releases import V0_6
+from zmqim.ring.partitions import partition_of
 
 
 @pytest.fixture
@@ -55,6 +64,31 @@ def test_an_own_erasure_leaves_only_the_files_of_open_reports(rig, end):
         rig.done("/user/erase", uid="ann")
     assert threat["file_id"] in removed_after(rig, 3 if end == "age" else 0)
     assert rig.client.get(kept["url"]).status_code == 404
+
+
+def test_a_report_just_before_the_first_step_of_an_erasure_keeps_its_file(rig):
+    report_file(rig, "threat")
+    harmless, _ = rig.sent_file(b"harmless")
+    rig.port.partition.apply(BeginErasure("ann", 1, is_own=True, evidence_days=30))
+    assert removed_after(rig, 1) == {harmless["file_id"]}
+
+
+def test_an_erasure_stops_new_reports_before_it_holds_the_files_of_other_partitions(rig):
+    report_file(rig, "threat")
+    count, writes = rig.port.context.topology.partitions, []
+
+    class Recording(Asker):
+        def ask(self, kind, key, body, deadline_ms):
+            if kind == ItemKind.WRITE:
+                writes.append((type(decode_operation(body)), partition_of(key, count)))
+            return super().ask(kind, key, body, deadline_ms)
+
+    asker = Recording(rig.port, count)
+    eraser = Eraser(asker, "ann", write_together, leaves=True, is_own=True, evidence_days=30)
+    asyncio.run(eraser.erase(1))
+    assert writes[0] == (BeginErasure, partition_of(REPORTS_KEY, count))
+    assert writes[1][0] is HoldFiles
+    assert sorted(one for kind, one in writes if kind is BeginErasure) == list(range(count))
 
 
 def test_the_file_of_an_expired_message_stays_for_the_moderators(rig):

@@ -31,7 +31,14 @@ from zmqim.chat.features.groups.model import (
     Roles,
     RolesQuery,
 )
-from zmqim.chat.features.groups.rows import acting_role, group_of, moderates, put_group, record
+from zmqim.chat.features.groups.rows import (
+    acting_role,
+    group_of,
+    heirs_of,
+    moderates,
+    put_group,
+    record,
+)
 from zmqim.chat.features.joining.rows import end_entrance, is_barred
 from zmqim.chat.features.members.apply import add_members, remove_members
 from zmqim.chat.features.members.model import AddMembers, RemoveMembers
@@ -246,7 +253,12 @@ def _roles(state: Tables, query: RolesQuery, hlc: int) -> Roles:
     group = group_of(state, channel) or GroupRow()
     access = access_of(state, query.uid, query.channel_type, query.channel_id)
     is_moderator = moderates(state, channel, group, query.uid, hlc)
-    return Roles(group.roles, access.is_member, is_moderator, state.floor(query.uid, channel))
+    heirs: list[str] = []
+    owners = [uid for uid, role in group.roles.items() if role == OWNER]
+    if query.with_heirs and owners == [query.uid]:
+        heirs = [uid for uid in heirs_of(state, channel, group, hlc) if uid != query.uid]
+    floor = state.floor(query.uid, channel)
+    return Roles(group.roles, access.is_member, is_moderator, floor, tuple(heirs))
 
 
 _RULE_OF_KIND: Final = {

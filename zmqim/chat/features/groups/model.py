@@ -78,6 +78,8 @@ class ChangeGroup(Operation[Decision], tag=103, frozen=True):
     role: str = MEMBER
     owner: str = ""
     request_id: bytes = b""
+    banned: tuple[str, ...] = ()
+    """Banned users, who inherit the group only if nobody else can."""
 
 
 class Reservation(Value, frozen=True):
@@ -113,6 +115,7 @@ class RolesQuery(Query["Roles"], tag=106, frozen=True):
     channel_type: int
     channel_id: str
     uid: str
+    with_heirs: bool = False
 
 
 class Roles(Result, tag=106, frozen=True):
@@ -124,6 +127,8 @@ class Roles(Result, tag=106, frozen=True):
     """True if the user of the query may recall any message now."""
     floor: int = 0
     """The last sequence that the channel hides from the user of the query."""
+    heirs: tuple[str, ...] = ()
+    """With `with_heirs`: the users who are in line for the group if the user of the query goes."""
 
 
 def check_group_type(request: Value) -> None:

@@ -121,7 +121,10 @@ def after_members(
         event = record(state, channel, group, change)
         if change.kind != "join" or note_join(state, channel):
             events.append(event)
-    return events + _pass_on(state, channel, group, "")
+    banned: tuple[str, ...] = ()
+    if cause is not None:
+        banned = cause.banned
+    return events + _pass_on(state, channel, group, "", banned)
 
 
 def forget_if_ended(state: Tables, channel: Channel, group: GroupRow) -> None:
@@ -133,30 +136,39 @@ def forget_if_ended(state: Tables, channel: Channel, group: GroupRow) -> None:
         state.rows.delete(MAKER, (channel.chan16,))
 
 
-def end_role(state: Tables, channel: Channel, uid: str) -> list[Derived]:
+def end_role(state: Tables, channel: Channel, uid: str, banned: tuple[str, ...]) -> list[Derived]:
     """End the role of an erased user whose uid stays a member, and return the events."""
     group = group_of(state, channel)
     if group is None or group.roles.pop(uid, None) is None:
         return []
     change = ChangeGroup(GROUP_TYPE, channel.head.channel_id, "", "set_role", [uid])
-    return [record(state, channel, group, change), *_pass_on(state, channel, group, uid)]
+    return [record(state, channel, group, change), *_pass_on(state, channel, group, uid, banned)]
 
 
-def _pass_on(state: Tables, channel: Channel, group: GroupRow, last_choice: str) -> list[Derived]:
-    """Give a group whose last owner has gone to its first admin, or else to its first member.
-    Denied and muted members come last, and so do erased uids, which a stranger may get."""
-    if not group.is_owned or OWNER in group.roles.values() or not channel.head.member_count:
-        return []
-    heeds_mutes, now = state.version.number >= V0_6.log_version, ms_of(state.applied.hlc)
+def heirs_of(state: Tables, channel: Channel, group: GroupRow, hlc: int) -> list[str]:
+    """Return the admins and then the first members. Denied and muted members come last, and so do
+    erased uids, which a stranger may get."""
+    heeds_mutes, now = state.version.number >= V0_6.log_version, ms_of(hlc)
 
-    def drawbacks(uid: str) -> tuple[bool, bool, bool, bool]:
+    def drawbacks(uid: str) -> tuple[bool, bool, bool]:
         # An erasure ends a role, so an admin's uid is in use again.
         is_erased = uid not in group.roles and state.owners.fence(uid) != NO_FENCE
         is_muted = heeds_mutes and muted_until(state.rows, channel, uid, now) > 0
-        return uid == last_choice, state.sets.holds(DENY_TAG, channel, uid), is_muted, is_erased
+        return state.sets.holds(DENY_TAG, channel, uid), is_muted, is_erased
 
     members = state.sets.page(MEMBER_TAG, channel, "", _HEIRS_MAX).uids
-    heir = min([*group.roles, *members], key=drawbacks)
+    return sorted(dict.fromkeys([*group.roles, *members]), key=drawbacks)
+
+
+def _pass_on(
+    state: Tables, channel: Channel, group: GroupRow, last_choice: str, banned: tuple[str, ...]
+) -> list[Derived]:
+    """Give a group whose last owner has gone to its first heir who is not banned."""
+    if not group.is_owned or OWNER in group.roles.values() or not channel.head.member_count:
+        return []
+    passed_over = set(banned) if state.version.number >= V0_6.log_version else set()
+    heirs = heirs_of(state, channel, group, state.applied.hlc)
+    heir = min(heirs, key=lambda uid: (uid == last_choice, uid in passed_over))
     group.roles[heir] = OWNER
     note_succession(state, channel, has_heir=True)
     change = ChangeGroup(GROUP_TYPE, channel.head.channel_id, "", "set_role", [heir], role=OWNER)

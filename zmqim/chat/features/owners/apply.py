@@ -17,6 +17,7 @@ from zmqim.chat.features.deletions.apply import erase_messages, erase_rows
 from zmqim.chat.features.deletions.model import EraseUser
 from zmqim.chat.features.erasure_jobs.rows import after_erasure
 from zmqim.chat.features.groups.ending import end_group
+from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.groups.rows import after_members, end_role
 from zmqim.chat.features.members.apply import forget_member
 from zmqim.chat.features.owners.allow_lists import leave_allow_list
@@ -76,14 +77,15 @@ def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     uids = [uid] if member.present and not is_named else []
     if member.present and operation.stays:
         reports = membership_reports(heads, channel, index, uids, [], partitions)
-        return Change(None, reports + end_role(state, channel, uid))
+        return Change(None, reports + end_role(state, channel, uid, operation.banned))
     state.rows.delete_one(WATCHER, (channel.chan16, uid))
     # Another erasure at the same time may have reported that the member stays.
     reports = membership_reports(heads, channel, index, [], uids, partitions)
     notice = forget_member(state, channel, uid)
     if kind == ChannelType.GROUP and keeps_measures(state, operation):
         state.rows.put(FORMER_MEMBER, (channel.chan16, uid), b"")
-    events = after_members(state, channel, [], uids, None)
+    removal = ChangeGroup(kind, name, "", "remove", banned=operation.banned)
+    events = after_members(state, channel, [], uids, removal)
     if member.present:
         end_group(state, channel)
     return Change(notice, reports + events)

@@ -87,6 +87,8 @@ class ForgetUser(Operation[Done], tag=87, frozen=True):
     request_id: bytes = b""
     stays: bool = False
     is_own: bool = False
+    banned: tuple[str, ...] = ()
+    """As in `ChangeGroup`."""
 
 
 class LeaveAllowList(Operation[Done], tag=190, frozen=True):

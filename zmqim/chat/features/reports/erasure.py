@@ -4,10 +4,20 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from zmqim.chat.features.files.holds import hold_files
 from zmqim.chat.features.files.model import evidence_owner
 from zmqim.chat.features.owners.measures import keeps_measures
 from zmqim.chat.features.owners.model import BeginErasure
-from zmqim.chat.features.reports.model import ACTION_TAKEN, DAY_MS, USER_ERASED, Report, end_ms_of
+from zmqim.chat.features.reports.model import (
+    ACTION_TAKEN,
+    DAY_MS,
+    MESSAGE,
+    NO_EVIDENCE,
+    USER_ERASED,
+    Report,
+    end_ms_of,
+    hold_for,
+)
 from zmqim.chat.features.reports.rows import (
     ANY_STAGE,
     about_user,
@@ -17,6 +27,7 @@ from zmqim.chat.features.reports.rows import (
     change_report,
     delete_report,
     end_evidence,
+    evidence_of,
     listed_report,
     newest,
     report_count,
@@ -35,6 +46,8 @@ def erase_in_reports(state: Tables, erasure: BeginErasure) -> None:
         return
     for report_id in newest(state, about_user(uid), ANY_STAGE, count):
         old = listed_report(state, report_id)
+        if old.is_open and _keeps_evidence(state, erasure):
+            _keep_files_here(state, erasure, report_id, old)
         change_report(state, report_id, old, _erase_target(state, erasure, report_id, old))
     for name in (by_former_reporter(uid), by_reporter(uid)):
         for report_id in newest(state, name, ANY_STAGE, count):
@@ -46,6 +59,14 @@ def erase_in_reports(state: Tables, erasure: BeginErasure) -> None:
 
 def _keeps_evidence(state: Tables, erasure: BeginErasure) -> bool:
     return keeps_measures(state, erasure) and erasure.evidence_days > 0
+
+
+def _keep_files_here(state: Tables, erasure: BeginErasure, report_id: int, report: Report) -> None:
+    """Set aside the report's files in this partition, because the same entry would end them."""
+    evidence = NO_EVIDENCE if report.kind == MESSAGE else evidence_of(state, report_id, report)
+    hold = hold_for(report_id, report, evidence, erasure.evidence_days, erasure.uid)
+    if hold is not None:
+        hold_files(state, hold)
 
 
 def _erase_target(state: Tables, erasure: BeginErasure, report_id: int, report: Report) -> Report:
