@@ -18,7 +18,7 @@ chaos() {
 }
 
 # More tests, and more examples for each property.
-tests -m soak
+ZMQIM_RUDE_MINUTES=${RUDE_MINUTES:-20} tests -m soak
 ZMQIM_EXPLORER_STATES=2000000 tests tests/simulation/raft/test_raft_explorer.py
 ZMQIM_EXAMPLES=${EXAMPLES:-20} tests --timeout 2400 tests/property
 

@@ -15,6 +15,8 @@ TEST_SETTINGS = (
     "ZMQIM_HTTP_REQUESTS",
     "ZMQIM_NOTHING_LEFT_OUT",
     "ZMQIM_POWER_CUTS",
+    "ZMQIM_RUDE_MINUTES",
+    "ZMQIM_RUDE_SEED",
 )
 """The only variables of zmqim that stay. They are meant for the tests."""
 TERMINAL = ("COLUMNS", "LINES", "FORCE_COLOR", "NO_COLOR", "TTY_COMPATIBLE", "TTY_INTERACTIVE")

@@ -5,6 +5,8 @@ from helpers.clients.public_rig import PublicRig
 
 from zmqim.chat.codes import Reason
 
+pytestmark = pytest.mark.promise("P27")
+
 CHAT = {"channel_id": "ghost", "channel_type": 1}
 CALLS = {
     "/group/create": {"name": "Ghosts", "members": ["ghost"]},

@@ -4,6 +4,8 @@ import pytest
 from helpers.clients.group_rig import GroupRig
 from helpers.clients.me_rig import outcome
 
+pytestmark = pytest.mark.promise("P28")
+
 REFUSED = (403, "backend_only")
 
 

@@ -1,0 +1,29 @@
+"""Planted mistakes against the four rules of `helpers.moderation.rules`."""
+
+from typing import NamedTuple
+
+from helpers.moderation.rules import CallsDoWhatTheyName, MeasuresLast, ReportsArrive, SharesHold
+
+
+class Mistake(NamedTuple):
+    name: str
+    """A function or a bound in zmqim."""
+    wrong: object
+    rule: type
+
+
+def _nothing(*arguments):
+    return None
+
+
+async def _no_check(*arguments):
+    return None
+
+
+MISTAKES = {
+    "an own erasure ends measures": Mistake("keeps_measures", _nothing, MeasuresLast),
+    "an admin closes a report for all": Mistake("_is_group_outcome", _nothing, ReportsArrive),
+    "others use up the room for reports": Mistake("OWN_PLACES", 0, ReportsArrive),
+    "a user stores invented uids": Mistake("check_known", _no_check, SharesHold),
+    "a call ignores another uid": Mistake("check_stray_uids", _nothing, CallsDoWhatTheyName),
+}
