@@ -54,7 +54,9 @@ class WithRaisingRules(Simulation):
 
     def __init__(self, seed: int, replicas: int, monkeypatch: pytest.MonkeyPatch) -> None:
         plan = replace(draw(Random(seed)), storages=replicas, replicas=replicas, changes=0)
-        super().__init__(seed, Cores(storage=Surviving), with_faults(plan, "kill_storage"))
+        # With more kills, a single storage would hardly store a message.
+        plan = replace(with_faults(plan, "kill_storage"), fault_pause_ms=(1_500, 2_500))
+        super().__init__(seed, Cores(storage=Surviving), plan)
         self.raised = 0
         self._is_buggy = False
         self._chance = Random(seed)
