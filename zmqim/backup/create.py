@@ -45,7 +45,7 @@ from zmqim.backup.folder import (
 )
 from zmqim.backup.locks import Waiting, lock_files, lock_for_backup, lock_storages
 from zmqim.backup.owner import Owner, owner_of_backups
-from zmqim.backup.room import Room
+from zmqim.backup.room import Room, rows_estimate, table_bytes
 from zmqim.backup.rows_file import Row, RowsWriter
 from zmqim.backup.secrets.collector import Collected
 from zmqim.backup.secrets.saved import SavedSecrets, write_secrets
@@ -340,7 +340,14 @@ class _Backup:
                 remove_rows(self._folder, name)
 
     def _check_room(self, held: Mapping[int, Held]) -> None:
-        """Raise NoRoom if the new segments do not fit. Only the copy tells the size of the rows."""
+        """Raise NoRoom if the rows and the new segments do not fit."""
+        ring = ring_of(self._topology)
+        shares: dict[str, int] = {
+            name: table_bytes(self._running.data / name) // max(1, len(ring.held_by(name)))
+            for name in self._storages
+        }
+        on_disk = {number: shares[one.storage] for number, one in held.items()}
+        rows = rows_estimate(self._folder, on_disk)
         sizes = []
         for number, one in held.items():
             for segment in one.facts["segments"]:
@@ -350,7 +357,7 @@ class _Backup:
                     if not (self._folder / SEGMENTS / place).exists():
                         sizes.append(source.stat().st_size)
             self._keep_when_due("rows")
-        self._room.check(sum(sizes), len(sizes) + len(held))
+        self._room.check(rows + sum(sizes), len(sizes) + len(held))
 
     def _write_rows(self, held: Held, number: int, name: str) -> StoredFile:
         for left in reversed(range(TRIES_MAX)):

@@ -3,16 +3,22 @@
 from __future__ import annotations
 
 import os
+from collections.abc import Mapping
 from contextlib import suppress
 from math import ceil
 from pathlib import Path
 
+from zmqim.backup.folder import manifest_paths, manifests
 from zmqim.errors import DiskError
 from zmqim.limits import MB
 from zmqim.store.folder.disk import INODES_WARN
 from zmqim.store.folder.files import disk_errors
+from zmqim.store.folder.names import ROWS_NAME
 from zmqim.topology import Topology
 
+RESERVE_FACTOR = 1.5
+"""A backup leaves this many times the bytes and inodes free below which uploads are refused."""
+_INODES_KEPT = int(RESERVE_FACTOR * INODES_WARN)
 _HINT = "Make room, for example with `zmqim backup remove`, or name a folder on another disk."
 
 
@@ -21,14 +27,15 @@ class NoRoom(DiskError):
 
 
 class Room:
-    """The space that a folder of backups may take. On a disk with data, the backups stop where the
-    storages would begin to warn."""
+    """The space that a folder of backups may take. On a disk with data, the backups stop well
+    before the storages warn and the gateways refuse uploads."""
 
     def __init__(self, folder: Path, topology: Topology, data: Path) -> None:
         self._folder = folder
         places = [data, *(data / one.name for one in topology.storages)]
         self._is_shared = any(_share_space(folder, place) for place in places)
-        self._reserve = topology.limits.disk_free_warn_bytes if self._is_shared else 0
+        reserve = int(RESERVE_FACTOR * topology.limits.disk_free_warn_bytes)
+        self._reserve = reserve if self._is_shared else 0
 
     def check(self, size: int, file_count: int = 0) -> None:
         """Raise NoRoom unless so many more bytes and files fit."""
@@ -36,17 +43,20 @@ class Room:
             figures = os.statvfs(self._folder)
         free = figures.f_bavail * figures.f_frsize
         if figures.f_blocks and free - size < self._reserve:  # Some shares tell no size.
-            kept = f", of which the storages keep {self._reserve // MB:,} MB (disk_free_warn_bytes)"
+            kept = (
+                f", of which messages and uploads keep {self._reserve // MB:,} MB"
+                f" ({RESERVE_FACTOR} times disk_free_warn_bytes)"
+            )
             raise NoRoom(
-                f"The backup does not fit into {self._folder}. It needs at least"
+                f"The backup does not fit into {self._folder}. It needs about"
                 f" {max(1, ceil(size / MB)):,} MB more, and the disk has {free // MB:,} MB"
                 f" free{kept if self._reserve else ''}.",
                 hint=_HINT,
             )
-        if self._is_shared and 0 < figures.f_favail < file_count + INODES_WARN:
+        if self._is_shared and 0 < figures.f_favail < file_count + _INODES_KEPT:
             raise NoRoom(
                 f"The backup does not fit into {self._folder}. The disk has {figures.f_favail:,}"
-                f" free inodes, of which the storages keep {INODES_WARN:,}.",
+                f" free inodes, of which the storages keep {_INODES_KEPT:,}.",
                 hint=_HINT,
             )
 
@@ -55,6 +65,24 @@ class Room:
         write, because the data and other programs use the disk meanwhile."""
         if self._is_shared:
             self.check(size)
+
+
+def table_bytes(storage: Path) -> int:
+    """Return the size of the tables with rows in the folder of a storage."""
+    size = 0
+    for path in (storage / ROWS_NAME).glob("*.ldb"):
+        with suppress(OSError):  # A compaction has removed the table.
+            size += path.stat().st_size
+    return size
+
+
+def rows_estimate(folder: Path, on_disk: Mapping[int, int]) -> int:
+    """Return the likely size of the rows in the next backup, from their size on disk by partition.
+    A backup packs them more tightly, so the last backup counts if it is smaller."""
+    backups = manifests(folder)[0] if manifest_paths(folder) else []
+    last = {one.id: one.rows.bytes for backup in reversed(backups) for one in backup.partitions}
+    saved = sum(last.get(number, size) for number, size in on_disk.items())
+    return min(saved, sum(on_disk.values()))
 
 
 def _share_space(one: Path, other: Path) -> bool:

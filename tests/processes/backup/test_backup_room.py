@@ -9,14 +9,14 @@ from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, zmqim
 
 from zmqim.backup.create import create_backup
-from zmqim.backup.room import NoRoom
+from zmqim.backup.room import NoRoom, rows_estimate
 from zmqim.errors import EXIT_DISK, EXIT_FAILED
 from zmqim.limits import MB
 from zmqim.node.backup_marks import backup_ages
 from zmqim.node.cluster import running_cluster
 
-RESERVE = 40 * MB
-LIMITS = f"reserve_file_bytes = 0\ndisk_free_min_bytes = {MB}\ndisk_free_warn_bytes = {RESERVE}"
+WARN, RESERVE = 30 * MB, 45 * MB
+LIMITS = f"reserve_file_bytes = 0\ndisk_free_min_bytes = {MB}\ndisk_free_warn_bytes = {WARN}"
 
 
 @pytest.fixture
@@ -53,12 +53,21 @@ def test_a_backup_that_does_not_fit_says_so_before_it_copies(small):
     assert run("create") == run("follow") == (EXIT_DISK, True)
     assert not list(folder.glob("rows/*/*"))
 
+    table = small.data / "storage-1/state/more.ldb"  # LevelDB ignores this name.
+    table.touch()
+    os.truncate(table, 6 * MB)  # Sparse, because the storage frees a removed table only later.
+    leave(RESERVE + 5 * MB)
+    with pytest.raises(NoRoom, match=r"needs about [67] MB"):
+        create_backup(running, folder, print, print, with_key=False)
+    table.unlink()
+
     os.utime(small.data / "run/backup.made", (0, 0))
     leave(RESERVE + 5 * MB)
     assert run("create") == (EXIT_FAILED, True)
     assert list(folder.glob("*.backup.json")), "the messages fit without the uploads"
     assert not list(folder.glob("files/*/*"))
     assert backup_ages(running.folder)["made"] > 3_600
+    assert 0 < rows_estimate(folder, {0: MB, 1: MB}) < MB, "the last backup tells more"
     api.sent("ann", "bob", "good morning")
 
     filler.unlink()
