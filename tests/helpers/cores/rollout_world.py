@@ -13,6 +13,7 @@ from zmqim.errors import EXIT_FAILED, EXIT_USAGE
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.changes.board import Board, Post, View
+from zmqim.node.changes.replacements import Replace
 from zmqim.node.changes.rollout import Check, Child, FindDownStorages, Restart, Rollout
 from zmqim.node.supervising.supervision import Condition, Spawn, Supervision, Terminate
 from zmqim.topology import Topology, read_learned
@@ -27,6 +28,8 @@ FIRST = read_learned(TEXT)
 GATEWAYS = "[limits]\nsend_burst = 7\n"
 BOTH = f"{GATEWAYS}[retention]\ndays = 9\n"
 """The tables that restart the gateways, and those that restart the storages too."""
+WORKERS = TEXT.replace("listeners", "workers = 2\nlisteners")
+RENAMED = TEXT.replace('name = "g', 'name = "gate')
 FAULTS = ("check", "refusal", "crash", "late crash", "hang", "dead host")
 _next_topology = cache(next_topology)
 
@@ -56,9 +59,9 @@ class World:
             self.now = Milliseconds(at)
             event()
 
-    def apply(self, tables: str, spread_ms: int = 1) -> None:
+    def apply(self, tables: str, spread_ms: int = 1, text: str = TEXT) -> None:
         """Change the topology. Each host learns the change within `spread_ms`."""
-        self.topology = _next_topology(self.topology, TEXT + tables)
+        self.topology = _next_topology(self.topology, text + tables)
         for host in self.hosts.values():
             self.soon(spread_ms, partial(host.follow, self.topology))
 
@@ -68,7 +71,7 @@ class World:
     def is_done(self) -> bool:
         """Return True if all processes serve, and none has a restart before it."""
         has_rest = any(host.rollout.report(self.now).left for host in self.hosts.values())
-        return not has_rest and len(self.alive()) == len(FIRST.processes())
+        return not has_rest and set(self.alive()) == {one.name for one in self.topology.processes()}
 
 
 class Host:
@@ -140,12 +143,26 @@ class Host:
                         self._note_stop(name)
                     restart = self._core.retry if is_retry else self._core.renew
                     self._perform(restart(world.now, name))
+                case Replace():
+                    self._replace(effect)
                 case Terminate(name):
                     self.serving.discard(name)
                     self._lives[name] += 1
                     self._in_this_life(name, partial(self.end, name, 0))
                 case Spawn(name):
                     self._in_this_life(name, partial(self._start, name))
+
+    def _replace(self, effect: Replace) -> None:
+        for name in effect.stopped:
+            if name in self.serving:
+                self._note_stop(name)
+            self._renewed.discard(name)
+            self._perform(self._core.remove(self.world.now, name))
+        for one in effect.started:
+            self._roles[one.name] = one.role
+            self._lives.setdefault(one.name, 0)
+            self._renewed.add(one.name)
+            self._core.add(one.name, one.role)
 
     def _note_stop(self, name: NodeName) -> None:
         for host in self.world.hosts.values():

@@ -19,7 +19,7 @@ from helpers.real.running_cluster import (
     zmqim,
 )
 
-from tools.ports import free_ports
+from tools.ports import free_port, free_ports
 from zmqim.client import BlockingBackend
 
 APPLY_SECONDS_MAX = 100
@@ -317,6 +317,28 @@ def test_a_mistake_on_one_host_reaches_no_other_host(
     assert undo.returncode == 0, undo.stderr
 
     blocked.rmdir()
-    wait_for(lambda: main.pid("gateway-1") != pid, 60, main.output)
-    assert change(f"{public}messages_per_minute = 5\n")[0] == 0
+    code, said = change(f"{public}messages_per_minute = 5\n")
+    assert code == 0, said
+    assert main.pid("gateway-1") != pid
+    main.wait_alive()
+
+    # The workers can start on neither host, so one old gateway goes on.
+    places = [main.data / "run/gateway-1.1.sock", edge.data / "run/gateway-2.1.sock"]
+    for place in places:
+        place.mkdir()
+    hosts = {"gateway-1": main, "gateway-2": edge}
+    addresses = dict(zip(hosts, re.findall(r'http://[^"]*', text), strict=True))
+    text = re.sub(
+        r"(?<=\]\n)address = .*",
+        lambda _: f'workers = 2\naddress = "127.0.0.1:{free_port(4)}"',
+        text,
+    )
+    code, said = change(f"{public}messages_per_minute = 5\n")
+    assert (code, ".1 failed" in said) == (1, True), said
+    (old,) = [name for name, host in hosts.items() if host.pid(name)]
+    assert BlockingBackend(addresses[old], "k" * 40).send("ann", "bob", "hi").message_seq == 1
+    for place in places:
+        place.rmdir()
+    code, said = change(f"{public}messages_per_minute = 5\n")
+    assert code == 0, said
     main.wait_alive()

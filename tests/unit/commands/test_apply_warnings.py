@@ -37,6 +37,12 @@ def test_the_plan_warns_of_bad_zones_unless_the_change_leaves_them_alone(tmp_pat
 def test_the_plan_warns_if_several_gateways_close_their_ports_at_once(tmp_path: Path) -> None:
     running = Running(DataFolder(tmp_path), "chat", "", (), "")
     text = topology_text(NewCluster(Machine(2, 1 << 32), ["im1", "im2", "im3"]), "ab" * 8)
+    in_turn = next_topology(read_learned(text), text.replace("workers = 1", "workers = 2"))
+    assert warnings_of(running, read_learned(text), in_turn) == []
+    text = 'cluster = "chat"\n[[router]]\nname = "r"\n[[storage]]\nname = "s"\n' + "".join(
+        f'[[gateway]]\nname = "gateway-{n}"\nworkers = 1\nlisteners = ["ws://127.0.0.1:520{n}"]\n'
+        for n in (1, 2, 3)
+    )
     before = read_learned(text)
     all_changed = next_topology(before, text.replace("workers = 1", "workers = 2"))
     (warning,) = warnings_of(running, before, all_changed)

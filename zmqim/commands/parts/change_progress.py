@@ -10,11 +10,14 @@ from functools import cached_property
 from itertools import count
 from typing import Any
 
+import msgspec
+
 from zmqim.commands.output.progress import redraw_line
+from zmqim.commands.parts.old_failures import OldFailures
 from zmqim.commands.parts.other_hosts import other_hosts
 from zmqim.errors import NotRunning, ZmqimError
 from zmqim.node.bus_client import BusClient
-from zmqim.node.changes.board import Post
+from zmqim.node.changes.board import HostReport, Post
 from zmqim.node.changes.board_client import BoardClient
 from zmqim.node.changes.process_changes import last_changes
 from zmqim.node.cluster import Running
@@ -55,16 +58,18 @@ class ChangeProgress:
         self._said = ""
         self._boards = BoardClient()
         self._topology = running.topology()
+        self._old_failures = OldFailures(time.monotonic())
+        self._doubt = ""
+        """Words about a failure of the last look whose cause may be gone."""
         self.unseen: list[str] = []
         """A sentence for each host whose progress is unknown."""
 
     def has_rest(self) -> bool:
         """Return True if replicas must still move, or processes must still get new settings. Raise
         ZmqimError if the change has halted."""
-        supervisor = self._running.supervisor()
-        self._check_processes(supervisor)
         with closing(self._boards):
-            others = self._left_elsewhere()
+            supervisor, others = self._look()
+        self._clear()
         starting = supervisor.get("rollout", {}).get("left") or supervisor.get("renewed")
         if others or starting or supervisor.get("renewals"):
             return True
@@ -92,11 +97,31 @@ class ChangeProgress:
             for sentence in self.unseen:
                 print(sentence)
 
+    def _look(self) -> tuple[Mapping[str, Any], str]:
+        """Return the supervisor's status and the rest of the other hosts, once no host reports a
+        failure. Raise ZmqimError if the change has halted."""
+        while True:
+            self._doubt = ""
+            supervisor = self._running.supervisor()
+            self._check_processes(supervisor)
+            others = self._left_elsewhere()
+            if not self._doubt:
+                return supervisor, others
+            self._say(self._doubt)
+            time.sleep(LOOK_SECONDS)
+
+    def _judge(self, failures: Mapping[str, str], reports: Mapping[str, HostReport]) -> None:
+        """Raise ZmqimError for the failures that are not older than this command."""
+        now = time.monotonic()
+        old = {host for host, one in reports.items() if self._old_failures.is_old(now, one)}
+        if failures.keys() - old:
+            raise self._halt({host: why for host, why in failures.items() if host not in old})
+        if failures:
+            self._doubt = f"checks whether {', '.join(failures)} can go on after the last failure"
+
     def _left(self) -> str:
         """Return what is left to do; empty if everything is done."""
-        supervisor = self._running.supervisor()
-        self._check_processes(supervisor)
-        others = self._left_elsewhere()
+        supervisor, others = self._look()
         moves, waits = self._moves()
         if moves:
             why = f" ({waits})" if waits else ""
@@ -126,8 +151,9 @@ class ChangeProgress:
             return ""
         view = self._boards.post(self._topology, self._bus.keys, Post())
         failures, left, self.unseen = other_hosts(view, self._topology, self._running.host)
-        if failures:
-            raise self._halt(failures)
+        if view is not None:
+            others = view.entries.keys() - {self._running.host}
+            self._judge(failures, {host: view.entries[host].report for host in others})
         return left[0] if left else ""
 
     def _halt(self, failures: Mapping[str, str]) -> ZmqimError:
@@ -142,8 +168,9 @@ class ChangeProgress:
     def _check_processes(self, supervisor: Mapping[str, Any]) -> None:
         """Raise ZmqimError if this host has halted the change."""
         if "rollout" in supervisor:
-            if failure := supervisor["rollout"].get("failure"):
-                raise self._halt({self._running.host or "this host": failure})
+            host = self._running.host or "this host"
+            report = msgspec.convert(supervisor["rollout"], HostReport)
+            self._judge({host: report.failure} if report.failure else {}, {host: report})
             return
         # Fallback for 0.5: its supervisor has no report, and names its last restart in `renewed`.
         for name, child in supervisor["processes"].items():

@@ -61,19 +61,21 @@ def about_webhooks(
 
 
 def _about_closed_ports(present: Topology, wanted: Topology) -> Iterator[str]:
-    """Yield a warning if several gateways change from or to one worker. Their hosts take no turns,
-    because these processes join and leave the cluster."""
+    """Yield a warning if several gateways of one host change from or to one worker. A host replaces
+    these processes in one step."""
     had_workers = {one.name: bool(one.workers) for one in present.gateways}
-    names = [
-        one.name
+    changed = [
+        one
         for one in wanted.gateways
         if one.name in had_workers and had_workers[one.name] != bool(one.workers)
     ]
-    if len(names) > 1:
-        yield (
-            f"{', '.join(names)} close their ports at the same time; to keep serving, change"
-            " `workers` for one gateway at a time"
-        )
+    for host in wanted.hosts:
+        names = [one.name for one in changed if one.host == host.name]
+        if len(names) > 1:
+            yield (
+                f"{', '.join(names)} close their ports at the same time; to keep serving, change"
+                " `workers` for one gateway at a time"
+            )
 
 
 def _copies_replicas(present: Topology, wanted: Topology) -> bool:

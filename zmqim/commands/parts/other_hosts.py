@@ -83,13 +83,14 @@ def other_hosts(view: View | None, present: Topology, here: str) -> OtherHosts:
     for host in [one.name for one in present.hosts if one.name != here]:
         entry = view.entries.get(host)
         if entry and entry.is_fresh and entry.report.version < present.version:
-            if last_changes(present, host).starting:
+            changes = last_changes(present, host)
+            if changes.starting or view.alive.intersection(changes.stopped):
                 found.left.append(f"{host} has not taken the change yet; see its `zmqim up`")
         elif entry and has_rest and (why := failure_in(entry, change)):
             found.failures[host] = why
         elif entry and entry.is_fresh:
             if names := ", ".join(entry.report.left):
-                words = f"{host} {entry.report.waits or f'starts {names}'}"
+                words = f"{host} {entry.report.waits or f'changes {names}'}"
                 found.left.insert(0 if entry.report.is_busy else len(found.left), words)
         elif names := ", ".join(last_changes(present, host).starting):
             found.unseen.append(

@@ -34,13 +34,17 @@ class HostReport(msgspec.Struct, frozen=True, omit_defaults=True):
     change: str
     """Names the last `zmqim apply`. The cluster also makes versions that change no setting."""
     left: tuple[str, ...] = ()
-    """The processes that do not serve with their new settings yet."""
+    """The processes that do not serve with their new settings yet, or still have to stop."""
     wants_turn: bool = False
     is_busy: bool = False
     """True if the host claims the turn, or still watches a process with new settings."""
     failure: str = ""
     waits: str = ""
     """The reason why other hosts hold this host back."""
+    tries: int = 0
+    """Number of checks and retries that the supervisor has begun."""
+    failed_try: int = 0
+    """The number of the last one that has failed."""
 
 
 class Post(msgspec.Struct, frozen=True, omit_defaults=True):

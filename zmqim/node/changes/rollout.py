@@ -7,6 +7,8 @@ The supervisor calls `look` after each event, and performs the effects. The rule
 - **One after the other.** A process that serves stops only in the host's turn, and only while the
   other processes of the host are ready. A process that does not serve needs no turn, so a corrected
   topology always reaches a failed process.
+- **Added and removed gateways** start and stop together, as the first step of the turn. They need
+  no turn on the only host, on a removed host, or while no gateway of the host serves.
 - **Trial.** A process with new settings is on trial. The host stays busy until the process has
   served for SETTLE_MS. If the process fails, keeps crashing or never becomes ready, the host
   reports a failure, and no further process stops on any host.
@@ -26,6 +28,7 @@ from zmqim.bus.messages import Role
 from zmqim.ids import NodeName
 from zmqim.node.changes.board import HostReport
 from zmqim.node.changes.process_changes import host_changes
+from zmqim.node.changes.replacements import Replace, Replacements
 from zmqim.node.changes.turns import Turns, change_of
 from zmqim.node.supervising.supervision import REPLICAS_TO_GO_ON, STEADY_MS, Condition
 from zmqim.topology.values import Topology
@@ -64,7 +67,7 @@ class FindDownStorages(NamedTuple):
     name: NodeName
 
 
-Effect = Check | Restart | FindDownStorages
+Effect = Check | Restart | Replace | FindDownStorages
 
 
 class Child(NamedTuple):
@@ -86,6 +89,7 @@ class _Trial:
     is_ready: bool = False
     failure: str = ""
     retry_at: int | None = None
+    last_try: int = 0
     is_resumed: bool = False
     """True if the change is older than this supervisor, so a failure may have any cause."""
 
@@ -101,6 +105,11 @@ class Rollout:
         """The storages that are down, and for which a restart waits."""
         self._topology = topology
         self._host = host
+        self._replacements = Replacements(host)
+        self._settled_at = 0
+        """Time at which the clients of the removed gateways have returned."""
+        self._tries = self._check_try = self._failed_try = 0
+        """Checks and retries have numbers: the last one, the last check, and the last failure."""
         self._trials: dict[NodeName, _Trial] = {}
         self._excused: set[NodeName] = set()
         """The processes that get no trial, because they leave or had failed before the change."""
@@ -114,14 +123,19 @@ class Rollout:
         """Time from which the storages of this host may be asked or restarted."""
 
     @property
+    def waiting(self) -> list[NodeName]:
+        """The processes that still have to start, stop or restart."""
+        return [*self._replacements.names, *self.pending]
+
+    @property
     def is_active(self) -> bool:
         """True if `look` has work that depends on the time."""
-        return bool(self.pending or self._trials)
+        return bool(self.waiting or self._trials)
 
     @property
     def can_heal(self) -> bool:
         """True if a retry or a corrected topology may bring failed processes back."""
-        return bool(self.pending) or any(not one.is_resumed for one in self._trials.values())
+        return bool(self.waiting) or any(not one.is_resumed for one in self._trials.values())
 
     @property
     def failure(self) -> str:
@@ -144,24 +158,32 @@ class Rollout:
             self._host,
             self._topology.version,
             self.turns.change,
-            left=tuple(dict.fromkeys([*unready, *self.pending])),
+            left=tuple(dict.fromkeys([*unready, *self.waiting])),
             wants_turn=self._wants_turn,
-            is_busy=self.turns.is_claimed or is_settling or bool(unready),
+            is_busy=self.turns.is_claimed or is_settling or bool(unready) or now < self._settled_at,
             failure=self.failure,
             waits=waits,
+            tries=self._tries,
+            failed_try=self._failed_try,
         )
 
+    def unproven(self, now: int) -> list[NodeName]:
+        """Return the processes that have not yet served for SETTLE_MS with their new settings."""
+        trials = self._trials.items()
+        tried = [name for name, one in trials if not one.is_ready or now < one.since + SETTLE_MS]
+        return [*tried, *(name for name in self.waiting if name not in self._excused)]
+
     def resume(self, now: int, names: Sequence[NodeName]) -> None:
-        """Put the processes of the last change on trial when `zmqim up` starts. Otherwise the
+        """Put the `unproven` processes back on trial when `zmqim up` starts. Otherwise the
         restart of a failed host would end the halt."""
         self._trials = {name: _Trial(now, is_resumed=True) for name in names}
 
     def follow(self, now: int, topology: Topology, children: Children) -> None:
-        """Take a newer topology. The supervisor itself starts new processes and stops old ones."""
+        """Take a newer topology."""
         changes = host_changes(self._topology, topology, self._host)
         leaving = {one.name for one in topology.storages if one.is_leaving}
         is_new = change_of(topology) != self.turns.change
-        self._topology = topology
+        before, self._topology = self._topology, topology
         self.turns.follow(now, topology)
         self._trials = {
             name: _Trial(now) if name in changes.restarted and not trial.is_ready else trial
@@ -171,9 +193,7 @@ class Rollout:
         failed = {name for name, child in children.items() if child.fault}
         touched = {*self._trials, *self.pending} - self._excused
         self._excused = leaving | (failed - touched)
-        self._trials |= {one.name: _Trial(now) for one in changes.started}
-        names = dict.fromkeys([*self.pending, *changes.restarted])
-        self.pending = [name for name in names if name not in changes.stopped]
+        self.pending = self._replacements.follow(before, topology, self.pending)
         if is_new:
             self._fault, self._check_at = "", now
 
@@ -182,6 +202,8 @@ class Rollout:
         self._check = None
         if check.topology is self._topology:
             self._fault, self._check_at = fault, now + RETRY_MS if fault else None
+            if fault:
+                self._failed_try = max(self._failed_try, self._check_try)
 
     def storages_found(self, now: int, name: NodeName, down: Sequence[NodeName]) -> list[Effect]:
         """Take the answer to `FindDownStorages`, before the next `look`."""
@@ -196,6 +218,9 @@ class Rollout:
     def look(self, now: int, children: Children) -> list[Effect]:
         """Return the effects that are due."""
         effects = self._judge_trials(now, children)
+        at_once = self._replacements.take(self._spared(children))
+        if at_once.stopped or at_once.started:
+            return [*effects, self._replace(now, at_once)]
         storages = [name for name in self.pending if self._has_replicas(children[name])]
         if not storages:
             self.awaited = ()
@@ -203,17 +228,38 @@ class Rollout:
             effects.append(FindDownStorages(storages[0]))
         held = storages if self.awaited or now < self._storages_at else []
         name = self._next(children, [one for one in self.pending if one not in held])
-        serves = name is not None and children[name].condition is Condition.READY
-        self._ask_for_turn(now, is_wanted=serves and not self.failure)
-        if not self.pending:
+        is_urgent = name is not None and children[name].condition is not Condition.READY
+        replaces = bool(self._replacements.names) and not is_urgent and _is_calm(children)
+        needs_turn = replaces or (name is not None and not is_urgent)
+        self._ask_for_turn(now, is_wanted=needs_turn and not self.failure)
+        is_turn = self._wants_turn and self._has_turn
+        if not self.waiting:
             self._fault = ""
         elif self._check_at is not None:
             if self._check is None and now >= self._check_at:
-                self._check = Check(self._topology, tuple(self.pending))
+                self._check_try = self._tries = self._tries + 1
+                self._check = Check(self._topology, (*self._replacements.added, *self.pending))
                 effects.append(self._check)
-        elif name is not None and (not serves or (self._wants_turn and self._has_turn)):
+        elif replaces and is_turn:
+            self._settled_at = now + SETTLE_MS
+            effects.append(self._replace(now, self._replacements.take()))
+        elif name is not None and (is_urgent or is_turn):
             effects.append(FindDownStorages(name) if name in storages else self._restart(now, name))
         return effects
+
+    def _spared(self, children: Children) -> list[NodeName]:
+        """Return the gateways that added and removed processes may disturb only in the turn."""
+        if self.turns.is_alone or all(one.name != self._host for one in self._topology.hosts):
+            return []
+        return [
+            name
+            for name, child in children.items()
+            if child.role is Role.GATEWAY and child.condition is Condition.READY
+        ]
+
+    def _replace(self, now: int, effect: Replace) -> Replace:
+        self._trials |= {one.name: _Trial(now) for one in effect.started}
+        return effect
 
     def _judge_trials(self, now: int, children: Children) -> list[Effect]:
         effects: list[Effect] = []
@@ -233,8 +279,10 @@ class Rollout:
                 trial.retry_at = None
             elif trial.retry_at is None:
                 trial.retry_at = now + RETRY_MS
+                self._failed_try = max(self._failed_try, trial.last_try)
             elif now >= trial.retry_at:
                 trial.retry_at = None
+                trial.last_try = self._tries = self._tries + 1
                 effects.append(Restart(name, is_retry=True))
         return effects
 
@@ -251,9 +299,7 @@ class Rollout:
             needs_it = role is Role.GATEWAY or fault or name in self._trials
             if condition is not Condition.READY and needs_it:
                 return name
-        settled = (Condition.READY, Condition.FAILED)
-        is_calm = all(child.condition in settled for child in children.values())
-        return names[0] if names and is_calm else None
+        return names[0] if names and _is_calm(children) else None
 
     def _ask_for_turn(self, now: int, *, is_wanted: bool) -> None:
         """Take, keep or give up the turn. The host keeps it between two of its restarts."""
@@ -273,3 +319,8 @@ class Rollout:
         if name not in self._excused:
             self._trials[name] = _Trial(now)
         return Restart(name)
+
+
+def _is_calm(children: Children) -> bool:
+    """Return True if no process is about to start or to become ready."""
+    return all(one.condition in (Condition.READY, Condition.FAILED) for one in children.values())

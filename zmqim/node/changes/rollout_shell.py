@@ -10,7 +10,8 @@ import msgspec
 
 from zmqim.errors import ZmqimError
 from zmqim.ids import NodeName
-from zmqim.node.changes.process_changes import host_changes, last_changes
+from zmqim.node.changes.process_changes import host_changes
+from zmqim.node.changes.replacements import Replace
 from zmqim.node.changes.rollout import (
     Check,
     Children,
@@ -20,6 +21,7 @@ from zmqim.node.changes.rollout import (
     Rollout,
 )
 from zmqim.node.changes.rollout_threads import Checked, Checker, RolloutThreads
+from zmqim.node.changes.unproven import UnprovenFile
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.topology import Process, Topology, read
@@ -51,6 +53,8 @@ class Processes(Protocol):
 
     def restart(self, name: NodeName, *, is_retry: bool) -> None: ...
 
+    def replace(self, stopped: Sequence[NodeName], started: Sequence[Process]) -> None: ...
+
     def learn(self, description: str) -> None: ...
 
 
@@ -75,11 +79,13 @@ class RolloutShell:
         self._check = check
         self._say = say
         self._halt = ""
+        self._unproven = UnprovenFile(data)
 
     def resume(self, now: int) -> None:
         """Note that all processes start, perhaps while other hosts still follow the last change."""
         if not self.core.turns.is_alone:
-            self.core.resume(now, last_changes(self._topology, self._host).starting)
+            change, names = self.core.turns.change, self._processes.children()
+            self.core.resume(now, [name for name in names if self._unproven.has(change, name)])
 
     def follow(self, now: int, topology: Topology) -> None:
         """Take a newer topology."""
@@ -98,6 +104,7 @@ class RolloutShell:
                 self._processes.learn(result.view.description)
         self._perform(now, self.core.look(now, self._processes.children()))
         if not self.core.turns.is_alone:
+            self._unproven.keep(self.core.turns.change, self.core.unproven(now))
             self.threads.tell(self._topology, self.core.report(now))
         if (halt := self._sentence_of_halt()) != self._halt:
             self._halt = halt
@@ -106,7 +113,7 @@ class RolloutShell:
     def status(self, now: int) -> dict[str, object]:
         """Return the rollout's part of the supervisor's status."""
         return {
-            "renewals": self.core.pending,
+            "renewals": self.core.waiting,
             "awaited": self.core.awaited,
             "rollout": msgspec.to_builtins(self.core.report(now)),
             "rollout_problems": [self._halt] if self._halt else [],
@@ -115,7 +122,7 @@ class RolloutShell:
     def _sentence_of_halt(self) -> str:
         if self.core.failure and self.core.can_heal:
             return f"The change of the topology has halted at this host: {self.core.failure}"
-        halt = self.core.turns.halt() if self.core.pending else ""
+        halt = self.core.turns.halt() if self.core.waiting else ""
         return halt and f"The change of the topology {halt}"
 
     def _perform(self, now: int, effects: Sequence[Effect]) -> None:
@@ -125,6 +132,8 @@ class RolloutShell:
                     self.threads.check(effect, partial(self._check, self._change(names)))
                 case Restart(name, is_retry):
                     self._processes.restart(name, is_retry=is_retry)
+                case Replace(stopped, started):
+                    self._processes.replace(stopped, started)
                 case FindDownStorages(name):
                     down = self._down_storages(name)
                     if down and down != self.core.awaited:

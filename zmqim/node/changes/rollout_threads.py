@@ -9,10 +9,11 @@ from __future__ import annotations
 import os
 import signal
 import time
+import traceback
 from collections import deque
 from collections.abc import Callable, Iterator
 from concurrent.futures import Future
-from contextlib import suppress
+from contextlib import closing, suppress
 from functools import partial
 from threading import Event, Thread
 from typing import Final, NamedTuple
@@ -107,7 +108,20 @@ class RolloutThreads:
             self._has_news.set()
 
     def _keep_posting(self) -> None:
-        client = BoardClient()
+        """Post for ever. Without posts, this host would never get a turn."""
+        shown = ""
+        while True:
+            try:
+                with closing(BoardClient()) as client:
+                    self._post_with(client)
+            except Exception as error:  # noqa: BLE001
+                if repr(error) != shown:
+                    shown = repr(error)
+                    with suppress(OSError):  # The terminal may be gone.
+                        traceback.print_exc()
+            time.sleep(POST_SECONDS)
+
+    def _post_with(self, client: BoardClient) -> None:
         keys: tuple[str, ...] = ()
         while True:
             self._has_news.clear()

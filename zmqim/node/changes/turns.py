@@ -18,7 +18,7 @@ from hashlib import blake2b
 from zmqim.layout import parted
 from zmqim.limits import HOST_TURN_MS
 from zmqim.node.changes.board import FRESH_MS, Entry, HostReport, View, newest_entries
-from zmqim.node.changes.process_changes import host_changes, hosts_before
+from zmqim.node.changes.process_changes import host_changes, hosts_before, needs_turn
 from zmqim.topology.values import Topology
 
 NO_BOARD = "waits for an answer of the routers"
@@ -71,7 +71,8 @@ class Turns:
         """Take a newer topology."""
         before, self._topology = self._topology, topology
         self.change = change_of(topology)
-        if restarted := host_changes(before, topology, "").restarted:
+        if needs_turn(before, topology, ""):
+            restarted = host_changes(before, topology, "").restarted
             self._watched = {name for name in restarted if name in self._alive}
             self._delay_ms = HOST_TURN_MS * hosts_before(before, topology, self._host)
             self.count_from(now)

@@ -239,6 +239,16 @@ class Supervisor:
         """Restart a process for a changed topology."""
         self._perform((self._core.retry if is_retry else self._core.renew)(_now(), name))
 
+    def replace(self, stopped: Sequence[NodeName], started: Sequence[Process]) -> None:
+        """Stop the processes that have left the topology, and start those that have joined it."""
+        for process in started:
+            self._audience.say(f"Starting {process.name}.")
+            self._processes[process.name] = process
+            self._core.add(process.name, process.role)
+        for name in stopped:
+            self._audience.say(f"Stopping {name}, which has left the cluster.")
+            self._perform(self._core.remove(_now(), name))
+
     def learn(self, description: str) -> None:
         """Follow a description from a router. After a fault, the router repeats it."""
         with suppress(ZmqimError):
@@ -323,7 +333,7 @@ class Supervisor:
     def _asked_to_renew(self) -> Mapping[str, object]:
         is_stopping = any(child.is_stopping for child in self._children.values())
         is_ready = set(self._core.conditions().values()) == {Condition.READY}
-        if is_stopping or not is_ready or self._rollout.core.pending:
+        if is_stopping or not is_ready or self._rollout.core.waiting:
             return {"error": "not all processes of this host serve"}
         self._is_renewed = True
         return {"renewing": True}
@@ -513,13 +523,8 @@ class Supervisor:
         )
         self._audience.say("The topology of the cluster has changed.")
         self._announce()
-        self._processes |= {one.name: one for one in topology.processes(self._host)}
-        for process in changes.started:
-            self._audience.say(f"Starting {process.name}.")
-            self._core.add(process.name, process.role)
-        for stopped in changes.stopped:
-            self._audience.say(f"Stopping {stopped}, which has left the cluster.")
-            self._perform(self._core.remove(_now(), stopped))
+        here = topology.processes(self._host)
+        self._processes |= {one.name: one for one in here if one.name in self._processes}
         self._rollout.follow(_now(), topology)
 
     def _announce(self) -> None:

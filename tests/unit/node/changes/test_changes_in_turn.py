@@ -1,12 +1,15 @@
 """A change restarts one process of the cluster at a time, and halts at its first failure."""
 
 import pytest
-from helpers.cores.rollout_world import BOTH, FAULTS, FIRST, GATEWAYS, World
+from helpers.cores.rollout_world import BOTH, FAULTS, FIRST, GATEWAYS, RENAMED, TEXT, WORKERS, World
 
+from zmqim.commands.parts.old_failures import NEXT_TRY_SECONDS_MAX, OldFailures
 from zmqim.commands.parts.other_hosts import other_hosts
 from zmqim.errors import EXIT_REFUSED
 from zmqim.node.changes import rollout, turns
 from zmqim.node.changes.board import FRESH_MS, PROPOSALS_MAX, Board, HostReport, Post
+from zmqim.node.changes.unproven import UnprovenFile
+from zmqim.node.folders import DataFolder
 
 
 def seen_by_apply(world):
@@ -132,6 +135,86 @@ def test_a_new_supervisor_on_the_failed_host_keeps_the_halt():
     world.run(60)
     assert world.stopped[-1] == "g1"
     assert seen_by_apply(world).failures == {"h1": "g1 failed: it is broken."}
+
+
+def halted(fault, tables="", text=TEXT):
+    """Return a world after a change with which no gateway can run."""
+    world = World()
+    for host in world.hosts.values():
+        host.fault = fault
+    world.run(5)
+    world.apply(tables, text=text)
+    world.run(90)
+    return world
+
+
+def repair(world):
+    for host in world.hosts.values():
+        host.fault = ""
+
+
+@pytest.mark.parametrize("text", [WORKERS, RENAMED], ids=["workers", "renamed"])
+@pytest.mark.parametrize("fault", FAULTS)
+def test_gateways_are_replaced_on_one_host_at_a_time(fault, text):
+    world = halted(fault, text=text)
+    assert len(world.stopped) == (fault != "check")
+    repair(world)
+    world.run(150)
+    assert sorted(world.stopped) == ["g1", "g2", "g3"]
+    assert world.is_done()
+
+
+@pytest.mark.parametrize(("tables", "stops"), [("", 1), (GATEWAYS, 3)])
+def test_a_gateway_that_returns_before_its_turn_restarts_only_for_new_settings(tables, stops):
+    world = halted("refusal", text=RENAMED)
+    repair(world)
+    world.apply(tables)
+    world.run(90)
+    assert (len(world.stopped), world.is_done()) == (stops, True)
+
+
+def test_added_workers_fail_on_one_host_only():
+    world = halted("", text=WORKERS)
+    for host in world.hosts.values():
+        host.fault = "refusal"
+    world.apply("", text=WORKERS.replace("workers = 2", "workers = 3"))
+    world.run(60)
+    assert len(seen_by_apply(world).failures) == 1
+
+
+def test_a_removed_gateway_that_ends_before_its_turn_is_replaced_at_once():
+    world = halted("check", text=RENAMED)
+    world.hosts["h3"].fault = ""
+    world.hosts["h3"].end("g3", EXIT_REFUSED)
+    world.run(20)
+    assert world.hosts["h3"].serving == {"s3", "r3", "gate3"}
+
+
+def test_a_new_supervisor_blames_only_a_change_that_its_host_has_not_passed(tmp_path):
+    world, data = halted("refusal", GATEWAYS), DataFolder(tmp_path)
+    data.create()
+    core = world.hosts["h1"].rollout
+    for is_blamed in (True, False):
+        UnprovenFile(data).keep(core.turns.change, core.unproven(world.now))
+        assert UnprovenFile(data).has(core.turns.change, "g1") == is_blamed
+        assert not UnprovenFile(data).has("another", "g1")
+        repair(world)
+        world.run(90)
+
+
+@pytest.mark.parametrize("fault", ["check", "refusal", "crash"])
+@pytest.mark.parametrize("is_repaired", [False, True])
+def test_a_new_command_believes_a_failure_only_after_another_try(fault, is_repaired):
+    world, old = halted(fault, GATEWAYS), OldFailures(0)
+    core = next(host.rollout for host in world.hosts.values() if host.rollout.failure)
+    assert not old.is_old(NEXT_TRY_SECONDS_MAX, core.report(world.now))
+    if is_repaired:
+        repair(world)
+    believed = []
+    for second in range(25):
+        believed.append(not old.is_old(second, core.report(world.now)) and bool(core.failure))
+        world.run(1)
+    assert any(believed) != is_repaired
 
 
 def test_a_board_keeps_only_known_hosts_and_few_fresh_proposals():
