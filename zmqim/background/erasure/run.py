@@ -7,7 +7,7 @@ gateway that wakes up after a long pause does not erase the next owner of the ui
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from typing import Final, NamedTuple
 
@@ -30,9 +30,11 @@ from zmqim.chat.features.erasure_jobs.model import (
 from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.features.members.model import ChannelQuery
+from zmqim.chat.schema.routing import Routed
 from zmqim.gateway.partitions.asker import Asker, request_id
 from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.plugin import Answer
+from zmqim.limits import READ_DEADLINE_MS
 from zmqim.ring.partitions import partition_of
 
 LEASE_MS: Final = 20_000
@@ -88,6 +90,10 @@ class _RetryingAsker(Asker):
                 break
             await self._tools.sleep_ms(RETRY_MS)
         return answer
+
+    async def _trip(self, queries: Sequence[Routed]) -> list[Answer | Problem]:
+        """Make one request after the other, so that a cancelled run leaves none unawaited."""
+        return [await self._send(one, READ_DEADLINE_MS) for one in queries]
 
 
 class JobRun:
