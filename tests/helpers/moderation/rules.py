@@ -125,7 +125,8 @@ class MeasuresLast(Rule):
     def _check_heir(self, step, group, heir):
         if step.path != "/group/set_role" and not step.rank(group, heir):
             members = [fact.about for fact in step.after if fact[:2] == ("member", group)]
-            better = [uid for uid in members if step.rank(group, uid) and uid not in step.erasing]
+            stayers = [uid for uid in members if uid not in step.erasing]
+            better = [uid for uid in stayers if step.rank(group, uid) and not step.had("ban", uid)]
             self.require(not better, f"{heir} has inherited the group in spite of {better}")
 
     def _check_actor(self, step):

@@ -126,7 +126,7 @@ def test_each_call_that_changes_anything_has_a_cost():
     assert [one.path for one in changes if one.user_cost is Cost.FREE] == ["/group/links"]
     rig = PublicRig(bytes_per_day=1_000)
     assert rig.tries("owner", "/user/block", uids=strangers(10)) == 200
-    fields = {"message_id": 1, "uids": ["bob"], "emoji": "+", "name": "A", "role": "admin"}
+    fields = {"message_id": 1, "uids": ["owner"], "emoji": "+", "name": "A", "role": "admin"}
     found = {one.path: outcome(rig.ask("owner", one.path, **fields)) for one in changes}
     # The other calls need further fields, which the gateway checks first.
     assert {found[one.path] for one in changes if one.cost is not Cost.FREE} == {
