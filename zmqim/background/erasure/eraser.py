@@ -26,14 +26,13 @@ from zmqim.chat.features.owners.model import (
     ForgetUser,
     LeaveAllowList,
 )
-from zmqim.chat.features.reports.model import REPORTS_KEY
+from zmqim.chat.features.reports.model import MODERATION
 from zmqim.chat.operations import BindCommands, ChangeList, DeleteMessages
 from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
 from zmqim.gateway.partitions.asker import Asker, request_id
 from zmqim.gateway.partitions.bans import banned_heirs
 from zmqim.gateway.partitions.refusals import Problem
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
-from zmqim.ring.partitions import partition_of
 
 LOOKS_AT_ONCE_MAX: Final = 8
 """Maximum number of partitions whose channels an erasure looks through at the same time. When
@@ -101,7 +100,7 @@ class Eraser:
         partitions = list(self._asker.partitions)
         if self._evidence_days:
             # From this step on, no further report about the user is accepted.
-            await self._begin(partitions.pop(partition_of(REPORTS_KEY, len(partitions))), number)
+            await self._begin(partitions.pop(self._asker.partition_of_user(MODERATION)), number)
             await keep_reported_files(self._asker, self._uid, self._evidence_days)
         await self._together(self._begin(partition, number) for partition in partitions)
 

@@ -11,7 +11,7 @@ from typing import Any, Final, TypeVar
 import msgspec
 
 from zmqim.backoff import growing_pause
-from zmqim.chat.channels import SYSTEM_UIDS, route_key_of_channel
+from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.encoding import Result
 from zmqim.chat.features.controls.model import ControlsQuery
@@ -48,7 +48,6 @@ from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.profile_fields import extra_of
 from zmqim.ids import seconds_of
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
-from zmqim.ring.partitions import partition_of
 
 ResultT = TypeVar("ResultT", bound=Result)
 Json = dict[str, Any]
@@ -255,11 +254,10 @@ class OwnData:
                     raise
                 too_old.add(partition)
         if too_old:  # Fallback for 0.5: only conversations lead to the messages in its storages.
-            count = len(self._caller.partitions)
             async for rows in self._conversation_rows():
                 for row in rows:
                     channel = row.channel_type, row.channel_id
-                    if partition_of(route_key_of_channel(*channel), count) in too_old:
+                    if self._caller.partition_of_channel(channel) in too_old:
                         yield [SentRange(*channel, False, (await self._head(row)).sent)]
 
     async def _messages_in(self, row: SentRange) -> AsyncIterator[list[Json]]:
