@@ -21,6 +21,7 @@ HELP: Final = {
     "bus_bad_length": "Frames that were too short for their header or for a message.",
     "bus_bad_magic": "Frames that did not come from zmqim.",
     "bus_bad_parts": "Messages of the bus whose parts were not as they must be.",
+    "bus_bad_piece": "Pieces of a large frame that did not continue the pieces before.",
     "bus_bad_publisher_addresses": "Addresses of other processes that cannot be subscribed to.",
     "bus_bad_type": "Messages of the bus with an unknown type, for example from a newer version.",
     "bus_bad_version": "Frames with another version of the bus protocol.",

@@ -128,6 +128,9 @@ def test_each_call_that_changes_anything_has_a_cost():
     assert rig.tries("owner", "/user/block", uids=strangers(10)) == 200
     fields = {"message_id": 1, "uids": ["owner"], "emoji": "+", "name": "A", "role": "admin"}
     found = {one.path: outcome(rig.ask("owner", one.path, **fields)) for one in changes}
+    del fields["uids"]  # A call without this field refuses it.
+    for path in [path for path in found if found[path] == (403, "backend_only")]:
+        found[path] = outcome(rig.ask("owner", path, **fields))
     # The other calls need further fields, which the gateway checks first.
     assert {found[one.path] for one in changes if one.cost is not Cost.FREE} == {
         LIMITED,
