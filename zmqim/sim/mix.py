@@ -194,7 +194,10 @@ def _narrow_link(plan: Plan, random: Random) -> Plan:
 
 
 def _refusals(plan: Plan, random: Random) -> Plan:
-    return replace(plan, weather=replace(plan.weather, refuse=random.choice((0.02, 0.25))))
+    """Let the bus refuse messages, and repeat no frame. Otherwise a router could answer BUSY to one
+    copy of a SEND and pass the other copy on. With TCP there is no second copy."""
+    weather = replace(plan.weather, refuse=random.choice((0.02, 0.25)), duplicate=0.0)
+    return replace(plan, weather=weather)
 
 
 def _deletes(plan: Plan, random: Random) -> Plan:

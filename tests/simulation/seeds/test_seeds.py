@@ -96,6 +96,13 @@ def test_most_pairs_of_features_meet_within_300_seeds() -> None:
     assert len(met) > 0.7 * comb(len(FEATURES), 2)
 
 
+def test_no_plan_repeats_frames_whose_copies_can_be_refused() -> None:
+    """A refusal of the only try is final, because the real bus delivers a frame at most once."""
+    repeating = [plan for plan in map(mix, range(300)) if plan.weather.duplicate]
+    assert repeating
+    assert not [plan for plan in repeating if plan.weather.refuse or "disk_full" in plan.faults]
+
+
 def test_a_seed_keeps_the_rest_of_its_plan_without_a_feature() -> None:
     without = mix(7, ["moves", "deletes"])
     whole = mix(7, ["moves", "refusals", "deletes"])
