@@ -47,10 +47,8 @@ _MARKS = {"warning": "warning: ", "error": "error: ", "critical": "error: "}
 def file_logger(path: Path, process: str, watcher: Watcher | None = None) -> FilteringBoundLogger:
     """Return a logger that appends to `path`. Warnings and errors of all libraries go there too."""
     path.parent.mkdir(parents=True, exist_ok=True)
-    to_file = logging.Logger(process)
-    to_file.addHandler(_LogFile(path, process))
     logger: FilteringBoundLogger = structlog.wrap_logger(
-        to_file,
+        _LogFile(path, process),
         processors=[add_log_level, format_exc_info, partial(_rendered, watcher)],
         wrapper_class=structlog.make_filtering_bound_logger(logging.INFO),
         context_class=dict,
@@ -137,6 +135,13 @@ class _LogFile(RotatingFileHandler):
         self._process = process
         self._was_told = False
         self._lost = 0
+
+    def info(self, line: str) -> None:
+        """Write a line for structlog. No `Logger` stands in between, because Python 3.13.5 drops
+        what a `Logger` gets while the record of a library is being handled."""
+        self.handle(logging.makeLogRecord({"msg": line}))
+
+    warning = error = critical = info
 
     def emit(self, record: logging.LogRecord) -> None:
         before = self._lost

@@ -39,4 +39,5 @@ class _Counting(logging.Handler):
                 if counter:
                     self._port.count(counter)
                 return
-        logging.getLogger(self._library).handle(record)
+        # Within a handler, `handle` of Python 3.13.5 would drop the record.
+        logging.getLogger(self._library).callHandlers(record)
