@@ -283,7 +283,8 @@ def test_a_stranger_gets_nothing_from_a_port_with_a_key(
     counters = world.endpoints["router-1"].counters
     before = counters()["handshakes_failed"]
     dealer, subscriber = raw(zmq.DEALER, router.address), raw(zmq.SUB, router.pub_address)
-    dealer.send(b"let me in")
+    with suppress(zmq.Again):  # The port may have refused the handshake already.
+        dealer.send(b"let me in", zmq.DONTWAIT)
     answers = []
     for port in (router.bus_port, router.bus_port + 1):
         for words in (b"GET / HTTP/1.1\r\n\r\n", bytes(100_000), b""):
