@@ -126,7 +126,7 @@ async def check_rights(caller: UserCaller, route: Route, fields: Fields, wall_ms
             _check_sending(caller, channel, access)
             if await is_blocked_in(caller, channel, caller.uid):
                 raise forbidden(Reason.IN_BLACKLIST)
-        if right is Right.SEND and access.is_stranger:
+        if right is Right.SEND and channel[0] == ChannelType.PERSON and access.is_stranger:
             await _check_welcome(caller, peer_of(channel[1], caller.uid))
         if right is Right.RECALL and await _moderates(caller, channel):
             continue

@@ -24,14 +24,13 @@ async def check_known(caller: Caller, uids: Iterable[str]) -> None:
 
 
 async def check_known_peers(caller: Caller, channels: Iterable[Channel]) -> None:
-    """Raise `Problem` if the id of a channel names the caller together with an unknown uid."""
+    """Raise `Problem` if the id of a channel names an unknown uid to which the caller is new."""
     settings = None if caller.public is None else caller.topology.public
     if settings is None or not settings.known_uids_only:
         return
     peers = {
         channel: uid
         for channel in channels
-        if caller.uid in named_in(*channel)
         for uid in named_in(*channel)
         if uid != caller.uid and uid not in caller.system_uids
     }
@@ -43,7 +42,7 @@ async def check_known_peers(caller: Caller, channels: Iterable[Channel]) -> None
         return
     for channel, access in (await access_of(caller, doubtful)).items():
         # A backend can send for a uid without a login, and the receiver must be able to block it.
-        is_person = channel[0] == ChannelType.PERSON
-        if access.is_stranger if is_person else not access.has_peer_written:
+        is_own_agent = channel[0] == ChannelType.AGENT and access.is_member
+        if access.is_stranger or (is_own_agent and not access.has_peer_written):
             hint = "check the spelling, or wait until this user has logged in once"
             raise Problem(403, "unknown_user", f"there is no user {peers[channel]!r}", hint=hint)

@@ -8,6 +8,7 @@ from zmqim.chat.channels import named_in, peer_of
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.access.model import Access, AccessPage, AccessQuery
 from zmqim.chat.features.controls.sending import silenced
+from zmqim.chat.features.messages.addressees import is_stranger
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
 from zmqim.chat.features.owners.floors import shared_floor
@@ -29,11 +30,12 @@ def access_of(state: Tables, uid: str, channel_type: int, channel_id: str, hlc: 
             channel.head
         )
         is_allowed = peer == uid or is_friend(channel.head, uid)
-        is_stranger = are_strangers(channel.head, send)
-        return Access(True, True, reason, has_written, is_allowed, is_stranger)
+        is_first = are_strangers(channel.head, send)
+        return Access(True, True, reason, has_written, is_allowed, is_first)
     membership = state.membership(uid, channel_type, channel_id)
     if membership is None:
-        return Access(False, False, reason)
+        is_first = reason == Reason.SUCCESS and is_stranger(state, channel, uid)
+        return Access(False, False, reason, is_stranger=is_first)
     return Access(True, membership.present, reason)
 
 
