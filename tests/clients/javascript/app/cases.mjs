@@ -136,7 +136,12 @@ const CASES = {
     const place = ben.group(team.id);
     await place.open();
     await place.jumpTo(45);
-    await Promise.all([place.loadOlder(), place.loadNewer()]);
+    const { fetch } = globalThis;
+    const newer = place.loadNewer();
+    const isOlder = (options) => JSON.parse(options?.body ?? "{}").start_message_seq < 45;
+    globalThis.fetch = async (url, options) => (isOlder(options) && (await newer), fetch(url, options));
+    await Promise.all([place.loadOlder(), newer]);
+    globalThis.fetch = fetch;
     assert.deepEqual([shows(place, 1), shows(place, 130)], [true, true]);
     ben.close();
 

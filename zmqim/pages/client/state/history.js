@@ -267,9 +267,10 @@ export class History {
     const last =
       excerpt && end === "newer" ? excerpt.last + PAGE_SIZE : (excerpt?.first ?? firstSequence) - 1;
     const { page, hasOlder } = await this.#pageUpTo(last);
-    if (view !== this.#view || excerpt !== timeline.excerpt) return;
-    if (excerpt) timeline.putExcerpt(page, last, hasOlder);
-    else if (firstSequence === timeline.firstSequence) {
+    if (view !== this.#view) return;
+    // Meanwhile a newer page may have joined the excerpt to the newest messages.
+    if (excerpt && excerpt === timeline.excerpt) timeline.putExcerpt(page, last, hasOlder);
+    else if (!timeline.excerpt && last + 1 === timeline.firstSequence) {
       for (const message of page) timeline.put(message);
       timeline.hasOlder = hasOlder && page.length > 0 && timeline.firstSequence > 1;
     }
