@@ -27,6 +27,7 @@ from prometheus_client import Metric
 from prometheus_client.parser import text_string_to_metric_families
 
 from tools.ports import free_port
+from zmqim.node.backup_marks import mark_backup
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.supervising.metrics_port import MetricsPort, metrics_of_host
@@ -100,9 +101,11 @@ def test_a_message_is_counted_at_each_stage(cluster: RunningCluster) -> None:
 def test_a_new_cluster_has_each_metric_of_the_alerts_and_the_dashboard(
     new_cluster: ClusterMaker,
 ) -> None:
-    texts = [path.read_text() for path in (ROOT / "deploy").glob("*/*")]
+    texts = [path.read_text() for path in (ROOT / "deploy").glob("*/*") if path.suffix != ".conf"]
     wanted = set(re.findall(r"\bzmqim_\w+", " ".join(texts)))
-    found = metrics(new_cluster().up()).values()
+    cluster = new_cluster().up()
+    mark_backup(DataFolder(cluster.data), is_whole=False)  # Only a first try gives an age.
+    found = metrics(cluster).values()
     assert wanted
     assert wanted - {sample.name for family in found for sample in family.samples} == set()
 

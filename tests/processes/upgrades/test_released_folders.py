@@ -148,6 +148,9 @@ def test_every_question_has_the_answer_that_the_released_version_gave(opened: Op
             now = json.loads(now)
         if path == "/message/eventsync" and body["client_msg_no"] == "stream-open":
             drop_timeout(now["data"])
+        if path == "/group/links":  # The folder has a new API key, which shows no earlier code.
+            for link in was["links"]:
+                opened.api.done("/group/preview", login_uid="ada", code=link.pop("code"))
         assert differences(was, now) == [], (path, body)
 
 

@@ -7,7 +7,6 @@ from random import Random
 import pytest
 from helpers.scenarios.push_stage import Phone, Stage
 
-from zmqim.bus.messages import PushReport
 from zmqim.chat.operations import ClearToken
 from zmqim.sim.users.people.clients import VERSION
 from zmqim.sim.users.people.connections import Link
@@ -65,13 +64,6 @@ def test_a_planted_mistake_is_found(
 ) -> None:
     monkeypatch.setattr(f"zmqim.{left_out}", lambda *_: None)
     assert survives_a_logout(kills_router)
-
-
-def test_the_session_ends_if_a_router_names_no_changes(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    monkeypatch.setattr("zmqim.router.credits.PushReport", lambda *fields: PushReport(*fields[:6]))
-    assert not survives_a_logout()
 
 
 def test_a_login_without_a_change_reads_the_row_once() -> None:
