@@ -138,7 +138,9 @@ class MeasuresLast(Rule):
         if group and (_writes(step) or changes_group):
             self.require(step.rank(group, uid) or step.path == "/group/create", "no right to write")
         if _writes(step) or step.path in _ADDING or any(k == "profile" for k, *_ in step.changed):
-            is_free = step.path == "/group/leave" or not step.had("send_ban", uid)
+            # The end of a group removes its picture, which carries no text to anybody.
+            is_end = step.path in ("/group/leave", "/group/disband")
+            is_free = is_end or not step.had("send_ban", uid)
             self.require(is_free, "a user with a send ban has reached others")
         reached = _addressees(step) if _writes(step) else []
         if step.path == "/online":
