@@ -121,8 +121,7 @@ def test_two_tabs_play_each_feature(chat, prefix):
         assert "Lunch" not in page.run("document.body.textContent")
         assert page.errors == []
     used = {path for path in ann.run(PATHS) if path.endswith(("recall", "messagesync", "open"))}
-    history = "/me/channel/open" if prefix else "/channel/messagesync"
-    assert used == {f"{prefix}/message/recall", history}
+    assert used == {f"{prefix}/message/recall", f"{prefix}/channel/open"}
     chat.backend.log_out(chat.ben)
     ben.call("Page.bringToFront")
     ann.call("Page.bringToFront")

@@ -6,6 +6,7 @@ import re
 from zipfile import ZipFile, is_zipfile
 
 import pytest
+from helpers.clients.http_calls import Api
 from helpers.clients.me_rig import ALL_FEATURES
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import TESTS
@@ -204,6 +205,9 @@ def test_a_community_runs_itself(cluster, chromium, tmp_path, language, resolve)
     submit(ben)
     see(ben, "erased", TOP)
     ann.wait("!document.querySelector('#messages').innerText.includes('goodbye')")
+    api = Api(cluster.http, cluster.api_key)
+    (left,) = api.done("/report/list", status="open")["reports"]
+    api.done("/report/resolve", report_id=left["report_id"], outcome="dismissed")
     assert ann.errors == console.errors == []
     for page in (*tabs, console):
         page.close()

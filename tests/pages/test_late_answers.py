@@ -194,7 +194,7 @@ def test_a_reconnect_during_paging_leaves_no_gap(tab: Tab) -> None:
 def test_history_from_before_a_reconnect_is_read_again(tab: Tab) -> None:
     tab.receive("Yan", "hi")
     page = tab.chat()
-    tab.hold("messagesync")
+    tab.hold("/channel/open")
     page.click("text=Yan")
     tab.wait_held()
     page.click("text=demo-zoe")
@@ -211,7 +211,7 @@ def test_a_conversation_is_read_only_when_its_messages_are_shown(tab: Tab) -> No
     tab.receive("Yan", "hi")
     tab.receive("demo-zoe", "line\n" * 100, red_dot=0)
     page = tab.chat()
-    tab.hold("messagesync")
+    tab.hold("/channel/open")
     page.click("text=Yan")
     tab.wait_held()
     page.click("text=demo-zoe")
