@@ -3,7 +3,7 @@
 The scenarios also run with planted mistakes.
 """
 
-from contextlib import closing, nullcontext
+from contextlib import closing, contextmanager, nullcontext
 
 import pytest
 from helpers.cores.served_cluster import ServedCluster
@@ -22,6 +22,7 @@ from zmqim.raft.peers import NEVER
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.world import MS
 from zmqim.storage.core import StorageCore
+from zmqim.storage.partition.long_changes import LongChangeDriver
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 OLD, ONE, OTHER = ([f"{number:02}{name}" for number in range(20)] for name in "abc")
@@ -95,13 +96,26 @@ def reset(cluster, uids, **flags):
     return cluster.begin("/channel", **GROUP, subscribers=uids, reset=1, **flags)
 
 
+@contextmanager
 def die_half_way(cluster):
-    """Let the gateway send nothing more once a reset from OLD to ONE shows."""
+    """Let the gateway send nothing more once a reset from OLD to ONE shows. The leader takes no
+    further step inside the block, and goes on within a second after it."""
     cluster.end(reset(cluster, OLD))
-    call = reset(cluster, ONE)
-    cluster.until(lambda: stored(cluster) != OLD)
-    call.cancel()
-    cluster.until(call.done)
+    propose = LongChangeDriver.propose
+
+    def propose_until_it_shows(driver, now, stamp, *, can_log):
+        return propose(driver, now, stamp, can_log=can_log and stored(cluster) == OLD)
+
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(LongChangeDriver, "propose", propose_until_it_shows)
+        call = reset(cluster, ONE)
+        cluster.until(lambda: stored(cluster) != OLD)
+        call.cancel()
+        cluster.until(call.done)
+        if ONE[-1] in stored(cluster):
+            # An AssertionError would count as a planted mistake that was found.
+            pytest.fail("the reset has not stopped half way")
+        yield
 
 
 def two_resets(cluster):
@@ -138,9 +152,13 @@ def reset_beside(action, uids, result):
 
 
 def a_removal_after_a_dead_gateway(cluster):
-    die_half_way(cluster)
-    cluster.done("/channel/subscriber_remove", **GROUP, subscribers=ONE[-1:])
-    cluster.wait(500)
+    with die_half_way(cluster):
+        removal = cluster.begin("/channel/subscriber_remove", **GROUP, subscribers=ONE[-1:])
+        world = cluster.simulation.world
+        arrived_by = world.now + 200 * MS
+        cluster.until(lambda: world.now > arrived_by)
+    cluster.end(removal)
+    cluster.wait(1_500)
     assert stored(cluster) == ONE[:-1]
 
 
@@ -156,8 +174,8 @@ def an_erasure_after_a_dead_gateway(cluster):
 
 
 def the_leader_dies_too(cluster):
-    die_half_way(cluster)
-    leader_of(cluster)[0].kill()
+    with die_half_way(cluster):
+        leader_of(cluster)[0].kill()
     cluster.wait(5_000)
     assert stored(cluster) == ONE
 
