@@ -31,6 +31,7 @@ from zmqim.sim.checks.history import (
     Pull,
     Push,
     Received,
+    ReceiverCall,
     Refused,
     Reported,
     Restored,
@@ -43,6 +44,7 @@ from zmqim.sim.checks.history import (
     Session,
     Shown,
     SignIn,
+    SubscriberStep,
     Taken,
     Told,
     Viewed,
@@ -861,6 +863,34 @@ def test_only_an_old_message_may_be_missing_from_a_count(
     assert {complaint.split()[0] for complaint in check(history)} == (
         set() if is_right else {"I-15"}
     )
+
+
+@pytest.mark.parametrize(
+    ("keep", "age", "is_shown", "is_right"),
+    [
+        pytest.param(20, 20, False, True, id="an old command is removed"),
+        pytest.param(20, 20, True, True, id="an old command is not yet removed"),
+        pytest.param(20, 19, False, False, id="a command is removed too early"),
+        pytest.param(0, 20, False, False, id="a command is removed without retention"),
+    ],
+)
+def test_only_an_old_command_may_be_missing_from_a_sync(
+    keep: int, age: int, is_shown: bool, is_right: bool
+) -> None:
+    history = History(keep_us=keep * SECOND)
+    began, now, sent = 5 * SECOND, (5 + age) * SECOND, frozenset({"c1"})
+    found = sent if is_shown else frozenset()
+    history.subscriber_steps = [
+        SubscriberStep("bind", "g", SECOND),
+        SubscriberStep("send", "g", began + SECOND, sent, began),
+        SubscriberStep("sync", "g", now, found),
+    ]
+    history.receiver_calls = [
+        ReceiverCall("send", began, began + SECOND, sent),
+        ReceiverCall("sync", now - SECOND, now, found),
+    ]
+    numbers = [complaint.split()[0] for complaint in check(history)]
+    assert numbers == ([] if is_right else ["I-19", "I-19"])
 
 
 def test_an_unanswered_attempt_may_have_happened_or_not() -> None:

@@ -354,6 +354,8 @@ class SubscriberStep(NamedTuple):
     group: str
     ended: int
     commands: frozenset[str] = frozenset()
+    began: int = 0
+    """The start of a send."""
 
 
 class Reported(NamedTuple):

@@ -6,7 +6,7 @@ The checks compare the history with simple models that know nothing of the imple
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 
 from zmqim.chat.features.streams.views import FINISH_KEY
 from zmqim.sim.checks.deletions import may_be_too_old
@@ -210,11 +210,11 @@ def commands_are_shown_until_taken(history: History) -> Complaints:
             yield from _skipped(history, shown, held, received)
     steps = history.subscriber_steps
     for group in dict.fromkeys(step.group for step in steps):
-        yield from _subscriber_faults([step for step in steps if step.group == group])
-    yield from _receiver_faults(history.receiver_calls)
+        yield from _subscriber_faults(history, [step for step in steps if step.group == group])
+    yield from _receiver_faults(history, history.receiver_calls)
 
 
-def _receiver_faults(calls: list[ReceiverCall]) -> Complaints:
+def _receiver_faults(history: History, calls: list[ReceiverCall]) -> Complaints:
     """Judge calls that overlap: a sync with room has each command that was sent before, unless a
     device has begun to acknowledge it. No sync has a command that was acknowledged before."""
     sends = [call for call in calls if call.what == "send"]
@@ -223,17 +223,19 @@ def _receiver_faults(calls: list[ReceiverCall]) -> Complaints:
         sent = {name for one in sends if one.ended < sync.began for name in one.commands}
         taken = {name for one in acks if one.ended < sync.began for name in one.commands}
         maybe_taken = {name for one in acks if one.began < sync.ended for name in one.commands}
-        if not sync.is_full and (lacking := sent - maybe_taken - sync.commands):
+        old = _old_commands(history, sends, sync.ended)
+        if not sync.is_full and (lacking := sent - maybe_taken - old - sync.commands):
             yield f"the sync of lists at {sync.began} lacks {sorted(lacking)}"
         if repeated := sync.commands & taken:
             yield f"the sync of lists at {sync.began} repeats {sorted(repeated)}"
 
 
-def _subscriber_faults(steps: list[SubscriberStep]) -> Complaints:
+def _subscriber_faults(history: History, steps: list[SubscriberStep]) -> Complaints:
     """Judge the steps in one group: a person is shown exactly the unacknowledged commands since the
     person last began to be a member or bound."""
     is_member = is_bound = False
     owed: set[str] = set()
+    sends = [step for step in steps if step.what == "send"]
     for step in steps:
         if step.what in ("join", "leave"):
             is_member = step.what == "join"
@@ -244,10 +246,20 @@ def _subscriber_faults(steps: list[SubscriberStep]) -> Complaints:
         elif step.what == "syncack":
             owed -= step.commands
         elif step.commands != owed:
-            lacking, wrong = sorted(owed - step.commands), sorted(step.commands - owed)
-            yield f"sync of {step.group} at {step.ended} lacks {lacking}, and wrongly has {wrong}"
+            old = _old_commands(history, sends, step.ended)
+            lacking, wrong = sorted(owed - old - step.commands), sorted(step.commands - owed)
+            if lacking or wrong:
+                sync = f"sync of {step.group} at {step.ended}"
+                yield f"{sync} lacks {lacking}, and wrongly has {wrong}"
         if not (is_member or is_bound):
             owed.clear()
+
+
+def _old_commands(
+    history: History, sends: Iterable[ReceiverCall | SubscriberStep], at: int
+) -> set[str]:
+    """Return the commands that `[retention]` may have removed by this time."""
+    return {name for one in sends if 0 < history.keep_us <= at - one.began for name in one.commands}
 
 
 def _shown_too_long(

@@ -84,10 +84,10 @@ class Subscriber:
         yield from self._sync()
 
     def _send(self, group: str) -> Steps:
-        name = f"command-{len(self._steps)}"
+        name, began = f"command-{len(self._steps)}", self._world.now
         command = SendMessage(GROUP, group, "bot", name, b"do", flags=_COMMAND, backend=True)
         yield from handling(commit(self._partitions, command))
-        self._steps.append(SubscriberStep("send", group, self._world.now, frozenset([name])))
+        self._steps.append(SubscriberStep("send", group, self._world.now, frozenset([name]), began))
 
     def _change(self, group: str, what: SubscriberCall) -> Steps:
         if what in ("bind", "unbind"):
