@@ -3,6 +3,9 @@
 An applied entry can write outbox rows. The leader sends up to OUTBOX_WINDOW rows at a time through
 a router, and repeats each row until the answer is DONE. Repeats do no harm, because the operations
 are idempotent. `OutboxDone` entries in the log delete acknowledged rows.
+
+Rows may overtake each other. Only a `DropConversations` waits for the earlier rows of other kinds.
+It deletes a conversation with its version, so the repeat of a report would bring that row back.
 """
 
 from __future__ import annotations
@@ -11,6 +14,8 @@ from collections.abc import Callable
 from typing import Final
 
 from zmqim.bus.messages import Item, ItemKind
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.leftovers.model import DropConversations
 from zmqim.chat.features.partition.model import OutboxRow
 from zmqim.limits import REQUEST_RETRY_MS
 from zmqim.raft.peers import NEVER
@@ -21,6 +26,8 @@ rows wait in the store."""
 _NUMBER_BITS: Final = 48
 """Number of bits for the number of the outbox row in a request number. The higher bits
 have the partition."""
+_DROP_START: Final = encode(DropConversations("", [], 0))[:3]
+"""The array header and the tag, with which each encoded `DropConversations` begins."""
 
 RowsAfter = Callable[[int, int], list[tuple[int, OutboxRow]]]
 
@@ -41,6 +48,8 @@ class Outbox:
         self._rows_after = rows_after
         self._open: dict[int, Item] = {}
         self._sent_at: dict[int, int] = {}
+        self._drops: set[int] = set()
+        """The open rows that have a `DropConversations`."""
         self._taken = 0
         self._last = last
         self.grow(last)
@@ -61,6 +70,7 @@ class Outbox:
         if self._open.pop(number, None) is None:
             return
         self._sent_at.pop(number, None)
+        self._drops.discard(number)
         self._fill()
 
     def postpone(self, now: int) -> None:
@@ -71,7 +81,7 @@ class Outbox:
         """Return the rows that are due to be sent or repeated."""
         due = [
             number
-            for number in self._open
+            for number in self._sendable()
             if now - self._sent_at.get(number, -REQUEST_RETRY_MS) >= REQUEST_RETRY_MS
         ]
         for number in due:
@@ -83,8 +93,17 @@ class Outbox:
         if not self._open:
             return NEVER
         return min(
-            self._sent_at.get(number, -REQUEST_RETRY_MS) + REQUEST_RETRY_MS for number in self._open
+            self._sent_at.get(number, -REQUEST_RETRY_MS) + REQUEST_RETRY_MS
+            for number in self._sendable()
         )
+
+    def _sendable(self) -> list[int]:
+        """Return the open rows that wait for no earlier row."""
+        drops = self._drops
+        if not drops:
+            return list(self._open)
+        first_other = min([one for one in self._open if one not in drops], default=self._taken + 1)
+        return [one for one in self._open if one < first_other or one not in drops]
 
     def _fill(self) -> None:
         room = OUTBOX_WINDOW - len(self._open)
@@ -93,6 +112,8 @@ class Outbox:
                 self._open[number] = Item(
                     self._base | number, row.route_key, ItemKind.WRITE, row.operation
                 )
+                if row.operation.startswith(_DROP_START):
+                    self._drops.add(number)
                 self._taken = number
             if not self._open:
                 self._taken = self._last
