@@ -7,11 +7,11 @@ from hmac import compare_digest
 
 from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.joining.model import JoinRequestsQuery, LinksQuery
-from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.refusals import Decided, problem_of
 from zmqim.http_api.groups.codes import Code
 from zmqim.http_api.groups.link_shapes import DecideRequest
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.user_reader import rows_of_users
 
 
 async def working_digest(caller: Caller, code: Code) -> bytes:
@@ -39,5 +39,5 @@ async def check_applicants(caller: Caller, data: DecideRequest) -> None:
 
 
 async def _banned_among(caller: Caller, uids: list[str]) -> set[str]:
-    rows = await caller.read_all([UserQuery(uid, 0) for uid in set(uids) if uid])
+    rows = await rows_of_users(caller, sorted(set(uids) - {""}))
     return {row.uid for row in rows if row.ban}

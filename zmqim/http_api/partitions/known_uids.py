@@ -10,10 +10,10 @@ from collections.abc import Iterable
 
 from zmqim.chat.channels import named_in, person_channel_id
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.users.model import UserQuery
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
+from zmqim.http_api.partitions.user_reader import rows_of_users
 from zmqim.ids import Channel
 
 
@@ -36,7 +36,7 @@ async def check_known_peers(caller: Caller, channels: Iterable[Channel]) -> None
     }
     if not peers:
         return
-    rows = await caller.read_all([UserQuery(uid, 0) for uid in peers.values()])
+    rows = await rows_of_users(caller, list(peers.values()))
     doubtful = [channel for channel, row in zip(peers, rows, strict=True) if not row.is_known]
     if not doubtful:
         return

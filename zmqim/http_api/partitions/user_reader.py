@@ -3,14 +3,28 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from typing import Final
 
 from zmqim.chat.channels import addressee_of
 from zmqim.chat.codes import Stranger
 from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, Profile, Profiles, ProfilesQuery
-from zmqim.chat.features.users.model import UserQuery
+from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.ids import Channel
+
+USERS_AT_ONCE_MAX: Final = 2
+"""Maximum number of users' rows that a call reads at a time, because each takes a request of its
+own. When reached: the others wait."""
+
+
+async def rows_of_users(caller: Caller, uids: list[str]) -> list[UserRow]:
+    """Return the row of each user, in the order of `uids`."""
+    rows: list[UserRow] = []
+    for start in range(0, len(uids), USERS_AT_ONCE_MAX):
+        some = uids[start : start + USERS_AT_ONCE_MAX]
+        rows += await caller.read_all([UserQuery(uid, 0) for uid in some])
+    return rows
 
 
 async def profiles_of(caller: Caller, uids: Iterable[str]) -> dict[str, Profile]:
