@@ -120,7 +120,7 @@ class Scene:
 class Place(NamedTuple):
     weight: int
     by: str
-    """Who usually calls: a role in the group; an outsider; anybody; the sender, the streamer or
+    """The usual caller: a role in the group; an outsider; anybody; the sender, the streamer or
     a reader of a message; a reviewer, who is an admin with reports; or a talker, who is a member or
     names a chat of two."""
     fields: Callable[[Scene], dict] = lambda scene: {}

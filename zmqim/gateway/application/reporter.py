@@ -1,4 +1,4 @@
-"""What a task beside the gateway's core needs to wait, and to tell the operator."""
+"""Lets a task beside the gateway's core wait, and report to the operator."""
 
 from __future__ import annotations
 

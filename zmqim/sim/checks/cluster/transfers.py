@@ -17,7 +17,7 @@ _START_ROUND_TRIPS: Final = 30
 
 @dataclass
 class Transfer:
-    """What happened while `size` bytes had to cross a link."""
+    """The record of one transfer of `size` bytes over a link."""
 
     size: int
     bytes_per_ms: int
