@@ -5,8 +5,8 @@
 #   compiler  a C compiler for `make compiled`
 #   docs      Sphinx, for `make docs`
 #   all       what only `make test-all` needs: Node.js, Chromium, iptables, FUSE, libfaketime,
-#             promtool, SeaweedFS, restic, receivers of notifications, and the schemas of files for
-#             deploying
+#             promtool, SeaweedFS, restic, coturn, receivers of notifications, and the schemas of
+#             files for deploying
 # As root the script installs the Debian packages that are missing. Another user gets the line that
 # installs them.
 set -euo pipefail
@@ -102,6 +102,7 @@ look() {
             need libheif1 compgen -G '/usr/lib/*/libheif.so.1'
             need restic command -v restic
             need nginx command -v nginx
+            need coturn command -v turnserver
             need rsync command -v rsync
             need jq command -v jq
             need debootstrap command -v debootstrap
@@ -132,6 +133,8 @@ install_as_root() {
     apt-get update -qq || true # the lists that are there may do
     DEBIAN_FRONTEND=noninteractive quietly apt-get install -y --no-install-recommends \
         "${missing[@]}"
+    # Otherwise the next boot starts a relay that asks for no login.
+    [[ ${missing[*]} != *coturn* ]] || quietly /usr/sbin/update-rc.d coturn disable
 }
 
 # Installs the S3 server of the tests. Debian has no package of it, but conda-forge has.
@@ -185,6 +188,7 @@ if [ ${#missing[@]} -gt 0 ]; then
     ! command -v sudo >/dev/null || root="sudo sh -c"
     echo "These Debian packages are missing: ${missing[*]}. Install them with this line:" >&2
     echo "    $root 'apt-get update && apt-get install -y ${missing[*]}'" >&2
+    [[ ${missing[*]} != *coturn* ]] || echo "    $root 'systemctl disable --now coturn'" >&2
     [ "$wanted" = all ] || exit 1
     echo "Until then \`make test-all\` leaves out the tests that need them." >&2
 fi

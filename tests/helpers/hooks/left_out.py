@@ -44,6 +44,7 @@ def apply(items: list[pytest.Item]) -> None:
         "needs_promtool": (promtool_is_here, "needs promtool: sudo make test-all"),
         "needs_libheif": (lambda: not heic_fault(), "needs libheif: sudo make test-all"),
         "needs_nginx": (lambda: bool(shutil.which("nginx")), "needs nginx: sudo make test-all"),
+        "needs_coturn": (coturn_is_here, "needs coturn: sudo make test-all"),
         "needs_restic": (restic_is_here, "needs restic, rsync and jq: sudo make test-all"),
         "needs_chromium": (chromium.is_here, "needs Chromium: sudo make test-all"),
         "needs_seaweedfs": (seaweedfs.is_here, "needs SeaweedFS: make test-all, with micromamba"),
@@ -118,6 +119,11 @@ def fuse_is_here() -> bool:
 def promtool_is_here() -> bool:
     """Return True if the program is installed that checks the rules of Prometheus."""
     return shutil.which("promtool") is not None
+
+
+def coturn_is_here() -> bool:
+    """Return True if the server is installed that relays calls."""
+    return shutil.which("turnserver") is not None
 
 
 def restic_is_here() -> bool:

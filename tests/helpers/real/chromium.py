@@ -68,12 +68,12 @@ def is_here() -> bool:
 class Chromium:
     """A browser with its own profile in `folder`."""
 
-    def __init__(self, folder: Path) -> None:
+    def __init__(self, folder: Path, *more_options: str) -> None:
         options = (
             "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run", "--mute-audio",
             "--disable-background-networking", "--disable-component-update", "--disable-sync",
             "--disable-dev-shm-usage", "--hide-scrollbars", "--remote-debugging-port=0",
-            f"--disable-features={','.join(_OWN_PAGES)}",
+            f"--disable-features={','.join(_OWN_PAGES)}", *more_options,
         )  # fmt: skip
         self._log = (folder / "chromium.log").open("wb")
         self._process = subprocess.Popen(

@@ -315,14 +315,26 @@ export class Conversation {
     const { connection, api } = this.#session;
     if (connection.state !== "online" || Date.now() - this.#typedAt < TYPING_PAUSE_MS) return;
     this.#typedAt = Date.now();
+    this.command("typing", { from_uid: api.uid, ...fieldsOf(this) }).catch(nullIfRefused);
+  }
+
+  /**
+   * Send a command to the devices that are connected now. It is neither stored nor retried.
+   * @param {string} cmd
+   * @param {Payload} [param]
+   */
+  async command(cmd, param = {}) {
+    const { connection } = this.#session;
+    if (connection.state !== "online")
+      throw new ChatError("unreachable", "there is no connection", { status: 0 });
     const params = {
       channelId: this.id,
       channelType: this.type,
       clientMsgNo: randomDigits(),
-      payload: { type: COMMAND, cmd: "typing", param: { from_uid: api.uid, ...fieldsOf(this) } },
+      payload: { type: COMMAND, cmd, param },
       header: { noPersist: true, syncOnce: true },
     };
-    connection.request("send", params).catch(nullIfRefused);
+    await connection.request("send", params);
   }
 
   /**
