@@ -18,7 +18,7 @@ const options: Options = {
   token: () => process.env.EXPO_PUBLIC_TOKEN ?? "", // Your own login comes here.
   deviceFlag: 0,
   storage: AsyncStorage,
-  offline: offlineCopy(AsyncStorage),
+  offline: offlineCopy(AsyncStorage, { keepUnsent: true }),
   lifecycle: appLifecycle(AppState, NetInfo),
 };
 
@@ -102,13 +102,14 @@ function Talk({ channel }: { channel: Channel }) {
 function Bubble({ message }: { message: MessageSnapshot }) {
   const url = message.file?.kind === "picture" ? message.file.url : "";
   const uri = useFileAddress(url, { thumbnail: true });
+  const { isFromCopy } = useChat(); // A new key loads the picture again when the server is back.
   return (
     <View style={styles.row}>
       <Text style={styles.note}>
         {message.senderName} {message.state !== "sent" && (message.problem?.message ?? "sending")}
       </Text>
       {uri ? (
-        <Image style={styles.picture} source={{ uri }} resizeMode="contain" />
+        <Image key={`${isFromCopy}`} style={styles.picture} source={{ uri }} resizeMode="contain" />
       ) : (
         <Text>{message.isDeleted ? "Recalled" : message.text || message.file?.name}</Text>
       )}

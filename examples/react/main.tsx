@@ -1,12 +1,16 @@
 import { useState } from "react";
 import { createRoot } from "react-dom/client";
 import type { Channel, Message } from "zmqim";
+import { indexedDbStore, offlineCopy } from "zmqim/offline";
 import { ChatProvider, useChat, useConversation, useConversations } from "zmqim/react";
 import { type MessageSnapshot, useFileAddress } from "zmqim/react";
 
+const login = new URLSearchParams(location.search); // Your own login comes here.
+const uid = login.get("name")?.toLowerCase() ?? "nobody";
+const offline = offlineCopy(indexedDbStore(`chat ${uid}`), { keepUnsent: true });
+
 async function token() {
-  const body = new URLSearchParams(location.search); // Your own login comes here.
-  const answer = await fetch("/token", { method: "POST", body });
+  const answer = await fetch("/token", { method: "POST", body: login });
   if (!answer.ok) throw new Error("no token");
   return answer.text();
 }
@@ -61,11 +65,12 @@ function Talk({ channel }: { channel: Channel }) {
 
 function Bubble({ message, onReply }: { message: MessageSnapshot; onReply: () => void }) {
   const picture = useFileAddress(message.file?.url, { thumbnail: true });
+  const { isFromCopy } = useChat(); // A new key loads the picture again when the server is back.
   return (
     <article className={message.state}>
       <small>{message.senderName}</small>
       {message.quoted && <q>{message.quoted.text || message.quoted.file?.name}</q>}
-      {picture && <img src={picture} alt={message.file?.name} />}
+      {picture && <img key={`${isFromCopy}`} src={picture} alt={message.file?.name} />}
       <p>{message.isDeleted ? "Recalled" : (message.problem?.message ?? message.text)}</p>
       <button onClick={onReply}>Reply</button>
     </article>
@@ -73,7 +78,7 @@ function Bubble({ message, onReply }: { message: MessageSnapshot; onReply: () =>
 }
 
 createRoot(document.getElementById("app")!).render(
-  <ChatProvider address="/" token={token}>
+  <ChatProvider address="/" uid={uid} token={token} offline={offline}>
     <App />
   </ChatProvider>,
 );

@@ -1,5 +1,6 @@
 // A web chat. The client keeps the state, and this file draws it.
 import { Chat, GROUP } from "http://127.0.0.1:5002/me/client/index.js";
+import { indexedDbStore, offlineCopy } from "http://127.0.0.1:5002/me/client/offline.js";
 
 const at = (selector) => document.querySelector(selector);
 const name = new URLSearchParams(location.search).get("name");
@@ -76,7 +77,9 @@ addEventListener("click", () => (at("#problem").value = ""));
 
 at(name ? "#chat" : "#login").hidden = false;
 if (name) {
-  chat = new Chat({ address: "http://127.0.0.1:5002", token, storage: sessionStorage });
+  const uid = name.toLowerCase();
+  const offline = offlineCopy(indexedDbStore(`chat ${uid}`), { keepUnsent: true });
+  chat = new Chat({ address: "http://127.0.0.1:5002", uid, token, offline });
   chat.on("change", draw);
   addEventListener("visibilitychange", draw);
 }

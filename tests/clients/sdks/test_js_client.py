@@ -102,6 +102,10 @@ def test_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
     run(project, "node", *AS_REACT_NATIVE, "offline.mjs", env=environment(server))
 
 
+def test_the_outbox_read_marks_notices_and_deletions(project, server):
+    run(project, "node", "outbox.mjs", env=environment(server))
+
+
 @pytest.mark.parametrize("members", ["20", "300"])
 def test_the_usual_actions_cost_few_calls_trips_and_frames(project, server, members):
     run(project, "node", "costs.mjs", members, env=environment(server))
@@ -285,7 +289,7 @@ def test_the_hooks_work_in_strict_mode_after_hydration(react_project, react_site
 def test_the_react_example_has_a_list_history_pictures_and_replies(
     react_project, react_site, server, chromium
 ):
-    assert len((react_project / "main.tsx").read_text().splitlines()) <= 80
+    assert len((react_project / "main.tsx").read_text().splitlines()) <= 85
     (react_project / "checks/tsconfig.json").write_text(
         '{"extends": "../tsconfig.json", "files": ["../main.tsx", "types.tsx"]}'
     )

@@ -30,7 +30,7 @@ import { logOut, watchLogouts } from "./login/logout.js";
 import { ASSISTANT, become, freeName, isDemo, linkedUid, personHere } from "./login/person.js";
 import { drawMessages } from "./message_list.js";
 import { sendAs } from "./server.js";
-import { say } from "./texts.js";
+import { problemOf, say } from "./texts.js";
 import { chat, servesMe, startChat } from "./user_calls.js";
 import { Composer } from "./writing/composer.js";
 import { isComposing } from "./writing/keys.js";
@@ -107,6 +107,10 @@ chat.on("sent", ({ conversation }) => {
   if (conversation !== chat.person(ASSISTANT)) return;
   if (lacksKey(me)) toast(say("assistantNeedsKey"));
   else assistant.answer(me);
+});
+chat.on("failed", ({ conversation, message }) => {
+  const problem = problemOf(message.problem, chat.files?.bytesMax);
+  if (conversation !== open) toast(`${nameOf(conversation)} · ${say("failed", { problem })}`, "bad");
 });
 chat.on("event", ({ type, data: { kind } }) => {
   if (type === "message_updated" && kind !== "reaction" && kind !== "pin") searchAgain();
@@ -274,8 +278,7 @@ async function forward(message) {
   await choose(target);
 }
 
-// The outbox outlives a reload, but an upload does not.
-addEventListener("beforeunload", (event) => chat.isUploading && event.preventDefault());
+addEventListener("beforeunload", (event) => chat.hasUnsavedFiles && event.preventDefault());
 
 function tellProblem(error) {
   toast(error.message, "bad");
@@ -314,7 +317,14 @@ part("change-name").addEventListener("click", async () => {
   if (name !== null) await chat.setProfile({ name });
 });
 
-part("show-details").addEventListener("click", () => showDetails(open));
+part("show-details").addEventListener("click", () => showDetails(open, deleteOpen));
+
+async function deleteOpen() {
+  const conversation = open;
+  leave();
+  if (history.state) history.back();
+  await conversation.delete();
+}
 
 part("new-chat").addEventListener("click", async () => {
   const asked = await askPeople({ title: say("who"), button: say("start"), known: knownPeople() });

@@ -1,7 +1,7 @@
 // Names and faces of people and groups, and how a list changes on the page.
 
 import { fileIdIn } from "../client/files/shapes.js";
-import { GROUP, PERSON } from "../client/index.js";
+import { GROUP, PERSON, SYSTEM_UID } from "../client/index.js";
 import { element } from "../elements.js";
 import { ASSISTANT, withoutDemo } from "./login/person.js";
 import { say } from "./texts.js";
@@ -12,7 +12,7 @@ const AVATAR_RETRY_MS = 60_000;
 const brokenAvatars = new Set();
 
 export function personName(uid) {
-  if (!uid) return say("system");
+  if (!uid || uid === SYSTEM_UID) return say("system");
   return uid === ASSISTANT ? say("assistant") : chat.nameOf(uid);
 }
 

@@ -188,7 +188,7 @@ function failure(message, { retry, discard }) {
     "div",
     { class: "failure small" },
     element("span", {}, say("failed", { problem: problemOf(message.problem, chat.files?.bytesMax) })),
-    message.problem.code !== "file_too_large" &&
+    !["file_too_large", "file_lost"].includes(message.problem.code) &&
       element("button", { class: "button quiet small", onclick: once(retry) }, say("retry")),
     element("button", { class: "button quiet small", onclick: once(discard) }, say("discard")),
   );

@@ -120,6 +120,8 @@ const TEXTS = {
   moreMembers: ["More members", "更多成员"],
   rename: ["Edit the group", "修改群资料"],
   leave: ["Leave", "退出群聊"],
+  deleteChat: ["Delete chat", "删除聊天"],
+  deleteChatSure: ["Delete this chat on all your devices? The others keep it.", "确定在你的所有设备上删除此聊天？其他人的记录不受影响。"],
   leaveSure: ["Leave this group?", "确定退出此群聊？"],
   disband: ["Disband", "解散群聊"],
   disbandSure: ["Disband this group for everybody?", "确定为所有人解散此群聊？"],
@@ -148,6 +150,7 @@ const TEXTS = {
   ],
   chooseAvatar: ["Choose a picture", "选择头像"],
   removeAvatar: ["Remove", "移除"],
+  refused_file_lost: ["the page was closed before the upload", "页面在上传完成前已关闭"],
   avatarRefused: ["Not changed: {problem}", "未更改：{problem}"],
   // notifications
   notifications: ["Notifications", "系统通知"],

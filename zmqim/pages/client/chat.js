@@ -3,7 +3,6 @@
 import { itemsIn, previewIn, reportIn } from "./community/shapes.js";
 import { asChatError } from "./errors.js";
 import { channelIn, GROUP, PERSON, randomDigits, storedMessage, TEXT } from "./message.js";
-import { plainLine } from "./names.js";
 import { UIDS_PER_CALL } from "./network/api.js";
 import { Session } from "./session.js";
 
@@ -18,6 +17,8 @@ import { Session } from "./session.js";
  *   and the device id of a phone.
  * @property {import("./session.js").Offline} [offline] The result of `offlineCopy`.
  * @property {import("./session.js").Lifecycle} [lifecycle] Tells when the app is in the background.
+ * @property {string} [systemName] The title of the conversation with the system account.
+ * @property {boolean} [allReadEvents] Listeners of `event` get the `message_read` of each member.
  * @property {new (address: string) => unknown} [WebSocket] For Node.js before version 22.
  * @property {number} [checkSeconds] How often the client looks for lost events. 60 by default.
  */
@@ -28,6 +29,7 @@ import { Session } from "./session.js";
  * @property {import("./network/connection.js").State} state
  * @property {PlacedMessage} message A stored message has arrived over the socket.
  * @property {PlacedMessage} sent The server has stored a message of this client.
+ * @property {PlacedMessage} failed A message has failed. Its conversation may be closed or gone.
  * @property {{conversation: Conversation | null, message: Message}} command
  * @property {{type: string, data: Record<string, unknown>}} event An event of the server.
  * @property {Error} error Work in the background has failed.
@@ -92,9 +94,14 @@ export class Chat {
     return this.#session.api.files;
   }
 
-  /** True while a message waits for its file. Such a message does not outlive the page. */
+  /** True while a message waits for its file. */
   get isUploading() {
-    return this.#session.uploads.isBusy;
+    return this.#session.outbox.waiting.some(({ job }) => job);
+  }
+
+  /** True while a file waits that would not outlive the page. */
+  get hasUnsavedFiles() {
+    return this.#session.outbox.waiting.some(({ job }) => job && !job.isKept);
   }
 
   /** Rises with each change. */
@@ -191,7 +198,7 @@ export class Chat {
   async eraseAccount() {
     await this.call("/user/erase");
     this.close();
-    this.#session.outbox.clear();
+    this.#session.outbox.cancel();
     await this.#session.copy?.clear();
   }
 
@@ -205,7 +212,7 @@ export class Chat {
 
   /** @param {string} uid The uid stands in for a missing name. */
   nameOf(uid) {
-    return this.profile(uid).name || plainLine(uid);
+    return this.#session.people.nameOf(uid);
   }
 
   /** @param {Details} details */
@@ -319,7 +326,7 @@ export class Chat {
   /** End all logins of the user with this device flag. */
   async logOut() {
     this.#session.copy?.clear(); // The call fails without a network.
-    await this.call("/logout");
+    await this.call("/logout").finally(() => this.#session.outbox.cancel());
     this.close();
     await this.#session.copy?.clear();
   }

@@ -4,6 +4,7 @@ import { Admin } from "./community/admin.js";
 import { rulesIn } from "./community/shapes.js";
 import { ChatError, nullIfRefused } from "./errors.js";
 import { FILE } from "./files/shapes.js";
+import { fileFieldsIn } from "./files/uploads.js";
 import { fieldsOf, newMessage, PERSON, randomDigits, TEXT } from "./message.js";
 import { plainLine } from "./names.js";
 import { checkedFile } from "./network/api.js";
@@ -59,6 +60,7 @@ export class Conversation {
 
   /** @returns {string} The name, or else the id. */
   get title() {
+    if (this.type === PERSON) return this.#session.people.nameOf(this.id);
     return this.#details.name || plainLine(this.id);
   }
 
@@ -141,6 +143,25 @@ export class Conversation {
     if (!this.#room.hasRow) Object.assign(this.#room.row, settings);
   }
 
+  /** Hide the conversation and its messages on all devices. The next message lists it again. */
+  async delete() {
+    const room = this.#room;
+    const last = this.#newest;
+    await this.#session.api.change("/conversations/delete", fieldsOf(this));
+    this.close();
+    room.forget();
+    room.timeline.remove((one) => one.state === "failed");
+    room.row.deleted_to_seq = Math.max(last, room.row.deleted_to_seq ?? 0);
+    Object.assign(room, { hasRow: false, attemptsLeft: 0 });
+    await this.#session.rooms.read(room);
+  }
+
+  /** @returns {number} The highest sequence that the client has heard of. */
+  get #newest() {
+    const { timeline, preview, row } = this.#room;
+    return Math.max(timeline.lastSequence, preview?.sequence ?? 0, row.last_msg_seq ?? 0);
+  }
+
   // ---- reading ----
 
   /** Read the newest messages and the members, and keep them up to date until `close`. */
@@ -217,15 +238,29 @@ export class Conversation {
     this.#session.changed();
   }
 
-  /** Mark the messages as read. This does nothing if none is unread, so each drawing can call it. */
+  /** Mark the messages as read. This does nothing if all are marked, so each drawing can call it. */
   markRead() {
-    const { isOpen, history, timeline, preview, unread, row, marks } = this.#room;
+    const { isOpen, isGone, history, timeline, unread, row, marks } = this.#room;
+    const { api, connection } = this.#session;
+    if (isGone || connection.state === "asleep") return;
+    let sequence = this.#newest;
+    if (isOpen && !history.isLoaded) {
+      // The user cannot have seen the messages in a gap.
+      sequence = history.pageEnd;
+      for (const one of timeline.messages) {
+        if (one.sequence === Math.max(sequence, row.read_seq ?? 0) + 1) sequence = one.sequence;
+      }
+    }
     const before = unread.count;
-    if (!before || this.#session.connection.state === "asleep") return;
-    const newest = Math.max(timeline.lastSequence, preview?.sequence ?? 0, row.last_msg_seq ?? 0);
-    const sequence = isOpen && !history.isLoaded ? history.pageEnd : newest;
-    unread.readUpTo(sequence);
-    if (unread.count === before && sequence <= marks.sequence) return;
+    if (before) unread.readUpTo(sequence);
+    if (unread.count === before) {
+      // An own message ends the count and moves `read_seq`, but gives the earlier senders no tick.
+      const isOwn = (/** @type {Message | undefined} */ one) => one?.sender === api.uid;
+      const marked = row.marked_seq || (isOwn(timeline.find(row.read_seq)) ? 0 : row.read_seq);
+      const seen = timeline.messages.findLast((one) => !isOwn(one) && one.sequence <= sequence);
+      sequence = seen?.sequence ?? 0;
+      if (sequence <= Math.max(marks.sequence, marked ?? 0)) return marks.repeat();
+    }
     marks.sequence = sequence;
     this.#session.changed();
     this.#session.start(marks.tell());
@@ -252,9 +287,7 @@ export class Conversation {
     /** @type {Payload} */
     const payload = typeof content === "string" ? { type: TEXT, content } : { ...content };
     if (mention.length) payload.mention = mention === "all" ? { all: 1 } : { uids: mention };
-    const message = this.#newMessage({ ...payload, ...replyFields(replyTo) });
-    this.#session.outbox.add(this.#room, message, replyTo?.id ? "" : replyTo?.number);
-    return message;
+    return this.#add(payload, null, replyTo);
   }
 
   /**
@@ -265,15 +298,8 @@ export class Conversation {
   sendFile(file, { name, replyTo, fields = {} } = {}) {
     const { size } = checkedFile(file);
     const copy = JSON.parse(JSON.stringify(fields));
-    const lastFields = () => ({ ...copy, ...replyFields(replyTo) });
-    const message = this.#newMessage({
-      type: FILE,
-      name: name || file.name || "file",
-      size,
-      ...lastFields(),
-    });
-    this.#session.uploads.upload(this.#room, message, file, lastFields);
-    return message;
+    const payload = { type: FILE, name: name || file.name || "file", size, ...copy };
+    return this.#add(payload, { file, given: Object.keys(copy) }, replyTo);
   }
 
   /** @param {Message} original A message of any conversation. The server copies its files. */
@@ -281,31 +307,40 @@ export class Conversation {
     if (!original.id || original.isDeleted)
       throw new ChatError("not_sent", "only a stored message can be forwarded");
     if (original.stream) return this.send(original.text);
-    const message = this.#newMessage({ ...original.payload, reply: undefined, mention: undefined });
-    this.#session.uploads.copy(this.#room, message);
-    return message;
+    const payload = { ...original.payload, reply: undefined, mention: undefined };
+    return this.#add(payload, fileFieldsIn(payload).length ? {} : null);
   }
 
-  /** @param {Payload} given */
-  #newMessage(given) {
+  /**
+   * Put a new message into the outbox, and return it.
+   * @param {Payload} given
+   * @param {import("./files/uploads.js").Job | null} job
+   * @param {Message} [replyTo]
+   */
+  #add(given, job, replyTo) {
     const sender = this.#session.api.uid;
     if (!sender) throw new ChatError("not_ready", "await chat.ready before the first message");
     // The app can change its objects while the message waits.
-    const payload = JSON.parse(JSON.stringify(given));
+    const payload = JSON.parse(JSON.stringify({ ...given, ...replyFields(replyTo) }));
     this.showNewest();
-    return newMessage({ number: randomDigits(), sender, time: Date.now(), payload });
+    const message = newMessage({ number: randomDigits(), sender, time: Date.now(), payload });
+    const quoted = replyTo?.id ? "" : replyTo?.number;
+    this.#session.outbox.add({ room: this.#room, message, quoted, job });
+    return message;
   }
 
   /** @param {Message} message A failed message. */
   retry(message) {
     if (message.state !== "failed") return;
     this.showNewest();
-    this.#session.uploads.send(this.#room, message);
+    this.#session.outbox.retry(this.#room, message);
   }
 
   /** @param {Message} message A failed message, or one whose upload is to end. */
   discard(message) {
-    if (!this.#session.uploads.cancel(message) && message.state !== "failed") return;
+    const { outbox } = this.#session;
+    outbox.cancel(outbox.waiting.filter((one) => one.job && one.message === message));
+    if (message.state !== "failed") return;
     this.#room.timeline.remove((one) => one === message);
     this.#session.changed();
   }

@@ -3,7 +3,7 @@
 export { Chat } from "./chat.js";
 export { Conversation } from "./conversation.js";
 export { ChatError } from "./errors.js";
-export { GROUP, Message, PERSON } from "./message.js";
+export { GROUP, Message, PERSON, SYSTEM_UID } from "./message.js";
 
 /** @typedef {import("./chat.js").Options} Options */
 /** @typedef {import("./community/shapes.js").Link} Link */

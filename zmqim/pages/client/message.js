@@ -10,6 +10,8 @@ import { decoded } from "./payloads.js";
 
 export const PERSON = 1;
 export const GROUP = 2;
+/** The account that sends the messages of a backend that have no sender. */
+export const SYSTEM_UID = "____system";
 export const TEXT = 1;
 const STREAM_SETTING = 2;
 

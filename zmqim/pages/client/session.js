@@ -3,7 +3,7 @@
 import { asChatError, nullIfRefused } from "./errors.js";
 import { Addresses } from "./files/addresses.js";
 import { Uploads } from "./files/uploads.js";
-import { channelIn, pushedMessage } from "./message.js";
+import { channelIn, pushedMessage, SYSTEM_UID } from "./message.js";
 import { Api } from "./network/api.js";
 import { Connection } from "./network/connection.js";
 import { readDeviceId } from "./network/device_id.js";
@@ -25,7 +25,7 @@ import { within } from "./tasks.js";
  * @typedef {object} Copy
  * @property {Promise<void>} loaded Resolves within a few seconds, also if the store fails.
  * @property {boolean} isShown True if the store had a list.
- * @property {import("./network/outbox.js").Store} unsent The store of the outbox.
+ * @property {import("./offline/unsent.js").Unsent} unsent The store of the outbox.
  * @property {() => Promise<void>} clear
  */
 /** @typedef {(session: Session) => Copy} Offline */
@@ -78,6 +78,9 @@ export class Session {
       throw new TypeError('give the option lifecycle, from "zmqim/phone"');
     }
     this.#lifecycle = lifecycle;
+    this.systemName = options.systemName ?? "System";
+    // With `details`, the gateway sends only the read marks that move a tick.
+    this.wishes = { ...WISHES, details: !options.allReadEvents };
     this.#checkMs = 1000 * checkSeconds;
     this.api = new Api(options, () => {
       for (const room of this.rooms.all) room.forget();
@@ -88,7 +91,7 @@ export class Session {
     this.deviceId = within(STORE_MS_MAX, readDeviceId(lifecycle && storage)).then((id) => id ?? "");
     this.addresses = new Addresses(this.api, () => this.changed());
     /** @type {Outbox} */
-    this.outbox = new Outbox(this, this.copy?.unsent ?? storage);
+    this.outbox = new Outbox(this, storage);
     /** @type {Connection} */
     this.connection = new Connection(this.api, WebSocket, {
       // The copy must be in place before the first push.
@@ -193,21 +196,18 @@ export class Session {
       this.#endWait(null);
       for (const room of this.rooms.all) room.marks.takeLoss();
     }
-    if (state === "ended") {
-      this.#watching.abort();
-      this.uploads.cancelAll();
-    }
+    if (state === "ended") this.#watching.abort();
     if (state === "online") {
       this.#checkTimer = setInterval(() => this.#check(), this.#checkMs);
       this.start(this.#catchUp());
-      this.start(this.outbox.flush());
     }
+    this.outbox.takeState();
     this.emit("state", state);
     this.changed();
   }
 
   async #catchUp() {
-    const granted = await this.connection.enable(WISHES).catch(() => null);
+    const granted = await this.connection.enable(this.wishes).catch(() => null);
     if (!granted) return; // The socket is lost, and the next one catches up.
     this.granted = granted;
     for (const room of this.rooms.all) room.markOld();
@@ -233,9 +233,10 @@ export class Session {
   #takeMessage(params) {
     const { channelId: id, channelType: type, header } = params;
     const pushed = pushedMessage(params);
-    // The system account has no conversation.
-    const room = id ? this.rooms.at({ type, id }) : null;
-    if (room && !header.syncOnce && !header.noPersist) {
+    const isStored = !header.syncOnce && !header.noPersist;
+    // A push of the system account names no channel.
+    const room = id || isStored ? this.rooms.at({ type, id: id || SYSTEM_UID }) : null;
+    if (room && isStored) {
       const message = room.take(pushed, header.redDot);
       if (message) this.emit("message", { conversation: room.conversation, message });
     } else if (pushed.payload.cmd !== "typing") {

@@ -1,11 +1,12 @@
-// node faults.mjs SEED [PROCESS...]: four clients act at random while their sockets break. The test
-// kills each process whose name this script prints. Then each client must show the server's state.
-// Under react_native.mjs the clients also sleep, and their offline copies must have that state too.
+// node faults.mjs SEED [PROCESS...]: four clients act at random while they sleep and their sockets break.
+// The test kills each process whose name this script prints. Then each client must show the server's
+// state. Under react_native.mjs their offline copies must have that state too.
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ChatError, GROUP } from "zmqim";
 import { offlineCopy } from "zmqim/offline";
+import { newTraveller } from "./traveller.mjs";
 import { asyncStore, backend, chatOf, eventually, noNetwork, online } from "./users.mjs";
 
 const STEPS = 240;
@@ -19,7 +20,7 @@ const uids = ["ann", "ben", "cy"].map((name) => `${name}-${seed}`);
 const options = victims.length ? { checkSeconds: 3 } : {};
 const stores = new Map(uids.map((uid) => [uid, asyncStore()]));
 const copyOf = (uid) => globalThis.phone && { uid, offline: offlineCopy(stores.get(uid)) };
-const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { ...options, ...copyOf(uid) })));
+const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { ...options, sleeps: true, ...copyOf(uid) })));
 // The guest only comes and goes.
 const guest = await online(`dan-${seed}`, options);
 for (const uid of uids) guest.person(uid).send("hello");
@@ -55,9 +56,9 @@ const ACTIONS = [
     socket.terminate();
   },
   async function lockPhone({ chat: { link } }) {
-    link.sleep?.();
+    link.sleep();
     await sleep(below(500));
-    link.wake?.();
+    link.wake();
   },
 ];
 
@@ -74,14 +75,20 @@ async function act(step) {
   }
 }
 
+// The traveller has its own draws, so that a seed gives it the same steps at any speed.
+let travels = 0;
+const pickTravel = (list) => list[createHash("sha256").update(`${seed} travel ${travels++}`).digest().readUInt32BE() % list.length];
+const traveller = await newTraveller(`eve-${seed}`, pickTravel, { hasKills: victims.length > 0 });
+
 const killSteps = victims.map(() => 20 + below(STEPS - 20));
 const running = [];
 for (let step = 0; step < STEPS; step++) {
   victims.forEach((name, index) => killSteps[index] === step && console.log(name));
   running.push(act(step));
+  if (step % 3 === 0) await traveller.act(step);
   await sleep(victims.length ? 80 : 30);
 }
-await Promise.all(running);
+await Promise.all([...running, traveller.check()]);
 
 const textOf = (row) => (row && !row.is_deleted ? JSON.parse(atob(row.payload)).content : "");
 const named = (uid, { id, type }) => ({ login_uid: uid, channel_id: id, channel_type: type });

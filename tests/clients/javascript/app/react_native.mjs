@@ -53,7 +53,8 @@ class XMLHttpRequest {
     if (!phone.takeUpload(this)) return;
     const body = file.uri ? await readFile(new URL(file.uri)) : file.text;
     this.upload.onprogress({ loaded: body.length, total: body.length });
-    this.answer = await fetch(this.url, { method: "POST", headers: this.headers, body });
+    this.answer = await fetch(this.url, { method: "POST", headers: this.headers, body }).catch(() => null);
+    if (!this.answer) return this.onerror();
     Object.assign(this, { status: this.answer.status, response: await this.answer.text() }).onload();
   }
 }

@@ -13,15 +13,32 @@ export function jwtOf(uid, seconds = 3600) {
   return [...parts, createHmac("sha256", SECRET).update(parts.join(".")).digest("base64url")].join(".");
 }
 
+let networkCount = 0;
+
+/** Return a network that `set(false)` takes away. The dots in its address tell its calls from others. */
+export function newNetwork() {
+  const network = { isUp: true, sockets: [], address: address + "/.".repeat(++networkCount) };
+  const { fetch } = globalThis;
+  globalThis.fetch = async (url, options) =>
+    !network.isUp && url.startsWith(`${network.address}/me`) ? noNetwork() : fetch(url, options);
+  network.set = (isUp) => {
+    network.isUp = isUp;
+    if (!isUp) for (const socket of network.sockets.splice(0)) socket.terminate();
+  };
+  return network;
+}
+
 /**
  * Return a client. `link.socket` is its newest socket, which drops the frames that `link.loses`.
- * Under react_native.mjs, the client also follows `link.sleep` and `link.wake`.
+ * Under react_native.mjs or with `sleeps`, the client also follows `link.sleep` and `link.wake`.
  */
-export function chatOf(uid, options = {}) {
+export function chatOf(uid, { network, sleeps = globalThis.phone, ...options } = {}) {
   const link = { socket: null, sockets: [], loses: () => false };
   class Socket extends WebSocket {
     constructor(url) {
+      if (network?.isUp === false) noNetwork();
       super(url);
+      network?.sockets.push(this);
       link.sockets.push((link.socket = this));
     }
     emit(name, ...values) {
@@ -30,7 +47,8 @@ export function chatOf(uid, options = {}) {
   }
   // Without the periodic check, only pushes, events and the catch-up can make a test pass.
   const usual = { address, token: () => jwtOf(uid), WebSocket: Socket, checkSeconds: 3600 };
-  if (globalThis.phone) usual.lifecycle = (client) => (Object.assign(link, client), () => {});
+  if (network) usual.address = network.address;
+  if (sleeps) usual.lifecycle = (client) => (Object.assign(link, client), () => {});
   return Object.assign(new Chat({ ...usual, ...options }), { link });
 }
 

@@ -13,7 +13,7 @@ import { say } from "../texts.js";
 import { chat } from "../user_calls.js";
 
 /** Show the dialog. It follows the changes of other people and devices. */
-export function showDetails(conversation) {
+export function showDetails(conversation, remove) {
   const content = element("div", { class: "stack" });
   const problem = element("p", { class: "hint bad", role: "alert" });
   const dialog = element("dialog", { class: "dialog details", "aria-labelledby": "details-title" }, content, problem);
@@ -32,6 +32,12 @@ export function showDetails(conversation) {
     }
   };
 
+  async function removeIfSure() {
+    if (!(await askYes(say("deleteChatSure"), say("deleteChat")))) return;
+    dialog.close();
+    await remove();
+  }
+
   function draw() {
     const { title, notify, isPinned, role, members, isDisbanded, isGone, type } = conversation;
     if (isGone) dialog.close();
@@ -41,10 +47,11 @@ export function showDetails(conversation) {
     const shows = JSON.stringify([title, avatarOf(conversation), notify, isPinned, role, members, isDisbanded, people, dots]);
     if (shows === drawn) return;
     drawn = shows;
+    const removal = button("deleteChat", removeIfSure, "danger");
     fill([
       headOf(conversation, () => dialog.close()),
       ...settingsOf(conversation, act),
-      ...(type === PERSON ? [blockOf(conversation, act), buttons(reportButton(conversation, act))] : groupOf(conversation, act)),
+      ...(type === PERSON ? [blockOf(conversation, act), buttons(reportButton(conversation, act), removal)] : groupOf(conversation, act, removal)),
     ]);
   }
 
@@ -89,7 +96,7 @@ function blockOf({ id }, act) {
 
 const reportButton = (conversation, act) => button("report", act(() => askReport(conversation)));
 
-function groupOf(group, act) {
+function groupOf(group, act, removal) {
   const role = group.isDisbanded ? "member" : group.role;
   const action = (id, work, kind) => Object.assign(button(id, act(work), kind), { id });
   const ifSure = (id) => async () => (await askYes(say(`${id}Sure`), say(id))) && group[id]();
@@ -112,6 +119,7 @@ function groupOf(group, act) {
             action("reports", () => showGroupReports(group)),
             action("rename", rename),
           ]),
+      removal,
       hasOwner && action("leave", ifSure("leave"), "danger"),
       role === "owner" && action("disband", ifSure("disband"), "danger"),
     ),

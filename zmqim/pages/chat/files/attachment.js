@@ -11,7 +11,7 @@ import { showViewer } from "./viewer.js";
 const WIDTH_MAX = 420;
 const HEIGHT_MAX = 320;
 const SIDE_MIN = 48;
-/** After an outage, the first drawing after this time loads the file again. */
+/** During an outage, a file that is on the page loads again so often. */
 const RETRY_MS = 5_000;
 const views = new WeakMap();
 
@@ -31,6 +31,8 @@ class View {
   /** The url that the browser could not show, and the url that the server does not have. */
   #brokenUrl = null;
   #goneUrl = null;
+  #retry = 0;
+  #doubts = 0;
 
   constructor(message, actions) {
     this.#message = message;
@@ -78,9 +80,19 @@ class View {
     const address = fileIdIn(url) && chat.fileAddress(url);
     const answer = address && (await fetch(address, { method: "HEAD" }).catch(() => null));
     if (answer?.status === 404) this.#goneUrl = url;
-    else if (address && !answer?.ok) setTimeout(() => (this.#brokenUrl = null), RETRY_MS);
+    // The server may have come back between the failure and this question.
+    else if (address && (!answer?.ok || (this.#retry && !this.#doubts++))) return this.#loadLater();
     this.#brokenUrl = url;
     if (this.#message.file) this.draw();
+  }
+
+  /** The file keeps its form and its place while the server is away. */
+  #loadLater() {
+    clearTimeout(this.#retry);
+    this.#retry = setTimeout(() => {
+      this.#shows = "";
+      if (this.#root.isConnected && this.#message.file && chat.state === "online") this.draw();
+    }, RETRY_MS);
   }
 }
 

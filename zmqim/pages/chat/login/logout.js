@@ -1,6 +1,7 @@
 // Ends a login, and removes what the browser keeps of it.
 
 import { clearCopy } from "../../client/offline.js";
+import { UserStore } from "../../client/offline/user_store.js";
 import { within } from "../../client/tasks.js";
 import { chat, hasLoggedIn } from "../user_calls.js";
 import { forgetLogin, forgetToken, onLostToken, storeOf } from "./kept.js";
@@ -20,7 +21,7 @@ export function watchLogouts({ uid, isKept }, wishes) {
     if (problem.code === "logged_out") forgetToken(uid);
     else forgetLogin(uid);
     if (!isKept || hasLoggedIn() || isLeaving) return;
-    await removeCopy();
+    await (problem.code === "login_failed" ? removeHistory() : removeCopy());
     become(uid, wishes);
   });
   onLostToken(uid, () => chat.state !== "ended" && forgetAll());
@@ -43,6 +44,9 @@ export function forgetAll() {
   if (chat.state !== "ended") chat.close();
   return removeCopy();
 }
+
+/** The client does this too, but the page must know the end before it loads again. */
+const removeHistory = () => new UserStore(storeOf(chat.uid), chat.meAddress, chat.uid).keepOnlyUnsent().catch(() => {});
 
 /** A browser that refuses IndexedDB has no copy. */
 const removeCopy = () => clearCopy(storeOf(chat.uid)).catch(() => {});

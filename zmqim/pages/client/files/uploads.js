@@ -1,141 +1,134 @@
-// Stores the files of messages, one after the other. A message enters the outbox only when its
-// file is stored. So no message lacks its file, and no text waits for an upload.
+// Stores the files of the messages in the outbox, one after the other. The outbox sends a message
+// only when its file is stored. So no message lacks its file, and no text waits for an upload.
 
 import { asChatError, ChatError, nullIfRefused } from "../errors.js";
 import { fieldsOf } from "../message.js";
-import { untilAborted } from "../tasks.js";
+import { inTurns, untilAborted } from "../tasks.js";
 import { measure } from "./media.js";
 import { fileIdIn, payloadFor, VIDEO, VOICE } from "./shapes.js";
 
-/** @typedef {import("../message.js").Message} Message */
 /** @typedef {import("../message.js").Payload} Payload */
-/** @typedef {import("../state/room.js").Room} Room */
-/** @typedef {(signal: AbortSignal) => Promise<Payload>} Job Returns fields of the payload. */
+/** @typedef {import("../network/outbox.js").Entry} Entry */
+/** @typedef {import("../network/transfer.js").Source} Source */
+/**
+ * @typedef {object} Job What must happen before a message can go out.
+ * @property {Source} [file] The file to upload. Without it, the server copies the payload's files.
+ * @property {string[]} [given] The fields of the payload that the app has set itself.
+ * @property {boolean} [isKept] True if the job outlives a restart.
+ */
 
-const WAITING_MAX = 100;
+/** @param {Payload} payload Return the names of the fields that have a file of this server. */
+export const fileFieldsIn = (payload) =>
+  ["url", "cover"].filter((field) => fileIdIn(payload[field]));
 
-/** @type {(room: Room, message: Message) => object} */
-const targetOf = (room, message) => ({ ...fieldsOf(room.channel), client_msg_no: message.number });
+/** @param {Entry} entry */
+const targetOf = ({ room, message }) => ({
+  ...fieldsOf(room.channel),
+  client_msg_no: message.number,
+});
 
 export class Uploads {
   #session;
-  /** @type {WeakMap<Message, Job>} A failed message keeps its job for a retry. */
-  #jobs = new WeakMap();
-  /** @type {Map<Message, AbortController>} */
-  #waiting = new Map();
-  #last = Promise.resolve();
+  /** @type {{entry: Entry, ending: AbortController, wasAway?: boolean} | null} */
+  #running = null;
 
   /** @param {import("../session.js").Session} session */
   constructor(session) {
     this.#session = session;
   }
 
+  /** Follow a change of the connection or of the outbox. */
+  check() {
+    const { connection, outbox } = this.#session;
+    const running = this.#running;
+    if (running) {
+      running.wasAway ||= connection.state !== "online";
+      if (connection.state === "ended" || !outbox.waiting.includes(running.entry)) {
+        running.ending.abort();
+      }
+    }
+    this.#session.start(this.#flush());
+  }
+
+  #flush = inTurns(async () => {
+    const { connection, outbox } = this.#session;
+    const entry = await outbox.next(true);
+    // An upload needs no socket, so it also runs in the background.
+    if (!entry?.job || connection.state === "ended" || connection.state === "lost") return;
+    const { job, message } = entry;
+    const running = {
+      entry,
+      ending: new AbortController(),
+      wasAway: connection.state !== "online",
+    };
+    const { signal } = running.ending;
+    this.#running = running;
+    const work = job.file ? this.#upload(entry, job.file, signal) : this.#copy(entry);
+    const result = await untilAborted(signal, work).catch(asChatError);
+    const isTemporary = result instanceof ChatError && result.isTemporary;
+    // A socket without a network seems open for a while. Only an answer puts the blame on the upload.
+    if (isTemporary && !signal.aborted) {
+      await connection.request("ping").catch((error) => (running.wasAway ||= error.isTemporary));
+    }
+    this.#running = null;
+    if (signal.aborted || (isTemporary && running.wasAway)) {
+      message.progress &&= 0;
+      this.#session.changed();
+    } else if (result instanceof ChatError) outbox.fail(entry, result);
+    else {
+      for (const field of job.given ?? []) delete result[field];
+      Object.assign(message.payload, result);
+      entry.job = message.progress = null;
+      outbox.changed();
+    }
+  });
+
   /**
-   * @param {Room} room
-   * @param {Message} message
-   * @param {import("../network/transfer.js").Source} file
-   * @param {() => Payload} lastFields Returns the fields that replace those of the file.
+   * Return the fields of the payload.
+   * @param {Entry} entry
+   * @param {Source} file
+   * @param {AbortSignal} signal
    */
-  upload(room, message, file, lastFields) {
+  async #upload(entry, file, signal) {
+    if (!("slice" in file || file.uri)) {
+      throw new ChatError("file_lost", "the app was closed before the upload: pick the file again");
+    }
     const { api } = this.#session;
+    const { message } = entry;
     const onProgress = (/** @type {number} */ share) => {
-      message.progress = share;
+      if (!signal.aborted) message.progress = share;
       this.#session.changed();
     };
-    this.#jobs.set(message, async (signal) => {
-      /** @type {(name: unknown, transfer: import("../network/transfer.js").Transfer) => Promise<any>} */
-      const store = (name, transfer) =>
-        api.upload("/file/upload", { ...targetOf(room, message), name }, { ...transfer, signal });
-      const payload = payloadFor(
-        await store(message.payload.name, { file, onProgress }),
-        file.type ?? "",
-      );
-      const isMedia = payload.type === VOICE || payload.type === VIDEO;
-      const media = isMedia ? await measure(/** @type {Blob} */ (file)) : null;
-      if (media && payload.type === VOICE) payload.timeTrad = media.seconds;
-      else if (media) {
-        const { width, height, seconds, cover } = media;
-        const stored = cover && (await store("cover.jpg", { file: cover }).catch(nullIfRefused));
-        Object.assign(payload, { width, height, second: seconds, cover: stored?.url ?? "" });
-      }
-      return { ...payload, ...lastFields() };
-    });
-    this.send(room, message);
+    /** @type {(name: unknown, transfer: import("../network/transfer.js").Transfer) => Promise<any>} */
+    const store = (name, transfer) =>
+      api.upload("/file/upload", { ...targetOf(entry), name }, { ...transfer, signal });
+    const payload = payloadFor(
+      await store(message.payload.name, { file, onProgress }),
+      file.type ?? "",
+    );
+    const isMedia = payload.type === VOICE || payload.type === VIDEO;
+    const media = isMedia ? await measure(/** @type {Blob} */ (file)) : null;
+    if (media && payload.type === VOICE) payload.timeTrad = media.seconds;
+    else if (media) {
+      const { width, height, seconds, cover } = media;
+      const stored = cover && (await store("cover.jpg", { file: cover }).catch(nullIfRefused));
+      Object.assign(payload, { width, height, second: seconds, cover: stored?.url ?? "" });
+    }
+    return payload;
   }
 
   /**
    * Give a forwarded message its own files, so that they outlive a recall of the original.
-   * @param {Room} room
-   * @param {Message} message
+   * @param {Entry} entry
    */
-  copy(room, message) {
-    const fields = ["url", "cover"].filter((field) => fileIdIn(message.payload[field]));
-    const job = async () => {
-      /** @type {Payload} */
-      const copies = {};
-      for (const field of fields) {
-        const body = { ...targetOf(room, message), file_id: fileIdIn(message.payload[field]) };
-        copies[field] = (await this.#session.api.call("/file/copy", body)).url;
-      }
-      return copies;
-    };
-    if (fields.length) this.#jobs.set(message, job);
-    this.send(room, message);
-  }
-
-  /**
-   * Send a new or failed message, after its job if it has one.
-   * @param {Room} room
-   * @param {Message} message
-   */
-  send(room, message) {
-    const job = this.#jobs.get(message);
-    if (!job) return this.#session.outbox.add(room, message);
-    room.timeline.put(Object.assign(message, { state: "sending", problem: null }));
-    this.#session.changed();
-    if (this.#waiting.size >= WAITING_MAX) {
-      return room.timeline.fail(message, new ChatError("outbox_full", "too many files wait"));
+  async #copy(entry) {
+    const { payload } = entry.message;
+    /** @type {Payload} */
+    const copies = {};
+    for (const field of fileFieldsIn(payload)) {
+      const body = { ...targetOf(entry), file_id: fileIdIn(payload[field]) };
+      copies[field] = (await this.#session.api.call("/file/copy", body)).url;
     }
-    const ending = new AbortController();
-    message.progress = 0;
-    this.#waiting.set(message, ending);
-    this.#last = this.#last.then(() => this.#run(room, message, job, ending.signal));
-  }
-
-  /** @param {Message} message Return true if the message still waited for its file. */
-  cancel(message) {
-    this.#waiting.get(message)?.abort();
-    return this.#waiting.has(message);
-  }
-
-  get isBusy() {
-    return this.#waiting.size > 0;
-  }
-
-  cancelAll() {
-    for (const ending of this.#waiting.values()) ending.abort();
-  }
-
-  /**
-   * @param {Room} room
-   * @param {Message} message
-   * @param {Job} job
-   * @param {AbortSignal} signal
-   */
-  async #run(room, message, job, signal) {
-    const result = signal.aborted
-      ? null
-      : await untilAborted(signal, job(signal)).catch(asChatError);
-    this.#waiting.delete(message);
-    message.progress = null;
-    this.#session.changed();
-    if (signal.aborted)
-      room.timeline.fail(message, new ChatError("cancelled", "the upload was cancelled"));
-    else if (result instanceof ChatError) room.timeline.fail(message, result);
-    else {
-      this.#jobs.delete(message);
-      Object.assign(message.payload, result);
-      this.#session.outbox.add(room, message);
-    }
+    return copies;
   }
 }

@@ -13,22 +13,32 @@ import { inTurns, sleep, within } from "../tasks.js";
  * @property {(key: string) => string | null | undefined | Promise<string | null | undefined>} getItem
  * @property {(key: string, value: string) => unknown} setItem
  */
+/**
+ * @typedef {object} Entry
+ * @property {Room} room
+ * @property {Message} message
+ * @property {string} [quoted] The number of an unsent message that this message answers.
+ * @property {import("../files/uploads.js").Job | null} [job] The message waits for its file.
+ */
 
 /** The client goes on without a store that takes longer. */
 export const STORE_MS_MAX = 5_000;
 const BUSY = 22;
 const BUSY_PAUSE_MS = 1_000;
 const WAITING_MAX = 1_000;
+const WAITING_FILES_MAX = 100;
 /** A far larger payload would close the socket at each repeat. */
 const PAYLOAD_LENGTH_MAX = 65_536;
 /** The server removes a file whose message does not come. So an older message checks its file. */
 const FILE_TRUSTED_MS = 600_000;
 
 export class Outbox {
+  /** @type {Entry[]} */
+  waiting = [];
   #session;
   #storage;
-  /** @type {{room: Room, message: Message, quoted: string}[]} */
-  #waiting = [];
+  /** @type {WeakMap<Message, Entry>} A failed message keeps its file for a retry. */
+  #failed = new WeakMap();
   #isRestored = false;
   /** @type {Promise<unknown> | undefined} */
   #restoring;
@@ -46,22 +56,25 @@ export class Outbox {
     return `zmqim outbox ${this.#session.api.uid}`;
   }
 
-  /** Take the messages from before a reload. The uid must be known. */
+  /** Take the messages from before a reload, and those of other tabs. The uid must be known. */
   restore() {
-    return (this.#restoring ??= within(STORE_MS_MAX, this.#useStorage(this.#read())));
+    return (
+      this.#session.copy?.unsent.look() ??
+      (this.#restoring ??= within(STORE_MS_MAX, this.#useStorage(this.#read())))
+    );
   }
 
   async #read() {
     try {
       const rows = JSON.parse((await this.#storage?.getItem(this.#key)) ?? "[]");
-      const later = [...this.#waiting];
-      for (const { channel, message, quoted } of rows) {
-        this.add(this.#session.rooms.at(channel), newMessage(message), quoted);
+      const later = [...this.waiting];
+      for (const { channel, message, ...rest } of rows) {
+        this.add({ room: this.#session.rooms.at(channel), message: newMessage(message), ...rest });
       }
-      for (const { room, message, quoted } of later) this.add(room, message, quoted);
+      for (const entry of later) this.add(entry);
     } finally {
       this.#isRestored = true;
-      if (this.#waiting.length) this.#keep();
+      if (this.waiting.length) this.changed();
     }
   }
 
@@ -70,37 +83,93 @@ export class Outbox {
     return work.catch((error) => this.#session.emit("error", storageFailed(error)));
   }
 
-  /** Drop all messages that wait. */
-  clear() {
-    this.#waiting = [];
-    this.#keep();
+  /** Follow a change of the connection. */
+  takeState() {
+    this.#session.copy?.unsent.takeState();
+    this.#advance();
+  }
+
+  /** Drop the entries that wait, or some of them. */
+  cancel(entries = this.waiting) {
+    for (const entry of entries) {
+      const { room, message } = entry;
+      message.progress = null;
+      this.#failed.set(message, entry);
+      room.timeline.fail(message, new ChatError("cancelled", "the message was cancelled"));
+    }
+    this.#remove(...entries);
+  }
+
+  /** @param {Entry} entry Its message goes out now, or as soon as there is a connection. */
+  add(entry) {
+    const { room, message, job } = entry;
+    this.waiting = this.waiting.filter((one) => one !== entry);
+    const files = this.waiting.filter((one) => one.job);
+    // A text overtakes the file that it answers, and its payload must be the same at each repeat.
+    if (!job && files.some((one) => one.message.number === entry.quoted)) entry.quoted = "";
+    Object.assign(message, { state: "sending", problem: null, progress: job ? 0 : null });
+    room.timeline.put(message);
+    const isFull = job
+      ? files.length >= WAITING_FILES_MAX
+      : this.waiting.length - files.length >= WAITING_MAX;
+    if (JSON.stringify(message.payload).length > PAYLOAD_LENGTH_MAX) {
+      this.fail(entry, new ChatError("too_large", "a payload has at most 64 KB"));
+    } else if (isFull) this.fail(entry, new ChatError("outbox_full", "too many messages wait"));
+    else {
+      this.waiting.push(entry);
+      this.changed();
+    }
   }
 
   /**
-   * Send a message now, or as soon as there is a connection.
    * @param {Room} room
-   * @param {Message} message
-   * @param {string} quoted The number of an unsent message that this message answers.
+   * @param {Message} message A failed message.
    */
-  add(room, message, quoted = "") {
-    this.#remove(message);
-    const isTooLarge = JSON.stringify(message.payload).length > PAYLOAD_LENGTH_MAX;
-    Object.assign(message, { state: "sending", problem: null });
-    room.timeline.put(message);
-    if (isTooLarge) {
-      room.timeline.fail(message, new ChatError("too_large", "a payload has at most 64 KB"));
-    } else if (this.#waiting.length >= WAITING_MAX) {
-      room.timeline.fail(message, new ChatError("outbox_full", "too many messages wait"));
-    } else this.#waiting.push({ room, message, quoted });
-    this.#keep();
-    this.#session.start(this.flush());
+  retry(room, message) {
+    const entry = this.#failed.get(message);
+    if (entry) this.add({ ...entry, room });
   }
 
-  flush = inTurns(async () => {
+  /**
+   * @param {Entry} entry
+   * @param {ChatError} problem
+   */
+  fail(entry, problem) {
+    const { room, message } = entry;
+    message.progress = null;
+    this.#failed.set(message, entry);
+    if (!room.timeline.withNumber(message)?.sequence) {
+      room.timeline.fail(message, problem);
+      this.#session.emit("failed", { conversation: room.conversation, message });
+    }
+    this.#remove(entry);
+  }
+
+  /** @param {boolean} hasJob Return the first entry that waits for its file, or that does not. */
+  async next(hasJob) {
+    if (this.waiting.length || this.#session.connection.state === "online") await this.restore();
+    return this.waiting.find((one) => Boolean(one.job) === hasJob);
+  }
+
+  /** Store `waiting` after a change, and go on with it. */
+  changed() {
+    for (const entry of this.waiting) if (entry.quoted) this.#completeReply(entry);
+    this.#session.changed();
+    this.#session.copy?.unsent.keep();
+    // An earlier write would replace the messages from before the reload.
+    if (this.#isRestored) this.#useStorage(this.#write());
+    this.#advance();
+  }
+
+  #advance() {
+    this.#session.uploads.check();
+    this.#session.start(this.#flush());
+  }
+
+  #flush = inTurns(async () => {
     const { connection } = this.#session;
-    if (this.#waiting.length) await this.restore();
-    while (this.#waiting.length && connection.state === "online") {
-      const { room, message } = this.#waiting[0];
+    for (let entry; (entry = await this.next(false)) && connection.state === "online";) {
+      const { room, message } = entry;
       try {
         if (Date.now() - message.time > FILE_TRUSTED_MS && !(await this.#checkFile(message)))
           return;
@@ -112,10 +181,10 @@ export class Outbox {
           header: { redDot: true },
         });
         const stored = newMessage({ ...message, state: "sent", id, sequence });
-        this.#completeReplies(stored);
         // After a reload, the push of the first attempt can come before this answer.
         if (!room.take(stored, false)) room.timeline.put(stored);
         this.#session.emit("sent", { conversation: room.conversation, message });
+        this.#remove(entry);
       } catch (thrown) {
         const error = asChatError(thrown);
         if (error.isTemporary) return;
@@ -123,10 +192,8 @@ export class Outbox {
           await sleep(Math.max(BUSY_PAUSE_MS, 1_000 * error.retryAfter));
           continue;
         }
-        room.timeline.fail(message, error);
+        this.fail(entry, error);
       }
-      this.#remove(message);
-      this.#keep();
     }
   });
 
@@ -142,26 +209,24 @@ export class Outbox {
     return connection.state === "online";
   }
 
-  /** @param {Message} stored The waiting replies to this message get its id and sequence. */
-  #completeReplies({ number, id, sequence }) {
-    for (const { message } of this.#waiting.filter((one) => one.quoted === number)) {
-      Object.assign(Object(message.payload.reply), { message_id: id, message_seq: sequence });
-    }
+  /** @param {Entry} entry A reply gets the id and sequence of its message once that is stored. */
+  #completeReply(entry) {
+    const { room, message, quoted } = entry;
+    const { id, sequence } = room.timeline.withNumber({ ...message, number: quoted }) ?? {};
+    if (!id) return;
+    Object.assign(Object(message.payload.reply), { message_id: id, message_seq: sequence });
+    entry.quoted = "";
   }
 
-  /** @param {Message} message */
-  #remove(message) {
-    this.#waiting = this.#waiting.filter((one) => one.message !== message);
+  /** @param {Entry[]} entries */
+  #remove(...entries) {
+    this.waiting = this.waiting.filter((one) => !entries.includes(one));
+    this.changed();
   }
 
-  #keep() {
-    this.#session.changed();
-    // An earlier write would replace the messages from before the reload.
-    if (this.#isRestored) this.#useStorage(this.#write());
-  }
-
+  /** JSON leaves out the bytes of a file. After a reload, its message fails where the user sees it. */
   async #write() {
-    const rows = this.#waiting.map(({ room, ...rest }) => ({ channel: room.channel, ...rest }));
+    const rows = this.waiting.map(({ room, ...rest }) => ({ channel: room.channel, ...rest }));
     await this.#storage?.setItem(this.#key, JSON.stringify(rows));
   }
 }

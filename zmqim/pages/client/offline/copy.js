@@ -4,15 +4,21 @@ import { storageFailed } from "../errors.js";
 import { channelIn } from "../message.js";
 import { STORE_MS_MAX } from "../network/outbox.js";
 import { inTurns, sleep, within } from "../tasks.js";
+import { isMarkKey, ReadMarks } from "./read_marks.js";
 import * as records from "./records.js";
-import { isUnsentKey, Unsent } from "./unsent.js";
-import { UserStore } from "./user_store.js";
+import { Unsent } from "./unsent.js";
+import { isUnsentKey, UserStore } from "./user_store.js";
 
 /** @typedef {import("../message.js").Json} Json */
 /** @typedef {import("../session.js").Session} Session */
 /** @typedef {import("../state/room.js").Room} Room */
 /** @typedef {import("./records.js").Bounds} Bounds */
 /** @typedef {import("./user_store.js").Store} Store */
+/**
+ * @typedef {object} Keeping
+ * @property {number} fileBytesMax The size of all files that wait. Further ones wait in memory.
+ * @property {boolean} keepUnsent Unsent messages outlive a refused or empty token.
+ */
 
 const METHODS = ["getItem", "setItem", "removeItem", "getAllKeys"];
 const SAVE_PAUSE_MS = 1_000;
@@ -21,8 +27,13 @@ const REFRESHED_MAX = 20;
 /** The shares of `bytesMax` that the list and one conversation can take. */
 const LIST_SHARE = 1 / 2;
 const CONVERSATION_SHARE = 1 / 8;
+/** With these problems the login may only have expired. */
+const EXPIRIES = ["login_failed", "no_token"];
 /** With these problems the user is no longer logged in. */
-const LOGOUTS = ["logged_out", "login_failed", "banned", "no_token"];
+const LOGOUTS = ["logged_out", "banned", ...EXPIRIES];
+
+/** @param {string} key Return true for a record of what the server has too. */
+const isServerKey = (key) => !isUnsentKey(key) && !isMarkKey(key);
 
 /** @param {Room} room */
 const hasMessages = (room) => room.hasRow && room.timeline.lastSequence > 0;
@@ -30,20 +41,26 @@ const hasMessages = (room) => room.hasRow && room.timeline.lastSequence > 0;
 /**
  * Return the value for the option `offline`.
  * @param {Store} store
- * @param {Partial<Bounds>} [bounds]
+ * @param {Partial<Bounds & Keeping>} [options]
  * @returns {import("../session.js").Offline}
  */
 export function offlineCopy(
   store,
-  { conversationsMax = 200, messagesMax = 40, bytesMax = 2_000_000 } = {},
+  {
+    conversationsMax = 200,
+    messagesMax = 40,
+    bytesMax = 2_000_000,
+    fileBytesMax = 50_000_000,
+    keepUnsent = false,
+  } = {},
 ) {
   const missing = METHODS.filter((name) => typeof Object(store)[name] !== "function");
   if (missing.length) throw new TypeError(`the store needs the methods ${missing.join(", ")}`);
-  const bounds = { conversationsMax, messagesMax, bytesMax };
+  const bounds = { conversationsMax, messagesMax, bytesMax, fileBytesMax };
   for (const [name, value] of Object.entries(bounds)) {
     if (!Number.isInteger(value) || value < 0) throw new RangeError(`${name} must be 0 or more`);
   }
-  return (session) => new Copy(session, store, bounds);
+  return (session) => new Copy(session, store, { ...bounds, keepUnsent });
 }
 
 class Copy {
@@ -51,6 +68,10 @@ class Copy {
   #session;
   #store;
   #bounds;
+  #keepsUnsent;
+  #marks;
+  /** True from a refused token until the next login. */
+  #hasExpired = false;
   /** @type {Map<Room, string>} The stamp at which a room's messages were known to be true. */
   #stamps = new Map();
   /** @type {WeakMap<Room, string>} The state for which the client has read a room's history. */
@@ -69,21 +90,34 @@ class Copy {
   /**
    * @param {Session} session
    * @param {Store} store
-   * @param {Bounds} bounds
+   * @param {Bounds & Keeping} options
    */
-  constructor(session, store, bounds) {
+  constructor(session, store, { fileBytesMax, keepUnsent, ...bounds }) {
     const { base, uid } = session.api;
     if (!uid) throw new TypeError("offline needs the option uid, which says whose copy to show");
     this.#session = session;
     this.#bounds = bounds;
     this.#store = new UserStore(store, base, uid);
-    this.unsent = new Unsent(this.#store, (work) => this.#report(work));
+    this.#keepsUnsent = keepUnsent;
+    this.#marks = new ReadMarks(session, this.#store);
+    this.unsent = new Unsent(session, this.#store, fileBytesMax, (work) => this.#report(work));
     this.loaded = this.#wait(this.#load()).then(() => void (this.#mayRestore = false));
     session.listeners.add({ name: "change", listener: () => this.#takeChange() });
     session.listeners.add({ name: "state", listener: (state) => this.#takeState(state) });
   }
 
   async clear() {
+    this.#hide();
+    await this.#wait(this.#store.clear());
+  }
+
+  #expire() {
+    this.#hide();
+    this.#hasExpired = true;
+    this.#report(this.#store.keepOnlyUnsent());
+  }
+
+  #hide() {
     const { rooms } = this.#session;
     if (this.isShown && !rooms.listCount) {
       for (const room of rooms.all) {
@@ -93,7 +127,6 @@ class Copy {
       this.#session.changed();
     }
     this.isShown = this.#mayRestore = this.#needsClaim = false;
-    await this.#wait(this.#store.clear());
   }
 
   // ---- the start ----
@@ -108,6 +141,7 @@ class Copy {
     const texts = await Promise.all(
       rows.map((row) => store.get(records.messagesKey(list.epoch, row)).catch(() => null)),
     );
+    const keys = await store.keys();
     const session = this.#session;
     // A call of the app can be faster than the store.
     const { epoch = list.epoch } = session.api;
@@ -120,6 +154,7 @@ class Copy {
       records.restoreMessages(session, room, record);
       this.#stamps.set(room, records.stampOf(epoch, row));
     }
+    this.#marks.restore(keys);
     this.isShown = true;
     session.changed();
   }
@@ -137,6 +172,8 @@ class Copy {
 
   #takeChange() {
     const { rooms, connection } = this.#session;
+    for (const room of rooms.all) room.marks.repeat();
+    this.#report(this.#marks.keep());
     // A client without the server could write over the newer copy of another tab.
     const isInTouch = connection.state === "online" || rooms.listCount !== this.#listCount;
     this.#listCount = rooms.listCount;
@@ -150,7 +187,11 @@ class Copy {
   /** @param {string} state */
   #takeState(state) {
     const { rooms, connection } = this.#session;
-    if (state === "ended" && LOGOUTS.includes(connection.problem?.code ?? "")) this.clear();
+    const code = (state === "ended" && connection.problem?.code) || "";
+    this.#report(this.#marks.keep());
+    if (state === "online") this.#hasExpired = false;
+    if (this.#keepsUnsent && EXPIRIES.includes(code)) this.#expire();
+    else if (LOGOUTS.includes(code)) this.clear();
     // Timers stop in the background, so the last changes cannot wait for the pause.
     else if (this.#wasOnline && rooms.listCount) this.#report(this.#save());
     this.#wasOnline = state === "online";
@@ -232,9 +273,9 @@ class Copy {
       const store = this.#store;
       const stored = new Set(await store.keys());
       const wanted = this.#wanted();
-      if (!this.#hasNews(wanted)) return;
+      if (this.#hasExpired || !this.#hasNews(wanted)) return;
       this.#savedListCount = this.#session.rooms.listCount;
-      for (const key of stored) if (!wanted.has(key) && !isUnsentKey(key)) await store.remove(key);
+      for (const key of stored) if (!wanted.has(key) && isServerKey(key)) await store.remove(key);
       const before = this.#written;
       this.#written = new Map();
       const errors = [];

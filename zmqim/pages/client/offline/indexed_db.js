@@ -1,4 +1,4 @@
-// A store of texts in a browser's IndexedDB.
+// A store of texts and bytes in a browser's IndexedDB.
 
 const TABLE = "items";
 
@@ -53,6 +53,7 @@ export function indexedDbStore(name = "zmqim") {
   }
 
   return {
+    takesBytes: true,
     getItem: async (key) => (await run("readonly", (table) => table.get(key))) ?? null,
     setItem: (key, value) => run("readwrite", (table) => table.put(value, key)),
     removeItem: (key) => run("readwrite", (table) => table.delete(key)),

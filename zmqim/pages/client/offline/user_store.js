@@ -9,10 +9,15 @@
  * @property {(key: string, value: string) => unknown} setItem
  * @property {(key: string) => unknown} removeItem
  * @property {() => readonly string[] | Promise<readonly string[]>} getAllKeys
+ * @property {boolean} [takesBytes] True if a value can also be an ArrayBuffer.
  */
 
 const PREFIX = "zmqim copy ";
 const OWNER = `${PREFIX}owner`;
+export const UNSENT = "unsent ";
+
+/** @param {string} key */
+export const isUnsentKey = (key) => key.startsWith(UNSENT);
 
 /**
  * @param {Store} store
@@ -79,6 +84,13 @@ export class UserStore {
     });
   }
 
+  /** Remove all but the unsent messages. */
+  keepOnlyUnsent() {
+    return this.change(async () => {
+      for (const key of await this.keys()) if (!isUnsentKey(key)) await this.remove(key);
+    });
+  }
+
   /**
    * Run `work` after all earlier work.
    * @template T
@@ -104,6 +116,14 @@ export class UserStore {
     return (await keysWith(this.#store, this.#prefix)).map((key) => key.slice(this.#prefix.length));
   }
 
+  async unsentKeys() {
+    return (await this.keys()).filter(isUnsentKey);
+  }
+
+  get takesBytes() {
+    return Boolean(this.#store.takesBytes);
+  }
+
   /** @param {string} key */
   async get(key) {
     return (await this.#store.getItem(this.#prefix + key)) ?? null;
@@ -111,10 +131,10 @@ export class UserStore {
 
   /**
    * @param {string} key
-   * @param {string} text
+   * @param {string | ArrayBuffer} value Bytes need `takesBytes`.
    */
-  async set(key, text) {
-    await this.#store.setItem(this.#prefix + key, text);
+  async set(key, value) {
+    await this.#store.setItem(this.#prefix + key, /** @type {string} */ (value));
   }
 
   /** @param {string} key */

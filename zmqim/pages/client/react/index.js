@@ -84,8 +84,9 @@ export function useConversation(channel, { markRead = false } = {}) {
   );
   const shown = useChatValue(select, null);
   const failure = useOpening(shown?.live);
-  useReadMarks(markRead && shown?.isLoaded && shown.unread && !shown.hasNewer ? shown : null);
   const problem = shown?.isLoaded ? null : failure;
+  const isDrawn = shown && !problem && (shown.isLoaded || shown.messages.length > 0);
+  useReadMarks(markRead && isDrawn && !shown.hasNewer ? shown : null);
   return useMemo(() => shown && { ...shown, problem }, [shown, problem]);
 }
 
@@ -152,7 +153,7 @@ function useOpening(live) {
   return failed && failed.live === live ? failed.error : null;
 }
 
-/** @param {{live: Conversation} | null} shown A conversation whose unread messages are drawn. */
+/** @param {{live: Conversation} | null} shown A conversation whose newest messages are drawn. */
 function useReadMarks(shown) {
   const isAsleep = useChatValue((chat) => chat.state === "asleep", false);
   useEffect(() => {

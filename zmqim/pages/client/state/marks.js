@@ -9,6 +9,8 @@ const CLEAR = "/conversations/clearUnread";
 export class Marks {
   /** The last sequence that the app has marked. */
   sequence = 0;
+  /** True until the server has answered the last mark. */
+  isDue = false;
   #session;
   #channel;
   /** @type {{sequence: number, resolve: (isStored: boolean) => void} | null} */
@@ -27,12 +29,23 @@ export class Marks {
   /** Store `sequence`. */
   tell() {
     this.#unsettled += 1;
-    return this.#store().finally(() => (this.#unsettled -= 1));
+    this.isDue = true;
+    return this.#store().finally(() => {
+      this.isDue = --this.#unsettled > 0 || this.#session.api.hasEnded;
+      if (this.#session.copy) this.#session.changed();
+    });
+  }
+
+  /** Store a mark from before the end of the chat. The list must first rule out a restore. */
+  repeat() {
+    const { connection, rooms } = this.#session;
+    const canTell = connection.state === "online" && rooms.listCount && !this.#unsettled;
+    if (this.isDue && canTell) this.#session.start(this.tell());
   }
 
   /** Send a mark that the server may lack, because the client cannot wait for an answer. */
   flush() {
-    if (!this.#unsettled) return;
+    if (!this.#unsettled || !this.sequence) return;
     const { api, connection, granted } = this.#session;
     // A page that closes can still write to its socket, but may lose its calls.
     if (granted.marks && connection.state === "online") this.#signal();
@@ -47,6 +60,7 @@ export class Marks {
   /** The socket is the cheap way, and the HTTP call is the sure one. */
   #store = inTurns(async () => {
     const { api, connection, granted } = this.#session;
+    if (!this.sequence) return; // A restore has ended the mark, and 0 would mark all messages.
     if (granted.marks && connection.state === "online") {
       const { sequence } = this;
       const answer = new Promise((resolve) => (this.#open = { sequence, resolve }));

@@ -1,6 +1,8 @@
 // Profiles and blocked users. The client reads them only when the app looks at them.
 
 import { nullIfRefused } from "../errors.js";
+import { SYSTEM_UID } from "../message.js";
+import { plainLine } from "../names.js";
 import { UIDS_PER_CALL } from "../network/api.js";
 import { inTurns } from "../tasks.js";
 
@@ -41,6 +43,16 @@ export class People {
       this.#session.start(this.read(uid));
     }
     return this.known(uid);
+  }
+
+  /**
+   * @param {string} uid
+   * @returns {string}
+   */
+  nameOf(uid) {
+    return (
+      this.profile(uid).name || (uid === SYSTEM_UID ? this.#session.systemName : plainLine(uid))
+    );
   }
 
   /** @param {Partial<Profile> & {uid: string}} given A profile with `extra` is whole. */

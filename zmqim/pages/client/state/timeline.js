@@ -44,6 +44,11 @@ export class Timeline {
     return this.#noted.get(sequence) ?? this.messages.findLast((one) => one.sequence === sequence);
   }
 
+  /** @param {Partial<Message>} wanted Return the message with this number and sender. */
+  withNumber({ number, sender }) {
+    return this.messages.find((one) => one.number === number && one.sender === sender);
+  }
+
   /**
    * Take the state of a message without adding it to `messages`, where it could leave a gap.
    * @param {Message} given

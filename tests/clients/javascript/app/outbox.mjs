@@ -1,0 +1,183 @@
+// node outbox.mjs [NAME...]: what a user does without a network, and what the user then sees.
+import assert from "node:assert/strict";
+import { SYSTEM_UID } from "zmqim";
+import { offlineCopy } from "zmqim/offline";
+import { asyncStore, backend, chatOf, eventually, jwtOf, newNetwork, online, runCases } from "./users.mjs";
+
+const becomes = (read, wanted) => eventually(async () => assert.deepEqual(await read(), wanted), 40);
+const has = (store, text, wanted = true) => becomes(() => [...store.items].join().includes(text), wanted);
+const shown = (place) => place.messages.map((one) => `${one.file?.name ?? one.text} ${one.problem?.code ?? one.state}`);
+const rowsOf = async (uid) => (await backend("/conversation/overview", { uid })).conversations;
+const file = (name, size = 10) => new File([Uint8Array.from({ length: size }, (_, at) => at)], name);
+
+function receive(uid, content, fields = {}) {
+  const payload = btoa(JSON.stringify({ type: 1, content }));
+  return backend("/message/send", { from_uid: "pal", channel_id: uid, channel_type: 1, header: { red_dot: 1 }, payload, ...fields });
+}
+
+/** Return a device without a network, whose copy has one unread message of "pal". */
+async function offlineDevice(uid, keeping) {
+  const [store, network] = [asyncStore(), newNetwork()];
+  async function start(options) {
+    const chat = chatOf(uid, { uid, network, offline: offlineCopy(store, keeping), ...options });
+    await chat.ready;
+    return Object.assign(chat, { pal: chat.person("pal") });
+  }
+  await receive(uid, "hello");
+  await becomes(async () => (await rowsOf(uid)).length, 1);
+  const first = await start();
+  await first.pal.open();
+  await has(store, " messages ");
+  first.close();
+  network.set(false);
+  return { store, network, start };
+}
+
+// A case can skip the 30 s of the client's patience.
+const now = performance.now.bind(performance);
+let skippedMs = 0;
+performance.now = () => now() + skippedMs;
+
+const CASES = {
+  async long_tunnel(uid) {
+    const network = newNetwork();
+    let attempts = 0;
+    function upload(path) {
+      if (attempts++ && network.isUp) return { url: "https://example.com/a", name: path.split("name=")[1] };
+      network.set(false);
+      skippedMs += 31_000;
+      throw new Error("there is no network");
+    }
+    const chat = await online(uid, { network, upload });
+    const first = chat.person("pal").sendFile(file("file1"));
+    const second = chat.person("pal").sendFile(file("file2"), { replyTo: first });
+    await becomes(() => [chat.state, chat.hasUnsavedFiles], ["lost", true]);
+    network.set(true);
+    await becomes(() => [shown(chat.person("pal")), second.replyTo], [["file1 sent", "file2 sent"], 1]);
+    chat.close();
+  },
+
+  async files_over_a_restart(uid) {
+    const { store, network, start } = await offlineDevice(uid, { fileBytesMax: 50_000 });
+    const before = await start();
+    before.pal.discard(before.pal.sendFile(file("discarded")));
+    before.pal.sendFile(file("kept", 30_001), { fields: { album: 7 } });
+    await becomes(() => before.hasUnsavedFiles, false);
+    before.pal.sendFile(file("above the bound", 30_000));
+    before.pal.sendFile(file("empty", 0));
+    await has(store, " bytes 0");
+    assert.ok(before.hasUnsavedFiles);
+    before.close();
+    await becomes(() => before.isUploading, false);
+    network.set(true);
+    const after = await start();
+    await becomes(() => shown(after.pal).sort(), ["above the bound file_lost", "empty sent", "hello sent", "kept sent"]);
+    const { url, album } = after.pal.find(2).payload;
+    assert.deepEqual([album, await (await after.download(url)).arrayBuffer()], [7, await file("", 30_001).arrayBuffer()]);
+    await has(store, "unsent", false);
+    after.close();
+  },
+
+  async closed_tab(uid) {
+    const { store, start } = await offlineDevice(uid);
+    const stays = await start({ network: undefined });
+    await becomes(() => stays.isFromCopy, false);
+    const closes = await start();
+    closes.pal.send("older");
+    closes.pal.sendFile(file("photo"));
+    await has(store, " bytes ");
+    stays.pal.send("newer");
+    await becomes(() => [shown(stays.pal), stays.isUploading], [["hello sent", "older sent", "newer sent"], false]);
+    closes.close();
+    await becomes(() => shown(stays.pal).slice(3), ["photo sent"]);
+    stays.close();
+  },
+
+  async expired_login(name) {
+    const ENDS = [[true, "expiry", 3], [false, "expiry", 1], [true, "logout", 1]];
+    const runs = ENDS.map(async ([keepUnsent, end, count]) => {
+      const uid = `${name}-${keepUnsent}-${end}`;
+      const { store, network, start } = await offlineDevice(uid, { keepUnsent });
+      const before = await start({ token: () => jwtOf(uid, -100) });
+      before.pal.send("queued");
+      before.pal.sendFile(file("photo"));
+      await has(store, " bytes ");
+      network.set(true);
+      await becomes(() => before.problem?.code, "login_failed");
+      await has(store, "hello", false);
+      if (end === "logout") await assert.rejects(before.logOut(), { code: "ended" });
+      await has(store, "unsent", count > 1);
+      const after = await start();
+      await after.pal.open();
+      await becomes(() => shown(after.pal), ["hello sent", "queued sent", "photo sent"].slice(0, count));
+      after.close();
+    });
+    await Promise.all(runs);
+  },
+
+  async mark_over_a_restart(uid) {
+    const { store, network, start } = await offlineDevice(uid);
+    const before = await start();
+    before.pal.markRead();
+    await has(store, " read {");
+    before.close();
+    await receive(uid, "not seen");
+    const after = await start();
+    assert.equal(after.unread, 0);
+    network.set(true);
+    await becomes(async () => [(await rowsOf(uid))[0].read_seq, after.unread], [1, 1]);
+    await has(store, " read {", false);
+    after.close();
+  },
+
+  async crossed_messages(uid) {
+    const [ann, ben] = await Promise.all([online(`${uid}-ann`), online(uid)]);
+    for (const [from, to] of [[ann, ben], [ben, ann]]) {
+      const message = from.person(to.uid).send("are you there?");
+      await becomes(() => message.state, "sent");
+    }
+    await ben.person(ann.uid).open();
+    ben.person(ann.uid).markRead();
+    await becomes(() => ann.person(uid).readSequence, 1);
+    for (const chat of [ann, ben]) chat.close();
+  },
+
+  async each_read_event(uid) {
+    const [watcher, reader] = await Promise.all([online(uid, { allReadEvents: true }), online(`${uid}-reader`)]);
+    const readers = new Set();
+    watcher.on("event", ({ type, data }) => type === "message_read" && readers.add(data.uid));
+    const { id } = await watcher.createGroup({ name: "Team", members: [reader.uid, "pal"] });
+    await receive(id, "hello", { channel_type: 2 });
+    await becomes(() => reader.unread, 1);
+    reader.group(id).markRead();
+    await becomes(() => [...readers], [reader.uid]);
+    for (const chat of [watcher, reader]) chat.close();
+  },
+
+  async system_notice(uid) {
+    const chat = await online(uid, { systemName: "Shop" });
+    await receive(uid, "shipped", { from_uid: "" });
+    await becomes(() => chat.conversations.map((one) => [one.id, one.title, one.unread]), [[SYSTEM_UID, "Shop", 1]]);
+    const [notices] = chat.conversations;
+    await notices.open();
+    notices.markRead();
+    await becomes(async () => [shown(notices), (await rowsOf(uid))[0]?.unread], [["shipped sent"], 0]);
+    chat.close();
+  },
+
+  async deletion(uid) {
+    const { store, network, start } = await offlineDevice(uid);
+    network.set(true);
+    const chat = await start();
+    await chat.pal.open();
+    await chat.pal.delete();
+    assert.deepEqual([chat.conversations, chat.pal.messages, await rowsOf(uid)], [[], [], []]);
+    await has(store, "hello", false);
+    await receive(uid, "again");
+    await chat.pal.open();
+    await becomes(() => [shown(chat.pal), chat.unread], [["again sent"], 1]);
+    chat.close();
+  },
+};
+
+await runCases(CASES, { together: true });
