@@ -13,6 +13,16 @@ const clock = new Intl.DateTimeFormat(language, { hour: "numeric", minute: "2-di
 const weekday = new Intl.DateTimeFormat(language, { weekday: "short" });
 const date = new Intl.DateTimeFormat(language, { day: "numeric", month: "short" });
 const rows = new Map();
+/** The buttons that have been on the screen. A look at `isOnline` subscribes, so only they look. */
+const seen = new WeakSet();
+const redraws = new WeakMap();
+const observer = new IntersectionObserver((entries) => {
+  for (const { target } of entries.filter((one) => one.isIntersecting)) {
+    observer.unobserve(target);
+    seen.add(target);
+    redraws.get(target)();
+  }
+});
 
 /** Draw `conversations` into `list`. `choose` is called with the one that a person clicks. */
 export function drawConversations(list, conversations, { open, me, choose }) {
@@ -22,16 +32,20 @@ export function drawConversations(list, conversations, { open, me, choose }) {
       if (!rows.has(one)) {
         const button = element("button", { class: "conversation", onclick: () => choose(one) });
         rows.set(one, element("li", {}, button));
+        observer.observe(button);
       }
       const row = rows.get(one);
-      fill(row.firstChild, one, { isOpen: one === open, me });
+      const redraw = () => fill(row.firstChild, one, { isOpen: one === open, me });
+      redraws.set(row.firstChild, redraw);
+      redraw();
       return row;
     }),
   );
 }
 
 function fill(button, conversation, { isOpen, me }) {
-  const { time, unread, typers, isOnline, isPinned, isMentioned, isQuiet, notify } = conversation;
+  const { time, unread, typers, isPinned, isMentioned, isQuiet, notify } = conversation;
+  const isOnline = seen.has(button) && conversation.isOnline;
   const name = nameOf(conversation);
   const preview = typingIn(conversation) || previewOf(conversation, me);
   const drawn = JSON.stringify([
@@ -42,7 +56,7 @@ function fill(button, conversation, { isOpen, me }) {
   if (isOpen) button.setAttribute("aria-current", "true");
   else button.removeAttribute("aria-current");
   button.replaceChildren(
-    face(conversation),
+    face(conversation, isOnline),
     element(
       "span",
       { class: "conversation-name" },

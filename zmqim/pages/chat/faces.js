@@ -31,11 +31,11 @@ export function avatarOf(channel) {
 }
 
 /** Return the avatar or the first letter of a name, with a dot if the person is online. */
-export function face(channel) {
+export function face(channel, isOnline = channel.isOnline) {
   const name = withoutDemo(nameOf(channel));
   const sum = [...channel.id].reduce((total, sign) => (31 * total + sign.codePointAt(0)) % 9973, 0);
   const kind = `face ${channel.type === GROUP ? "group" : ""} colour-${(sum % COLOURS) + 1}`;
-  const dot = channel.isOnline && element("span", { class: "online" });
+  const dot = isOnline && element("span", { class: "online" });
   const src = avatarOf(channel);
   function onerror({ target }) {
     brokenAvatars.add(src);

@@ -268,9 +268,12 @@ export class Chat {
     await Promise.all([people.readBlocked(), people.hidden && rooms.readAll()]);
   }
 
-  /** Wait until `isOnline` is known. It makes a call only if the server pushes no presence. */
-  readPresence() {
-    return this.#session.presence.read();
+  /**
+   * Wait until `isOnline` is known: of all people, or with `all: false` of those that the app has
+   * looked at. It makes a call only if the server pushes no presence.
+   */
+  readPresence({ all = true } = {}) {
+    return this.#session.presence.read(all);
   }
 
   /** Hide from everybody when the user was last online, or show it again. */

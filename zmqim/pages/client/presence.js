@@ -1,4 +1,4 @@
-// Who is online. The client subscribes once the app looks, and the gateway then pushes each change.
+// Who is online. The client subscribes to what the app looks at, and the gateway pushes each change.
 // With `check_tokens = false` the gateway offers no subscription, so `read` calls /me/online.
 
 import { nullIfRefused } from "./errors.js";
@@ -23,9 +23,9 @@ export class Presence {
   #rows = new Map();
   /** @type {Set<string>} */
   #subscribed = new Set();
-  /** @type {Set<Room>} The groups whose online members the app has looked at. */
-  #groups = new Set();
-  #isWanted = false;
+  /** @type {Set<Room>} The people and the open groups that the app has looked at. */
+  #shown = new Set();
+  #wantsAll = false;
   /** @type {boolean | null} Null until the gateway of this socket has said what it offers. */
   #isPushed = null;
   /** @type {(() => void)[]} */
@@ -34,7 +34,7 @@ export class Presence {
   /** @param {import("./session.js").Session} session */
   constructor(session) {
     this.#session = session;
-    session.listeners.add({ name: "change", listener: () => this.#isWanted && this.#subscribe() });
+    session.listeners.add({ name: "change", listener: () => this.#subscribe() });
     session.listeners.add({ name: "event", listener: ({ type, data }) => this.#take(type, data) });
     session.listeners.add({ name: "state", listener: () => this.#takeState() });
   }
@@ -44,23 +44,24 @@ export class Presence {
    * @param {Room} room
    */
   of(room) {
-    const isNewGroup = room.channel.type !== PERSON && room.isOpen && !this.#groups.has(room);
-    if (isNewGroup) this.#groups.add(room);
-    if (isNewGroup || !this.#isWanted) this.#subscribe();
-    this.#isWanted = true;
+    if (!this.#shown.has(room) && (room.channel.type === PERSON || room.isOpen)) {
+      this.#shown.add(room);
+      this.#subscribe();
+    }
     return this.#rows.get(keyOf(room.channel)) ?? { uids: [], lastSeen: 0 };
   }
 
-  async read() {
+  /** @param {boolean} wantsAll True adds the people whom the app has not looked at. */
+  async read(wantsAll) {
     const { api, connection } = this.#session;
-    this.#isWanted = true;
+    this.#wantsAll ||= wantsAll;
     if (connection.state === "online" && !this.#isComplete()) {
       const answered = new Promise((resolve) => this.#readers.push(() => resolve(true)));
       this.#subscribe();
       if (!(await within(ANSWER_MS_MAX, answered))) this.#readers.shift();
     }
     if (this.#isPushed !== false) return;
-    const people = this.#people();
+    const people = this.#people(this.#session.rooms.all);
     if (!people.length) return;
     const body = { channels: people.map(fieldsOf) };
     /** @type {Json[] | null} */
@@ -72,11 +73,14 @@ export class Presence {
     this.#session.changed();
   }
 
-  /** Return the people of the open, the pinned and the newest conversations. */
-  #people() {
+  /**
+   * Return the people of the open, the pinned and the newest conversations.
+   * @param {Room[]} rooms
+   */
+  #people(rooms) {
     const rank = (/** @type {Room} */ { isOpen, conversation: { isPinned, time } }) =>
       isOpen || isPinned || !time ? Number.MAX_SAFE_INTEGER : time;
-    return this.#session.rooms.all
+    return rooms
       .filter(({ isListed, channel: { type, id } }) => isListed && type === PERSON && UID.test(id))
       .sort((one, other) => rank(other) - rank(one))
       .slice(0, CHANNELS_MAX)
@@ -84,9 +88,12 @@ export class Presence {
   }
 
   #channels() {
-    for (const room of this.#groups) if (!room.isOpen) this.#groups.delete(room);
-    const groups = [...this.#groups].filter((room) => room.hasRow).slice(-GROUPS_MAX);
-    return [...groups.map((room) => room.channel), ...this.#people()].slice(0, CHANNELS_MAX);
+    const shown = [...this.#shown];
+    const groups = shown.filter((room) => room.channel.type !== PERSON);
+    for (const room of groups) if (!room.isOpen) this.#shown.delete(room);
+    const open = groups.filter((room) => room.isOpen && room.hasRow).slice(-GROUPS_MAX);
+    const people = this.#people(this.#wantsAll ? this.#session.rooms.all : shown);
+    return [...open.map((room) => room.channel), ...people].slice(0, CHANNELS_MAX);
   }
 
   #isComplete() {

@@ -46,6 +46,13 @@ const CASES = {
   async hidden() {
     const [ann, ben] = await friends();
     await ben.hideLastSeen();
+    const named = new Set();
+    ann.on("event", ({ type, data }) => type === "presence.changed" && data.channels.forEach((row) => named.add(row.channel_id)));
+    await becomes(() => ann.person(ben.uid).isOnline, true);
+    await ann.readPresence({ all: false });
+    assert.deepEqual([...named], [ben.uid]);
+    await ann.readPresence();
+    await becomes(() => named.size, 2);
     await becomes(() => dots(ann), [ben.uid]);
     ben.close();
     await becomes(() => dots(ann), []);

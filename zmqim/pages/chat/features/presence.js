@@ -16,7 +16,7 @@ export function watchPresence() {
     if (isAsking || document.hidden) return;
     isAsking = true;
     askedAt = performance.now();
-    await chat.readPresence().finally(() => (isAsking = false));
+    await chat.readPresence({ all: false }).finally(() => (isAsking = false));
   }
   setInterval(() => {
     const now = performance.now();
