@@ -38,7 +38,7 @@ from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.profiles import model as profiles
-from zmqim.chat.features.receipts.model import MarkRead, ReadMark
+from zmqim.chat.features.receipts.model import MarkRead, NoteRead, ReadMark
 from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.users.model import AddUser, LogOut, NoteJwt
@@ -101,6 +101,7 @@ OPERATIONS = [
     ops.DerivePersonRule("ada@bob", "ada", ListName.DENY, True, 9),
     ops.DeriveConversations(GROUP, "g", ["ada"], True, 9, 1),
     ops.MoveCursor("ada", GROUP, "g", listed=True),
+    NoteRead(GROUP, "g", "ada", 1, True),
     MarkRead([ReadMark("ada", GROUP, "g", 1)]),
     ops.NoteCommands("ada", 0, [PLACE]),
     ops.AcknowledgeCommands("ada", 1, pushed=[PLACE]),

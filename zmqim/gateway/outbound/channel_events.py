@@ -36,15 +36,15 @@ _COMMAND: Final = 2
 
 
 class _Read:
-    __slots__ = ("authors", "sequence", "uid")
+    __slots__ = ("details", "sequence", "uid")
 
     def __init__(self, event: ChannelEvent) -> None:
         mark = _decode_mark(event.body)
         self.uid = mark.uid
         self.sequence = mark.read_seq
-        self.authors: dict[str, int] = {}
+        self.details = ReadDetails({})
         if isinstance(event, DetailedEvent):
-            self.authors = _decode_read_details(event.details).authors
+            self.details = _decode_read_details(event.details)
 
 
 class ChannelEvents:
@@ -92,10 +92,12 @@ class ChannelEvents:
         for session in self._open_sessions(audience):
             if not session.wants_reads or (event.only and event.only != session.uid):
                 continue
+            if read.details.is_logged and (session.uid == read.uid or not session.wants_details):
+                continue
             if not session.wants_details:
                 has_others = True
                 continue
-            written = read.authors.get(session.uid, 0)
+            written = read.details.authors.get(session.uid, read.details.earlier)
             if session.uid != read.uid and not written:
                 continue
             if not session.outbound.writable:

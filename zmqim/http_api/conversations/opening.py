@@ -11,7 +11,6 @@ from typing import Annotated, Final, TypeVar
 import msgspec
 from msgspec import Meta, Struct
 
-from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.queries import MessagesBy
@@ -21,7 +20,7 @@ from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, about
-from zmqim.http_api.conversations.positions import position_of_peer, positions_of_members
+from zmqim.http_api.conversations.ticks import first_look, read_by_others
 from zmqim.http_api.groups.handlers import channel_members
 from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
 from zmqim.http_api.messages.changes.feed import changes_query, pins, start_feed, updates_in
@@ -70,7 +69,11 @@ class OpenAnswer(Struct):
     ]
     read_seq: Annotated[
         int | None,
-        about("As in /message/receipts for the user's last message here, or 0. Null: unknown."),
+        about("`tick_seq` if `messages` has a message of the user, or else 0."),
+    ]
+    tick_seq: Annotated[
+        int | None,
+        about("Somebody else has read the user's messages up to this sequence. Null: unknown."),
     ]
     members: Annotated[
         ChannelMembers | None, about("The answer of /channel/members, if it is available.")
@@ -118,6 +121,7 @@ _decode_reply: Final = msgspec.json.Decoder(_Replying).decode
             "pins": [],
             "quoted": [],
             "read_seq": 0,
+            "tick_seq": 0,
             "members": None,
         },
         "The newest messages, and what an app shows beside them.",
@@ -145,51 +149,41 @@ async def open_channel(
         is_member = changes is not None
         pinned = asyncio.create_task(_pins(caller, data, changes))
         quoted = asyncio.create_task(_quoted(caller, channel, uid, seen))
-        read = asyncio.create_task(ticks.read_by_others(seen if is_member else []))
+        own = [one.message_seq for one in seen if one.from_uid == uid and not one.is_deleted]
+        read = asyncio.create_task(ticks.read(max(own, default=0), is_member=is_member))
         members = asyncio.create_task(_members(caller, data, is_member=is_member))
         try:
-            parts = await asyncio.gather(pinned, quoted, read, members)
+            pinned_rows, quoted_rows, tick, people = await asyncio.gather(
+                pinned, quoted, read, members
+            )
         finally:
             for task in (pinned, quoted, read, members):
                 task.cancel()
-    return OpenAnswer(shown, page.more, changes, *parts)
+    return OpenAnswer(
+        shown, page.more, changes, pinned_rows, quoted_rows, tick if own else 0, tick, people
+    )
 
 
 class _Ticks:
-    """Reads how far the others have read. In a person channel this begins before the history is
-    known, so that the reads share their trip."""
+    """Reads how far the others have read. This begins before the history is known, so that the
+    reads share their trip."""
 
     def __init__(self, caller: Caller, channel: Channel, uid: str) -> None:
-        self._caller = caller
-        self._channel = channel
-        self._uid = uid
-        self._of_peer: asyncio.Task[tuple[int, int] | None] | None = None
-        if uid and channel[0] == ChannelType.PERSON and (peer := peer_of(channel[1], uid)) != uid:
-            reading = partial(position_of_peer, caller, channel, peer)
-            self._of_peer = asyncio.create_task(_in_time(reading))
+        self._rest = partial(read_by_others, caller, channel, uid)
+        look = partial(first_look, caller, channel, uid)
+        self._look = asyncio.create_task(_in_time(look)) if uid else None
 
-    async def read_by_others(self, seen: list[_Seen]) -> int | None:
-        """Return `OpenAnswer.read_seq` for these messages."""
-        uid = self._uid
-        own = [one.message_seq for one in seen if one.from_uid == uid and not one.is_deleted]
-        if not (uid and own):
+    async def read(self, own: int, *, is_member: bool) -> int | None:
+        """Return `OpenAnswer.tick_seq`. `own` is the user's last message on the page, or 0."""
+        if self._look is None or not is_member:
             return 0
-        if self._of_peer is None:
-            return await _in_time(partial(self._read_by_members, own[-1]))
-        position = await self._of_peer
-        if position is None:
-            return None
-        read, erased = position
-        return read if erased < own[-1] else 0
-
-    async def _read_by_members(self, sequence: int) -> int:
-        positions = await positions_of_members(self._caller, self._channel, sequence)
-        return max([one.read for uid, one in positions.items() if uid != self._uid], default=0)
+        found = await self._look
+        return None if found is None else await _in_time(partial(self._rest, found, own))
 
     def close(self) -> None:
         """End a read that nobody needs."""
-        if self._of_peer is not None:
-            self._of_peer.cancel()
+        if self._look is not None:
+            self._look.cancel()
 
 
 async def _quoted(

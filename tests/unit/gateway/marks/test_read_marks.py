@@ -14,9 +14,15 @@ from zmqim.chat.features.conversations.model import DeriveConversations, MoveCur
 from zmqim.chat.features.owners.model import ForgetUser
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.receipts.apply import moves_nothing
-from zmqim.chat.features.receipts.model import MarkRead, PrepareMark, ReadMark, ReadsAnnounced
+from zmqim.chat.features.receipts.model import (
+    MarkRead,
+    NoteRead,
+    PrepareMark,
+    ReadMark,
+    ReadsAnnounced,
+)
 from zmqim.chat.notices import decode_notice, decode_pushed
-from zmqim.chat.operations import AddMembers, SendMessage
+from zmqim.chat.operations import AddMembers, OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import decode_query
 from zmqim.gateway.marks.gatherer import GATHER_MS, REST_MS_MAX, USER_OPEN_MARKS_MAX
 from zmqim.gateway.wheel import TICK_MS
@@ -92,6 +98,19 @@ class Group:
         for notice in result.notices if isinstance(result, ReadsAnnounced) else ():
             self.deliver(decode_notice(notice))
 
+    def empty_outbox(self):
+        """Apply the marks in the outbox as a leader does. Return the number of their entries."""
+        partition, entries = self.partition, 0
+        for number, row in partition.state.outbox_after(0, 1_000):
+            owed, count = decode_operation(row.operation), len(partition.notices)
+            if isinstance(owed, NoteRead) and not moves_nothing(partition.state, owed, [], False):
+                entries += 1
+                partition.apply(owed)
+            for index, _ in partition.notices[count:]:
+                self.deliver(decode_notice(partition.state.notice_again(index, 0, b"")))
+            partition.apply(OutboxDone(number))
+        return entries
+
     def read(self, uid):
         return self.partition.state.conversations.get(uid, 2, "g").read
 
@@ -132,6 +151,35 @@ def test_an_author_hears_only_of_the_first_other_reader(size):
         events = group.settle()
         told.append([number for number in (ANN, BOB) if "uid" in events.get(number, [{}])[-1]])
     assert told == [[ANN], [BOB], [], []]
+
+
+@pytest.mark.parametrize("is_announced", [True, False])
+def test_an_author_gets_one_tick_also_if_the_gateway_of_the_reader_dies(is_announced):
+    group = Group(version=6)
+    group.change(React(2, "g", group.first, "bob", emoji="+"))
+    group.change(RecallMessage(2, "g", group.send("ann").message_id, "ann"))
+    group.settle()
+    if is_announced:
+        group.mark(BOB, 1)
+        assert group.settle()[ANN] == [heard("bob", 1)]
+    for uid in ("bob", "cy", "dee", "u0"):
+        group.partition.apply(MarkRead([ReadMark(uid, 2, "g", 1)]))
+    assert group.empty_outbox() == 2
+    assert group.settle() == ({} if is_announced else {ANN: [heard("bob", 1)]})
+
+
+def test_an_earlier_author_than_the_last_sixteen_gets_one_tick():
+    group = Group(version=6)
+    for number in range(16):
+        group.send(f"u{number}")
+    told = []
+    for session in (BOB, CY):
+        group.mark(session, 17)
+        group.settle()
+        group.empty_outbox()
+        events = group.settle()
+        told.append([events.get(one) for one in (ANN, OLD_APP, 6)])
+    assert told == [[[heard("bob", 17)], None, None], [None, None, None]]
 
 
 def test_a_mark_beyond_the_pushes_ends_at_the_last_message():

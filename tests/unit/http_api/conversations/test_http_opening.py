@@ -8,7 +8,8 @@ from helpers.clients.me_rig import ALL_FEATURES, MeRig
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.overview.model import SettingsQuery
-from zmqim.chat.features.partition.model import Answers, Together
+from zmqim.chat.features.partition.model import Answers, RaiseVersion, Together
+from zmqim.chat.features.receipts.model import TICKS
 from zmqim.chat.queries import decode_query
 
 GROUP = {"channel_id": "g", "channel_type": 2}
@@ -42,6 +43,7 @@ def test_one_call_has_the_answers_of_six(rig):
         "pins": ask("/channel/pins")["messages"],
         "quoted": ask("/messages", message_seqs=[2])["messages"],
         "read_seq": 4,
+        "tick_seq": 4,
         "members": ask("/channel/members"),
     }
     rig.done("/message/react", **first, login_uid="bob", emoji="+")
@@ -90,6 +92,44 @@ def test_the_history_shares_a_trip_with_the_changes_and_is_never_older(rig, faul
     assert rig.call(ann, "/channel/open", **with_bob).json() == wanted
     others = [name for name in asked if name != "PositionsQuery"]
     assert others == ["UserQuery", "Together", *further_reads]
+
+
+def opened_with_rows(rig, uid, group=GROUP, **fields):
+    """Return the tick of a user who opens a group, and the number of rows that this has read."""
+    view = rig.port.partition.view
+    before = view.work
+    opened = rig.done("/channel/open", **group, login_uid=uid, **fields)
+    return opened["tick_seq"], view.work - before
+
+
+def test_opening_reads_no_more_rows_with_ten_times_the_members(rig):
+    rig.port.partition.apply(RaiseVersion(6))
+    opened_with_rows(rig, "ann")
+    found = []
+    for size in (300, 3_000):
+        group = {"channel_id": f"g{size}", "channel_type": 2}
+        rig.done("/channel", **group, subscribers=["ann", *[f"m{one}" for one in range(size)]])
+        rig.sent("ann", group["channel_id"], "hello")
+        unread = opened_with_rows(rig, "ann", group, with_members=True)
+        rig.done("/conversations/clearUnread", **group, uid="m299")
+        found.append([unread, opened_with_rows(rig, "ann", group)])
+    assert found[0] == found[1]
+    assert [tick for tick, _ in found[0]] == [0, 1]
+
+
+@pytest.mark.parametrize("has_row", [True, False], ids=["new", "upgraded or restored"])
+def test_a_tick_needs_another_reader_and_the_members_are_asked_at_most_once(rig, has_row):
+    state = rig.port.partition.state
+    rig.port.partition.apply(RaiseVersion(6))
+    rig.done("/channel/subscriber_add", **GROUP, subscribers=[f"m{one}" for one in range(200)])
+    for author, reader in [("ann", "m1"), ("bob", "m2"), ("ann", "ann"), ("bob", "stranger")]:
+        rig.sent(author, "g", "hello")
+        rig.done("/conversations/clearUnread", **GROUP, uid=reader)
+    if not has_row:
+        state.rows.delete_one(TICKS, (state.heads.find(2, "g").chan16,))
+    found = [opened_with_rows(rig, uid, limit=1) for uid in ("ann", "ann", "bob", "m1")]
+    assert [tick for tick, _ in found] == [2, 2, 3, 0]
+    assert max(rows for _, rows in found[1:]) < 30
 
 
 def test_the_members_need_their_feature():

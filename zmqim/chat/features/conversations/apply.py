@@ -33,11 +33,12 @@ from zmqim.chat.features.leftovers.finding import dead_channel
 from zmqim.chat.features.messages.rows import announces_stream, size_of_messages
 from zmqim.chat.features.overview.summaries import summary_of
 from zmqim.chat.features.owners.rows import erased_upto
+from zmqim.chat.features.receipts.ticks import read_reports
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
 
@@ -49,10 +50,12 @@ def _derive(state: Tables, operation: DeriveConversations) -> None:
     state.conversations.derive(state.applied.hlc, state.owners.without_erased(operation))
 
 
-def _move(state: Tables, operation: MoveCursor) -> None:
+def _move(state: Tables, operation: MoveCursor) -> Change:
     if state.owners.has_fences and (operation.listed or operation.deleted):
         _end_hiding(state, operation.uid, operation.channel_type, operation.channel_id)
+    row = state.conversations.get(operation.uid, operation.channel_type, operation.channel_id)
     state.conversations.move(state.applied.hlc, operation)
+    return Change(None, read_reports(state, [operation] if operation.read > row.read else []))
 
 
 def _end_hiding(state: Tables, uid: str, channel_type: int, channel_id: str) -> None:

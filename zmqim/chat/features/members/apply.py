@@ -47,6 +47,7 @@ from zmqim.chat.features.members.model import (
 from zmqim.chat.features.members.rows import Membership
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.chat.features.partition.model import Derived, Rejected
+from zmqim.chat.features.receipts.ticks import begin_ticks
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.rules import Change, Rules
@@ -94,6 +95,7 @@ def add_members(
     if channel.head.disband and not operation.closed_too:
         return Rejected(Reason.DISBANDED, "the channel is disbanded")
     heads.changed(channel)
+    begin_ticks(state, channel)
     removed: list[str] = []
     if operation.reset:
         stays = frozenset(operation.uids)

@@ -1,1 +1,1 @@
-"""Read marks and receipts. They have no rows: each position is in the reader's conversation row."""
+"""Read marks, ticks and receipts. Each position is in the reader's conversation row."""

@@ -14,13 +14,16 @@ from zmqim.chat.features.receipts.model import (
     AnnounceReads,
     Marked,
     MarkRead,
+    NoteRead,
     Positions,
     PositionsQuery,
     PrepareMark,
     ReadableQuery,
     ReadMark,
+    TickQuery,
 )
-from zmqim.chat.machine.rules import Rules
+from zmqim.chat.features.receipts.ticks import is_news, note_read, read_reports, tick_of
+from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 
 
@@ -28,6 +31,8 @@ def moves_nothing(
     state: Tables, operation: Operation, pending: Iterable[Operation], has_ticket: bool
 ) -> bool:
     """Return True for read marks that need no log entry. `pending` are the unapplied entries."""
+    if isinstance(operation, NoteRead):
+        return not is_news(state, operation)
     if isinstance(operation, MarkRead):
         for mark in operation.marks:
             markable = _markable_row(state, mark)
@@ -54,7 +59,8 @@ def _markable_row(state: Tables, mark: ReadMark) -> ConversationRow | None:
     return None if row is None or row.marked_count else row
 
 
-def _mark(state: Tables, operation: MarkRead) -> Marked:
+def _mark(state: Tables, operation: MarkRead) -> Change:
+    moves: list[MoveCursor] = []
     refused: list[int] = []
     for place, mark in enumerate(operation.marks):
         row = _markable_row(state, mark)
@@ -63,7 +69,8 @@ def _mark(state: Tables, operation: MarkRead) -> Marked:
         elif mark.sequence > row.read:
             move = MoveCursor(mark.uid, mark.channel_type, mark.channel_id, mark.sequence)
             state.conversations.move(state.applied.hlc, move)
-    return Marked(refused)
+            moves.append(move)
+    return Change(None, read_reports(state, moves), Marked(refused))
 
 
 def _readable(state: Tables, query: ReadableQuery, hlc: int) -> Positions:
@@ -89,8 +96,9 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
 
 
 RULES: Final[Rules] = Rules(
-    operations={MarkRead: _mark},
+    operations={MarkRead: _mark, NoteRead: note_read},
     queries={
+        TickQuery: tick_of,
         PositionsQuery: _positions,
         ReadableQuery: _readable,
         AnnounceReads: announce_reads,

@@ -6,9 +6,11 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 
 READ_EVENT: Final = "message_read"
 POSITIONS_PER_QUERY_MAX: Final = 500
@@ -19,6 +21,51 @@ several."""
 READ_EVENT_MEMBERS_MAX: Final = 100
 """Maximum number of members of a channel in which each member can hear of each read mark. When
 reached: only the reader's devices and the authors do, if they have asked for `details`."""
+
+TICKS: Final = RowKind(
+    b"rt", (Part.CHANNEL,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+TYPES_WITHOUT_TICKS_ROW: Final = (ChannelType.PERSON, ChannelType.AGENT, ChannelType.TEMPORARY)
+
+
+class TicksRow(Value, frozen=True):
+    """Row `rt`: the positions of a channel's two furthest readers."""
+
+    reader: int = 0
+    """A short hash of the first reader's uid, so that the row names nobody after an erasure."""
+    first: int = 0
+    second: int = 0
+    is_complete: bool = False
+    """False while members may have positions from before this row."""
+
+
+class NoteRead(Operation[Done], tag=171, frozen=True):
+    """Tell a channel of a stored mark. The outbox of the reader's partition does this. A gateway
+    does it only after it has read the positions of all members, and then `completes` the row."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    sequence: int
+    completes: bool = False
+
+
+class TickQuery(Query["Tick"], tag=172, frozen=True):
+    """Ask a channel's partition how far others than `uid` have read."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+
+
+class Tick(Result, tag=172, frozen=True):
+    """Somebody else has read up to `sequence`. `written` is the user's last message, or 0."""
+
+    sequence: int
+    written: int
+    is_complete: bool
+    is_kept: bool
+    """True if the partition takes a `NoteRead` for this channel."""
 
 
 class ReadMark(Value, frozen=True):
@@ -132,6 +179,10 @@ class ReadDetails(Value, frozen=True):
     author's last message."""
 
     authors: dict[str, int]
+    is_logged: bool = False
+    """True in the event of a `NoteRead`. It is only for authors who have not heard of the mark."""
+    earlier: int = 0
+    """Any other member may have an unread message up to this sequence."""
 
 
 class AnnounceRead(Query["Announced"], tag=101, frozen=True):
@@ -152,10 +203,14 @@ class Announced(Result, tag=101, frozen=True):
 
 
 def _check_channel(
-    named: PositionsQuery | AnnounceRead | ChannelReads | ReadMark | PrepareMark,
+    named: PositionsQuery | AnnounceRead | ChannelReads | ReadMark | PrepareMark | TickQuery,
 ) -> None:
     check_channel_type(named.channel_type)
     check_ids(named)
+
+
+def _check_note(note: NoteRead) -> None:
+    check_channel_type(note.channel_type)
 
 
 def _check_positions(query: PositionsQuery) -> None:
@@ -178,7 +233,7 @@ def _check_reads(query: AnnounceReads) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[],
+    rows=[TICKS],
     operations=[
         OperationKind(
             MarkRead,
@@ -188,14 +243,24 @@ FEATURE: Final = Feature(
             _check_marks,
             log_version=5,
             may_be_late=True,
-        )
+        ),
+        OperationKind(
+            NoteRead,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_note,
+            log_version=6,
+            may_be_late=True,
+        ),
     ],
     queries=[
+        QueryKind(TickQuery, Route.CHANNEL, _check_channel, is_small=True),
         QueryKind(PositionsQuery, Route.ANY, _check_positions, is_small=True),
         QueryKind(ReadableQuery, Route.CHANNELS, _check_marks, is_small=True),
         QueryKind(AnnounceReads, Route.CHANNELS, _check_reads, is_small=True),
         QueryKind(AnnounceRead, Route.CHANNEL, _check_channel, is_small=True),
         QueryKind(PrepareMark, Route.CHANNEL, _check_channel, is_small=True, reads_history=True),
     ],
-    results=[Marked, Positions, ReadsAnnounced, Announced, PreparedMark],
+    results=[Marked, Positions, ReadsAnnounced, Announced, PreparedMark, Tick],
 )

@@ -24,7 +24,7 @@ from xxhash import xxh3_64_intdigest
 from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import PUBLIC, EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.changes.model import details_have_content
+from zmqim.chat.features.changes.model import UPDATED_EVENT, details_have_content
 from zmqim.chat.features.controls.rows import hidden_from
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage, decode_send
@@ -302,7 +302,7 @@ class Streams:
         pushed = decode_pushed(notice.body)
         assert isinstance(pushed, PushedEvents)
         if isinstance(pushed, DetailedEvent):
-            if not details_have_content(pushed.body):
+            if pushed.name != UPDATED_EVENT or not details_have_content(pushed.body):
                 return body
             return encode(replace(notice, body=encode(without_details(pushed))))
         channel = self._heads.find(pushed.channel_type, pushed.channel_id)

@@ -149,11 +149,13 @@ export class History {
     this.#takeNewest(page, found.has_older);
     this.#note([...(changes?.updates ?? []), ...(found.pins ?? []), ...found.quoted]);
     for (const { replyTo } of page) this.#requested.add(replyTo);
-    this.readSequence = Math.max(this.readSequence, found.read_seq ?? 0);
+    this.readSequence = Math.max(this.readSequence, found.tick_seq ?? found.read_seq ?? 0);
     takeMembers?.(found.members);
     const own = this.#lastOwn;
     const first = page[0]?.sequence ?? 0;
-    return { first, hasTicks: found.read_seq !== null && (!own || own.sequence >= first) };
+    // Fallback for 0.5: it has no `tick_seq`, and its `read_seq` needs an own message on the page.
+    const tick = found.tick_seq ?? (!own || own.sequence >= first ? found.read_seq : null);
+    return { first, hasTicks: tick !== null };
   }
 
   /** @param {string} cursor */

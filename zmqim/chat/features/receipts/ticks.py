@@ -1,0 +1,145 @@
+"""Keeps how far the two furthest readers of a group have read, and pushes the ticks (ADR 0055).
+
+Two readers are enough, because an author's own mark does not count for the author. The outbox of a
+reader's partition brings each mark here, so no fault loses a tick. Only a mark that changes the row
+needs a log entry.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+import xxhash
+from msgspec.structs import replace
+
+from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.model import MoveCursor
+from zmqim.chat.features.conversations.unread import SENDERS_IN_HEAD
+from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.features.receipts.model import (
+    READ_EVENT,
+    TICKS,
+    TYPES_WITHOUT_TICKS_ROW,
+    HasRead,
+    NoteRead,
+    ReadDetails,
+    Tick,
+    TickQuery,
+    TicksRow,
+)
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rules import Change
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import DetailedEvent, EventNotice
+from zmqim.releases import V0_6
+
+_decode: Final = msgspec.msgpack.Decoder(TicksRow).decode
+
+
+def read_reports(state: Tables, moves: list[MoveCursor]) -> list[Derived]:
+    """Return the outbox rows for the two furthest of these readers in each group."""
+    by_channel: dict[tuple[int, str], dict[str, int]] = {}
+    for move in moves:
+        if _keeps_ticks(state, move.channel_type):
+            by_channel.setdefault((move.channel_type, move.channel_id), {})[move.uid] = move.read
+    reports: list[Derived] = []
+    for (kind, name), readers in by_channel.items():
+        for sequence, uid in sorted([(at, one) for one, at in readers.items()], reverse=True)[:2]:
+            note = NoteRead(kind, name, uid, sequence)
+            reports.append(Derived(route_key_of_channel(kind, name), encode(note)))
+    return reports
+
+
+def begin_ticks(state: Tables, channel: Channel) -> None:
+    """Note that nobody has read a new group, so that no gateway needs to ask its members."""
+    head = channel.head
+    if not (head.member_version or head.last_sequence) and _keeps_ticks(state, head.channel_type):
+        state.rows.put(TICKS, (channel.chan16,), encode(TicksRow(is_complete=True)))
+
+
+def is_news(state: Tables, note: NoteRead) -> bool:
+    """Return True if a mark changes its channel's row."""
+    channel = state.heads.find(note.channel_type, note.channel_id)
+    row = _row(state, channel)
+    return _with_mark(state, channel, row, note) != row
+
+
+def note_read(state: Tables, note: NoteRead) -> Change | None:
+    """Store a mark that is among the two furthest, and push it to the authors."""
+    channel = state.heads.find(note.channel_type, note.channel_id)
+    old = _row(state, channel)
+    new = _with_mark(state, channel, old, note)
+    if new == old:
+        return None
+    state.rows.put(TICKS, (channel.chan16,), encode(new))
+    has_moved = (new.first, new.second) != (old.first, old.second)
+    return Change(_notice(state, channel, old, note)) if has_moved else None
+
+
+def tick_of(state: Tables, query: TickQuery, hlc: int) -> Tick:
+    """Return how far the others have read, as far as the channel's partition knows."""
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    row, written = _row(state, channel), state.senders.last(channel, query.uid)
+    is_kept = _keeps_ticks(state, query.channel_type)
+    return Tick(_read_by_others(row, channel, query.uid), written, row.is_complete, is_kept)
+
+
+def _keeps_ticks(state: Tables, channel_type: int) -> bool:
+    return channel_type not in TYPES_WITHOUT_TICKS_ROW and state.version.number >= V0_6.log_version
+
+
+def _row(state: Tables, channel: Channel) -> TicksRow:
+    body = state.rows.get(TICKS, (channel.chan16,)) if channel.exists else None
+    return TicksRow() if body is None else _decode(body)
+
+
+def _hash_of(channel: Channel, uid: str) -> int:
+    return xxhash.xxh32_intdigest(channel.chan16 + uid.encode())
+
+
+def _read_by_others(row: TicksRow, channel: Channel, uid: str) -> int:
+    return row.second if row.reader == _hash_of(channel, uid) else row.first
+
+
+def _with_mark(state: Tables, channel: Channel, row: TicksRow, note: NoteRead) -> TicksRow:
+    uid, kind, name = note.uid, note.channel_type, note.channel_id
+    if not channel.exists or kind in TYPES_WITHOUT_TICKS_ROW:
+        return row
+    if note.completes:
+        row = replace(row, is_complete=True)
+    sequence, reader = min(note.sequence, state.visible_to(uid, channel)), _hash_of(channel, uid)
+    # A member can leave while the mark is on its way.
+    has_joined = uid in named_in(kind, name) or state.membership(uid, kind, name) is not None
+    if sequence <= row.second or not has_joined:
+        return row
+    if reader == row.reader:
+        return replace(row, first=max(row.first, sequence))
+    if sequence > row.first:
+        return TicksRow(reader, sequence, row.first, row.is_complete)
+    return replace(row, second=sequence)
+
+
+def _notice(state: Tables, channel: Channel, old: TicksRow, note: NoteRead) -> EventNotice | None:
+    """Return the event for the authors who get a new tick. The head names only the last authors.
+    So all members get the event while the message of an earlier author may lack its tick."""
+    kind, name, senders = note.channel_type, note.channel_id, channel.head.senders
+    sequence = min(note.sequence, state.visible_to(note.uid, channel))
+    authors = {
+        uid: last
+        for uid, last in senders.items()
+        if uid != note.uid and _read_by_others(old, channel, uid) < min(last, sequence)
+    }
+    earlier = min(senders.values()) - 1 if len(senders) >= SENDERS_IN_HEAD else 0
+    details = ReadDetails(authors, True, earlier if earlier > old.second else 0)
+    if not (authors or details.earlier):
+        return None
+    audience = state.heads.find(*members_channel(kind, name))
+    only = next(iter(authors)) if len(authors) == 1 and not details.earlier else ""
+    body, hlc = msgspec.json.encode(HasRead(note.uid, sequence)), state.applied.hlc
+    event = encode(DetailedEvent(kind, name, [], READ_EVENT, hlc, body, only, encode(details)))
+    if only and state.sets.is_member(audience, only):
+        return EventNotice(int(ChannelType.PERSON), f"{only}@{only}", 0, event)
+    return EventNotice(kind, name, audience.head.member_version, event)

@@ -1,0 +1,46 @@
+"""Reads how far the others have read an author's messages, at the same cost in each channel."""
+
+from __future__ import annotations
+
+from zmqim.chat.channels import peer_of
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.receipts.model import NoteRead, Tick, TickQuery
+from zmqim.gateway.partitions.refusals import StorageTooOld
+from zmqim.http_api.conversations.positions import position_of_peer, positions_of_members
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.ids import Channel
+
+
+async def first_look(caller: Caller, channel: Channel, uid: str) -> Tick | tuple[int, int]:
+    """Return the channel's `Tick`, or in a person channel the `position_of_peer`. This needs no
+    message, so it can share a trip with the history."""
+    if channel[0] == ChannelType.PERSON:
+        peer = peer_of(channel[1], uid)
+        return (0, 0) if peer == uid else await position_of_peer(caller, channel, peer)
+    try:
+        return await caller.read(TickQuery(*channel, uid))
+    except StorageTooOld:
+        return Tick(0, 0, False, False)  # Fallback for 0.5: only the members know the tick.
+
+
+async def read_by_others(
+    caller: Caller, channel: Channel, uid: str, found: Tick | tuple[int, int], own: int
+) -> int | None:
+    """Return the highest sequence that somebody else has read, or None if it is unknown. `found`
+    is the `first_look`, and `own` is the user's last message on the newest page, or 0."""
+    if not isinstance(found, Tick):
+        read, erased = found
+        return read if erased < (own or read) else 0
+    written = max(own, found.written)
+    if not written:
+        return 0 if found.is_kept else None
+    if found.is_complete or found.sequence >= written:
+        return found.sequence
+    # The marks from before an upgrade or a restore are only in the partitions of the members.
+    positions = await positions_of_members(caller, channel, written)
+    furthest = sorted([(one.read, reader) for reader, one in positions.items()])[-2:]
+    for place, (sequence, reader) in enumerate(furthest if found.is_kept else [], 1):
+        note = NoteRead(*channel, reader, sequence, completes=place == len(furthest))
+        if await caller.try_write(note) is None:
+            break
+    return max([found.sequence, *[sequence for sequence, reader in furthest if reader != uid]])
