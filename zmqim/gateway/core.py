@@ -237,6 +237,7 @@ class GatewayCore:
             self.budgets,
             self.counters,
             ring,
+            self._positions,
         )
         self._fan_out.on_rights_changed = self.subscriptions.look_again
         self._sightings = Sightings(self._sessions, self._requests, self._routers, self._wheel)
@@ -496,8 +497,7 @@ class GatewayCore:
 
     def offer_presence(self, now: Milliseconds, is_offered: bool, has_last_seen: bool) -> None:
         """Say whether sessions may subscribe to presence, and whether last seen is switched on."""
-        self.subscriptions.is_offered = is_offered
-        self.subscriptions.shows_last_seen = has_last_seen
+        self.subscriptions.offer(now, is_offered, has_last_seen)
         self._sightings.switch(now, has_last_seen)
 
     def offer_read_marks(self, is_offered: bool) -> None:

@@ -7,7 +7,9 @@ import json
 import pytest
 from helpers.cores.served_cluster import Device, ServedCluster
 
-from zmqim.gateway.presence import subscriptions
+from zmqim.chat.features.access.model import RightChanges
+from zmqim.chat.features.access.recent import RecentRights
+from zmqim.gateway.presence import blockers, reads, subscriptions
 from zmqim.gateway.presence.people import FLAPPING_DELAY_MS
 from zmqim.gateway.presence.sightings import STORE_PAUSE_MS
 from zmqim.router.watches import LINGER_MS
@@ -17,6 +19,7 @@ from zmqim.wkproto.packets import Connack, Connect, Event
 pytestmark = pytest.mark.slow
 
 SOON_MS = 2_000
+HEARD_MS = 10_000
 TEAM = {"channel_id": "team", "channel_type": 2}
 BEN = {"channel_id": "ben", "channel_type": 1}
 
@@ -92,12 +95,96 @@ def test_a_watcher_gets_all_who_are_online_and_then_the_changes_in_one_event(clu
     assert cy.got(Event) == []
 
 
-def test_a_quiet_minute_needs_no_read_and_no_event(cluster):
+@pytest.fixture
+def asked(monkeypatch):
+    """The rights, blocks and times that gateways have read from rows."""
+    found, query_of = [], reads._query_of
+    monkeypatch.setattr(reads, "_query_of", lambda part: found.extend(part) or query_of(part))
+    return found
+
+
+@pytest.mark.plain_source
+def test_a_quiet_watcher_needs_only_the_check_of_each_hour(cluster, monkeypatch, asked):
+    monkeypatch.setattr(subscriptions, "RECHECK_MS", 3_000)
+    monkeypatch.setattr(subscriptions, "FORGET_MS", 14_000)
     write(cluster, "ben", "ann")
     ann = watcher(cluster, "ann", TEAM, BEN)
     events(cluster, ann)
-    assert events(cluster, ann, 60_000) == []
-    assert ann.gateway.core.counters.by_name["presence_checks"] == 2
+    for count in (2, 4):
+        assert events(cluster, ann, 10_000) == []
+        assert ann.gateway.core.counters.by_name["presence_checks"] == len(asked) == count
+
+
+@pytest.mark.plain_source
+def test_a_contact_or_a_watcher_who_returns_needs_no_read_of_a_right(cluster, asked):
+    offer(cluster, has_last_seen=True)
+    write(cluster, "ben", "ann")
+    for _ in range(2):
+        asked.clear()
+        ann = watcher(cluster, "ann", TEAM, BEN)
+        events(cluster, ann)
+        ben = come(cluster, "ben")
+        assert BEN | {"uids": ["ben"]} in rows(cluster, ann)
+        leave(ben)
+        assert len(rows(cluster, ann)) == 2
+        leave(ann)
+    assert asked == []
+
+
+@pytest.mark.plain_source
+@pytest.mark.promise("P12")
+@pytest.mark.parametrize("follows", [True, False])
+def test_another_gateway_reads_only_the_handed_rights_that_have_changed(cluster, asked, follows):
+    people = [BEN, BEN | {"channel_id": "cy"}]
+    for uid in ("ben", "cy"):
+        write(cluster, uid, "ann")
+        channels = [BEN | {"channel_id": "ann"}] * follows
+        send(come(cluster, uid), "presence.subscribe", {"channels": channels})
+    ann = watcher(cluster, "ann", *people)
+    assert all(row["uids"] for row in rows(cluster, ann))
+    leave(ann)
+    handed = ann.gateway.core.subscriptions.hand_over("ann")
+    cluster.done("/user/block", uid="ben", uids=["ann"])
+    cluster.wait(HEARD_MS)
+    asked.clear()
+    ann = come(cluster, "ann")
+    for data in (b"\xc1", handed):
+        ann.gateway.core.subscriptions.take_over(ann.gateway.now(), data)
+    send(ann, "presence.subscribe", {"channels": people})
+    assert sorted(row["uids"] for row in rows(cluster, ann)) == [[], ["cy"]]
+    assert ["ben" in name for _, _, name in asked] == [True]
+
+
+@pytest.mark.plain_source
+@pytest.mark.promise("P12")
+def test_a_watcher_hears_of_the_start_and_the_end_of_each_right(cluster, monkeypatch):
+    monkeypatch.setattr(blockers, "RECHECKED_MEMBERS_MAX", 0)
+    offer(cluster, has_last_seen=True)
+    ben, ann = come(cluster, "ben"), watcher(cluster, "ann", BEN, TEAM)
+    events(cluster, ann)
+
+    def after(path, **fields):
+        cluster.done(path, **fields)
+        return sorted(rows(cluster, ann, HEARD_MS), key=str)
+
+    shown, hidden = BEN | {"uids": ["ben"]}, BEN | {"uids": []}
+    came, left = TEAM | {"came": ["ben"], "left": []}, TEAM | {"came": [], "left": ["ben"]}
+    assert after("/channel/whitelist_add", **BEN, uids=["ann", "cy"]) == [shown]
+    assert after("/channel/blacklist_add", **BEN, uids=["ann"]) == [hidden, left]
+    assert after("/channel/blacklist_remove", **BEN, uids=["ann"]) == [shown, came]
+    assert after("/channel/whitelist_remove", **BEN, uids=["ann"]) == [hidden]
+    write(cluster, "ben", "ann")
+    assert after("/channel/whitelist_remove", **BEN, uids=["cy"]) == [shown]
+    assert after("/channel/subscriber_remove", **TEAM, subscribers=["ben"]) == [left]
+    leave(ben)
+    seen = rows(cluster, ann)
+    assert after("/user/last_seen_hide", uid="ben") == [hidden] != seen
+    assert after("/user/last_seen_hide", uid="ben", on=False)[0]["last_seen"]
+    assert after("/user/erase", uid="ben")[-1] == hidden
+    come(cluster, "ben")
+    assert rows(cluster, ann) == []
+    write(cluster, "ben", "ann")
+    assert rows(cluster, ann) == [shown]
 
 
 def test_a_stranger_shows_after_writing_and_a_block_hides_the_next_change(cluster):
@@ -113,13 +200,11 @@ def test_a_stranger_shows_after_writing_and_a_block_hides_the_next_change(cluste
     assert rows(cluster, ann) == []
 
 
-@pytest.mark.plain_source
-def test_a_block_hides_a_member_of_a_group_only_from_the_blocked_user(cluster, monkeypatch):
-    monkeypatch.setattr(subscriptions, "RECHECK_MS", 5_000)
+def test_a_block_hides_a_member_of_a_group_only_from_the_blocked_user(cluster):
     ben, ann = come(cluster, "ben"), watcher(cluster, "ann", TEAM)
     assert rows(cluster, ann) == [TEAM | {"uids": ["ben"]}]
     cluster.done("/user/block", uid="ben", uids=["ann"])
-    assert rows(cluster, ann, 5_000) == [TEAM | {"came": [], "left": ["ben"]}]
+    assert rows(cluster, ann, HEARD_MS) == [TEAM | {"came": [], "left": ["ben"]}]
     leave(ben)
     assert rows(cluster, ann) == []
     come(cluster, "ben")
@@ -154,13 +239,20 @@ def test_a_block_also_hides_the_user_in_an_agent_channel(cluster):
 
 
 @pytest.mark.plain_source
-def test_the_periodic_check_clears_what_a_removed_member_sees(cluster, monkeypatch):
-    monkeypatch.setattr(subscriptions, "RECHECK_MS", 5_000)
+@pytest.mark.parametrize("leader", ["reports", "forgets", "is of 0.5"])
+def test_a_removal_clears_what_a_member_sees(cluster, monkeypatch, leader):
+    def without_changes(recent, after, applied):
+        return RightChanges(applied, applied, []) if leader == "forgets" else None
+
+    if leader != "reports":
+        monkeypatch.setattr(RecentRights, "between", without_changes)
+    if leader == "is of 0.5":
+        monkeypatch.setattr(subscriptions, "RECHECK_MS", 5_000)
     come(cluster, "ben")
     ann, eve = watcher(cluster, "ann", TEAM), watcher(cluster, "eve", TEAM)
     assert rows(cluster, ann) == [TEAM | {"uids": ["ben"]}]
     cluster.done("/channel/subscriber_remove", **TEAM, subscribers=["ann"])
-    assert rows(cluster, ann, 5_000) == rows(cluster, eve) == [TEAM | {"uids": []}]
+    assert rows(cluster, ann, HEARD_MS) == rows(cluster, eve) == [TEAM | {"uids": []}]
 
 
 def hold_next_right(cluster, device, monkeypatch):
@@ -184,11 +276,11 @@ def hold_next_right(cluster, device, monkeypatch):
 def test_a_slow_check_shows_no_login_after_the_end_of_the_right(
     cluster, monkeypatch, channel, is_first
 ):
-    monkeypatch.setattr(subscriptions, "RECHECK_MS", 3_000)
     write(cluster, "ben", "ann")
     ann = watcher(cluster, "ann", channel)
     if not is_first:
         events(cluster, ann)
+        offer(cluster, has_last_seen=True)  # A new setting begins a check.
     answer, right = hold_next_right(cluster, ann, monkeypatch)
     if channel is TEAM:
         cluster.done("/channel/subscriber_remove", **TEAM, subscribers=["ann"])

@@ -34,10 +34,10 @@ def test_a_member_whose_partition_does_not_answer_shows_later():
 def test_the_periodic_check_asks_about_all_members_only_in_a_small_group():
     blockers = Blockers(Row("g", 2))
     check(blockers, Row("g", 2, ["a", "b"]), "ab", a=False, b=True)
-    blockers.doubt({"a", "b"})
+    blockers.recheck({"a", "b"})
     assert check(blockers, None, "ab", a=True, b=False) == change("b", "a")
     crowd = {"a", "b", *map(str, range(RECHECKED_MEMBERS_MAX))}
-    blockers.doubt(crowd)
+    blockers.recheck(crowd)
     assert check(blockers, None, crowd, a=True) is None
 
 

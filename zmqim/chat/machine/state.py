@@ -37,7 +37,7 @@ from zmqim.chat.features.messages.model import (
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
 from zmqim.chat.features.messages.rows import next_message_id
 from zmqim.chat.features.overview.mentions import MENTION_MARK, note_mentions
-from zmqim.chat.features.owners.floors import next_owner_reports
+from zmqim.chat.features.owners.floors import next_owner_reports, shared_floor
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.apply import wake_reports
@@ -65,6 +65,7 @@ _SUCCESS: Final = Reason.SUCCESS
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 _PERSON: Final = int(ChannelType.PERSON)
+_AGENT: Final = int(ChannelType.AGENT)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 _ASK: Final = int(Stranger.ASK)
@@ -299,6 +300,8 @@ class ChatState(Tables):
         if flags & _RED_DOT:
             head.red_count += 1
         if log is base:
+            if head.floors or sender not in head.senders:
+                self._note_first_reply(log, sender)
             self.senders.note(log, sender)
             if send.payload.find(MENTION_MARK) >= 0:
                 note_mentions(self, log, send.payload)
@@ -329,6 +332,13 @@ class ChatState(Tables):
         version = base.head.member_version
         notice = _message_notice(version, send, payload, sequence, message_id, hlc)
         return encode(Sent(sequence, message_id, hlc)), notice
+
+    def _note_first_reply(self, channel: Channel, sender: str) -> None:
+        """Note the message after which the other user of a channel of two sees `sender` online."""
+        head = channel.head
+        is_of_two = head.channel_type in (_PERSON, _AGENT)
+        if is_of_two and head.senders.get(sender, 0) <= shared_floor(head):
+            self.recent_rights.note(self.applied.index, head.channel_type, head.channel_id)
 
     def _refusal(self, base: Channel, send: SendMessage, fence: int, hlc: int) -> bytes | None:
         if fence > 0 and 0 <= send.owner < fence:
@@ -422,9 +432,17 @@ class ChatState(Tables):
         if OPERATIONS[type(operation)].route is Route.CHANNEL:
             name = [getattr(operation, field) for field in ROUTE_FIELDS[Route.CHANNEL]]
             self.activity.note(name[0], name[1], self.applied.hlc)
-        for hook in HOOKS_BEFORE[type(operation)]:
-            hook(self, operation)
-        made = RULE_OF[type(operation)](self, operation)
+        changed: dict[Channel, None] = {}
+        self.heads.of_rule = changed
+        try:
+            for hook in HOOKS_BEFORE[type(operation)]:
+                hook(self, operation)
+            made = RULE_OF[type(operation)](self, operation)
+        finally:
+            self.heads.of_rule = None
+        for channel in changed:
+            head = channel.head
+            self.recent_rights.note(self.applied.index, head.channel_type, head.channel_id)
         return Change(result=made) if made is None or isinstance(made, Result) else made
 
     def _put_outbox(self, derived: Sequence[Derived]) -> int:

@@ -18,6 +18,8 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.access.model import SIGHTED
+from zmqim.chat.features.access.recent import RecentRights
 from zmqim.chat.features.changes.rows import Changes
 from zmqim.chat.features.commands.rows import Commands
 from zmqim.chat.features.controls.model import HIDDEN
@@ -85,6 +87,7 @@ class Tables:
         self.owners = Owners(self.rows)
         self.conversations = Conversations(self.keys, view, heads_max, self.version)
         self.activity = Activity(self.applied.hlc, heads_max // 4)
+        self.recent_rights = RecentRights(self.applied.index, partitions)
         self.parking = Parking(self.rows, self.conversations, heads_max)
         self.commands = Commands(self.keys, view, self.conversations, self.parking)
         self.senders = Senders(self.keys, view)
@@ -127,6 +130,11 @@ class Tables:
         for channel in self.heads.unflushed:
             head = channel.head
             self.activity.note(head.channel_type, head.channel_id, self.applied.hlc)
+
+    def note_hiding(self, uid: str) -> None:
+        """Let the watchers of a user read last seen again, after a choice or an erasure."""
+        self.recent_rights.note(self.applied.index, SIGHTED, uid)
+        self.recent_rights.note(self.applied.index, _PERSON, uid)
 
     def membership(self, uid: str, channel_type: int, channel_id: str) -> Membership | None:
         """Return how `uid` last joined or left the members who get the channel's messages. Return

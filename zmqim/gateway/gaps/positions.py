@@ -105,6 +105,10 @@ class Positions:
         """Return True if the gateway will find every push that it has missed."""
         return self._has_started
 
+    def index_of(self, partition: int) -> int:
+        """Return the position in a partition, or -1."""
+        return self._positions[partition].index
+
     def began_before(self, partition: int, time: int) -> bool:
         """Return True if the gateway had a position in this partition before `time`."""
         position = self._positions[partition]

@@ -14,7 +14,7 @@ from zmqim.gateway.presence.events import Row
 
 RECHECKED_MEMBERS_MAX: Final = 100
 """Maximum number of online members whose blocks the periodic check reads, per group. When
-exceeded: a new block hides a member only from the member's next change on."""
+exceeded: a block that no leader reports hides a member only from the member's next change on."""
 BLOCKS_WAIT_MS: Final = 1_000
 """Maximum time for which a group's row of presence waits for the blocks of members. When reached:
 the row leaves out these members, and they come later."""
@@ -42,9 +42,15 @@ class Blockers:
         self._doubtful: set[str] = set()
         """Further members about whom the next check asks."""
 
-    def doubt(self, online: set[str]) -> None:
-        """Let the next check also look for blocks that have begun or ended."""
-        self._doubtful |= online if len(online) <= RECHECKED_MEMBERS_MAX else self._hidden
+    def recheck(self, online: set[str]) -> None:
+        """Let the next check also look for blocks that have begun or ended without a report."""
+        self.doubt(online if len(online) <= RECHECKED_MEMBERS_MAX else self._hidden)
+
+    def doubt(self, uids: set[str]) -> None:
+        """Let the next check ask about these members too, whose blocks may have changed."""
+        self._doubtful |= uids
+        for uid in uids:
+            self._late.pop(uid, None)
 
     def begin(self, row: Row | None, online: set[str]) -> list[str]:
         """Take the row that ignores blocks. Return the members about whom `take` must hear."""

@@ -1,5 +1,8 @@
 """Reads rights, blocks and last seen for all subscriptions, with one request for each storage.
 
+Each answer is at least as new as its question. A request first asks each of its partitions for a
+*report* of the changes. So a known fact needs no read, however many watchers ask (ADR 0076).
+
 A partition takes part in one request at a time. So a partition without a leader delays only its
 own reads, and thousands of new subscriptions leave room for logins.
 """
@@ -7,16 +10,17 @@ own reads, and thousands of new subscriptions leave room for logins.
 from __future__ import annotations
 
 from collections import deque
-from typing import Any, Final
+from collections.abc import Callable
+from typing import Final
 
 from zmqim import limits
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
-from zmqim.chat.features.access.model import AccessPage, AccessQuery
+from zmqim.chat.features.access.model import SIGHTED, AccessPage, AccessQuery
 from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
 from zmqim.chat.features.partition.model import Answers
 from zmqim.chat.schema.routing import Routed, routed
 from zmqim.gateway.partitions.bundles import in_bundles, pack
 from zmqim.gateway.partitions.refusals import Problem, outcome_of
+from zmqim.gateway.presence.facts import BLOCKS, Facts, Question, route_key_of
 from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.wheel import Callback, Wheel
 from zmqim.ids import Channel
@@ -25,133 +29,221 @@ from zmqim.ring.partitions import partition_of
 
 GATHER_MS: Final = 60
 """Time for which a gateway gathers the reads of subscriptions."""
+REST_MS_PER_PARTITION: Final = 6
+"""Time by which each asked partition delays the next requests, which then serve more watchers."""
+READS_REST_MS_MAX: Final = 200
+"""Maximum of this delay. When reached: the gathered reads leave."""
 APART_MS: Final = 30_000
 """Time for which a partition gets requests of its own, after its usual leader did not answer."""
+FACTS_MAX: Final = 400_000
+"""Maximum number of remembered rights, blocks and times of last seen, per gateway process. When a
+partition's share is reached: the gateway forgets these, and reads them when it needs them."""
+_NO_CHANNEL: Final = (2, "")
+"""Stands in the query for a report, because a bundle takes no part without a channel."""
 _READER: Final = "@presence"
 """The name under which these reads get their share of a storage. No uid has an @."""
 
 
-class _Part:
-    """Reads of one kind in one partition: the rights of `uid`, the blocks against `watcher`, or
-    without these two names last seen."""
+class _Source:
+    """One partition, with the questions that wait and those of its open request."""
 
-    __slots__ = ("answers", "items", "partition", "uid", "watcher")
-
-    def __init__(self, partition: int, uid: str, watcher: str) -> None:
+    def __init__(self, partition: int) -> None:
         self.partition = partition
-        self.uid = uid
-        self.watcher = watcher
-        self.items: list[Any] = []
-        """Channels, or uids."""
-        self.answers: list[Callback] = []
+        self.facts = Facts()
+        self.waiting: deque[tuple[Question, Callback]] = deque()
+        self.asked: list[tuple[Question, Callback]] = []
+        self.parts: list[list[Question]] = []
+        """The questions of each query after the one for the report."""
+        self.queries: list[Routed] = []
+        self.apart_until = 0
 
-    def query(self) -> AccessQuery | LastSeenQuery:
-        if self.uid:
-            return AccessQuery(self.uid, self.items)
-        return LastSeenQuery(self.items, self.watcher)
+    def begin_request(self, partitions: int) -> int:
+        """Make the queries for as many questions as fit. Return their size in a bundle."""
+        report = AccessQuery("", [_NO_CHANNEL], self.facts.begin_request())
+        parts: dict[tuple[str, bool], dict[Question, None]] = {}
+        size = 1
+        while self.waiting and size < limits.HEADS_PER_QUERY_MAX:
+            question = self.waiting[0][0]
+            self.asked.append(self.waiting.popleft())
+            if not self.facts.expects(question):
+                part = parts.setdefault((question[0], question[1] == BLOCKS), {})
+                size += int(question not in part)
+                part[question] = None
+        self.parts = [list(part) for part in parts.values()]
+        self.queries = [routed(report.at(self.partition), partitions)]
+        self.queries += [routed(_query_of(part), partitions) for part in self.parts]
+        return size
 
 
 class Reads:
-    """The reads that wait or run. Each `answer` gets `now` and its row, or None after a failure."""
+    """The reads that wait or run. Each `answer` gets `now` and its row, or None after a failure.
 
-    def __init__(self, requests: Requests, wheel: Wheel, ring: RingDocument) -> None:
+    `changed` gets `now` and the subjects of a report, or None if changes may be missing.
+    """
+
+    def __init__(
+        self,
+        requests: Requests,
+        wheel: Wheel,
+        ring: RingDocument,
+        changed: Callable[[int, list[Channel] | None], None],
+    ) -> None:
         self.ring = ring
+        self.doubted_at = -1
+        """The answers up to this time may have changed without a report."""
         self._requests = requests
         self._wheel = wheel
-        self._queues: dict[int, deque[_Part]] = {}
-        self._busy: set[int] = set()
-        self._apart_until: dict[int, int] = {}
+        self._changed = changed
+        self._sources: dict[int, _Source] = {}
+        self._wanted: dict[_Source, None] = {}
         self._is_due = False
+        self._rests_until = 0
 
     def access(self, now: int, uid: str, channel: Channel, answer: Callback) -> None:
         """Read the `Access` of a user in a channel."""
-        self._add(now, route_key_of_channel(channel[0], channel[1]), uid, channel, answer)
+        self._add(now, (uid, channel[0], channel[1]), answer)
 
     def last_seen(self, now: int, uid: str, answer: Callback) -> None:
         """Read the `LastSeen` of a user."""
-        self._add(now, route_key_of_user(uid), "", uid, answer)
+        self._add(now, ("", SIGHTED, uid), answer)
 
     def block(self, now: int, uid: str, watcher: str, answer: Callback) -> None:
         """Read whether a user has blocked `watcher`."""
-        self._add(now, route_key_of_user(uid), "", uid, answer, watcher)
+        self._add(now, (watcher, BLOCKS, uid), answer)
 
-    def _add(
-        self, now: int, key: bytes, uid: str, item: object, answer: Callback, watcher: str = ""
-    ) -> None:
-        partition = partition_of(key, self.ring.partitions)
-        queue = self._queues.setdefault(partition, deque())
-        is_other_kind = not queue or queue[-1].uid != uid or queue[-1].watcher != watcher
-        if is_other_kind or len(queue[-1].items) >= limits.HEADS_PER_QUERY_MAX:
-            queue.append(_Part(partition, uid, watcher))
-        queue[-1].items.append(item)
-        queue[-1].answers.append(answer)
-        self._send_at(now + GATHER_MS)
+    def facts_about(self, question: Question) -> Facts:
+        """Return the facts of the partition that answers a question."""
+        return self._source_of(question).facts
 
-    def _send_at(self, due: int) -> None:
-        if self._queues and not self._is_due:
+    def offer(self, question: Question, answer: object, index: int) -> None:
+        """Take the fact of another gateway, if there is room."""
+        facts = self.facts_about(question)
+        if not self._is_full(facts):
+            facts.offer(question, answer, index)
+
+    def follow(self, now: int, position_in: Callable[[int], int]) -> None:
+        """Ask for the report of each partition whose log has grown since its last report."""
+        for source in self._sources.values():
+            if 0 < source.facts.index < position_in(source.partition):
+                self._wanted[source] = None
+        self._send_soon(now)
+
+    def forget(self, now: int) -> None:
+        """Forget all facts."""
+        self.doubted_at = now
+        for source in self._sources.values():
+            source.facts.clear()
+
+    def _is_full(self, facts: Facts) -> bool:
+        return facts.count * self.ring.partitions >= FACTS_MAX
+
+    def _source_of(self, question: Question) -> _Source:
+        partition = partition_of(route_key_of(question), self.ring.partitions)
+        if partition not in self._sources:
+            self._sources[partition] = _Source(partition)
+        return self._sources[partition]
+
+    def _add(self, now: int, question: Question, answer: Callback) -> None:
+        source = self._source_of(question)
+        source.waiting.append((question, answer))
+        self._wanted[source] = None
+        self._send_soon(now + GATHER_MS)
+
+    def _send_soon(self, due: int) -> None:
+        if self._wanted and not self._is_due:
             self._is_due = True
-            self._wheel.add(due, self._send, None)
+            self._wheel.add(max(due, self._rests_until), self._send, None)
 
     def _send(self, now: int, _: None) -> None:
         self._is_due = False
-        ready: list[tuple[str, int, list[_Part]]] = []
-        for partition in [one for one in self._queues if one not in self._busy]:
-            queue = self._queues[partition]
-            parts: list[_Part] = []
-            count = 0
-            while queue and count + len(queue[0].items) <= limits.HEADS_PER_QUERY_MAX:
-                count += len(queue[0].items)
-                parts.append(queue.popleft())
-            if not queue:
-                del self._queues[partition]
-            self._busy.add(partition)
-            is_apart = now < self._apart_until.get(partition, 0)
+        ready: list[tuple[str, int, _Source]] = []
+        rest_ms = 0
+        for source in [one for one in self._wanted if not one.queries]:
+            partition = source.partition
+            is_apart = now < source.apart_until
             home = f"@{partition}" if is_apart else str(self.ring.placement[partition][0])
-            ready.append((home, count, parts))
+            ready.append((home, source.begin_request(self.ring.partitions), source))
+            if not source.waiting:
+                del self._wanted[source]
+                rest_ms += REST_MS_PER_PARTITION
+        self._rests_until = now + min(rest_ms, READS_REST_MS_MAX)
         for bundle in in_bundles(ready):
-            parts = [part for some in bundle for part in some]
-            query = pack([self._routed(part) for part in parts]).at(parts[0].partition)
+            query = pack([part for one in bundle for part in one.queries]).at(bundle[0].partition)
             deadline_ms = limits.READ_DEADLINE_MS
-            self._requests.send(now, query, deadline_ms, self._answered, parts, True, _READER)
+            self._requests.send(now, query, deadline_ms, self._answered, bundle, True, _READER)
 
-    def _routed(self, part: _Part) -> Routed:
-        return routed(part.query(), self.ring.partitions)
-
-    def _answered(self, now: int, parts: list[_Part], found: Answers | Problem) -> None:
-        bodies = found.results if isinstance(found, Answers) else []
-        failed: dict[int, None] = {}
-        for number, part in enumerate(parts):
-            partition = part.partition
-            self._busy.discard(partition)
-            body = bodies[number] if number < len(bodies) else b""
-            if body and _take(now, part, outcome_of(self._routed(part), DONE, body)):
+    def _answered(self, now: int, bundle: list[_Source], found: Answers | Problem) -> None:
+        bodies = deque(found.results if isinstance(found, Answers) else [])
+        for source in bundle:
+            pages: list[object] = []
+            for query in source.queries:
+                body = bodies.popleft() if bodies else b""
+                pages.append(outcome_of(query, DONE, body) if body else None)
+            asked, source.asked, source.queries = source.asked, [], []
+            read = self._take_pages(now, source, pages)
+            if read is None:
+                self._retry(now, source, asked, source is bundle[0])
                 continue
-            self._queues.setdefault(partition, deque()).append(part)
-            self._apart_until[partition] = now + APART_MS
-            if partition == parts[0].partition:
-                failed[partition] = None
-        for partition in failed:
-            self._fail(now, partition)
-        self._send_at(now)
+            for question, answer in asked:
+                row = read[question] if question in read else source.facts.get(question)
+                if row is None:
+                    self._add(now, question, answer)
+                else:
+                    answer(now, row)
+            if self._is_full(source.facts):
+                source.facts.clear()
+        self._send_soon(now)
 
-    def _fail(self, now: int, partition: int) -> None:
-        """End all reads of a partition that does not answer, so that its queue stays short."""
-        for part in self._queues.pop(partition):
-            for answer in part.answers:
+    def _take_pages(
+        self, now: int, source: _Source, pages: list[object]
+    ) -> dict[Question, object] | None:
+        """Take a partition's report. Return the rows that were read, or None after a failure."""
+        first, facts = pages[0], source.facts
+        if not isinstance(first, AccessPage):
+            return None
+        if first.report is None:
+            # Fallback for 0.5: its leader reports no changes, so each check reads.
+            source.facts, self.doubted_at = Facts(), now
+        else:
+            self._changed(now, facts.take(first.report))
+        read: dict[Question, object] = {}
+        for part, page in zip(source.parts, pages[1:], strict=True):
+            rows = _rows_in(page, part)
+            if len(rows) != len(part):
+                return None
+            read.update(zip(part, rows, strict=True))
+        if source.facts.index:
+            for question, row in read.items():
+                facts.put(question, row)
+        return read
+
+    def _retry(
+        self, now: int, source: _Source, asked: list[tuple[Question, Callback]], has_failed: bool
+    ) -> None:
+        """Give a partition a request of its own. If the request went to this partition, end all its
+        reads instead, so that its queue stays short."""
+        source.apart_until = now + APART_MS
+        source.waiting.extend(asked)
+        self._wanted[source] = None
+        if has_failed:
+            del self._wanted[source]
+            failed, source.waiting = source.waiting, deque()
+            for _, answer in failed:
                 answer(now, None)
 
 
-def _take(now: int, part: _Part, page: object) -> bool:
-    """Hand out the rows of a page. Return False if the page does not answer the part."""
-    rows: list[Any] = []
+def _query_of(part: list[Question]) -> AccessQuery | LastSeenQuery:
+    uid, kind, _ = part[0]
+    if kind in (BLOCKS, SIGHTED):
+        return LastSeenQuery([question[2] for question in part], uid)
+    return AccessQuery(uid, [(question[1], question[2]) for question in part])
+
+
+def _rows_in(page: object, part: list[Question]) -> list[object]:
     if isinstance(page, AccessPage):
-        rows = page.channels
-    elif isinstance(page, LastSeenPage) and part.watcher:
-        rows = [uid in page.blockers for uid in part.items]
-    elif isinstance(page, LastSeenPage):
-        rows = page.rows
-    if len(rows) != len(part.items):
-        return False
-    for answer, row in zip(part.answers, rows, strict=True):
-        answer(now, row)
-    return True
+        return list(page.channels)
+    if not isinstance(page, LastSeenPage):
+        return []
+    if part[0][1] == BLOCKS:
+        return [question[2] in page.blockers for question in part]
+    return list(page.rows)

@@ -2,8 +2,10 @@
 
 A change makes a view *stale*. Before the session gets the view's row, a *check* reads the user's
 rights, and in a group also the version of the members. If the row may be newer than these rights,
-the check reads them again. So nobody sees a change after a block or a removal. Without changes, a
-subscription needs only one check every few minutes.
+the check reads them again. So nobody sees a change after a block or a removal.
+
+Most checks read no row, because `Reads` remembers the rights and follows their changes. Such a
+change makes its views stale too. Without changes, a subscription needs one check an hour.
 
 The user's budget pays for checks and rows, and the checks of a heavy user wait.
 """
@@ -15,7 +17,8 @@ from typing import Final
 
 from zmqim import limits
 from zmqim.chat.channels import members_channel, named_in
-from zmqim.chat.features.access.model import Access
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.access.model import SIGHTED, Access
 from zmqim.chat.features.last_seen.model import LastSeen
 from zmqim.chat.features.members.model import MembersPage, MembersQuery
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
@@ -29,12 +32,14 @@ from zmqim.gateway.budgets.prices import (
     ROW_WORK,
 )
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.gaps.positions import Positions
 from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.presence.blockers import BLOCKS_WAIT_MS
 from zmqim.gateway.presence.events import Row, channels_in, error_event, rows_event
+from zmqim.gateway.presence.handovers import Handovers
 from zmqim.gateway.presence.people import People, Person
 from zmqim.gateway.presence.reads import Reads
-from zmqim.gateway.presence.rights import blocks_of, is_blocked, shows_presence
+from zmqim.gateway.presence.rights import TYPES_OF_TWO, blocks_of, is_blocked, shows_presence
 from zmqim.gateway.presence.views import Group, Subscription, View
 from zmqim.gateway.requests.contact import Contact
 from zmqim.gateway.requests.requests import Numbers, Requests
@@ -52,8 +57,15 @@ WATCHED_MAX: Final = 500_000
 gateway refuses larger subscriptions."""
 CHECK_PAUSE_MS: Final = 500
 """Minimum time between two rounds of checks, per session. The changes gather meanwhile."""
+FOLLOW_MS: Final = 2_000
+"""Interval at which a gateway asks the partitions with new entries which rights have changed."""
+FORGET_MS: Final = 3_600_000
+"""Interval at which a gateway forgets all rights, and reads those that it still needs."""
 RECHECK_MS: Final = 120_000
-"""Interval at which a gateway checks a subscription without changes."""
+"""Time over which these reads spread. Beside a leader that reports no changes, it is the interval
+of the checks."""
+DOUBT_SPREAD_MS: Final = 10_000
+"""Time over which the checks of all subscriptions spread, after the gateway has missed changes."""
 UIDS_PER_EVENT_MAX: Final = 1_000
 """Maximum number of uids in one event of presence. When reached: a further event follows."""
 _CHECK_WORK: Final = 3 * ROW_WORK
@@ -73,12 +85,13 @@ class Subscriptions:
         budgets: Budgets,
         counters: Counters,
         ring: RingDocument,
+        positions: Positions,
     ) -> None:
         self.is_offered = False
         self.shows_last_seen = False
         self.wall_offset_ms = 0
         self.people: People = People(routers, contact, wheel, numbers, self._person_changed)
-        self.reads = Reads(requests, wheel, ring)
+        self.reads: Reads = Reads(requests, wheel, ring, self._rights_changed)
         self.size = 0
         """Number of views, and of members in groups."""
         self._sessions = sessions
@@ -86,19 +99,43 @@ class Subscriptions:
         self._wheel = wheel
         self._budgets = budgets
         self._counters = counters
+        self._positions = positions
+        self._handovers = Handovers(self.reads)
+        self._forgets_at = 0
+        """The end of the present FORGET_MS, or 0 while the gateway follows no changes."""
         self._by_session: dict[int, Subscription] = {}
         self._watchers: dict[str, dict[View | Group, None]] = {}
         self._groups: dict[Channel, Group] = {}
         self._hidden: dict[Channel, dict[View, None]] = {}
         """The views that show nothing, because their users lack the right."""
+        self._by_members: dict[Channel, dict[View, None]] = {}
+        """All views of groups, by the channel that has the members."""
         sessions.on_end.append(self._session_ended)
 
     # ---- subscriptions -----------------------------------------------------------------------
 
+    def offer(self, now: int, is_offered: bool, shows_last_seen: bool) -> None:
+        """Take the settings of the topology."""
+        if (is_offered, shows_last_seen) != (self.is_offered, self.shows_last_seen):
+            self.is_offered, self.shows_last_seen = is_offered, shows_last_seen
+            self._doubt_all(now)
+
+    def hand_over(self, uid: str) -> bytes:
+        """Return the known rights of a user who returns through another gateway."""
+        for subscription in self._subscriptions_of(uid):
+            self._handovers.remember(uid, list(subscription.views))
+        return self._handovers.give(uid)
+
+    def take_over(self, now: int, data: bytes) -> None:
+        """Take the result of another gateway's `hand_over`."""
+        if data:
+            self._handovers.take(data)
+            self._begin_following(now)
+
     def subscribe(self, now: int, session: Session, data: bytes) -> None:
         """Replace the channels of a session. A refusal leaves the earlier channels."""
         self._budgets.charge(now, session.uid, REQUEST_WORK + 4 * len(data) // BYTES_PER_WORK)
-        subscription = self._by_session.get(session.number) or Subscription(session)
+        subscription = self._by_session.get(session.number) or Subscription(session, now)
         try:
             channels = self._accepted(subscription, data)
         except WireError as error:
@@ -108,14 +145,20 @@ class Subscriptions:
         if session.number not in self._by_session:
             self._by_session[session.number] = subscription
             self._wheel.add(now + RECHECK_MS, self._recheck, session.number)
+            self._begin_following(now)
         for view in list(subscription.views.values()):
             if channels.get(view.channel) != view.shown_id:
                 self._remove(view)
         for channel, shown_id in channels.items():
             if channel not in subscription.views:
-                subscription.views[channel] = View(subscription, channel, shown_id)
-                self.size += 1
-                self._mark_stale(now, subscription.views[channel])
+                self._add(now, View(subscription, channel, shown_id))
+
+    def _add(self, now: int, view: View) -> None:
+        view.subscription.views[view.channel] = view
+        self.size += 1
+        if not view.peer:
+            self._by_members.setdefault(members_channel(*view.channel), {})[view] = None
+        self._mark_stale(now, view)
 
     def _accepted(self, subscription: Subscription, data: bytes) -> dict[Channel, str]:
         if not self.is_offered:
@@ -137,18 +180,14 @@ class Subscriptions:
             for view in group.views:
                 self._mark_stale(now, view)
 
-    def _recheck(self, now: int, number: int) -> None:
-        subscription = self._by_session.get(number)
-        if subscription is not None:
-            for view in subscription.views.values():
-                if view.group is not None and view.blockers is not None:
-                    view.blockers.doubt(view.group.online - {subscription.session.uid})
-                self._mark_stale(now, view)
-            self._wheel.add(now + RECHECK_MS, self._recheck, number)
+    def _subscriptions_of(self, uid: str) -> list[Subscription]:
+        numbers = [session.number for session in self._sessions.of_uid(uid)]
+        return [self._by_session[number] for number in numbers if number in self._by_session]
 
     def _session_ended(self, session: Session) -> None:
         subscription = self._by_session.pop(session.number, None)
         if subscription is not None:
+            self._handovers.remember(session.uid, list(subscription.views))
             for view in list(subscription.views.values()):
                 self._remove(view)
 
@@ -162,6 +201,94 @@ class Subscriptions:
         view.is_over = True
         self.size -= 1
         self._detach(view)
+        if not view.peer:
+            channel = members_channel(*view.channel)
+            del self._by_members[channel][view]
+            if not self._by_members[channel]:
+                del self._by_members[channel]
+
+    # ---- changes of rights -------------------------------------------------------------------
+
+    def _begin_following(self, now: int) -> None:
+        if not self._forgets_at:
+            self._forgets_at = now + FORGET_MS
+            self._wheel.add(now + FOLLOW_MS, self._follow, None)
+
+    def _follow(self, now: int, _: None) -> None:
+        if now >= self._forgets_at:
+            self.reads.forget(now)
+            self._forgets_at = now + FORGET_MS if self._by_session else 0
+        if self._forgets_at and not self._sessions.draining:
+            self.reads.follow(now, self._positions.index_of)
+            self._wheel.add(now + FOLLOW_MS, self._follow, None)
+
+    def _rights_changed(self, now: int, subjects: list[Channel] | None) -> None:
+        if subjects is None:
+            self._doubt_all(now)
+            return
+        for kind, name in subjects:
+            if kind == SIGHTED:
+                self._time_stored(now, name)
+            elif kind not in TYPES_OF_TWO:
+                for view in self._by_members.get((kind, name), {}):
+                    self._mark_stale(now, view)
+            elif "@" in name:
+                self._pair_changed(now, name)
+            else:
+                self._user_changed(now, name)
+
+    def _time_stored(self, now: int, uid: str) -> None:
+        """Show a stored last seen, unless a router has already told the time."""
+        person = self.people.by_uid.get(uid)
+        if person is not None and not person.is_online and person.left_at is None:
+            self._user_changed(now, uid)
+
+    def _pair_changed(self, now: int, name: str) -> None:
+        """Check the channels of two users. An agent channel has the person channel's blocks."""
+        one, _, other = name.partition("@")
+        agent = int(ChannelType.AGENT)
+        channels = [(int(ChannelType.PERSON), name), (agent, name), (agent, f"{other}@{one}")]
+        for subscription in self._subscriptions_of(one) + self._subscriptions_of(other):
+            for channel in channels:
+                if channel in subscription.views:
+                    self._mark_stale(now, subscription.views[channel])
+
+    def _user_changed(self, now: int, uid: str) -> None:
+        """Check the views that show a user whose blocks or last seen have changed."""
+        for watcher in self._watchers.get(uid, {}):
+            if isinstance(watcher, View):
+                self._mark_stale(now, watcher)
+            elif uid in watcher.online:
+                for view in watcher.views:
+                    self._doubt(now, view, {uid})
+
+    def _doubt(self, now: int, view: View, members: set[str]) -> None:
+        if view.blockers is not None:
+            view.blockers.doubt(members - {view.subscription.session.uid})
+        self._mark_stale(now, view)
+
+    def _doubt_all(self, now: int) -> None:
+        for place, subscription in enumerate(self._by_session.values()):
+            if not subscription.is_doubted:
+                subscription.is_doubted = True
+                due = now + place * DOUBT_SPREAD_MS // len(self._by_session)
+                self._wheel.add(due, self._check_all, subscription)
+
+    def _recheck(self, now: int, number: int) -> None:
+        subscription = self._by_session.get(number)
+        if subscription is not None:
+            if subscription.checked_at <= self.reads.doubted_at:
+                subscription.checked_at = now
+                for view in subscription.views.values():
+                    if view.group is not None and view.blockers is not None:
+                        view.blockers.recheck(view.group.online - {subscription.session.uid})
+                    self._mark_stale(now, view)
+            self._wheel.add(now + RECHECK_MS, self._recheck, number)
+
+    def _check_all(self, now: int, subscription: Subscription) -> None:
+        subscription.is_doubted = False
+        for view in subscription.views.values():
+            self._doubt(now, view, set() if view.group is None else view.group.online)
 
     # ---- rounds ------------------------------------------------------------------------------
 

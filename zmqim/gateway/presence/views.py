@@ -19,10 +19,24 @@ session gets all online members instead."""
 class Subscription:
     """The channels of one session."""
 
-    __slots__ = ("checking", "has_timer", "rests_until", "rows", "session", "stale", "views")
+    __slots__ = (
+        "checked_at",
+        "checking",
+        "has_timer",
+        "is_doubted",
+        "rests_until",
+        "rows",
+        "session",
+        "stale",
+        "views",
+    )
 
-    def __init__(self, session: Session) -> None:
+    def __init__(self, session: Session, now: int) -> None:
         self.session = session
+        self.checked_at = now
+        """The time of the subscription, or of its last periodic check."""
+        self.is_doubted = False
+        """True if all views soon become stale, because the gateway has missed changes."""
         self.views: dict[Channel, View] = {}
         self.stale: dict[View, None] = {}
         """The views that wait for a check."""

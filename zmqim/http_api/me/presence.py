@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import asyncio
+from collections.abc import Sequence
 from typing import Final
 
 from msgspec import Struct
@@ -11,6 +13,7 @@ from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.presence.blockers import BLOCKS_WAIT_MS
 from zmqim.gateway.presence.rights import blocks_of, is_blocked, shows_presence
 from zmqim.http_api.calls.channel_fields import CHANNEL_LIST
 from zmqim.http_api.conversations.shapes import ChannelKeys
@@ -68,7 +71,14 @@ async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]
 async def _blockers(caller: Caller, uids: set[str]) -> set[str]:
     """Return the users among `uids` who have blocked the caller, or whose blocks are unknown."""
     parts = caller.split_users(sorted(uids), HEADS_PER_QUERY_MAX)
-    pages = await caller.read_each(LastSeenQuery(part, caller.uid) for part in parts)
+    queries = [LastSeenQuery(part, caller.uid) for part in parts]
+    pages: Sequence[object]
+    try:
+        async with asyncio.timeout(BLOCKS_WAIT_MS / 1_000):
+            pages = await caller.read_each(queries)
+    except TimeoutError:
+        # A partition without a leader holds up its bundle, so each partition gets its own request.
+        pages = await asyncio.gather(*[caller.try_read(one, BLOCKS_WAIT_MS) for one in queries])
     hidden: set[str] = set()
     for part, page in zip(parts, pages, strict=True):
         hidden.update(page.blockers if isinstance(page, LastSeenPage) else part)

@@ -40,7 +40,10 @@ def access_of(state: Tables, uid: str, channel_type: int, channel_id: str, hlc: 
 
 
 def _page(state: Tables, query: AccessQuery, hlc: int) -> AccessPage:
-    return AccessPage([access_of(state, query.uid, *channel, hlc) for channel in query.channels])
+    found = [access_of(state, query.uid, *channel, hlc) for channel in query.channels]
+    if query.report_after < 0:
+        return AccessPage(found)
+    return AccessPage(found, state.recent_rights.between(query.report_after, state.applied.index))
 
 
 RULES: Final[Rules] = Rules(operations={}, queries={AccessQuery: _page})

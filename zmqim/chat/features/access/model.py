@@ -11,12 +11,17 @@ from zmqim.chat.schema.checks import check_channel_type, check_count
 from zmqim.chat.schema.feature import Feature, QueryKind, Route
 from zmqim.limits import HEADS_PER_QUERY_MAX
 
+SIGHTED: Final = 0
+"""Stands in place of a channel type before a uid whose last seen has changed."""
+
 
 class AccessQuery(Query["AccessPage"], tag=26, frozen=True):
     """Read the place of `uid` in channels, each with its type and id."""
 
     uid: str
     channels: list[tuple[int, str]]
+    report_after: int = -1
+    """A log index asks for the partition's later `RightChanges` too. 0 stands for the present."""
 
 
 class Access(msgspec.Struct, array_like=True, frozen=True):
@@ -35,10 +40,20 @@ class Access(msgspec.Struct, array_like=True, frozen=True):
     """True if the other user's `allow_stranger` decides about a message of this user."""
 
 
+class RightChanges(msgspec.Struct, array_like=True, frozen=True):
+    """All changes after the log index `after`, up to `upto`. Each has its index and its subject
+    (`zmqim.chat.features.access.recent`)."""
+
+    after: int
+    upto: int
+    changes: list[tuple[int, int, str]]
+
+
 class AccessPage(Result, tag=26, frozen=True):
     """An `Access` for each channel of the query."""
 
     channels: list[Access]
+    report: RightChanges | None = None
 
 
 def _check(query: AccessQuery) -> None:

@@ -38,6 +38,7 @@ def erase_rows(state: Tables, uid: str, keeps_measures: bool = False) -> UserNot
     notice = state.users.clear_token(state.applied.index, ClearToken(uid, EVERY_FLAG))
     count_ending(state, notice)
     state.users.forget(uid)
+    state.note_hiding(uid)
     state.conversations.uncache(uid)
     state.rows.delete_of_user(uid, keeps_measures)
     return notice

@@ -8,6 +8,7 @@ import msgspec
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.access.model import SIGHTED
 from zmqim.chat.features.last_seen.model import (
     LAST_SEEN,
     HideLastSeen,
@@ -49,9 +50,11 @@ def _note(state: Tables, operation: NoteSightings) -> None:
         is_news = seconds > 0 and not seconds <= row.seconds <= present
         if is_news and not row.is_hidden and _is_current(state, one):
             state.rows.put(LAST_SEEN, (one.uid,), encode(LastSeen(seconds)))
+            state.recent_rights.note(state.applied.index, SIGHTED, one.uid)
 
 
 def _hide(state: Tables, operation: HideLastSeen) -> None:
+    state.note_hiding(operation.uid)
     if operation.on:
         state.rows.put(LAST_SEEN, (operation.uid,), encode(LastSeen(0, True)))
     elif _row(state, operation.uid).is_hidden:

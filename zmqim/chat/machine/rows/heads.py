@@ -162,6 +162,8 @@ class Heads:
         self._cached_max = cached_max
         self._channels: dict[tuple[int, str, bool], Channel] = {}
         self._dirty: list[Channel] = []
+        self.of_rule: dict[Channel, None] | None = None
+        """The channels that the running rule has changed. None outside of a rule."""
         self.unindexed: set[bytes] | None = None
         """The chan16 of the channels that changed since the indexer asked. None if unknown."""
 
@@ -178,6 +180,8 @@ class Heads:
 
     def changed(self, channel: Channel) -> None:
         """Mark the head of `channel` as changed in this turn, so that `flush` writes the head."""
+        if self.of_rule is not None:
+            self.of_rule[channel] = None
         if channel.dirty:
             return
         channel.dirty = True

@@ -1,0 +1,93 @@
+"""The rights, blocks and times of last seen that a gateway has read from one partition.
+
+A *fact* holds until the partition reports a change of its subject. Example: the gateway has taken
+the changes up to the log index 40, and then reads that ann may see ben. The next report covers the
+entries 41 to 90, and does not name their channel. So the fact still holds, without a read.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import members_channel, route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.access.model import SIGHTED, RightChanges
+from zmqim.ids import Channel
+
+BLOCKS: Final = -1
+Question = tuple[str, int, str]
+"""(uid, channel type, channel id) for an `Access`, (watcher, BLOCKS, uid) for a block, or
+("", SIGHTED, uid) for a `LastSeen`."""
+
+
+def route_key_of(question: Question) -> bytes:
+    """Return the route key of the partition that answers a question."""
+    _, kind, name = question
+    is_of_user = kind in (BLOCKS, SIGHTED)
+    return route_key_of_user(name) if is_of_user else route_key_of_channel(kind, name)
+
+
+def _subject_of(question: Question) -> Channel:
+    _, kind, name = question
+    return (int(ChannelType.PERSON), name) if kind == BLOCKS else members_channel(kind, name)
+
+
+class Facts:
+    """The facts of one partition."""
+
+    def __init__(self) -> None:
+        self.index = 0
+        """The log index up to which the gateway has taken all changes, or 0."""
+        self.count = 0
+        self._by_subject: dict[Channel, dict[Question, object]] = {}
+        self._offered: dict[Question, tuple[int, object]] = {}
+        """The facts of other gateways with their indexes, until a request checks them."""
+        self._checking: dict[Question, tuple[int, object]] = {}
+
+    def get(self, question: Question) -> object:
+        """Return the answer as of `index` or later, or None."""
+        known = self._by_subject.get(_subject_of(question))
+        return None if known is None else known.get(question)
+
+    def expects(self, question: Question) -> bool:
+        """Return True if the question needs no read, unless the next report names its subject."""
+        return question in self._checking or self.get(question) is not None
+
+    def put(self, question: Question, answer: object) -> None:
+        """Remember an answer that is not older than `index`."""
+        known = self._by_subject.setdefault(_subject_of(question), {})
+        self.count += int(question not in known)
+        known[question] = answer
+
+    def offer(self, question: Question, answer: object, index: int) -> None:
+        """Take the fact of a gateway that has taken the changes up to `index`."""
+        if self.get(question) is None:
+            self.count += int(question not in self._offered)
+            self._offered[question] = index, answer
+
+    def clear(self) -> None:
+        """Forget all facts."""
+        self._by_subject, self._offered, self.count = {}, {}, 0
+
+    def begin_request(self) -> int:
+        """Return the index after which the next report must begin."""
+        self._checking, self._offered = self._offered, {}
+        self.count -= len(self._checking)
+        indexes = [self.index, *[fact[0] for fact in self._checking.values()]]
+        return min([index for index in indexes if index], default=0)
+
+    def take(self, report: RightChanges) -> list[Channel] | None:
+        """Forget the facts that a report ends. Return the changed subjects, or None if the report
+        lacks changes."""
+        changed_at = {(kind, name): index for index, kind, name in report.changes}
+        is_whole = not self.index or report.after <= self.index <= report.upto
+        if not is_whole:
+            self.clear()
+        changed = [subject for subject, index in changed_at.items() if index > self.index]
+        for subject in changed:
+            self.count -= len(self._by_subject.pop(subject, {}))
+        for question, (index, answer) in self._checking.items():
+            if changed_at.get(_subject_of(question), report.after) <= index <= report.upto:
+                self.put(question, answer)
+        self.index, self._checking = report.upto, {}
+        return changed if is_whole else None

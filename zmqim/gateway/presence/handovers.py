@@ -1,0 +1,88 @@
+"""Gives the facts of a user's subscription to the gateway through which the user returns.
+
+Each fact travels with its log index. So the other gateway checks it against the partition's next
+report, and a late or lost handover costs only reads.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from lru import LRU
+
+from zmqim.chat.channels import peer_of
+from zmqim.chat.features.access.model import SIGHTED, Access
+from zmqim.chat.features.last_seen.model import LastSeen
+from zmqim.gateway.presence.facts import Question
+from zmqim.gateway.presence.reads import Reads
+from zmqim.gateway.presence.rights import TYPES_OF_TWO
+from zmqim.ids import Channel
+from zmqim.limits import KB
+
+DEPARTED_WATCHERS_MAX: Final = 10_000
+"""Maximum number of users whose last subscription a gateway process remembers. When reached: it
+forgets the earliest, and another gateway reads the rights of this user again."""
+HANDED_CHANNELS_BYTES_MAX: Final = 12 * KB
+"""Maximum size of the channel ids of such a subscription. When reached: the gateway remembers only
+the first channels."""
+
+
+class _Handover(msgspec.Struct, array_like=True, frozen=True):
+    """Each row begins with its log index."""
+
+    uid: str
+    rights: list[tuple[int, int, str, Access]]
+    times: list[tuple[int, str, LastSeen]]
+
+
+_decode: Final = msgspec.msgpack.Decoder(_Handover).decode
+_decode_channels: Final = msgspec.msgpack.Decoder(list[tuple[int, str]]).decode
+
+
+class Handovers:
+    """The channels that users have watched until their sessions ended."""
+
+    def __init__(self, reads: Reads) -> None:
+        self._reads = reads
+        self._channels: LRU[str, bytes] = LRU(DEPARTED_WATCHERS_MAX)
+
+    def remember(self, uid: str, channels: list[Channel]) -> None:
+        """Keep the channels of a user's subscription."""
+        packed = msgspec.msgpack.encode(channels)
+        if len(packed) > HANDED_CHANNELS_BYTES_MAX:
+            self.remember(uid, channels[: len(channels) // 2])
+        else:
+            self._channels[uid] = packed
+
+    def give(self, uid: str) -> bytes:
+        """Return the known facts about the remembered channels of a user, or b""."""
+        packed = self._channels.get(uid)
+        if packed is None:
+            return b""
+        handover = _Handover(uid, [], [])
+        for kind, name in _decode_channels(packed):
+            index, answer = self._known((uid, kind, name))
+            if isinstance(answer, Access):
+                handover.rights.append((index, kind, name, answer))
+            if kind in TYPES_OF_TWO:
+                peer = peer_of(name, uid)
+                index, answer = self._known(("", SIGHTED, peer))
+                if isinstance(answer, LastSeen):
+                    handover.times.append((index, peer, answer))
+        return msgspec.msgpack.encode(handover)
+
+    def take(self, data: bytes) -> None:
+        """Take what another gateway's `give` has returned. Ignore any other bytes."""
+        try:
+            handover = _decode(data)
+        except (msgspec.DecodeError, ValueError):
+            return
+        for index, kind, name, access in handover.rights:
+            self._reads.offer((handover.uid, kind, name), access, index)
+        for index, uid, seen in handover.times:
+            self._reads.offer(("", SIGHTED, uid), seen, index)
+
+    def _known(self, question: Question) -> tuple[int, object]:
+        facts = self._reads.facts_about(question)
+        return facts.index, facts.get(question)
