@@ -154,9 +154,10 @@ V0_6: Final = Release(
     backup_format=4,
     topology_keys={
         "files": "credentials credentials_url token_file role_arn",
-        "me": "evidence_days",
+        "me": "evidence_days trusted_stream_uids",
         "public": "known_uids_only",
     },
+    topology_values={"me.features": "stop", "listeners.events": "stream.stopped"},
 )
 
 RELEASES: Final = (

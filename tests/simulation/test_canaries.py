@@ -44,6 +44,7 @@ from zmqim.sim.checks.history import (
     Session,
     Shown,
     SignIn,
+    Stopped,
     SubscriberStep,
     Taken,
     Told,
@@ -284,6 +285,10 @@ def show_a_word_that_was_refused(history: History) -> None:
 
 def lose_a_stream(history: History) -> None:
     history.told[2] = history.told[2]._replace(lanes=())
+
+
+def go_on_after_a_stop(history: History) -> None:
+    history.stopped.append(Stopped(GROUP, 1, 0))
 
 
 def leave_a_lane_open(history: History) -> None:
@@ -692,6 +697,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-18", show_a_word_that_was_refused),
     ("I-18", lose_a_stream),
     ("I-18", leave_a_lane_open),
+    ("I-18", go_on_after_a_stop),
     ("I-18", number_an_event_twice),
     ("I-18", answer_an_event_otherwise),
     ("I-18", push_an_event_under_another_number),

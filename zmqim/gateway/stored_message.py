@@ -12,13 +12,12 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import peer_of, shown_sender
 from zmqim.chat.codes import ChannelType, MessageFlag, StreamStatus
+from zmqim.chat.features.streams.model import MAIN_KEY, STOP_KEY
 from zmqim.chat.operations import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.results import MessageRow, StreamView
 from zmqim.gateway.outbound.stream_events import STATUS_NAMES
 from zmqim.ids import seconds_of
 
-MAIN_KEY: Final = "main"
-"""The event key of events that name no key, as in WuKongIM v2.2."""
 _NO_PERSIST: Final = int(MessageFlag.NO_PERSIST)
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
@@ -58,7 +57,7 @@ class EventLane(Struct):
     error: str
 
 
-class EventMeta(Struct):
+class EventMeta(Struct, omit_defaults=True):
     """The stream of a message. `completed` is true after `stream.finish`."""
 
     has_events: bool
@@ -68,6 +67,7 @@ class EventMeta(Struct):
     event_count: int
     open_event_count: int
     events: list[EventLane]
+    stopped_by: Annotated[str, Meta(description="The uid that has stopped the stream.")] = ""
 
 
 class EventSyncHint(Struct):
@@ -185,6 +185,7 @@ def _with_stream(message: StoredMessage, view: StreamView, *, basic: bool) -> St
             lane.error,
         )
         for lane in view.lanes
+        if lane.event_key != STOP_KEY
     ]
     open_count = sum(lane.status == StreamStatus.OPEN for lane in view.lanes)
     main = next((lane for lane in lanes if lane.event_key == MAIN_KEY), None)
@@ -206,6 +207,7 @@ def _with_stream(message: StoredMessage, view: StreamView, *, basic: bool) -> St
             len(lanes),
             open_count,
             lanes,
+            next((lane.error for lane in view.lanes if lane.event_key == STOP_KEY), ""),
         ),
         event_sync_hint=EventSyncHint(message.client_msg_no, 0 if basic else view.last),
     )

@@ -24,6 +24,7 @@ _PAGE_ORDER: Final = (
     "messages.history",
     "messages.look_up",
     "messages.streams.handlers",
+    "messages.streams.stopping",
     "messages.changes.handlers",
     "messages.changes.feed",
     "messages.deletion",

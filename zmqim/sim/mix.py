@@ -250,6 +250,7 @@ FEATURES: Final = {
     "purges": Feature(0.3, _setting(purges=True), "deletes"),
     "seals": Feature(0.5, _seals, "deletes"),
     "erasure_status": Feature(0.4, _setting(asks_erasure=True), "seals"),
+    "stopped_streams": Feature(0.5, _setting(stops_streams=True)),
     "webhook": Feature(0.25, _setting(webhook=True)),
     "removed_webhook": Feature(0.25, _setting(removes_webhook=True), "webhook"),
     "backups": Feature(0.15, _setting(backups=True)),

@@ -87,6 +87,8 @@ class Plan:
     plans also keep messages for a short time only."""
     deletes_streams: bool = False
     """True if a plan with `deletes` and `readers` also has streams, whose messages are deleted."""
+    stops_streams: bool = False
+    """True if a plan with streams stops half of them, at any moment."""
     erases_strangers: bool = False
     """True if a plan with `deletes` also erases a pest, and a user whose uid gets a new owner."""
     purges: bool = False

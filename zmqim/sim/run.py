@@ -486,6 +486,7 @@ class Simulation:
                 people,
                 deletes=self.plan.deletes,
                 deletes_streams=self.plan.deletes_streams,
+                stops_streams=self.plan.stops_streams,
             )
         self.history.may_delay_pushes = self.plan.may_delay_pushes
         self.history.may_have_gaps = self.plan.may_have_gaps

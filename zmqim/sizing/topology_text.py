@@ -34,7 +34,7 @@ folder = "{data_folder}"      # relative to where `zmqim up` is started
 
 [me]                       # what users may do without a backend: docs/build/groups.md
 features = ["profiles", "groups", "members", "settings", "blocks", "joining", "reports", \
-"account", "last_seen"]
+"account", "last_seen", "stop"]
 hide_blocked = true        # a block also hides the person's messages in groups
 evidence_days = 30         # a reported user cannot erase the evidence: docs/build/reports.md
 # To let a bot stream its answers with its own token, uncomment this line.

@@ -32,6 +32,7 @@ class UserFeature(StrEnum):
     REPORTS = "reports"
     ACCOUNT = "account"
     LAST_SEEN = "last_seen"
+    STOP = "stop"
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +51,8 @@ class MeSettings:
     """True if a block also hides the person's messages in groups."""
     evidence_days: int = 0
     """Time for which the evidence of a report outlasts the reported user's own erasure."""
+    trusted_stream_uids: tuple[str, ...] = ()
+    """The users whose stream events pass neither [before_send] nor `words_file`."""
 
     def may_stream(self, uid: str) -> bool:
         """Return True if the user may add events to own messages."""
@@ -87,11 +90,16 @@ def read_me(table: Table) -> MeSettings:
     table.only(values)
     del values["features"]
     del values["stream_uids"]
+    del values["trusted_stream_uids"]
     del values["hide_blocked"]
     del values["evidence_days"]
     uids = table.array("stream_uids")
     if not all(one and isinstance(one, str) for one in uids):
         table.fault("stream_uids", 'must list uids in quotes, or "*" for all users')
+    trusted = table.array("trusted_stream_uids")
+    for one in trusted:
+        if not isinstance(one, str) or one in ("", "*") or not (one in uids or "*" in uids):
+            table.fault("trusted_stream_uids", f"{one!r} must be a single uid of stream_uids")
     for key, default in values.items():
         values[key] = table.integer(key, default, 0 if key in _MAY_BE_ZERO else 1, _NUMBER_MAX)
     features = tuple(map(str, table.array("features")))
@@ -102,6 +110,7 @@ def read_me(table: Table) -> MeSettings:
         **values,
         features=features,
         stream_uids=tuple(map(str, uids)),
+        trusted_stream_uids=tuple(map(str, trusted)),
         hide_blocked=table.flag("hide_blocked", False),
         evidence_days=table.integer("evidence_days", 0, 0, _EVIDENCE_DAYS_MAX),
     )

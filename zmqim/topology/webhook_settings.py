@@ -37,6 +37,7 @@ ANNOUNCED = (
     "user.erased",
     "report.created",
     "report.resolved",
+    "stream.stopped",
 )
 """The events that rules announce (`zmqim.chat.features.announcements`)."""
 ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED, *ANNOUNCED)

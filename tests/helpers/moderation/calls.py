@@ -240,6 +240,7 @@ USER_CALLS = {
     ),
     "/message/recall": Place(2, "sender"),
     "/message/event": Place(2, "streamer", lambda s: {"event_id": s.word(), "message_id": 0}),
+    "/message/stop": Place(1, "streamer"),
     "/message/react": Place(2, "reader", lambda s: {"on": s.one(True, False)}),
     "/message/pin": Place(2, "reader", lambda s: {"on": s.one(True, False)}),
     "/file/upload": Place(1, "talker", lambda s: {"client_msg_no": s.word()}),

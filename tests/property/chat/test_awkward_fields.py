@@ -41,6 +41,7 @@ from zmqim.chat.features.profiles import model as profiles
 from zmqim.chat.features.receipts.model import MarkRead, NoteRead, ReadMark
 from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.send_bans.model import SetSendBan
+from zmqim.chat.features.streams.model import StopStream
 from zmqim.chat.features.users.model import AddUser, LogOut, NoteJwt
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
 from zmqim.chat.results import ConversationsPage, MessageRow, MessagesPage, Sent
@@ -148,6 +149,7 @@ OPERATIONS = [
     ops.FollowerMoved("hook", 1),
     ops.Unfollow("hook"),
     ops.AppendEvent(GROUP, "g", "ada", "first", 0, FRESH, EventType.OPEN, "main"),
+    StopStream(GROUP, "g", "ada", 1),
 ]
 OF_LEADERS = {one.struct for one in catalog.OPERATIONS.values() if one.sender is Sender.LEADER}
 SESSION = entry(1, "ada", level=1)

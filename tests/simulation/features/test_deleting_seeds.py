@@ -33,7 +33,7 @@ _ALSO = {"I-15"}
 @pytest.mark.slow
 @pytest.mark.promise("P2")
 def test_the_promises_hold_while_streams_are_deleted_without_faults() -> None:
-    report = run(0, plan=streaming_while_deleting(draw(Random(0))))
+    report = run(0, plan=replace(streaming_while_deleting(draw(Random(0))), stops_streams=True))
     assert not report.violations, report
 
 

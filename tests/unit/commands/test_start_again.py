@@ -104,7 +104,7 @@ def test_only_a_new_quickstart_replaces_recalled_texts(tmp_path):
 
 def test_the_quickstart_of_a_new_version_keeps_the_features_of_the_last_start(tmp_path):
     new = shipped("quickstart.toml").read_text()
-    last = read_learned(new.replace(', "joining", "reports", "account", "last_seen"', ""))
+    last = read_learned(new.replace(', "joining", "reports", "account", "last_seen", "stop"', ""))
     for _ in range(2):
         last = started(tmp_path, last, new)
         assert last.me.features == ("profiles", "groups", "members", "settings", "blocks")

@@ -93,6 +93,7 @@ DECISIONS: Final = {
     "user_erased": (409, ""),
     "too_many_reports": (429, "try again later"),
     "message_not_found": (404, "the message may be deleted, expired or in another channel"),
+    "may_not_stop": (403, "docs/build/streams.md says who may stop a message"),
     "version_conflict": (409, _READ_AGAIN),
     "content_epoch_conflict": (409, _READ_AGAIN),
     "idempotency_conflict": (409, "use a new request_id for a new edit"),

@@ -66,6 +66,7 @@ class LoginAnswer(msgspec.Struct):
     files: OptionalFileRules = None
     ws_addr: Annotated[str, about("As in /route.")] = ""
     wss_addr: Annotated[str, about("As in /route.")] = ""
+    calls_per_second: Annotated[int, about("The user's limit of calls under /me/.")] = 0
 
 
 class Claims(msgspec.Struct, frozen=True):
@@ -127,7 +128,8 @@ class AccessTokens:
         seconds = (expiry - wall_ms) // 1_000
         streams: StreamMode = "none"
         if settings.may_stream(data.uid):
-            streams = "snapshots" if self._context.topology.judges_texts else "deltas"
+            is_judged = self._context.topology.judges_streams_of(data.uid)
+            streams = "snapshots" if is_judged else "deltas"
         there = addresses_of(self._port, gateway_for(self._port, data.uid), None)
         return LoginAnswer(
             token,
@@ -140,6 +142,7 @@ class AccessTokens:
             files=rules_of(self._context.topology.files),
             ws_addr=there.ws_addr,
             wss_addr=there.wss_addr,
+            calls_per_second=settings.calls_per_second,
         )
 
     async def _accept_jwt(

@@ -91,6 +91,8 @@ def channels_in(uid: str, declared: ChannelFields, fields: Fields) -> list[Chann
 
 def check_feature(caller: Caller, route: Route) -> None:
     """Raise `Problem` if the topology has not switched the call on for users."""
+    if route.feature is UserFeature.STOP and caller.topology.me.may_stream(caller.uid):
+        return  # A blocked bot has no other way to end its own answer.
     if route.feature and not caller.has(route.feature):
         hint = f'add "{route.feature}" to `features` in the table [me] of the topology'
         raise Problem(403, "feature_off", "this call is switched off for users", hint=hint)

@@ -179,7 +179,12 @@ class Caller(Asker):
     async def send(self, message: SendMessage | AppendEvent, kind: ItemKind) -> Result:
         """Send a message or an event of a stream, and return the partition's answer, which may be
         `Rejected`. Raise `Problem` if the partition did not process it, or if this is unknown."""
-        finding = self.public and isinstance(message, AppendEvent) and self.public.screen(message)
+        finding = (
+            self.public
+            and isinstance(message, AppendEvent)
+            and self.topology.judges_streams_of(self.uid)
+            and self.public.screen(message)
+        )
         key, body = self._routed(message).key, self._encoded(message)
         answer = await self.ask(kind, key, body, limits.SEND_DEADLINE_MS)
         if answer.code != OutcomeCode.DONE:

@@ -236,6 +236,14 @@ class Added:
     """Time at which the event or its repetition was refused with `message_not_found`, or 0."""
 
 
+class Stopped(NamedTuple):
+    """A stop of a stream that has succeeded."""
+
+    channel: ChannelKey
+    sequence: int
+    answered: int
+
+
 class Heard(NamedTuple):
     """An EVENT that the gateway wrote to a connection."""
 
@@ -515,6 +523,7 @@ class History:
     """Sentences about storages that the cluster replaced before `replace_after` had passed."""
     zone_failures: list[str] = field(default_factory=list)
     """Sentences about groups that do not survive the loss of a zone, although they could."""
+    stopped: list[Stopped] = field(default_factory=list)
     added: list[Added] = field(default_factory=list)
     told: list[Told] = field(default_factory=list)
     served: list[Served] = field(default_factory=list)

@@ -39,7 +39,7 @@ Complaints = Iterator[str]
 def streams_are_whole(history: History) -> Complaints:
     """P1, P2: on each replica a stream has each acknowledged word once and in order, and no refused
     word. Each pushed event was sent by an application or created by the partition itself.
-    A session gets the events of a message in order, and none twice.
+    A session gets the events of a message in order, and none twice. A stop ends all lanes.
 
     An event that did not find its message may still have been added: its first answer got lost, and
     the message was deleted before the retry."""
@@ -57,6 +57,7 @@ def streams_are_whole(history: History) -> Complaints:
         numbers[added.channel, added.sequence] = added.number
     yield from _pushed_faults(history)
     yield from _order_faults(history)
+    yield from _stop_faults(history)
     for told in history.told:
         if told.is_deleted:
             continue
@@ -84,6 +85,18 @@ def _order_faults(history: History) -> Complaints:
         if heard.number <= last[stream]:
             yield f"{heard} was pushed after event {last[stream]}"
         last[stream] = heard.number
+
+
+def _stop_faults(history: History) -> Complaints:
+    stops = {(one.channel, one.sequence): one.answered for one in history.stopped}
+    for added in history.added:
+        is_later = added.began > stops.get((added.channel, added.sequence), added.began)
+        if is_later and added.number and added.word:
+            yield f"{added} was added after a stop"
+    for told in history.told:
+        is_later = told.began > stops.get((told.channel, told.sequence), told.began)
+        if is_later and any(is_open for _, is_open, _ in told.lanes):
+            yield f"{told.reader} found a lane open after a stop: {told}"
 
 
 def _is_unknown(added: Added) -> bool:

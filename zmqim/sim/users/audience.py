@@ -36,6 +36,7 @@ class Audience:
         *,
         deletes: bool,
         deletes_streams: bool,
+        stops_streams: bool,
     ) -> None:
         self._world = world
         self._history = history
@@ -60,7 +61,10 @@ class Audience:
             senders = [(ERASED, HOME), *((channels[one][0], one) for one in groups[:2])]
         kind = DeletedTeller if deletes_streams else Teller
         self.actors: list[Reader | Teller] = [*self._readers]
-        self.actors += [kind(world, history, backend, self._calls, *one) for one in senders]
+        self.actors += [
+            kind(world, history, backend, self._calls, *one, gets_stopped=stops_streams)
+            for one in senders
+        ]
         if deletes:
             self.actors.append(Watcher(world, history, backend, self._calls, WATCHER, [HOME]))
 

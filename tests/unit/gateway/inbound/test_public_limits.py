@@ -123,7 +123,10 @@ def test_edits_and_blocks_count_as_stored_bytes():
 
 def test_each_call_that_changes_anything_has_a_cost():
     changes = [one for one in ROUTES if one.for_users and one.scope is not Scope.READ]
-    assert [one.path for one in changes if one.user_cost is Cost.FREE] == ["/group/links"]
+    assert sorted(one.path for one in changes if one.user_cost is Cost.FREE) == [
+        "/group/links",
+        "/message/stop",
+    ]
     rig = PublicRig(bytes_per_day=1_000)
     assert rig.tries("owner", "/user/block", uids=strangers(10)) == 200
     fields = {"message_id": 1, "uids": ["owner"], "emoji": "+", "name": "A", "role": "admin"}
@@ -131,6 +134,7 @@ def test_each_call_that_changes_anything_has_a_cost():
     del fields["uids"]  # A call without this field refuses it.
     for path in [path for path in found if found[path] == (403, "backend_only")]:
         found[path] = outcome(rig.ask("owner", path, **fields))
+    assert found["/message/stop"] == LIMITED  # It is free only for `stream_uids`.
     # The other calls need further fields, which the gateway checks first.
     assert {found[one.path] for one in changes if one.cost is not Cost.FREE} == {
         LIMITED,

@@ -200,6 +200,15 @@ def test_backends_bots_and_the_uids_in_a_call_are_not_searched():
     assert rig.tries("member", "/user/block", uids=["ass"]) == 200
 
 
+def test_the_events_of_a_trusted_bot_are_not_searched():
+    rig = PublicRig(me='me.stream_uids = ["*"]\nme.trusted_stream_uids = ["owner"]', words_file="w")
+    rig.gateway.core.use_words(WORDS)
+    stream = {"from_uid": "owner", "client_msg_no": "s"}
+    rig.done("/message/send", **rig.group, **stream, payload="e30=", setting=2)
+    event = {"event_id": "e", "event_type": "stream.delta", "payload": {"delta": "ass"}}
+    assert rig.tries("owner", "/message/event", **stream, **event) == 200
+
+
 def test_a_stream_cannot_split_a_word():
     rig = rig_with_words()
     channel = {"channel_type": 2, "setting": 2, "client_msg_no": "s"}

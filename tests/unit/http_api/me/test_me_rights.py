@@ -153,6 +153,11 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
             continue  # See test_report_rights.py.
         if route.path.startswith("/group/"):
             continue  # These calls need roles: see test_group_rights.py.
+        if route.path == "/message/stop":
+            assert outcome(call(stranger, route)) == NO_MEMBER
+            assert call(removed, route).status_code in (403, 404)
+            assert outcome(call(member, route)) == (NO_MEMBER if is_temporary else 200)
+            continue  # A former member stops only own messages: see test_me_stop.py.
         for token in (stranger, removed):
             has_past = token == removed and has_members and route.path not in ONLY_MEMBERS
             has_past = has_past and not is_temporary

@@ -3,6 +3,8 @@
 import pytest
 from helpers.clients.me_rig import MeRig, outcome
 
+from zmqim.errors import ZmqimError
+
 GROUP = {"channel_id": "room", "channel_type": 2}
 ALLOWED = 'me.stream_uids = ["ann"]\n'
 FILTER = 'before_send = { url = "webhook://127.0.0.1:9/im", fail = "closed", secret_env = "S" }\n'
@@ -52,3 +54,17 @@ def test_a_blocked_user_cannot_go_on():
 def test_no_text_goes_around_the_filter(event):
     with MeRig(ALLOWED + FILTER) as rig:
         assert append(rig, event) == (400, "needs_snapshot")
+
+
+@pytest.mark.parametrize(("trusted", "expected"), [("ann", 200), ("bob", (400, "needs_snapshot"))])
+def test_only_a_trusted_bot_writes_lanes_and_deltas_beside_the_filter(trusted, expected):
+    with MeRig(f'me.stream_uids = ["*"]\nme.trusted_stream_uids = ["{trusted}"]\n{FILTER}') as rig:
+        assert append(rig, {**DELTA, "event_key": "status"}) == expected
+        mode = rig.try_login("ann", "secret").json()["streams"]
+        assert mode == ("deltas" if trusted == "ann" else "snapshots")
+
+
+@pytest.mark.parametrize("trusted", ['"*"', '"bob"', "7"])
+def test_trust_is_for_single_users_who_may_stream(trusted):
+    with pytest.raises(ZmqimError, match="trusted_stream_uids"):
+        MeRig(f"{ALLOWED}me.trusted_stream_uids = [{trusted}]\n")

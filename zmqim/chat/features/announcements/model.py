@@ -20,6 +20,7 @@ GROUP_UPDATED: Final = "group.updated"
 CONVERSATION_UPDATED: Final = "conversation.updated"
 USER_UPDATED: Final = "user.updated"
 USER_ERASED: Final = "user.erased"
+STREAM_STOPPED: Final = "stream.stopped"
 
 
 class Announce(Operation[Done], tag=100, frozen=True):

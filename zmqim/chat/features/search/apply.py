@@ -6,7 +6,7 @@ from typing import Final
 
 from zmqim.chat.features.changes.model import EditMessage
 from zmqim.chat.features.search.model import NOT_SEARCHED, Hits, SearchQuery
-from zmqim.chat.features.streams.model import AppendEvent
+from zmqim.chat.features.streams.model import AppendEvent, StopStream
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 
@@ -15,7 +15,7 @@ def _without_index(state: Tables, query: SearchQuery, hlc: int) -> Hits:
     return NOT_SEARCHED
 
 
-def _note_text(state: Tables, change: EditMessage | AppendEvent) -> None:
+def _note_text(state: Tables, change: EditMessage | AppendEvent | StopStream) -> None:
     """Tell the indexer of an edit or an event, which changes no head."""
     state.heads.note_unindexed(state.heads.find(change.channel_type, change.channel_id))
 
@@ -23,5 +23,5 @@ def _note_text(state: Tables, change: EditMessage | AppendEvent) -> None:
 RULES: Final[Rules] = Rules(
     operations={},
     queries={SearchQuery: _without_index},
-    before={EditMessage: _note_text, AppendEvent: _note_text},
+    before={EditMessage: _note_text, AppendEvent: _note_text, StopStream: _note_text},
 )

@@ -9,7 +9,8 @@ from msgspec.structs import replace
 from zmqim.chat.features.deletions.model import Erased
 from zmqim.chat.features.messages.look_up import streams_named
 from zmqim.chat.features.messages.model import DELETED_FLAG, decode_send
-from zmqim.chat.features.streams.model import AppendEvent, EventsPage, EventsQuery
+from zmqim.chat.features.streams.model import AppendEvent, EventsPage, EventsQuery, StopStream
+from zmqim.chat.features.streams.stopping import look_ahead, stop_stream
 from zmqim.chat.features.streams.views import events_of
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
@@ -46,8 +47,8 @@ def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
 
 
 RULES: Final[Rules] = Rules(
-    operations={AppendEvent: _append},
+    operations={AppendEvent: _append, StopStream: stop_stream},
     queries={EventsQuery: _events},
     before={Erased: _erase},
-    look_ahead={AppendEvent: _look_ahead},
+    look_ahead={AppendEvent: _look_ahead, StopStream: look_ahead},
 )

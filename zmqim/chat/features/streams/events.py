@@ -32,6 +32,8 @@ from zmqim.chat.features.messages.permissions import is_friend, judge
 from zmqim.chat.features.messages.rows import MessageRows
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.streams.model import (
+    STOP_KEY,
+    STOPPED_BY,
     AppendEvent,
     EventAppended,
     EventRefused,
@@ -46,6 +48,8 @@ from zmqim.chat.features.streams.rows import (
     has_open_lane,
     is_broken,
     own_event_id,
+    stop_payload,
+    stopper_in,
 )
 from zmqim.chat.features.streams.snapshots import ENDING, end_of, fault_of
 from zmqim.chat.machine.rows.declared import DeclaredRows
@@ -135,6 +139,8 @@ class Streams:
                 return Rejected(reason), None
             if event.friends_only and not is_friend(channel.head, event.from_uid):
                 return Rejected(Reason.NOT_IN_WHITELIST), None
+        if stopper := stopper_in(self.rows.finish_of(stream)):
+            return EventRefused("stream_closed", STOPPED_BY + stopper), None
         stamp = Stamp(index, hlc)
         pushed = self._addressed(channel, stream, self._end_broken(stamp, stream))
         refused = _refusal_of(stream, event)
@@ -150,10 +156,28 @@ class Streams:
             pushed += self._addressed(channel, stream, added)
         if not pushed:
             return answer, None
-        body = encode_stream_events(event.channel_type, event.channel_id, pushed)
-        audience = self._heads.find(*members_channel(event.channel_type, event.channel_id))
-        version = audience.head.member_version
-        return answer, EventNotice(event.channel_type, event.channel_id, version, body)
+        return answer, self._notice(event.channel_type, event.channel_id, pushed)
+
+    def stop(
+        self, stamp: Stamp, channel: Channel, stream: Stream, event_keys: list[str], uid: str
+    ) -> EventNotice:
+        """Cancel the lanes with these keys, and finish the stream in the name of `uid`."""
+        row = stream.row
+        self._name_if_new(channel, stream)
+        pushed = self._end_broken(stamp, stream)
+        for key in event_keys:
+            pushed.append(self._add(stamp, stream, _ending_event(row, key, EventType.CANCEL, b"")))
+        row.finished = True
+        finish = _ending_event(row, STOP_KEY, _FINISH, stop_payload(uid))
+        pushed.append(self._add(stamp, stream, finish))
+        self.rows.store(stream)
+        addressed = self._addressed(channel, stream, pushed)
+        return self._notice(channel.head.channel_type, channel.head.channel_id, addressed)
+
+    def _notice(self, channel_type: int, channel_id: str, pushed: list[PushedEvent]) -> EventNotice:
+        body = encode_stream_events(channel_type, channel_id, pushed)
+        audience = self._heads.find(*members_channel(channel_type, channel_id))
+        return EventNotice(channel_type, channel_id, audience.head.member_version, body)
 
     def look_ahead(self, event: AppendEvent) -> None:
         """Read the parts of segments that `append` needs. Raises `SegmentDamaged` if one is
@@ -221,13 +245,11 @@ class Streams:
     ) -> EventAppended:
         """Add the event to its stream. A FINISH first closes all open lanes."""
         row, place = stream.row, stream.place
-        if not row.last:
-            name = self._keys.named_stream(channel.chan16, row.client_msg_no, row.from_uid)
-            self._view.put(name, place[-SEQUENCE_BYTES:])
+        self._name_if_new(channel, stream)
         if event.event_type == _FINISH:
             for lane in [lane for lane in row.lanes if lane.status == _OPEN]:
                 payload = event.payload if lane.event_key == event.event_key else b""
-                close = _ending_event(row, lane, EventType.CLOSE, payload)
+                close = _ending_event(row, lane.event_key, EventType.CLOSE, payload)
                 pushed.append(self._add(stamp, stream, close))
             row.finished = True
         row.size += _size_of(event)
@@ -237,6 +259,12 @@ class Streams:
         first = _FIRST.pack(added.sequence, _digest_of(event), added.status)
         self._view.put(self._keys.event_by_id(place, event.event_id), first)
         return EventAppended(added.sequence, added.status, row.client_msg_no)
+
+    def _name_if_new(self, channel: Channel, stream: Stream) -> None:
+        row = stream.row
+        if not row.last:
+            name = self._keys.named_stream(channel.chan16, row.client_msg_no, row.from_uid)
+            self._view.put(name, stream.place[-SEQUENCE_BYTES:])
 
     def _add(self, stamp: Stamp, stream: Stream, event: AppendEvent) -> PushedEvent:
         """Number the event, apply it to its lane and store it. The caller stores the stream."""
@@ -353,7 +381,9 @@ class Streams:
         """End the lanes that had no event for too long, and return the events that ended them."""
         row = stream.row
         pushed = [
-            self._add(stamp, stream, _ending_event(row, lane, EventType.ERROR, BROKEN_PAYLOAD))
+            self._add(
+                stamp, stream, _ending_event(row, lane.event_key, EventType.ERROR, BROKEN_PAYLOAD)
+            )
             for lane in row.lanes
             if is_broken(lane, stamp.hlc)
         ]
@@ -409,7 +439,7 @@ def _as_send(event: AppendEvent) -> SendMessage:
     )
 
 
-def _ending_event(row: StreamRow, lane: LaneRow, event_type: int, payload: bytes) -> AppendEvent:
+def _ending_event(row: StreamRow, event_key: str, event_type: int, payload: bytes) -> AppendEvent:
     return AppendEvent(
         0,
         "",
@@ -418,7 +448,7 @@ def _ending_event(row: StreamRow, lane: LaneRow, event_type: int, payload: bytes
         row.message_id,
         own_event_id(row.last + 1),
         event_type,
-        lane.event_key,
+        event_key,
         payload,
     )
 

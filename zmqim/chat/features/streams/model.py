@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -64,6 +64,12 @@ STREAM_NAME_BYTES_MAX: Final = 512
 """Maximum size of an event id and of an event key. When reached: the event is refused."""
 OCCURRED_AT_MAX: Final = 2**53
 """The largest time that JavaScript can represent exactly, in milliseconds since 1970."""
+MAIN_KEY: Final = "main"
+"""The event key of events that name no key, as in WuKongIM v2.2."""
+STOP_KEY: Final = ""
+"""The event key of the FINISH that a stop adds. No sender can use this key."""
+STOPPED_BY: Final = "the stream of this message was stopped by "
+"""With a uid, the text of the refusal of each event after a stop."""
 
 
 class LaneRow(msgspec.Struct, array_like=True):
@@ -138,6 +144,27 @@ class AppendEvent(Operation["EventAppended | EventRefused"], tag=70, frozen=True
     friends_only: bool = False
 
 
+class StopStream(Operation[Done], tag=71, frozen=True):
+    """Cancel the open lanes of a message, and finish it in the name of `uid`.
+
+    The sender may always stop. The flags give the right to others:
+
+    - `backend`: to anybody.
+    - `for_readers`: to the users whom the channel's id names, and with `is_asker` to a member.
+    - `for_admins`, beside `for_readers`: to the admins of a group.
+    """
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    message_id: int
+    request_id: bytes = b""
+    backend: bool = False
+    for_readers: bool = False
+    for_admins: bool = False
+    is_asker: bool = False
+
+
 class EventsQuery(Query["EventsPage"], tag=50, frozen=True):
     """Read the events of a message's stream after the number `after`, as `uid` may see them. An
     empty `event_key` stands for all lanes."""
@@ -169,7 +196,11 @@ class LaneView(Value, frozen=True):
 
 
 class StreamView(Value, frozen=True):
-    """The stream of the message `sequence`. `last` is the number of the stream's last event."""
+    """The stream of the message `sequence`. `last` is the number of the stream's last event.
+
+    The rows of reports hold this struct, so it cannot get new fields. After a stop, a last lane
+    with STOP_KEY has the uid as its `error`.
+    """
 
     sequence: int
     last: int
@@ -245,7 +276,16 @@ FEATURE: Final = Feature(
             _check_event,
             log_version=0,
             may_be_late=True,
-        )
+        ),
+        OperationKind(
+            StopStream,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            no_check,
+            log_version=6,
+            may_be_late=True,
+        ),
     ],
     queries=[QueryKind(EventsQuery, Route.CHANNEL, no_check, reads_history=True)],
     results=[EventAppended, EventRefused, EventsPage],

@@ -7,9 +7,9 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.codes import StreamStatus
+from zmqim.chat.codes import EventType, StreamStatus
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.streams.model import EventRow, LaneRow, StreamRow
+from zmqim.chat.features.streams.model import STOP_KEY, EventRow, LaneRow, StreamRow
 from zmqim.chat.features.streams.snapshots import snapshot_after
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import Keys
@@ -27,6 +27,7 @@ _SILENCE_HLC: Final = STREAM_SILENCE_MS_MAX << HLC_COUNTER_BITS
 _OPEN: Final = int(StreamStatus.OPEN)
 _U64: Final = struct.Struct(">Q")
 _decode_stream: Final = msgspec.msgpack.Decoder(StreamRow).decode
+_decode_stop: Final = msgspec.json.Decoder(dict[str, str]).decode
 _decode_event: Final = msgspec.msgpack.Decoder(EventRow).decode
 
 
@@ -102,6 +103,12 @@ class StreamRows:
             for key, body in rows
         ]
 
+    def finish_of(self, stream: Stream) -> EventRow | None:
+        """Return the FINISH of the stream, if it has one."""
+        last = stream.row.last
+        found = self.events(stream, last - 1, last) if stream.row.finished else []
+        return found[0][1] if found else None
+
     def snapshot(self, stream: Stream, lane: LaneRow) -> bytes:
         """Return the snapshot of the lane as JSON text, or b"" if its events have no content."""
         key = self._keys.lane_snapshot(stream.place, lane.event_key)
@@ -153,6 +160,18 @@ class StreamRows:
 def is_broken(lane: LaneRow, hlc: int) -> bool:
     """Return True if the lane is open and had no event for too long at `hlc`."""
     return lane.status == _OPEN and hlc - lane.hlc > _SILENCE_HLC
+
+
+def stop_payload(uid: str) -> bytes:
+    """Return the payload of the FINISH that the stop of `uid` adds."""
+    return msgspec.json.encode({"stopped_by": uid})
+
+
+def stopper_in(finish: EventRow | None) -> str:
+    """Return the uid whose stop has added this FINISH, or ""."""
+    if finish is None or finish.event_type != EventType.FINISH or finish.event_key != STOP_KEY:
+        return ""
+    return _decode_stop(finish.payload)["stopped_by"]
 
 
 def own_event_id(number: int) -> str:

@@ -15,6 +15,7 @@ from zmqim.chat.channels import is_topic
 from zmqim.chat.codes import PUBLIC, EventType, StreamStatus
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.streams.model import (
+    STOP_KEY,
     EventRow,
     EventsPage,
     EventsQuery,
@@ -31,6 +32,7 @@ from zmqim.chat.features.streams.rows import (
     StreamRows,
     is_broken,
     own_event_id,
+    stopper_in,
 )
 from zmqim.chat.features.streams.snapshots import ENDING, end_of, snapshot_after, with_kind
 from zmqim.chat.machine.rows.heads import Channel
@@ -113,15 +115,13 @@ def view_of(
         for lane in stream.row.lanes
         if _may_see(stream.row, lane, uid) and lane.index <= upto
     ]
-    finish = _finish_of(streams, stream)
+    finish = streams.finish_of(stream)
     if finish is not None and finish.index <= upto:
         lanes = _with_final_snapshot(stream, lanes, finish)
+        if stopper := stopper_in(finish):
+            cancelled = int(StreamStatus.CANCELLED)
+            lanes.append(LaneView(STOP_KEY, cancelled, stream.row.last, error=stopper))
     return StreamView(stream.sequence, stream.row.last, stream.row.finished, lanes)
-
-
-def _finish_of(streams: StreamRows, stream: Stream) -> EventRow | None:
-    last = stream.row.last
-    return streams.events(stream, last - 1, last)[0][1] if stream.row.finished else None
 
 
 def _with_final_snapshot(stream: Stream, lanes: list[LaneView], finish: EventRow) -> list[LaneView]:
@@ -160,7 +160,7 @@ def last_event_hlc(state: Tables, channel: Channel, messages: list[MessageRow]) 
     stamps = [0]
     for stream in streams.of_messages(channel, [message.sequence for message in messages]):
         stamps += [lane.hlc for lane in stream.row.lanes]
-        finish = _finish_of(streams, stream)
+        finish = streams.finish_of(stream)
         if finish is not None:
             # A FINISH that closes no lane leaves no stamp, only the time that its sender gave.
             applied = state.applied.hlc

@@ -13,12 +13,12 @@ from zmqim import limits
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, Reason
+from zmqim.chat.features.streams.model import MAIN_KEY, STOPPED_BY
 from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.operations import AppendEvent
 from zmqim.chat.queries import EventsQuery, MessagesBy
 from zmqim.chat.results import EventAppended, EventRefused, EventsPage, EventView, Rejected
 from zmqim.gateway.outbound.stream_events import STATUS_NAMES, TYPE_NAMES
-from zmqim.gateway.stored_message import MAIN_KEY
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request, refused
@@ -37,6 +37,7 @@ from zmqim.http_api.messages.streams.shapes import (
     EventSyncRequest,
     SyncedEvent,
 )
+from zmqim.http_api.messages.streams.stopping import StreamStopped
 from zmqim.http_api.messages.streams.user_events import as_users_event
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_of, channel_written_by
@@ -139,6 +140,8 @@ async def _append(caller: Caller, event: AppendEvent) -> EventAppended:
     if isinstance(result, Rejected):
         raise refused(result.reason, result.text)
     if isinstance(result, EventRefused):
+        if result.text.startswith(STOPPED_BY):
+            raise StreamStopped(400, result.code, result.text, hint="end the work on this message")
         raise Problem(400, result.code, result.text, hint=_HINTS.get(result.code, ""))
     assert isinstance(result, EventAppended)
     return result

@@ -1,7 +1,7 @@
 """Applies the rules for a user's messages to the user's stream events.
 
 With [before_send] or a list of words, each event must carry the whole text. A check of deltas would
-miss a word that is split over two deltas.
+miss a word that is split over two deltas. The events of `trusted_stream_uids` pass unchecked.
 """
 
 from __future__ import annotations
@@ -14,8 +14,8 @@ from xxhash import xxh3_64_hexdigest
 
 from zmqim.chat.codes import ChannelType, EventType
 from zmqim.chat.features.messages.model import MessagesBy, SendMessage
+from zmqim.chat.features.streams.model import MAIN_KEY
 from zmqim.chat.operations import AppendEvent
-from zmqim.gateway.stored_message import MAIN_KEY
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.partitions.caller import Caller
@@ -46,7 +46,7 @@ async def as_users_event(caller: Caller, event: AppendEvent) -> AppendEvent:
         backend=False,
         friends_only=caller.chat.friends_only and event.channel_type == ChannelType.PERSON,
     )
-    if caller.topology.judges_texts:
+    if caller.topology.judges_streams_of(caller.uid):
         text = _whole_text(event)
         if text is not None:
             event = await _approved(caller, event, text)

@@ -12,6 +12,8 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, StreamStatus
+from zmqim.chat.encoding import Done
+from zmqim.chat.features.streams.model import StopStream
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import DELETED_FLAG, STREAM_SETTING, AppendEvent, decode_send
 from zmqim.chat.queries import EventsQuery, MessagesQuery
@@ -23,7 +25,7 @@ from zmqim.chat.results import (
     Result,
     StreamView,
 )
-from zmqim.sim.checks.history import Added, ChannelKey, History, Served, Told
+from zmqim.sim.checks.history import Added, ChannelKey, History, Served, Stopped, Told
 from zmqim.sim.users.applications.backend import Backend
 from zmqim.sim.users.calls import Call, Calls, Steps, reading, writing
 from zmqim.sim.world import MS, World
@@ -45,6 +47,8 @@ class Teller:
         calls: Calls,
         uid: str,
         channel: ChannelKey,
+        *,
+        gets_stopped: bool = False,
     ) -> None:
         self.is_quiet = False
         """True if no new answer begins."""
@@ -53,6 +57,7 @@ class Teller:
         self._backend = backend
         self._calls = calls
         self._uid = uid
+        self._gets_stopped = gets_stopped
         self._channel = channel
         self._random = world.fork()
         self._key = route_key_of_channel(*channel[:2])
@@ -68,8 +73,21 @@ class Teller:
             sending = self._backend.post(self._uid, self._channel, "…", setting=STREAM_SETTING)
             while (answer := sending.first_acknowledged) is None:
                 yield 20 * MS
+            if self._gets_stopped and self._random.random() < 0.5:
+                self._calls.run(self._stop(answer.message_id, answer.sequence))
             yield from self._stream(sending.client_msg_no, answer.sequence)
             yield self._random.randint(10, 500) * MS
+
+    def _stop(self, message_id: int, sequence: int) -> Steps:
+        """Stop an answer before, between or after its words. The teller goes on regardless."""
+        yield self._random.choice((0, self._random.randint(1, 1_200))) * MS
+        stop = StopStream(*self._channel[:2], self._uid, message_id, backend=True)
+        result = yield from writing(
+            self._key, lambda: replace(stop, request_id=self._random.randbytes(16))
+        )
+        if isinstance(result, Done):
+            self._history.stopped.append(Stopped(self._channel, sequence, self._world.now))
+        yield from self._read(sequence)
 
     def _stream(self, number: str, sequence: int) -> Steps:
         lanes = LANES[: self._random.randint(1, len(LANES))]

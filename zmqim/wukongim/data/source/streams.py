@@ -18,7 +18,7 @@ import msgspec
 
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType
-from zmqim.gateway.stored_message import MAIN_KEY
+from zmqim.chat.features.streams.model import MAIN_KEY
 from zmqim.limits import STREAM_BYTES_MAX
 from zmqim.wukongim.data.pebble.store import PebbleStore
 from zmqim.wukongim.data.records import Lane, Name, mended, text_of

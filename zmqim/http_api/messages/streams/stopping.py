@@ -1,0 +1,86 @@
+"""The call that stops the stream of a message (docs/build/streams.md)."""
+
+from __future__ import annotations
+
+from typing import Any
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import SYSTEM_UID, named_in
+from zmqim.chat.features.messages.model import MessagesBy, decode_send
+from zmqim.chat.features.streams.model import STOPPED_BY, StopStream
+from zmqim.gateway.partitions.asker import request_id
+from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
+from zmqim.http_api.calls.example import DONE, MESSAGE, SEEN_BY_ALICE, Example
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.shapes import Ok
+from zmqim.http_api.messages.changes.shapes import ChangeRequest
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.names import channel_read_by, check_uid
+from zmqim.http_api.scopes import Cost, Right, Scope
+from zmqim.http_api.serving.dependencies import GivenCaller
+from zmqim.search.payloads import content_of
+from zmqim.topology.user_settings import UserFeature
+
+
+class StopRequest(ChangeRequest):
+    """Body of /message/stop."""
+
+
+class StreamStopped(Problem):
+    """The refusal of an event after a stop."""
+
+    def body(self) -> dict[str, Any]:
+        """Return the JSON object for the caller."""
+        return {**super().body(), "stopped_by": self.msg.removeprefix(STOPPED_BY)}
+
+
+@post(
+    "/message/stop",
+    scope=Scope.SEND,
+    for_users=Right.HISTORY,
+    channels=ONE_CHANNEL,
+    feature=UserFeature.STOP,
+    cost=Cost.FREE,
+    may_lack=True,
+    tag="messages",
+    task="Stop a streamed answer | ai bot cancel abort 停止",
+    example=Example(
+        {**SEEN_BY_ALICE, "message_id": MESSAGE["message_idstr"]},
+        DONE,
+        "The message does not grow any more.",
+    ),
+)
+async def stop_stream(data: StopRequest, caller: GivenCaller) -> Ok:
+    """Stop the stream of a message. Its text so far stays, and each further event gets the refusal
+    stream_closed with `stopped_by`. A message that does not grow stays as it is."""
+    if data.login_uid:
+        check_uid(data.login_uid)
+    channel_id = channel_read_by(data.channel_type, data.channel_id, data.login_uid)
+    uid = data.login_uid or SYSTEM_UID
+    stop = StopStream(data.channel_type, channel_id, uid, int(data.message_id), request_id())
+    await caller.write(await _of_user(caller, stop) if caller.uid else replace(stop, backend=True))
+    return Ok()
+
+
+async def _of_user(caller: Caller, stop: StopStream) -> StopStream:
+    # A bot that has reached a limit must still be able to end its answers.
+    if caller.public is not None and not caller.topology.me.may_stream(caller.uid):
+        caller.public.begin(Cost.BYTES)
+    if not caller.has(UserFeature.STOP):
+        return stop
+    is_named = stop.uid in named_in(stop.channel_type, stop.channel_id)
+    return replace(
+        stop,
+        for_readers=True,
+        for_admins=caller.has(UserFeature.GROUPS),
+        is_asker=not is_named and await _is_asker(caller, stop),
+    )
+
+
+async def _is_asker(caller: Caller, stop: StopStream) -> bool:
+    query = MessagesBy(stop.channel_type, stop.channel_id, stop.uid, message_ids=[stop.message_id])
+    found = await caller.read(query)
+    payloads = [content_of(decode_send(one.operation)) or {} for one in found.messages]
+    return any(payload.get("asker") == stop.uid for payload in payloads)
