@@ -12,7 +12,7 @@ from helpers.real.drawings import landscape
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import TESTS
 
-from zmqim.client import BlockingBackend, text_payload
+from zmqim.client import BlockingBackend, RefusedByServer, text_payload
 
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
@@ -92,6 +92,60 @@ def tap(page, selector):
 
 def wait_value(page, script, value):
     page.wait(f"JSON.stringify({script}) === JSON.stringify({json.dumps(value)})")
+
+
+def test_a_person_stops_an_answer_which_keeps_its_text_and_sources(
+    cluster, backend, chromium, tmp_path
+):
+    answer = {"channel_id": "demo-mia", "channel_type": 1, "from_uid": "demo-guide"}
+    answer["client_msg_no"] = "answer"
+    sources = [
+        {"title": "A weekend in Lisbon", "url": "https://example.com/lisbon"},
+        {"title": "Notes <b>", "url": "javascript:alert(1)"},
+        None,
+    ]
+
+    def add(lane, kind, /, **payload):
+        event = {"event_id": json.dumps(payload), "event_type": f"stream.{kind}", "event_key": lane}
+        backend.call("/message/event", {**answer, **event, "payload": payload})
+
+    backend.send("demo-mia", "demo-guide", text_payload("What should I see in Lisbon?"))
+    backend.call("/message/send", {**answer, "payload": "eyJ0eXBlIjoxfQ==", "setting": 2})
+    link = f"{cluster.http}/chat/#key={cluster.api_key}&as=demo-mia&with=demo-guide"
+    with phone(chromium, link) as page:
+        page.wait_text("Stop", ".stop-answer")
+        add("status", "snapshot", text="Reading two travel guides…")
+        add("sources", "snapshot", kind="list", items=sources)
+        add("main", "delta", delta="Begin in Alfama, early in the morning. Then take")
+        page.wait_text("Then take", "#messages")
+        page.wait_text("travel guides", ".answer-status")
+        links = "[...document.querySelectorAll('.sources a')].map(one => one.href)"
+        wait_value(page, links, ["https://example.com/lisbon"])
+        page.run(f"{AXE.read_text()}; true")
+        assert page.run(FAULTS) == []
+        page.screenshot(tmp_path / "answer-growing.png")
+
+        try:
+            page.run("localStorage.setItem('language', 'zh')")
+            page.show(dark=True, width=390)
+            page.reload()  # A reload is no stop.
+            page.wait_text("停止", ".stop-answer")
+            page.wait_text("travel guides", ".answer-status")
+            page.screenshot(tmp_path / "answer-growing-zh.png")
+        finally:
+            page.run("localStorage.removeItem('language')")
+        page.show(width=390)
+        page.reload()
+        page.wait_text("Stop", ".stop-answer")
+        page.wait(f"{one('#connection')}.offsetHeight === 0")
+        tap(page, ".stop-answer button")
+        page.wait_text("You stopped this answer.", ".answer-end")
+        page.wait_text("Then take", "#messages")
+        assert page.run(f"!{one('.stop-answer, .answer-status, .caret')}")
+        page.screenshot(tmp_path / "answer-stopped.png")
+        page.wait(f"{KEPT}.then(all => /cancelled.*A weekend in Lisbon/.test(all))")
+    with pytest.raises(RefusedByServer, match="stopped by demo-mia"):
+        add("main", "delta", delta=" the tram.")
 
 
 def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(

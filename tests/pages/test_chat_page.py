@@ -116,6 +116,16 @@ def test_an_answer_of_the_assistant_arrives_word_by_word(people: tuple[Page, Pag
     first = alice.wait(f"{text}.startsWith('I am no') && {text}")
     alice.wait(f"{text}.startsWith({first!r}) && {text}.length > {len(first)}")
     alice.wait(f"{busy} === 0 && {text}.endsWith('a process dies.')", 60)
+    alice.wait_text("The calls of this server", ".sources")
+
+    # The page clicks by itself, because the answer would not wait for a slow test.
+    alice.run("""new MutationObserver((_, observer) => {
+      const button = document.querySelector(".stop-answer button");
+      if (button) { observer.disconnect(); button.click(); }
+    }).observe(document.body, { childList: true, subtree: true })""")
+    say(alice, "Tell me more")
+    alice.wait_text("You stopped this answer.", "#messages")
+    alice.wait("!Object.keys(localStorage).some(key => key.startsWith('answer to'))")
 
 
 def test_a_click_opens_a_conversation_that_changes_during_the_click(

@@ -1,13 +1,20 @@
 // A demo of an AI answer: the page writes in the name of the assistant, one word after the other.
 // A backend with a real model makes the same calls (docs/build/streams.md).
 
+import { API } from "../calls.js";
 import { PERSON, randomDigits } from "../client/message.js";
+import { sleep } from "../client/tasks.js";
 import { language } from "../words.js";
 import { ASSISTANT } from "./login/person.js";
 import { addEvent, sendAs, untilServed } from "./server.js";
 import { say } from "./texts.js";
 
 const PAUSE_MS = 30;
+const THINKING_MS = 800;
+const THINKING = ["Thinking…", "正在思考…"];
+const SOURCE = ["The calls of this server", "此服务器的接口"];
+/** The refusals after a stop and after a deletion. */
+const ENDED = ["stream_closed", "message_not_found"];
 const GREETING = [
   "Hello {name}! You can write here, and everything you see is real: each message is stored by your own cluster before it gets its tick.\n\nTo chat with somebody, choose “{second}”. To see what an answer of an AI looks like, write to me.",
   "你好，{name}！您可以在这里输入消息，看到的一切都是真实的：每条消息都先存入您自己的集群，然后才会显示对勾。\n\n想和别人聊天，请点击“{second}”。想看看 AI 回答的效果，就给我发消息吧。",
@@ -33,7 +40,10 @@ let last = Promise.resolve();
 export const greet = (uid) => stream(uid, textIn(GREETING).replace("{name}", uid).replace("{second}", say("secondPerson")));
 
 /** Answer a message of `uid`. */
-export const answer = (uid) => stream(uid, textIn(ANSWERS[answered++ % ANSWERS.length]));
+export function answer(uid) {
+  const sources = [{ title: textIn(SOURCE), url: new URL("docs", API).href }];
+  return stream(uid, textIn(ANSWERS[answered++ % ANSWERS.length]), { status: textIn(THINKING), sources });
+}
 
 const textIn = (pair) => pair[language === "zh" ? 1 : 0];
 
@@ -51,24 +61,36 @@ function next(work) {
   return last;
 }
 
-const stream = (uid, text) => next(() => begin(uid, text));
+const stream = (uid, text, lanes) => next(() => begin(uid, text, lanes));
 
-async function begin(uid, text) {
+async function begin(uid, text, lanes) {
   const number = randomDigits();
   const words = text.match(/\p{Script=Han}{1,2}|[^\p{Script=Han}\s]+\s*|\s+/gu);
   const channel = { type: PERSON, id: uid };
   await sendAs(ASSISTANT, channel, { type: 1, content: "" }, { number, setting: 2 });
-  await write({ channel, number, words, event: 1 });
+  await write({ channel, number, words, lanes, event: 1 });
+}
+
+async function write(work) {
+  await addEvents(work).catch((error) => {
+    if (!ENDED.includes(error.code)) throw error;
+  });
+  localStorage.removeItem(keyOf(work.channel.id));
 }
 
 /** Add the words from the event `event` on. The server ignores an event that it has already. */
-async function write({ channel, number, words, event }) {
+async function addEvents({ channel, number, words, lanes, event }) {
+  const add = (...given) => untilServed(() => addEvent(ASSISTANT, channel, number, ...given));
   for (; event <= words.length; event++) {
-    localStorage.setItem(keyOf(channel.id), JSON.stringify({ channel, number, words, event }));
-    const payload = { kind: "text", delta: words[event - 1] };
-    await untilServed(() => addEvent(ASSISTANT, channel, number, event, "delta", payload));
-    await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+    localStorage.setItem(keyOf(channel.id), JSON.stringify({ channel, number, words, lanes, event }));
+    if (lanes && event === 1) {
+      await add("thinks", "snapshot", { kind: "text", text: lanes.status }, "status");
+      await sleep(THINKING_MS);
+      await add("writes", "close", {}, "status");
+    }
+    await add(event, "delta", { kind: "text", delta: words[event - 1] });
+    await sleep(PAUSE_MS);
   }
-  await untilServed(() => addEvent(ASSISTANT, channel, number, event, "close", { end_reason: 0 }));
-  localStorage.removeItem(keyOf(channel.id));
+  if (lanes) await add("sources", "close", { snapshot: { kind: "list", items: lanes.sources } }, "sources");
+  await add(event, "close", { end_reason: 0 });
 }

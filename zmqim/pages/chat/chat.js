@@ -265,6 +265,7 @@ const actions = {
   forward,
   edit: (message) => composer.edit(message),
   recall: (message) => open.recall(message),
+  stop: (message) => open.stop(message),
   report: (message) => askReport(open, message),
   react: (message, emoji, on) => open.react(message, emoji, on),
   pin: (message) => open.pin(message, !message.isPinned),

@@ -60,9 +60,11 @@ export function listed(names) {
 /** Let `parent` have exactly these children. Children that stay keep their focus. */
 export function arrange(parent, children) {
   const focused = document.activeElement;
+  // Old parts go first. Otherwise the parts behind them would move, and lose a click.
+  const kept = new Set(children);
+  for (const old of [...parent.children]) if (!kept.has(old)) old.remove();
   children.forEach((child, index) => {
     if (parent.children[index] !== child) parent.insertBefore(child, parent.children[index] ?? null);
   });
-  while (parent.children.length > children.length) parent.lastElementChild.remove();
   if (focused !== document.activeElement && focused?.isConnected) focused.focus();
 }

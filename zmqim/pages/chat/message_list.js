@@ -5,6 +5,7 @@ import { element, icon } from "../elements.js";
 import { language } from "../words.js";
 import { describe, isNotice, mark, nameFor, wordsOf } from "./conversation_list.js";
 import { arrange, avatarOf, face, nameOf, personName } from "./faces.js";
+import { endOf, mayStop, sourcesOf, statusOf, stopRow } from "./features/answer.js";
 import { withLinks } from "./features/links.js";
 import { attachmentOf } from "./files/attachment.js";
 import { problemOf, say } from "./texts.js";
@@ -21,7 +22,7 @@ const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(
 const drawn = new WeakMap();
 const days = new Map();
 
-/** Draw the messages of a conversation into `list`. `actions` has retry, discard, menu, react and jump. */
+/** Draw the messages of a conversation into `list`. `actions` has retry, discard, menu, react, stop and jump. */
 export function drawMessages(list, conversation, me, actions) {
   const { messages } = conversation;
   const items = [];
@@ -35,6 +36,7 @@ export function drawMessages(list, conversation, me, actions) {
         actions,
         quote: quoteOf(message, conversation, me),
         isRead: message.sender === me && message.sequence <= conversation.readSequence,
+        mayStop: mayStop(message, conversation, me),
         inGroup: conversation.type === GROUP,
         isFirst: !areTogether(before, message),
         isLast: !areTogether(message, next),
@@ -71,7 +73,7 @@ function itemOf(message, place) {
   const sender = { type: PERSON, id: message.sender };
   const attachment = message.file && attachmentOf(message, place.actions);
   const shows = JSON.stringify([
-    place.isFirst, place.isLast, state, problem, stream, payload.type, message.isDeleted,
+    place.isFirst, place.isLast, place.mayStop, state, problem, stream, payload.type, message.isDeleted,
     place.quote, place.isRead, message.id, message.version, message.reactions, message.isPinned,
     isNotice(message) ? describe(message, place.me) : personName(message.sender), avatarOf(sender),
   ]);
@@ -106,8 +108,11 @@ function itemOf(message, place) {
           ? element("span", { class: "sender" }, nameOf(sender))
           : element("span", { class: "visually-hidden" }, isOwn ? say("self") : nameOf(sender)),
         place.quote && quoteButton(place.quote, place.actions),
+        statusOf(message),
         attachment ?? textOf(message),
         attachment && captionOf(message),
+        sourcesOf(message),
+        endOf(message, place.me),
         reactionsOf(message, place.actions),
         element(
           "span",
@@ -118,6 +123,7 @@ function itemOf(message, place) {
           isOwn && stateOf(message, place.isRead),
         ),
       ),
+      place.mayStop && stopRow(message, place.actions),
       state === "failed" && failure(message, place.actions),
     ].filter(Boolean),
   );
@@ -171,7 +177,6 @@ function textOf(message) {
     { class: kind, dir: "auto" },
     withLinks(text),
     stream?.isOpen && element("span", { class: "caret", role: "img", "aria-label": say("writing") }),
-    stream?.hasFailed && element("p", { class: "small" }, say("interrupted")),
   );
 }
 

@@ -48,8 +48,8 @@ export const sendAs = (sender, { type, id }, payload, { number, setting = 0, red
   });
 
 /** Add an event to a streamed message. */
-export const addEvent = (sender, { type, id }, number, event, kind, payload) =>
+export const addEvent = (sender, { type, id }, number, event, kind, payload, lane = "main") =>
   call("/message/event", {
     from_uid: sender, channel_id: id, channel_type: type, client_msg_no: number,
-    event_id: `${number}-${event}`, event_type: `stream.${kind}`, payload,
+    event_id: `${number}-${event}`, event_type: `stream.${kind}`, event_key: lane, payload,
   });

@@ -37,6 +37,10 @@ const TEXTS = {
   retry: ["Try again", "重试"],
   discard: ["Delete", "删除"],
   writing: ["Still writing", "正在书写"],
+  stopAnswer: ["Stop", "停止"],
+  stoppedBySelf: ["You stopped this answer.", "您已停止此回答。"],
+  stoppedBy: ["{name} stopped this answer.", "{name} 已停止此回答。"],
+  sources: ["Sources", "来源"],
   interrupted: ["The answer was interrupted.", "回答被中断。"],
   lost: [
     "No connection. You can go on writing: your messages are sent as soon as it is back.",

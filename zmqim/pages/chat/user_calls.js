@@ -20,6 +20,7 @@ const FEATURES = {
   groups: /^\/group\//,
   members: /^\/channel\/members/,
   settings: /^\/conversations\/settings/,
+  stop: /^\/message\/stop/,
   blocks: /^\/user\/block/,
 };
 

@@ -404,6 +404,15 @@ export class Conversation {
   }
 
   /**
+   * Stop a streamed answer. Its text so far stays.
+   * @param {Message} message
+   */
+  async stop(message) {
+    await this.#session.api.change("/message/stop", { message_id: message.id, ...fieldsOf(this) });
+    await this.#room.history.readStreams();
+  }
+
+  /**
    * Report a `message`, or the member `uid`. Without both, report the other person or the group.
    * @param {import("./community/shapes.js").Reason} reason
    * @param {{message?: Message, uid?: string, comment?: string}} [details]

@@ -12,6 +12,8 @@ export { GROUP, Message, PERSON, SYSTEM_UID } from "./message.js";
 /** @typedef {import("./files/shapes.js").Attachment} Attachment */
 /** @typedef {import("./network/transfer.js").Source} Source */
 /** @typedef {import("./message.js").Channel} Channel */
+/** @typedef {import("./message.js").Lane} Lane */
+/** @typedef {import("./message.js").Stream} Stream */
 /** @typedef {import("./message.js").Payload} Payload */
 /** @typedef {import("./state/members.js").Member} Member */
 /** @typedef {import("./state/members.js").Role} Role */

@@ -5,7 +5,18 @@ import { decoded } from "./payloads.js";
 
 /** @typedef {{type: number, id: string}} Channel */
 /** @typedef {Record<string, unknown>} Payload The JSON that the sender wrote. */
-/** @typedef {{text: string, event: number, isOpen: boolean, hasFailed: boolean}} Stream */
+/** @typedef {"open" | "closed" | "cancelled" | "error"} LaneStatus */
+/** @typedef {{status: LaneStatus, snapshot: Payload | null}} Lane */
+/**
+ * @typedef {object} Stream
+ * @property {string} text
+ * @property {number} event The number of the last event.
+ * @property {LaneStatus} status The status of the text.
+ * @property {boolean} isOpen
+ * @property {boolean} hasFailed
+ * @property {string} stoppedBy The uid that has stopped the stream, or "".
+ * @property {Record<string, Lane | undefined>} lanes The lanes beside the text, by their names.
+ */
 /** @typedef {Record<string, any>} Json An object as the server sends it. */
 
 export const PERSON = 1;
@@ -73,8 +84,17 @@ export class Message {
   }
 }
 
-/** @type {(fields: Partial<Message>) => Message} */
-export const newMessage = (fields) => Object.assign(new Message(), fields);
+/** @param {Partial<Message>} fields */
+export function newMessage(fields) {
+  const message = Object.assign(new Message(), fields);
+  const { stream } = message;
+  // The offline copy of an earlier client has no lanes and no status.
+  if (stream && !stream.lanes) {
+    const status = stream.isOpen ? "open" : stream.hasFailed ? "error" : "closed";
+    message.stream = { ...newStream(), ...stream, status };
+  }
+  return message;
+}
 
 /** @type {(row: Json) => Channel} */
 export const channelIn = (row) => ({ type: row.channel_type, id: row.channel_id });
@@ -104,17 +124,37 @@ const timesOf = ({ timestamp, expire }) => ({
   expiresAt: expire ? 1000 * (timestamp + expire) : 0,
 });
 
-const newStream = () => ({ text: "", event: 0, isOpen: true, hasFailed: false });
+/** @type {Record<string, LaneStatus>} */
+const STATUS_AFTER = {
+  "stream.close": "closed",
+  "stream.cancel": "cancelled",
+  "stream.error": "error",
+};
+
+/** @param {LaneStatus} status */
+const withFlags = (status) => ({
+  status,
+  isOpen: status === "open",
+  hasFailed: status === "error",
+});
+
+/** @returns {Stream} */
+const newStream = () => ({ text: "", event: 0, ...withFlags("open"), stoppedBy: "", lanes: {} });
 
 /** @param {Json} row */
 function streamOf({ event_meta: meta, setting }) {
-  const lane = meta?.events?.find((/** @type {Json} */ one) => one.event_key === "main");
+  /** @type {Json[]} */
+  const events = meta?.events ?? [];
+  const { main: lane, ...lanes } = Object.fromEntries(
+    events.map(({ event_key: name, status, snapshot }) => [name, { status, snapshot }]),
+  );
   if (!lane && !(setting & STREAM_SETTING)) return null;
   return {
     text: stringOf(lane?.snapshot?.text),
     event: meta?.last_msg_event_seq ?? 0,
-    isOpen: lane ? lane.status === "open" : !meta?.completed,
-    hasFailed: lane?.status === "error",
+    ...withFlags(lane?.status ?? (meta?.completed ? "closed" : "open")),
+    stoppedBy: meta?.stopped_by ?? "",
+    lanes,
   };
 }
 
@@ -201,15 +241,31 @@ export function applyEvent(message, type, { msg_event_seq: sequence, event_key: 
   if (message.isDeleted || (!message.stream && lane !== "main")) return true;
   const stream = (message.stream ??= newStream());
   if (sequence <= stream.event) return true;
+  if (type === "stream.finish") stream.stoppedBy = stringOf(payload?.stopped_by);
   if (sequence > stream.event + 1 || type === "stream.finish") return false;
   stream.event = sequence;
-  if (lane !== "main") return true;
-  if (type === "stream.delta") stream.text += stringOf(payload?.delta);
-  if (type === "stream.snapshot") stream.text = stringOf(payload?.text);
-  if (/close|error|cancel/.test(type)) {
-    stream.isOpen = false;
-    stream.hasFailed = type === "stream.error";
-    stream.text = stringOf(payload?.snapshot?.text ?? stream.text);
-  }
+  const status = STATUS_AFTER[type] ?? "open";
+  const before =
+    lane === "main" ? { kind: "text", text: stream.text } : stream.lanes[lane]?.snapshot;
+  const snapshot = snapshotAfter(before ?? null, type, payload);
+  if (lane === "main") Object.assign(stream, withFlags(status), { text: stringOf(snapshot?.text) });
+  else stream.lanes = { ...stream.lanes, [lane]: { status, snapshot } };
   return true;
+}
+
+/**
+ * Return the content of a lane after an event, as the history has it.
+ * @param {Payload | null} before
+ * @param {string} type
+ * @param {Json} payload
+ * @returns {Payload | null}
+ */
+function snapshotAfter(before, type, payload) {
+  if (type === "stream.delta" && (payload?.kind ?? "text") === "text") {
+    const text = before?.kind === "text" ? stringOf(before.text) : "";
+    return { kind: "text", text: text + stringOf(payload?.delta) };
+  }
+  const given = STATUS_AFTER[type] ? payload?.snapshot : payload;
+  if (!given || type === "stream.open") return before;
+  return typeof given.text === "string" ? { kind: "text", ...given } : given;
 }

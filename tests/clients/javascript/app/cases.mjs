@@ -88,6 +88,28 @@ const CASES = {
       await backend("/message/event", { ...toAnn, ...event });
     }
     await becomes(() => [texts(place), place.unread], [["one", "lost", "three", "a lost word"], 4]);
+    const answer = place.messages.at(-1);
+    const events = [
+      ["status", "snapshot", { text: "Search" }],
+      ["status", "delta", { delta: "ing" }],
+      ["__proto__", "open", { text: "no content" }],
+      ["sources", "close", { snapshot: { kind: "list", items: [1] } }],
+    ];
+    for (const [lane, type, payload] of events) {
+      const event = { client_msg_no: "answer", event_id: type, event_type: `stream.${type}`, event_key: lane, payload };
+      await backend("/message/event", { ...toAnn, ...event });
+    }
+    const lanes = (status) => [
+      ["status", { status, snapshot: { kind: "text", text: "Searching" } }],
+      ["__proto__", { status, snapshot: null }],
+      ["sources", { status: "closed", snapshot: { kind: "list", items: [1] } }],
+    ];
+    await becomes(() => Object.entries(answer.stream.lanes), lanes("open"));
+    ann.link.loses = (frame) => /stream\.(cancel|finish)/.test(frame);
+    await place.stop(answer);
+    const { text, status, stoppedBy } = answer.stream;
+    assert.deepEqual([text, status, stoppedBy], ["a lost word", "cancelled", ann.uid]);
+    assert.deepEqual(Object.entries(answer.stream.lanes), lanes("cancelled"));
     await backend("/channel/clear", { ...toAnn, login_uid: BEN, message_seq: 3 });
     ann.link.socket.terminate();
     await becomes(() => texts(place), ["", "", "", "a lost word"]);
