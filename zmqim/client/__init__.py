@@ -25,6 +25,7 @@ from zmqim.client.groups import (
     OverviewRow,
     Profile,
 )
+from zmqim.client.lanes import Lane
 from zmqim.client.me import Me
 from zmqim.client.messages import Message, Reaction, Sent, text_payload
 from zmqim.client.presence import Presence
@@ -51,6 +52,7 @@ __all__ = [
     "Hits",
     "JoinRequest",
     "Joined",
+    "Lane",
     "Link",
     "Me",
     "Member",

@@ -387,6 +387,10 @@ class Backend(GroupCalls, ReportCalls, FileCalls):
         """Take a message back, with all its versions and reactions."""
         await self.call("/message/recall", _target(uid, message))
 
+    async def stop(self, uid: str, message: Message) -> None:
+        """Stop the stream of a message. Its text so far stays."""
+        await self.call("/message/stop", _target(uid, message))
+
     async def react(self, uid: str, message: Message, emoji: str, *, on: bool = True) -> None:
         """Set or unset the user's reaction to a message."""
         await self.call("/message/react", {**_target(uid, message), "emoji": emoji, "on": on})
@@ -506,6 +510,7 @@ class BlockingBackend:
     search = _blocking(Backend.search)
     edit = _blocking(Backend.edit)
     recall = _blocking(Backend.recall)
+    stop = _blocking(Backend.stop)
     react = _blocking(Backend.react)
     pin = _blocking(Backend.pin)
     pins = _blocking(Backend.pins)

@@ -38,16 +38,19 @@ from zmqim.client.files.transfer import Progress, Source
 from zmqim.client.inbox import Inbox
 from zmqim.client.me import Me
 from zmqim.client.messages import (
+    TEXT_CONTENT,
     Message,
     Payload,
+    PiecesWithLanes,
     Sent,
+    Stopped,
     check_types,
     payload_bytes,
-    text_payload,
 )
 from zmqim.client.open_streams import OpenStreams
 from zmqim.client.presence import Presence
-from zmqim.client.stream_writer import StreamWriter
+from zmqim.client.serving import ANSWER_SECONDS_MAX, ANSWERS_MAX, Answerer, Conversations
+from zmqim.client.stream_writer import StreamWriter, StreamWriters
 from zmqim.errors import DeadlinePassed, RefusedByServer, UsageError, WireError, ZmqimError
 from zmqim.limits import (
     CLIENT_CONNACK_MS_MAX,
@@ -137,6 +140,7 @@ class Client:
         """The user's own calls, such as edit, react and search."""
         self.open_streams = OpenStreams(self._read_again)
         """The streamed messages whose end a reader of this client awaits."""
+        self._writers = StreamWriters(self.me)
         self._inbox: Inbox | None = None
         self._endpoints = [endpoint(one) for one in addresses]
         self._api = api
@@ -236,7 +240,7 @@ class Client:
     async def send(
         self,
         channel_id: str,
-        payload: Payload | AsyncIterable[str],
+        payload: Payload | AsyncIterable[str] | PiecesWithLanes,
         channel_type: int = 1,
         *,
         client_msg_no: str = "",
@@ -245,6 +249,7 @@ class Client:
         sync_once: bool = False,
         expire: int = 0,
         topic: str = "",
+        asker: str = "",
     ) -> Sent:
         """Send a message and return the server's acknowledgement.
 
@@ -252,7 +257,9 @@ class Client:
         "hello"}``. Text and bytes are sent as they are.
 
         An async iterator of str becomes one message that grows, and `send` returns at its end.
-        This needs `api`, and the user in `stream_uids` of the topology's `[me]`.
+        This needs `api`, and the user in `stream_uids` of the topology's `[me]`. The iterator may
+        also yield a `Lane`. In a group, the member `asker` may stop the stream. After a stop,
+        `send` closes the iterator, and its result has `was_stopped`.
 
         While there is no connection, `send` waits for the next one. If the server refuses the
         message, `send` raises `RefusedByServer`. If you cancel `send`, the message may still have
@@ -265,7 +272,7 @@ class Client:
         )
 
         async def submit(content: bytes, setting: int) -> Sent:
-            sent = await self._submit(
+            return await self._submit(
                 lambda: self._core.send(
                     self._now(),
                     channel_id,
@@ -278,29 +285,34 @@ class Client:
                     topic=topic,
                 )
             )
+
+        async def note(sent: Sent) -> None:
             if self._inbox is not None and not sync_once:
                 await self._inbox.note_sent((channel_id, channel_type), sent.message_seq)
-            return sent
 
         if not isinstance(payload, AsyncIterable):
-            return await submit(payload_bytes(payload), 0)
+            sent = await submit(payload_bytes(payload), 0)
+            await note(sent)
+            return sent
         if no_persist or sync_once:
             raise UsageError("A stream needs a stored message. Leave out no_persist and sync_once.")
         if not self._api:
             raise UsageError("A stream needs the address of the HTTP API: Client(…, api=…)")
         mode = await self.me.calls.stream_mode()
-        sent = await submit(text_payload(""), Setting.STREAM)
+        empty = {"type": TEXT_CONTENT, "content": "", **({"asker": asker} if asker else {})}
+        sent = await submit(payload_bytes(empty), Setting.STREAM)
         target = {
             "channel_id": channel_id,
             "channel_type": channel_type,
             "message_id": sent.message_id,
         }
+        writer = StreamWriter(self._writers, target, needs_snapshots=mode == "snapshots")
         try:
-            await StreamWriter(self.me, target, needs_snapshots=mode == "snapshots").write(payload)
+            is_whole = await writer.write(payload, lambda: note(sent))
         except RefusedByServer:
             self.me.calls.forget_stream_mode()
             raise
-        return sent
+        return sent if is_whole else Stopped(*sent)
 
     async def send_file(
         self,
@@ -405,6 +417,28 @@ class Client:
         if self._inbox is None:
             self._inbox = Inbox(self, self.send, has_api=bool(self._api))
         return self._inbox
+
+    async def serve(
+        self,
+        answer: Answerer,
+        *,
+        answers_max: int = ANSWERS_MAX,
+        answer_seconds_max: float = ANSWER_SECONDS_MAX,
+    ) -> None:
+        """Await `answer(message)` for each message that `messages` would yield, until the client
+        stops. Conversations run side by side, and each keeps its order. This needs `api`.
+
+        At most `answers_max` answers run at once. If an answer fails or takes longer than
+        `answer_seconds_max`, the client logs that, and goes on with the next message.
+        """
+        if not self._api:
+            raise UsageError("`serve` needs the address of the HTTP API: Client(…, api=…)")
+        if self._inbox is not None:
+            raise UsageError("This client already has a reader. Call `serve` or `messages`, once.")
+        if answers_max < 1 or answer_seconds_max <= 0:
+            raise UsageError("answers_max and answer_seconds_max must be above 0.")
+        self._inbox = Inbox(self, self.send, has_api=True, is_served=True)
+        await Conversations(self._inbox, answer, answers_max, answer_seconds_max).run()
 
     async def _read_again(self, message: Message) -> Message | None:
         calls: Backend = self.me.calls
@@ -516,6 +550,7 @@ class Client:
                     self._core.received(now, packet)
                     if isinstance(packet, wire.Event):
                         self.open_streams.note(packet)
+                        self._writers.note(packet)
                 self._perform_effects()
         finally:
             self._codec = self._writer = None

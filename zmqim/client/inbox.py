@@ -3,6 +3,9 @@
 The server keeps the position, so a bot needs no file: the inbox marks a message as read when the
 application is done with it. Each step changes the state only after its call has succeeded. So the
 inbox can repeat a step that failed or was cancelled.
+
+`Client.serve` works on several channels at once. So it tells its inbox when the work on a message
+begins and ends, and pauses a channel whose messages pile up.
 """
 
 from __future__ import annotations
@@ -10,6 +13,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import deque
+from collections.abc import Awaitable, Callable
 from contextlib import suppress
 from time import monotonic
 from typing import Any, Protocol, Self
@@ -35,6 +39,9 @@ _SECOND_LIST_SECONDS = 3
 """A new conversation joins the list a moment after its first message, so one list is not enough."""
 _LIST_SECONDS = 60
 _PAGE_MESSAGES = 100
+_SERVED_PAGE_MESSAGES = 16
+_REFUSALS_OF_A_CHANNEL = ("channel_not_accessible", "unknown_user")
+"""The user has lost the channel, or the other person is erased."""
 _COMMAND_CONTENT = 99
 """The `type` of a command in the JSON payloads of the SDKs."""
 
@@ -62,10 +69,16 @@ class Session(Protocol):
 class Inbox:
     """Yields the stored messages of other users. Several tasks may read."""
 
-    def __init__(self, client: Session, send: Sender, *, has_api: bool) -> None:
+    def __init__(
+        self, client: Session, send: Sender, *, has_api: bool, is_served: bool = False
+    ) -> None:
         self._client = client
         self._send = send
         self._has_api = has_api
+        self._is_served = is_served
+        self._begun: dict[Channel, Message] = {}
+        """The messages on which `Client.serve` works."""
+        self._paused: set[Channel] = set()
         self._lock = asyncio.Lock()
         self._ready: deque[Message] = deque()
         self._taken: Message | None = None
@@ -92,10 +105,33 @@ class Inbox:
         """Step over an own message, so that it does not look like a gap."""
         if self._positions.get(channel) == sequence - 1:
             self._positions[channel] = sequence
-        if self._taken and _channel_of(self._taken) == channel and channel not in self._marks:
+        taken = self._begun.get(channel, self._taken)
+        if taken and _channel_of(taken) == channel and channel not in self._marks:
             # No mark fits before a channel's first message. Without a mark, the next start would
             # skip all messages before this answer.
-            await self._try_to_mark(self._taken)
+            await self._try_to_mark(taken)
+
+    async def begin(self, message: Message) -> None:
+        """Note that the work on a message begins."""
+        channel = _channel_of(message)
+        self._begun[channel] = message
+        if channel not in self._marks:  # `_position_in` needs a mark.
+            await self._mark_with_retries(channel, message.message_seq - 1)
+
+    async def end(self, message: Message) -> None:
+        """Mark a message as read, unless the end of the client has interrupted the work on it."""
+        del self._begun[_channel_of(message)]
+        await self._mark_with_retries(_channel_of(message), message.message_seq)
+
+    def pause(self, channel: Channel) -> None:
+        """Leave the further messages of a channel on the server."""
+        self._paused.add(channel)
+
+    def resume(self, channel: Channel) -> None:
+        """Read the messages that a pause has left on the server."""
+        if channel in self._paused:
+            self._paused.remove(channel)
+            self._behind.append(channel)
 
     async def finish(self) -> None:
         """Mark the last message as read, unless the work on it was interrupted. An exception of
@@ -116,21 +152,22 @@ class Inbox:
         async with self._lock:
             self._worker = None
             while self._has_api and not self._client.is_stopped:
-                if message := await self._step_with_retries():
-                    self._taken, self._worker = message, asyncio.current_task()
+                if message := await self._with_retries(self._step):
+                    if not self._is_served:
+                        self._taken, self._worker = message, asyncio.current_task()
                     return message.answered_by(self._send)
             while True:  # With `api`, the messages that still wait stay unread for the next start.
                 message = await anext(self._client)
                 if not self._has_api and self._is_wanted(message):
                     return message
 
-    async def _step_with_retries(self) -> Message | None:
+    async def _with_retries(self, step: Callable[[], Awaitable[Message | None]]) -> Message | None:
         began, has_warned = monotonic(), False
         while not self._client.is_stopped:
             try:
-                return await self._step()
+                return await step()
             except ZmqimError as error:
-                if not self._client.is_online:
+                if self._is_served or not self._client.is_online:
                     began = monotonic()
                 if not is_temporary(error) or monotonic() - began > INBOX_FAULT_SECONDS_MAX:
                     raise
@@ -146,7 +183,8 @@ class Inbox:
             self._taken = None
         if self._ready:
             first = self._ready[0]
-            if _channel_of(first) not in self._marks:  # `_position_in` needs a mark.
+            # `_position_in` needs a mark.
+            if not self._is_served and _channel_of(first) not in self._marks:
                 await self._mark(_channel_of(first), first.message_seq - 1)
             return self._ready.popleft()
         if self._behind:
@@ -172,6 +210,12 @@ class Inbox:
             await self._call("/conversations/clearUnread", channel, message_seq=sequence)
             self._marks[channel] = sequence
 
+    async def _mark_with_retries(self, channel: Channel, sequence: int) -> None:
+        try:
+            await self._with_retries(lambda: self._mark(channel, sequence))
+        except RefusedByServer as error:
+            _logger.warning("Messages of %s may come again at a start: %s", channel[0], error.what)
+
     async def _try_to_mark(self, message: Message) -> None:
         with suppress(ZmqimError, TimeoutError):
             async with asyncio.timeout(_TRY_MARK_SECONDS):
@@ -179,7 +223,8 @@ class Inbox:
 
     async def _place(self, message: Message) -> None:
         """Accept a pushed message, or first plan to read the messages before it."""
-        if _is_in_history(message) and message.message_id not in self._seen:
+        is_new = _is_in_history(message) and message.message_id not in self._seen
+        if is_new and _channel_of(message) not in self._paused:
             channel, before = _channel_of(message), message.message_seq - 1
             if channel not in self._positions:
                 self._positions[channel] = before and await self._start(channel, before)
@@ -217,11 +262,14 @@ class Inbox:
 
     async def _read_history(self) -> None:
         channel = self._behind[0]
+        if channel in self._paused:
+            self._behind.popleft()
+            return
         page = await self._call(
             "/channel/messagesync",
             channel,
             start_message_seq=self._positions[channel] + 1,
-            limit=_PAGE_MESSAGES,
+            limit=_SERVED_PAGE_MESSAGES if self._is_served else _PAGE_MESSAGES,
             pull_mode=1,
         )
         for row in page.get("messages", ()):
@@ -251,7 +299,7 @@ class Inbox:
         try:
             return dict(await self._client.me.call(path, {**_fields_of(channel), **fields}))
         except RefusedByServer as error:
-            if error.code != "channel_not_accessible":
+            if error.code not in _REFUSALS_OF_A_CHANNEL:
                 raise
             return {}
 

@@ -29,6 +29,8 @@ class _UserCalls(Backend):
         self._login = login
         self._access_token = ""
         self._streams = "none"
+        self.calls_per_second = 20
+        """The user's limit of calls: the server's default, until a login names the limit."""
         self._logging_in = asyncio.Lock()
         self._transferring = asyncio.Semaphore(TRANSFERS_MAX)
 
@@ -75,6 +77,7 @@ class _UserCalls(Backend):
                 answer = await self._post("/login", self._login, "")
                 self._access_token = answer["access_token"]
                 self._streams = answer.get("streams", "none")
+                self.calls_per_second = answer.get("calls_per_second") or self.calls_per_second
             return self._access_token
 
     async def _post(self, path: str, body: dict[str, Any] | list[Any], token: str) -> Any:
@@ -135,6 +138,7 @@ class Me:
     message = _own(Backend.message)
     edit = _own(Backend.edit)
     recall = _own(Backend.recall)
+    stop = _own(Backend.stop)
     react = _own(Backend.react)
     pin = _own(Backend.pin)
     pins = _own(Backend.pins)

@@ -5,13 +5,15 @@ from __future__ import annotations
 import json
 from base64 import b64decode
 from collections.abc import AsyncIterable, Mapping
+from functools import partial
 from typing import Any, NamedTuple, Protocol
 
 import msgspec
 
 from zmqim.chat.channels import SYSTEM_UID
-from zmqim.chat.codes import MessageFlag
+from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.client.files.shapes import Attachment, attachment_in
+from zmqim.client.lanes import Lane, lanes_in
 from zmqim.errors import UsageError
 from zmqim.wkproto.packets import Setting
 
@@ -21,6 +23,7 @@ TEXT_CONTENT = 1
 Payload = bytes | str | Mapping[str, Any]
 """The payload that an application gives to `send`. Bytes and text are sent as they are, a mapping
 as JSON."""
+PiecesWithLanes = AsyncIterable[str | Lane]
 
 
 class Sent(NamedTuple):
@@ -29,6 +32,17 @@ class Sent(NamedTuple):
 
     message_id: int
     message_seq: int
+
+    @property
+    def was_stopped(self) -> bool:
+        """True if a stop, a block or a deletion has ended the message's stream early."""
+        return isinstance(self, Stopped)
+
+
+class Stopped(Sent):
+    """A `Sent` whose stream was stopped. A third field would break programs that unpack it."""
+
+    __slots__ = ()
 
 
 class Reaction(NamedTuple):
@@ -46,10 +60,11 @@ class Sender(Protocol):
     async def __call__(
         self,
         channel_id: str,
-        payload: Payload | AsyncIterable[str],
+        payload: Payload | AsyncIterable[str] | PiecesWithLanes,
         channel_type: int,
         *,
         client_msg_no: str,
+        asker: str = "",
     ) -> Sent: ...
 
 
@@ -84,6 +99,10 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     """The text of the message's stream when the message was read."""
     is_streaming: bool = False
     """True if the stream has not ended, so that the text may grow."""
+    lanes: tuple[Lane, ...] = ()
+    """The lanes of the stream beside its text."""
+    stopped_by: str = ""
+    """The uid that has stopped the stream."""
 
     @property
     def text(self) -> str:
@@ -112,19 +131,22 @@ class Message(msgspec.Struct, frozen=True, dict=True):
         return attachment_in(self.json)
 
     async def reply(
-        self, payload: Payload | AsyncIterable[str], *, client_msg_no: str = ""
+        self, payload: Payload | AsyncIterable[str] | PiecesWithLanes, *, client_msg_no: str = ""
     ) -> Sent:
         """Send a message to the channel of this message, that is, to the other person or to the
         group.
 
         A str is sent as a text message that every SDK shows. Any other payload is sent as
-        `Client.send` does, so an async iterator of str becomes a stream.
+        `Client.send` does, so an async iterator of str becomes a stream. The sender of this
+        message is the stream's asker.
         """
         send: Sender | None = self.__dict__.get(_SENDER)
         if send is None:
             raise UsageError("Only a message that a client received or read can be replied to.")
         if isinstance(payload, str):
             payload = text_payload(payload)
+        if isinstance(payload, AsyncIterable) and self.channel_type != ChannelType.PERSON:
+            send = partial(send, asker=self.from_uid)
         return await send(self.channel_id, payload, self.channel_type, client_msg_no=client_msg_no)
 
     def answered_by(self, send: Sender) -> Message:
@@ -177,6 +199,7 @@ def utf8(text: str) -> bytes:
 def message_of_row(row: Mapping[str, Any]) -> Message:
     """Return a message from its JSON in the answer of the HTTP API's messagesync."""
     header = row.get("header") or {}
+    stream = row.get("event_meta") or {}
     flags = (
         MessageFlag.NO_PERSIST * bool(header.get("no_persist"))
         | MessageFlag.RED_DOT * bool(header.get("red_dot"))
@@ -205,6 +228,8 @@ def message_of_row(row: Mapping[str, Any]) -> Message:
         bool(row.get("is_pinned")),
         b64decode(row.get("stream_data", "")).decode("utf-8", "replace"),
         _is_streaming(row),
+        lanes_in(stream),
+        stream.get("stopped_by", ""),
     )
 
 

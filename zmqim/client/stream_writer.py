@@ -3,101 +3,235 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import AsyncIterable
+import json
+import logging
+from collections.abc import Callable, Coroutine
 from contextlib import suppress
 from secrets import token_hex
 from time import monotonic
 from typing import Any
 
+from zmqim.client.events import event_of
 from zmqim.client.http import is_temporary
+from zmqim.client.lanes import MAIN, Lane, snapshot_of
 from zmqim.client.me import Me
-from zmqim.client.messages import check_types, utf8
-from zmqim.errors import UsageError, ZmqimError
+from zmqim.client.messages import PiecesWithLanes, check_types, payload_bytes, utf8
+from zmqim.errors import RefusedByServer, UsageError, ZmqimError
 from zmqim.limits import KB
+from zmqim.wkproto import packets
 
 EVENT_PAUSE_SECONDS = 0.1
-"""Pause after an event. The pieces that come meanwhile share the next event."""
+"""Shortest pause after an event. The pieces that come meanwhile share the next event."""
 DELTA_CHARACTERS_MAX = 8_000
 """Maximum number of characters per delta. When reached: the rest follows in the next delta."""
 STREAM_CHARACTERS_MAX = 1_024 * KB
 """Maximum number of characters that the SDK takes for one stream. When reached: UsageError."""
 EVENT_RETRY_SECONDS_MAX = 60
 """Maximum time for which the SDK repeats an event. When reached: the call raises the last error."""
-_ABORT_SECONDS = 5
+EVENT_CALLS_MAX = 8
+"""Maximum number of unanswered calls for all streams of a client. When reached: the next waits."""
+SIDE_LANES_MAX = 15
+"""Maximum number of lanes beside the text of one stream. When reached: UsageError."""
+_ABORT_SECONDS = {"cancel": 5, "error": 30}
+_SHARE_OF_CALLS = 0.5
+"""The part of the user's calls per second that growing texts take. With 20 calls per second, each
+of 5 streams sends two events a second."""
 _SNAPSHOT_GROWTH = 1.1
 """Each snapshot is this much longer than the last one, so that all snapshots fit into a stream."""
+_ENDED_BY_OTHERS = (
+    "stream_closed", "message_not_found", "in_blacklist", "not_in_whitelist", "not_subscriber",
+    "channel_not_accessible", "channel_not_found", "disbanded", "send_banned", "unknown_user",
+)  # fmt: skip
+"""The refusals that a reader or an admin can cause. They are no fault of the application."""
+
+_logger = logging.getLogger("zmqim.client")
+
+
+class _Ended(Exception):
+    """An event got one of the refusals in _ENDED_BY_OTHERS."""
+
+
+class StreamWriters:
+    """The streams that one client writes. They share the user's limit of calls."""
+
+    def __init__(self, me: Me) -> None:
+        self._me = me
+        self._places = asyncio.Semaphore(EVENT_CALLS_MAX)
+        self.running: set[StreamWriter] = set()
+
+    @property
+    def pause_seconds(self) -> float:
+        """The pause between two rounds of events of one stream."""
+        return len(self.running) / (self._me.calls.calls_per_second * _SHARE_OF_CALLS)
+
+    def note(self, packet: packets.Event) -> None:
+        """Tell a writer if this event has finished its message."""
+        if self.running and packet.event_type == "stream.finish":
+            message_id = event_of(packet).data.get("message_id")
+            for writer in self.running:
+                if writer.message_id == message_id:
+                    writer.note_finish()
+
+    async def call(self, path: str, body: dict[str, Any]) -> Any:
+        """Make a call, and retry it after a temporary error."""
+        deadline = monotonic() + EVENT_RETRY_SECONDS_MAX
+        async with self._places:  # Retries keep their place, so that streams take turns.
+            while True:
+                try:
+                    return await self._me.call(path, body)
+                except ZmqimError as error:
+                    if not is_temporary(error) or monotonic() > deadline:
+                        raise
+                await asyncio.sleep(1)
 
 
 class StreamWriter:
     """Writes the stream of the stored message that the fields in `target` name."""
 
-    def __init__(self, me: Me, target: dict[str, Any], *, needs_snapshots: bool) -> None:
-        self._me = me
+    def __init__(
+        self, writers: StreamWriters, target: dict[str, Any], *, needs_snapshots: bool
+    ) -> None:
+        self.message_id: int = target["message_id"]
+        self._writers = writers
         self._target = target
         self._needs_snapshots = needs_snapshots
+        self._reading: asyncio.Task[None] | None = None
+        self._is_finished = False
         self._text = ""
         self._sent = 0
         """Number of characters that the server has."""
+        self._event_count = 0
+        self._lanes: dict[str, bytes] = {}
+        self._sent_lanes: dict[str, bytes] = {}
 
-    async def write(self, pieces: AsyncIterable[str]) -> None:
-        """Send all pieces and end the stream, also after an error or a cancellation."""
-        reading = asyncio.create_task(self._read(pieces))
+    def note_finish(self) -> None:
+        """End the iterator at once, even in the middle of a slow step."""
+        self._is_finished = True
+        self._end_reading()
+
+    async def write(
+        self, pieces: PiecesWithLanes, prepare: Callable[[], Coroutine[Any, Any, None]]
+    ) -> bool:
+        """Await `prepare`, send all pieces, and end the stream, also after an error or a
+        cancellation. Return False if somebody else has ended the stream early."""
+        self._reading = reading = asyncio.create_task(self._read(pieces))
+        self._writers.running.add(self)
         try:
-            while not reading.done():
-                await asyncio.wait([reading], timeout=EVENT_PAUSE_SECONDS)
-                await self._flush(is_last=False)
-            await self._flush(is_last=True)
-            reading.result()
-            await self._event("finish")
+            await prepare()
+            await self._follow(reading)
+        except _Ended:
+            self._end_reading()
+            with suppress(ZmqimError, TimeoutError):
+                await asyncio.wait_for(self._stop(), _ABORT_SECONDS["error"])
+            return False
         except BaseException as error:
-            reading.cancel()
+            self._end_reading()
             await self._abort("error" if isinstance(error, Exception) else "cancel")
             raise
         finally:
+            self._writers.running.remove(self)
             await asyncio.gather(reading, return_exceptions=True)
+        return True
 
-    async def _read(self, pieces: AsyncIterable[str]) -> None:
-        async for piece in pieces:
-            check_types(str, piece=piece)
-            if len(self._text) + len(piece) > STREAM_CHARACTERS_MAX:
-                raise UsageError(f"A stream has at most {STREAM_CHARACTERS_MAX:,} characters.")
-            self._text += utf8(piece).decode()
+    def _end_reading(self) -> None:
+        # A second cancellation would interrupt the iterator while it closes its request.
+        if self._reading is not None:
+            self._reading.cancel()
+            self._reading = None
+
+    async def _follow(self, reading: asyncio.Task[None]) -> None:
+        flushed_at = float("-inf")
+        while not reading.done():
+            await asyncio.wait([reading], timeout=EVENT_PAUSE_SECONDS)
+            has_first_words = self._text and not self._sent
+            if has_first_words or monotonic() - flushed_at >= self._writers.pause_seconds:
+                count = self._event_count
+                await self._flush(is_last=False)
+                if self._event_count > count:
+                    flushed_at = monotonic()
+        await self._flush(is_last=True)
+        if self._is_finished:
+            raise _Ended
+        reading.result()
+        await self._event("finish")
+
+    async def _read(self, pieces: PiecesWithLanes) -> None:
+        iterator = aiter(pieces)
+        try:
+            async for piece in iterator:
+                if isinstance(piece, Lane):
+                    self._take_lane(piece)
+                    continue
+                check_types(str, piece=piece)
+                if len(self._text) + len(piece) > STREAM_CHARACTERS_MAX:
+                    raise UsageError(f"A stream has at most {STREAM_CHARACTERS_MAX:,} characters.")
+                self._text += utf8(piece).decode()
+        finally:
+            if hasattr(iterator, "aclose"):
+                await iterator.aclose()
+
+    def _take_lane(self, lane: Lane) -> None:
+        if lane.name in ("", MAIN):
+            raise UsageError(f"A Lane cannot have the name {lane.name!r}. Yield the text as a str.")
+        if lane.name not in self._lanes and len(self._lanes) >= SIDE_LANES_MAX:
+            raise UsageError(f"A stream has at most {SIDE_LANES_MAX} lanes beside its text.")
+        if self._needs_snapshots and not self._lanes:
+            _logger.warning("Lanes are left out, because trusted_stream_uids lacks this user.")
+        self._lanes[lane.name] = payload_bytes(snapshot_of(lane))
 
     async def _flush(self, *, is_last: bool) -> None:
         text = self._text
         if self._needs_snapshots:
             if len(text) > self._sent * (1 if is_last else _SNAPSHOT_GROWTH):
-                await self._event("snapshot", text=text)
+                await self._add_text("snapshot", text=text)
                 self._sent = len(text)
             return
+        for name, content in list(self._lanes.items()):
+            if self._sent_lanes.get(name) != content:
+                await self._event("snapshot", event_key=name, payload=json.loads(content))
+                self._sent_lanes[name] = content
         while delta := text[self._sent : self._sent + DELTA_CHARACTERS_MAX]:
             if self._sent:
-                await self._event("delta", delta=delta)
+                await self._add_text("delta", delta=delta)
             else:
                 await self._begin(delta)
             self._sent += len(delta)
 
     async def _begin(self, delta: str) -> None:
         """Send the first delta. If an earlier try has left text in the message, replace it."""
-        if await self._event("delta", delta=delta) > 1:
-            await self._event("snapshot", text=delta)
+        if await self._add_text("delta", delta=delta) > self._event_count:
+            await self._add_text("snapshot", text=delta)
 
     async def _abort(self, kind: str) -> None:
         # Readers do not get the text of the exception, because it may hold secrets.
         with suppress(ZmqimError, TimeoutError):
-            async with asyncio.timeout(_ABORT_SECONDS):
-                await self._event(kind)
+            async with asyncio.timeout(_ABORT_SECONDS[kind]):
+                try:
+                    await self._event(kind)
+                    if self._lanes:
+                        await self._event("finish")
+                except (_Ended, RefusedByServer):
+                    await self._stop()
 
-    async def _event(self, kind: str, **content: str) -> int:
+    async def _stop(self) -> None:
+        """End the stream without the right to add events."""
+        if not self._is_finished:
+            body = {**self._target, "message_id": str(self.message_id)}
+            await self._writers.call("/message/stop", body)
+
+    async def _add_text(self, kind: str, **content: str) -> int:
+        return await self._event(kind, payload={"kind": "text", **content})
+
+    async def _event(self, kind: str, **fields: object) -> int:
         """Add an event, and return its number."""
-        body = {**self._target, "event_id": token_hex(8), "event_type": f"stream.{kind}"}
-        if content:
-            body["payload"] = {"kind": "text", **content}
-        deadline = monotonic() + EVENT_RETRY_SECONDS_MAX
-        while True:
-            try:
-                return int((await self._me.call("/message/event", body))["data"]["msg_event_seq"])
-            except ZmqimError as error:
-                if not is_temporary(error) or monotonic() > deadline:
-                    raise
-            await asyncio.sleep(1)
+        if self._is_finished:
+            raise _Ended
+        body = {**self._target, "event_id": token_hex(8), "event_type": f"stream.{kind}", **fields}
+        try:
+            answer = await self._writers.call("/message/event", body)
+        except RefusedByServer as error:
+            if error.code in _ENDED_BY_OTHERS:
+                raise _Ended from error
+            raise
+        self._event_count += 1
+        return int(answer["data"]["msg_event_seq"])

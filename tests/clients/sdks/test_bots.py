@@ -6,18 +6,21 @@ import json
 import re
 import subprocess
 import sys
+from contextlib import AsyncExitStack, asynccontextmanager
 
 import pytest
 from helpers.clients.raw_client import fresh
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.webhook_application import Application, hooked
+from helpers.repository import ROOT
 
-from zmqim.client import Backend, Client, RefusedByServer, inbox, text_payload
+from zmqim.client import Backend, Client, Lane, RefusedByServer, inbox, serving, text_payload
 
 pytestmark = [pytest.mark.slow, pytest.mark.compiled]
 
 TYPING = {"type": 99, "cmd": "typing"}
-STREAMS = '[me]\nstream_uids = ["writer"]\n'
+WEBHOOK = ', skip_typing = true, events = ["msg.offline", "stream.stopped"]'
+STREAMS = '[me]\nstream_uids = ["writer", "echo", "helper"]\nfeatures = ["stop", "blocks"]\n'
 
 
 def with_me():
@@ -34,7 +37,7 @@ def application():
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory, application):
     folder = tmp_path_factory.mktemp("cluster")
-    running = RunningCluster(folder, hooked(folder, application, with_me(), ", skip_typing = true"))
+    running = RunningCluster(folder, hooked(folder, application, with_me(), WEBHOOK))
     try:
         yield running.up()
     finally:
@@ -175,9 +178,10 @@ def test_a_streamed_reply_arrives_whole(cluster):
             _, got = await asyncio.gather(question.reply(pieces(*parts)), texts(ada, 1))
             assert got == ["".join(parts)]
             with pytest.raises(ConnectionError):
-                await question.reply(pieces("half", ConnectionError()))
+                await question.reply(pieces(Lane("tool", {"n": 1}), "half", ConnectionError()))
         last = (await ada.me.history(bot.uid))[-1]
         assert (last.text, last.is_streaming) == ("half", False)
+        assert last.lanes == (Lane("tool", {"kind": "data", "n": 1}, "closed"),)
 
     play(cluster, scene)
 
@@ -267,6 +271,196 @@ def test_a_webhook_skips_typing_but_reports_a_ringing_call(cluster, application)
     assert reported() == [b"\xffring"]
 
 
+@asynccontextmanager
+async def served(cluster, uid, answer, **bounds):
+    async with await client_of(cluster, uid) as bot:
+        task = asyncio.create_task(bot.serve(answer, **bounds))
+        try:
+            yield bot
+            assert not task.done(), task.exception()
+        finally:
+            task.cancel()
+            await asyncio.wait([task])
+
+
+async def answer_when(user, channel, condition):
+    """Wait until the last message of somebody else meets the condition, and return the message."""
+    while True:
+        found = [one for one in await user.me.history(*channel) if one.from_uid != user.uid]
+        if found and condition(found[-1]):
+            return found[-1]
+        await asyncio.sleep(0.2)
+
+
+def test_twenty_users_get_answers_of_the_manuals_bot_at_once_while_one_blocks_it(cluster):
+    page = (ROOT / "docs/start/bot.md").read_text()
+    first, streaming = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
+    code = first.replace("async def main", f"{streaming}async def main")
+    code = code.replace("http://127.0.0.1:5001", cluster.http).replace(
+        "127.0.0.1:5100", cluster.tcp
+    )
+
+    async def ask(user):
+        await user.send("echo", text_payload("word " * 1_000))  # The answer would take 200 s.
+        await anext(user)
+        return await answer_when(user, ["echo"], lambda one: one.text)
+
+    async def stop_and_ask_again(user, growing):
+        await user.me.stop(growing)
+        assert (await user.me.message("echo", growing.message_seq)).stopped_by == user.uid
+        await user.send("echo", text_payload(f"to {user.uid}"))
+        await anext(user)
+        last = await answer_when(user, ["echo"], lambda one: not one.is_streaming)
+        assert last.text == f"to {user.uid} "
+        assert [lane.name for lane in last.lanes] == ["status", "sources"]
+
+    async def scene(ada):
+        await client_of(cluster, "echo")
+        async with AsyncExitStack() as stack:
+            bot = await asyncio.create_subprocess_exec(sys.executable, "-c", code, "token")
+            stack.push_async_callback(bot.wait)
+            stack.callback(bot.kill)
+            users = [await client_of(cluster, fresh("user")) for _ in range(19)]
+            await asyncio.gather(*map(stack.enter_async_context, users))
+            own, *growing = await asyncio.gather(*map(ask, [ada, *users]))
+            await ada.me.block(["echo"])
+            cut = await answer_when(ada, ["echo"], lambda one: not one.is_streaming)
+            assert cut.text.startswith(own.text)
+            await asyncio.gather(*map(stop_and_ask_again, users, growing))
+            assert bot.returncode is None
+
+    play(cluster, scene)
+
+
+def test_a_stop_ends_a_slow_model_and_keeps_the_text_but_a_closed_connection_does_not(
+    cluster, application
+):
+    group, uid, steps = fresh("group"), fresh("asker"), asyncio.Queue()
+    lanes = [Lane("status", "Searching"), Lane("sources", [{"url": "https://example.com/"}])]
+
+    async def model():
+        try:
+            for piece in [*lanes, "half"]:
+                yield piece
+            await asyncio.Event().wait()
+        finally:
+            await asyncio.sleep(0.01)  # A request takes time to close.
+            steps.put_nowait("closed")
+
+    async def answer(message):
+        sent = await message.reply(model() if message.text == "slow" else pieces("next"))
+        steps.put_nowait((len(sent), sent.was_stopped))
+
+    async def scene(ada):
+        await Backend(cluster.http, cluster.api_key).create_group(group, [ada.uid, uid, "helper"])
+        async with served(cluster, "helper", answer):
+            async with await client_of(cluster, uid) as asker:
+                await asker.send(group, "slow", 2)
+                await answer_when(asker, [group, 2], lambda one: one.text == "half")
+                await asker.send(group, "quick", 2)
+            growing = await asker.me.message(group, 2, 2)
+            assert (growing.is_streaming, list(growing.lanes), steps.qsize()) == (True, lanes, 0)
+            with pytest.raises(RefusedByServer, match="may not stop"):
+                await ada.me.stop(growing)
+            await asker.me.stop(growing)
+            assert [await steps.get() for _ in range(3)] == ["closed", (2, True), (2, False)]
+        kept = await ada.me.message(group, 2, 2)
+        assert (kept.text, kept.stopped_by, kept.lanes[0].status) == ("half", uid, "cancelled")
+
+    def reported():
+        events = [one for body in application.bodies("stream.stopped") for one in body]
+        return [one for one in events if one["channel_id"] == group]
+
+    play(cluster, scene)
+    wait_for(reported, 30, "the stop is reported")
+    assert (reported()[0]["message_seq"], reported()[0]["stopped_by"]) == (2, uid)
+
+
+@pytest.mark.parametrize("act", ["recall", "remove", "mute", "disband"])
+def test_a_stream_that_loses_its_place_ends_without_an_error(cluster, act):
+    group, backend = fresh("group"), Backend(cluster.http, cluster.api_key)
+
+    async def scene(ada):
+        await backend.create_group(group, [ada.uid, "writer"])
+        async with await client_of(cluster, "writer") as bot:
+            sending = asyncio.create_task(bot.send(group, pieces(*"x" * 1_000), 2))
+            growing = await answer_when(ada, [group, 2], lambda one: one.text)
+            await {
+                "recall": lambda: backend.recall(ada.uid, growing),
+                "remove": lambda: backend.remove_members(group, [bot.uid]),
+                "mute": lambda: backend.mute_in_group("", group, [bot.uid], 600),
+                "disband": lambda: backend.disband_group(group),
+            }[act]()
+            assert (await sending).was_stopped
+        assert not (await backend.message(ada.uid, group, 1, 2)).is_streaming
+
+    play(cluster, scene)
+
+
+def test_a_flood_keeps_its_order_and_neither_it_nor_its_errors_hold_up_others(
+    cluster, monkeypatch, caplog
+):
+    monkeypatch.setattr(serving, "CONVERSATION_BACKLOG_MAX", 2)
+    monkeypatch.setattr(serving, "SERVED_MESSAGES_MAX", 6)
+    monkeypatch.setattr(inbox, "_SERVED_PAGE_MESSAGES", 2)
+    got, gate = asyncio.Queue(), asyncio.Event()
+
+    async def answer(message):
+        got.put_nowait(message.text)
+        await gate.wait()
+        if error := {"b": ValueError, "c": asyncio.CancelledError}.get(message.text):
+            raise error
+
+    async def scene(ada):
+        async with served(cluster, fresh("bot"), answer) as bot:
+            for text in "abcdefghij":
+                await ada.send(bot.uid, text)
+            assert await got.get() == "a"
+            await Backend(cluster.http, cluster.api_key).send("bob", bot.uid, "other")
+            assert await got.get() == "other"
+            gate.set()
+            assert [await got.get() for _ in range(9)] == list("bcdefghij")
+
+    play(cluster, scene)
+    assert caplog.text.count("has failed") == 2
+
+
+def test_a_served_message_comes_again_after_an_interruption_but_not_after_its_timeout(cluster):
+    uid, got = fresh("bot"), asyncio.Queue()
+
+    async def hang(message):
+        got.put_nowait(message.text)
+        await asyncio.Event().wait()
+
+    async def scene(ada):
+        for text in "abc":
+            await ada.send(uid, text)
+        for seconds, expected in [(600, "a"), (0.3, "ab"), (600, "b")]:
+            async with served(cluster, uid, hang, answer_seconds_max=seconds):
+                assert [await got.get() for _ in expected] == list(expected)
+
+    play(cluster, scene)
+
+
+def test_a_user_with_many_groups_leaves_places_for_others(cluster, monkeypatch):
+    monkeypatch.setattr(serving, "SENDER_ANSWERS_MAX", 1)
+    backend, got = Backend(cluster.http, cluster.api_key), asyncio.Queue()
+
+    async def hang(message):
+        got.put_nowait(message.from_uid)
+        await asyncio.Event().wait()
+
+    async def scene(ada):
+        async with served(cluster, fresh("bot"), hang, answers_max=2) as bot:
+            for group in (fresh("group"), fresh("group")):
+                await backend.create_group(group, [ada.uid, bot.uid])
+                await ada.send(group, "mine", 2)
+            await backend.send("bob", bot.uid, "other")
+            assert {await got.get(), await got.get()} == {ada.uid, "bob"}
+
+    play(cluster, scene)
+
+
 def test_the_filter_sees_the_whole_text_of_a_stream(tmp_path, new_cluster, application):
     hook = (
         f'[before_send]\nurl = "webhook://127.0.0.1:{application.port}/im"\nfail = "closed"\n'
@@ -280,7 +474,7 @@ def test_the_filter_sees_the_whole_text_of_a_stream(tmp_path, new_cluster, appli
 
     async def scene(ada):
         async with await client_of(cluster, "writer") as bot:
-            await bot.send(ada.uid, pieces("oh da", "rn it"))
+            await bot.send(ada.uid, pieces("oh da", Lane("status", "darn"), "rn it"))
         assert await texts(ada, 1) == ["oh **** it"]
 
     application.say = censor
