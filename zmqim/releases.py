@@ -153,6 +153,7 @@ V0_6: Final = Release(
     disk_mark=8,
     backup_format=4,
     topology_keys={
+        "chat": "threads",
         "files": "credentials credentials_url token_file role_arn",
         "me": "evidence_days trusted_stream_uids",
         "public": "known_uids_only",

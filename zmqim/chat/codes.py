@@ -61,6 +61,8 @@ class Reason(IntEnum):
     PROTOCOL_UPGRADE_REQUIRED = 27
     IDEMPOTENCY_CONFLICT = 28
     SEQUENCE_EXHAUSTED = 29
+    BAD_THREAD = 64
+    """WuKongIM lacks this reason."""
 
 
 class MessageFlag(IntFlag):

@@ -25,6 +25,7 @@ SENTENCES: Final[dict[int, str]] = {
     Reason.SEND_BANNED: "sending is banned here or for this sender",
     Reason.IDEMPOTENCY_CONFLICT: "this client_msg_no was used before with another payload",
     Reason.SEQUENCE_EXHAUSTED: "the channel has no sequence left",
+    Reason.BAD_THREAD: "the root in `thread` is unknown or gone, or outlasts the reply's `expire`",
 }
 
 

@@ -297,6 +297,8 @@ def _without_new_rights(wanted: Topology, last: Topology, data: DataFolder) -> T
     kept = [name for name in wanted.me.features if name in last.me.features]
     line = f"features = {json.dumps(kept)}\n" if kept else ""
     text = re.sub(r"(?m)^features = .*\n", line, wanted.text)
+    if not last.chat.threads:
+        text = re.sub(r"(?m)^\[chat\]\nthreads = .*\n\n", "", text)
     if not last.me.evidence_days:
         text = re.sub(r"(?m)^evidence_days = .*\n", "", text)
     if last.files is None or not last.files.remove_location:

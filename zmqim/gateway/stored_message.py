@@ -13,6 +13,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import peer_of, shown_sender
 from zmqim.chat.codes import ChannelType, MessageFlag, StreamStatus
 from zmqim.chat.features.streams.model import MAIN_KEY, STOP_KEY
+from zmqim.chat.features.threads.model import root_in
 from zmqim.chat.operations import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.results import MessageRow, StreamView
 from zmqim.gateway.outbound.stream_events import STATUS_NAMES
@@ -85,6 +86,15 @@ class Reaction(Struct):
     mine: Annotated[bool, Meta(description="True if the reader is among these users.")]
 
 
+class ThreadSummary(Struct):
+    """The replies to a message, without deleted ones."""
+
+    count: Annotated[int, Meta(description="Number of replies.")]
+    last_message_seq: Annotated[int, Meta(description="Sequence of the last reply.")]
+    last_from_uid: Annotated[str, Meta(description="Sender of the last reply.")]
+    last_timestamp: Annotated[int, Meta(description="Time of the last reply, in Unix seconds.")]
+
+
 class StoredMessage(Struct, omit_defaults=True, gc=False):
     """One message of a history page. The JSON leaves out each field that has its default value.
 
@@ -120,6 +130,8 @@ class StoredMessage(Struct, omit_defaults=True, gc=False):
     is_pinned: int = 0
     revoke: int = 0
     revoker: str = ""
+    thread: Annotated[ThreadSummary | None, Meta(description="Only in a root of replies.")] = None
+    thread_seq: Annotated[int, Meta(description="Only in a reply: the sequence of its root.")] = 0
 
 
 def stored_message(row: MessageRow, login_uid: str) -> StoredMessage:
@@ -146,6 +158,8 @@ def _shown(row: MessageRow, message: SendMessage, channel_id: str) -> StoredMess
         binascii.b2a_base64(message.payload, newline=False).decode(),
         1 if message.flags & DELETED_FLAG else 0,
     )
+    if message.setting > 0xFF:
+        shown.setting, shown.thread_seq = message.setting & 0xFF, root_in(message.setting)
     if not row.extras:
         return shown
     # A newer storage can send fields that this gateway does not know.

@@ -14,6 +14,7 @@ from msgspec import Raw
 
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.features.allowances.refusal import Refusal
+from zmqim.chat.features.threads.model import root_in
 from zmqim.errors import WireError
 from zmqim.jsonrpc.payloads import form_of
 from zmqim.limits import FRAME_BYTES_MAX
@@ -100,6 +101,8 @@ def received(packet: Recv) -> bytes:
         params["setting"] = _setting_of(setting)
     if setting & _TOPIC:
         params["topic"] = packet.topic
+    if packet.setting > 0xFF:
+        params["threadSeq"] = root_in(packet.setting)
     if packet.expire:
         params["expire"] = packet.expire
     return _notification("recv", params)

@@ -32,6 +32,9 @@ bus_port = 5600
 [data]
 folder = "{data_folder}"      # relative to where `zmqim up` is started
 
+[chat]
+threads = true             # replies stand under their message: docs/build/threads.md
+
 [me]                       # what users may do without a backend: docs/build/groups.md
 features = ["profiles", "groups", "members", "settings", "blocks", "joining", "reports", \
 "account", "last_seen", "stop"]

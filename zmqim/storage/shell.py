@@ -181,6 +181,7 @@ def _core_on(
         sizes=Sizes(
             segment_bytes=context.topology.limits.segment_bytes,
             friends_only=context.topology.chat.friends_only,
+            threads=context.topology.chat.threads,
             keep_ms=tuple([(one, days * DAY_MS) for one, days in context.topology.retention_days]),
         ),
         segments=stores.segments,

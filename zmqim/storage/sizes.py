@@ -62,3 +62,5 @@ class Sizes(NamedTuple):
     """Maximum work of a small read, and of a slice of a large read."""
     friends_only: bool = False
     """The topology's `friends_only`, which a leader writes into the entries that it concerns."""
+    threads: bool = False
+    """The topology's `threads`, with which a leader marks the entries of replies."""

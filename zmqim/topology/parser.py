@@ -230,7 +230,10 @@ def _retention(root: Table) -> tuple[tuple[int, int], ...]:
 def _chat(table: Table) -> ChatSettings:
     defaults = asdict(ChatSettings())
     table.only(tuple(defaults))
-    return ChatSettings(**{key: table.flag(key, value) for key, value in defaults.items()})
+    chat = ChatSettings(**{key: table.flag(key, value) for key, value in defaults.items()})
+    if chat.threads and not chat.unread_needs_red_dot:
+        table.fault("threads", "needs unread_needs_red_dot = true, or each reply counts for all")
+    return chat
 
 
 def _search_fields(table: Table) -> tuple[str, ...]:

@@ -208,6 +208,8 @@ class ChatSettings:
     """True if deleted messages count towards the `limit` of a page of history."""
     v2_commands: bool = False
     """True if sessions that do not ask for events learn of changed messages by commands."""
+    threads: bool = False
+    """True if `thread` in a payload makes the message a reply."""
 
 
 CHANNEL_TYPES: Final = (

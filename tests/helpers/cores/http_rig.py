@@ -36,6 +36,7 @@ from zmqim.chat.features.long_changes.model import (
     WorkQuery,
 )
 from zmqim.chat.features.receipts.model import ReadMark
+from zmqim.chat.features.threads.replies import marked_if_reply
 from zmqim.chat.later_rules import for_friends_only, needs_later_rules, unguarded
 from zmqim.chat.operations import OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import OutboxQuery, Together, decode_query
@@ -161,6 +162,8 @@ class HttpPort:
         operation = decode_operation(body)
         if friends_only:
             operation = for_friends_only(operation)
+        if isinstance(operation, SendMessage) and self.context.topology.chat.threads:
+            operation = marked_if_reply(operation, self.partition.state.version.number)
         raises_version = needs_later_rules(operation) or isinstance(operation, DeleteMessages)
         if raises_version and not self.partition.state.version.number:
             self.partition.apply(DropHashes())

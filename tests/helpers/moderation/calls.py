@@ -154,7 +154,11 @@ def _text(scene):
 
 
 def _send(scene):
-    return {"payload": _text(scene), "client_msg_no": scene.word(), "setting": scene.one(0, 0, 2)}
+    payload = _text(scene)
+    if scene.channel == scene.message.channel and scene.dice.random() < 0.6:
+        named = scene.message.sequence, scene.one(*USERS).encode()
+        payload = payload[:-1] + b',"thread":%d,"mention":{"uids":["%s"]}}' % named
+    return {"payload": payload, "client_msg_no": scene.word(), "setting": scene.one(0, 0, 2)}
 
 
 def _browser(scene):
@@ -243,6 +247,11 @@ USER_CALLS = {
     "/message/stop": Place(1, "streamer"),
     "/message/react": Place(2, "reader", lambda s: {"on": s.one(True, False)}),
     "/message/pin": Place(2, "reader", lambda s: {"on": s.one(True, False)}),
+    "/thread/follow": Place(
+        2, "reader", lambda s: {"thread": s.message.sequence, "on": s.one(1, 1, 0)}
+    ),
+    "/thread/read": Place(1, "member", lambda s: {"thread": s.one(0, 1)}),
+    "/thread/list": Place(1, "talker"),
     "/file/upload": Place(1, "talker", lambda s: {"client_msg_no": s.word()}),
     "/file/copy": Place(2, "talker", lambda s: {"client_msg_no": s.word(), "file_id": _file(s)}),
     "/file/sign": Place(1, "anybody", lambda s: {"file_ids": [_file(s)]}),

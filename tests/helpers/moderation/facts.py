@@ -1,4 +1,4 @@
-"""The people of the test, and all facts about them that the four rules look at."""
+"""The people of the test, and all facts about them that the rules look at."""
 
 from dataclasses import dataclass, field
 from typing import Any, NamedTuple
@@ -56,6 +56,8 @@ class Step:
     """Those of `erasing` whom the operator erases or purges."""
     reset_feeds: list = field(default_factory=list)
     """The groups whose devices must now read all messages again."""
+    state: Any = None
+    """The partition, while the rules judge the step."""
 
     @property
     def changed(self):

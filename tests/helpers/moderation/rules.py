@@ -1,4 +1,4 @@
-"""The four rules against a rude user. Each rule judges a step by the facts before and after it.
+"""The five rules against a rude user. Each rule judges a step by the facts before and after it.
 
 The rules predict no answer. They say which changes a step may cause, and forbid all others. So they
 also hold for a call that they do not name.
@@ -10,6 +10,7 @@ from itertools import product
 from helpers.moderation.calls import SEND, USER_ROUTES
 from helpers.moderation.facts import BYSTANDERS, INVENTED, OPERATOR, RANKS, RUDE, USERS
 from helpers.moderation.stage import DAY, EVIDENCE_DAYS, LIMITS
+from helpers.moderation.threads import faults_in
 
 from zmqim.chat.channels import named_in
 from zmqim.http_api.scopes import Right, Scope
@@ -305,4 +306,16 @@ class CallsDoWhatTheyName(Rule):
         return step.path not in effects or effects[step.path]()
 
 
-RULES = (CallsDoWhatTheyName, MeasuresLast, ReportsArrive, SharesHold)
+class BadgesLeadToMessages(Rule):
+    """Each count of a thread stands for replies that the user can open."""
+
+    def judge(self, step):
+        may_hide = step.erasing or step.path == "/user/block"
+        groups = [fact.place for fact in step.after if fact.kind == "rules"]
+        for group in groups if step.rows else ():
+            if may_hide or group == step.group:
+                faults = list(faults_in(step, group))
+                self.require(not faults, faults)
+
+
+RULES = (CallsDoWhatTheyName, MeasuresLast, ReportsArrive, SharesHold, BadgesLeadToMessages)

@@ -60,6 +60,7 @@ _BOUNDS = {
 _SETTINGS = f"""{ALL_FEATURES}
 me.access_seconds = 1_000_000_000
 me.evidence_days = {EVIDENCE_DAYS}
+chat.threads = true
 me.hide_blocked = true
 me.stream_uids = ["*"]
 public.known_uids_only = true

@@ -48,6 +48,7 @@ class Message(NamedTuple):
     message_id: str
     number: str
     is_stream: bool
+    sequence: int
 
 
 class World:
@@ -80,6 +81,10 @@ class World:
                 self._prepare(SEND, uid, **group, payload=b"hi", client_msg_no=uid, setting=setting)
         self._prepare("/file/upload", **group, from_uid="bad1", client_msg_no="file")
         self._prepare(SEND, "bad1", **group, payload=b"a file", client_msg_no="file")
+        for name in self.groups:
+            reply = {"payload": b'{"thread":1}', "client_msg_no": "reply", "channel_type": 2}
+            self._prepare(SEND, "bad1", channel_id=name, **reply)
+            self.stage.wait(20)
         self._observe(Step(_CLUSTER, "start"))
         for uid in USERS:
             self.log_in(uid)
@@ -279,7 +284,10 @@ class World:
         name = canonical_channel_id(kind, fields["channel_id"], step.actor)
         channel = {"channel_id": name, "channel_type": kind}
         streams = bool(fields.get("setting"))
-        self.messages.append(Message(step.actor, channel, step.group, message_id, number, streams))
+        sequence = step.answer.message_seq
+        self.messages.append(
+            Message(step.actor, channel, step.group, message_id, number, streams, sequence)
+        )
 
     def _observe(self, step):
         partition = self.stage.partition
@@ -298,7 +306,7 @@ class World:
             self.facts = facts_of(self.stage, self.groups) | self._reviews
             self._links |= {fact: one for fact, one in self.facts.items() if fact.kind == "link"}
             step.reset_feeds = [group for group in self.groups if self._is_feed_reset(group)]
-        step.after, step.now_ms = self.facts, self.stage.now_ms
+        step.after, step.now_ms, step.state = self.facts, self.stage.now_ms, partition.state
 
     def _read_reviews(self):
         """Return the open reports and the last audit entry, as the operator sees them."""

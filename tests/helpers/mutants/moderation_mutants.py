@@ -1,8 +1,14 @@
-"""Planted mistakes against the four rules of `helpers.moderation.rules`."""
+"""Planted mistakes against the rules of `helpers.moderation.rules`."""
 
 from typing import NamedTuple
 
-from helpers.moderation.rules import CallsDoWhatTheyName, MeasuresLast, ReportsArrive, SharesHold
+from helpers.moderation.rules import (
+    BadgesLeadToMessages,
+    CallsDoWhatTheyName,
+    MeasuresLast,
+    ReportsArrive,
+    SharesHold,
+)
 
 
 class Mistake(NamedTuple):
@@ -26,4 +32,5 @@ MISTAKES = {
     "others use up the room for reports": Mistake("OWN_PLACES", 0, ReportsArrive),
     "a user stores invented uids": Mistake("check_known", _no_check, SharesHold),
     "a call ignores another uid": Mistake("check_stray_uids", _nothing, CallsDoWhatTheyName),
+    "a blocked user raises a badge": Mistake("blocks_in", lambda *_: b"", BadgesLeadToMessages),
 }

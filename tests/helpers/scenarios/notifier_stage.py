@@ -28,8 +28,8 @@ RED_DOT = 2
 class NotifierStage(Stage):
     """The clients are at gateway-1, and gateway-2 notifies."""
 
-    def __init__(self, hide_blocked=False, **settings):
-        super().__init__()
+    def __init__(self, hide_blocked=False, threads=False, **settings):
+        super().__init__(threads=threads)
         self.accepted = []
         self.answers = {}
         self.seconds = {}
@@ -39,7 +39,8 @@ class NotifierStage(Stage):
         self.gateways[0].core.remember_receipts()
         topology = self.gateways[1].topology
         me = replace(topology.me, hide_blocked=hide_blocked)
-        self.gateways[1].topology = replace(topology, me=me)
+        chat = replace(topology.chat, threads=threads)
+        self.gateways[1].topology = replace(topology, me=me, chat=chat)
         chosen = NotificationSettings(gateways=(self.gateways[1].name,), **settings)
         self.plugin = SimulatedPlugin(self.gateways[1], chosen, self._serve)
 

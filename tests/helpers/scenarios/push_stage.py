@@ -56,7 +56,7 @@ class Stage(Simulation):
     """A group with two members. With two hosts, `near` is stored on the host of the first gateway.
     The group and `far` are stored on the other host."""
 
-    def __init__(self, hosts: int = 2, replicas: int = 1) -> None:
+    def __init__(self, hosts: int = 2, replicas: int = 1, *, threads: bool = False) -> None:
         plan = replace(
             draw(Random(1)),
             gateways=hosts,
@@ -65,7 +65,7 @@ class Stage(Simulation):
             replicas=replicas,
             partitions=8,
             sync_us=(100, 200),
-            sizes=Sizes(),
+            sizes=Sizes(threads=threads),
         )
         super().__init__(1, Cores(), plan)
         self._requests = count(1)

@@ -42,6 +42,7 @@ from zmqim.chat.features.receipts.model import MarkRead, NoteRead, ReadMark
 from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.streams.model import StopStream
+from zmqim.chat.features.threads.model import FollowThread, ReadThread
 from zmqim.chat.features.users.model import AddUser, LogOut, NoteJwt
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery
 from zmqim.chat.results import ConversationsPage, MessageRow, MessagesPage, Sent
@@ -99,6 +100,8 @@ OPERATIONS = [
     changes.React(GROUP, "g", 1, "ada", b"", "+1"),
     changes.Pin(GROUP, "g", 1, "ada"),
     changes.CountChanges(),
+    FollowThread(GROUP, "g", "ada", 1, True),
+    ReadThread(GROUP, "g", "ada", 1, 2),
     ops.DerivePersonRule("ada@bob", "ada", ListName.DENY, True, 9),
     ops.DeriveConversations(GROUP, "g", ["ada"], True, 9, 1),
     ops.MoveCursor("ada", GROUP, "g", listed=True),

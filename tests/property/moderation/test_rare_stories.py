@@ -1,4 +1,4 @@
-"""Orders of calls that random stories seldom reach. The four rules judge each step."""
+"""Orders of calls that random stories seldom reach. The rules judge each step."""
 
 import pytest
 from helpers.moderation.facts import OPERATOR, Step

@@ -88,6 +88,13 @@ def test_only_a_new_quickstart_removes_locations(tmp_path):
     assert started(tmp_path, read_learned(new), new).files.remove_location
 
 
+def test_only_a_new_quickstart_has_threads(tmp_path):
+    new = shipped("quickstart.toml").read_text()
+    last = read_learned(new.replace("\nthreads", "\n# threads"))
+    assert not started(tmp_path, last, new).chat.threads
+    assert started(tmp_path, read_learned(new), new).chat.threads
+
+
 def test_only_a_new_quickstart_keeps_evidence(tmp_path):
     new = shipped("quickstart.toml").read_text()
     last = read_learned(new.replace("\nevidence_days", "\n# evidence_days"))

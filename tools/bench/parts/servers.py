@@ -29,10 +29,12 @@ NO_SEND_LIMITS = "\n[limits]\nsends_per_second = 1_000_000\nsend_burst = 1_000_0
 
 def on_free_ports(topology: str) -> str:
     """Return the text of a shipped topology, with ports that no process uses. Search, files,
-    notifications and the users' `features` are off: WuKongIM and earlier builds lack them."""
+    notifications, threads and `features` are off: WuKongIM and earlier builds lack them."""
     text = shipped(f"{topology}.toml").read_text()
     text = re.sub(r"(?m)^\[search\].*\n(?:(?!\[).*\n)*", "", text)
-    text = re.sub(r"(?m)^((features|evidence_days|remove_location) = |\[files\]).*\n", "", text)
+    text = re.sub(
+        r"(?m)^((features|evidence_days|remove_location|threads) = |\[files\]).*\n", "", text
+    )
     text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
     return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)

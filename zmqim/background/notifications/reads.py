@@ -43,6 +43,7 @@ class Reads(Asker):
         topology = port.context.topology
         super().__init__(port, topology.partitions)
         self.counts_all = not topology.chat.unread_needs_red_dot
+        self.has_threads = topology.chat.threads
         self.hides_blocked = topology.me.hide_blocked
 
     async def devices(self, uids: Sequence[str]) -> list[list[DeviceRow] | None]:

@@ -8,6 +8,7 @@ from collections.abc import Container, Iterator, Mapping, Sequence
 
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
 from zmqim.chat.codes import MASTER, ChannelType
+from zmqim.chat.features.threads.model import ThreadFollowersQuery, root_in
 from zmqim.chat.operations import decode_send
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MessageRow
@@ -32,16 +33,25 @@ class Unanswered(Exception):
 class Offline:
     """The offline members of some channels."""
 
-    def __init__(self, members: Mapping[_Name, Sequence[str]], online: Container[str]) -> None:
+    def __init__(
+        self,
+        members: Mapping[_Name, Sequence[str]],
+        online: Container[str],
+        followers: Mapping[_Name, Mapping[int, Container[str]]],
+    ) -> None:
+        self._followers = followers
         self._uids = {
             name: [uid for uid in uids if uid not in online] for name, uids in members.items()
         }
 
     def slices(self, row: MessageRow) -> Iterator[list[str]]:
         """Yield the offline recipients of a message, without its sender, in groups that fit into
-        one event."""
+        one event. A reply is only for the followers of its thread."""
         message = decode_send(row.operation)
         uids = self._uids[message.channel_type, message.channel_id]
+        if root := root_in(message.setting):
+            followers = self._followers[message.channel_type, message.channel_id][root]
+            uids = [uid for uid in uids if uid in followers]
         if message.from_uid in uids:
             uids = [uid for uid in uids if uid != message.from_uid]
         for first in range(0, len(uids), WEBHOOK_OFFLINE_UIDS_MAX):
@@ -53,13 +63,19 @@ async def offline_of(port: GatewayPort, rows: Sequence[MessageRow]) -> Offline:
     router does not answer."""
     asker = Asker(port, port.context.topology.partitions)
     members: dict[_Name, list[str]] = {}
+    roots: dict[_Name, set[int]] = {}
     for row in rows:
         message = decode_send(row.operation)
         name = (message.channel_type, message.channel_id)
         if name not in members:
             members[name] = await _members(asker, *name)
+        if root := root_in(message.setting):
+            roots.setdefault(name, set()).add(root)
+    followers = {
+        name: await _followers(asker, name, some, members[name]) for name, some in roots.items()
+    }
     wanted = sorted({uid for uids in members.values() for uid in uids})
-    return Offline(members, await _online(port, wanted))
+    return Offline(members, await _online(port, wanted), followers)
 
 
 async def _members(asker: Asker, channel_type: int, channel_id: str) -> list[str]:
@@ -85,6 +101,21 @@ async def _members(asker: Asker, channel_type: int, channel_id: str) -> list[str
         uids += page.uids
         after, more = page.next_after, page.more
     return sorted({*uids, *named}) if named else uids
+
+
+async def _followers(
+    asker: Asker, name: _Name, roots: set[int], members: Sequence[str]
+) -> dict[int, set[str]]:
+    found: dict[int, set[str]] = {root: set() for root in roots}
+    after, more = "", bool(members)
+    while more:
+        page = await asker.try_read(ThreadFollowersQuery(*name, sorted(roots), after))
+        if page is None:
+            raise Unanswered
+        for root, uids in page.uids.items():
+            found[root].update(uids)
+        after, more = page.next_after, bool(page.next_after)
+    return found
 
 
 async def _online(port: GatewayPort, uids: Sequence[str]) -> set[str]:

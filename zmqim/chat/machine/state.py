@@ -42,6 +42,7 @@ from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.apply import wake_reports
 from zmqim.chat.features.partition.model import HASHLESS_VERSION, Derived, OutboxRow, Rejected
+from zmqim.chat.features.threads.replies import checked_reply, note_reply
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
@@ -56,7 +57,7 @@ from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import ROUTE_FIELDS, Route, Sender
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import DIGEST_ENTRIES
-from zmqim.releases import V0_4
+from zmqim.releases import V0_4, V0_6
 from zmqim.replicated.digest import DigestNotes, fold, fold_message
 from zmqim.replicated.view import RowView
 from zmqim.segments.source import NO_SEGMENTS, SegmentSource
@@ -71,6 +72,8 @@ _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 _ASK: Final = int(Stranger.ASK)
 _UNWELCOME: Final = int(Stranger.UNWELCOME)
 _FRIENDS_ONLY: Final = int(Stranger.FRIENDS_ONLY)
+_SETTING_BYTE: Final = 0xFF
+"""Only a reply has a higher `setting`."""
 _STRANGERS: Final = encode(Strangers())
 
 
@@ -235,6 +238,8 @@ class ChatState(Tables):
         channel = self._channel_of(send)
         if not channel.chan16:
             return
+        if send.setting > _SETTING_BYTE:
+            checked_reply(self, channel, send)
         key = self.messages.first_key(channel, send.from_uid, send.client_msg_no)
         try:
             is_new = self.sealed.look_ahead(key[PREFIX_BYTES + 1 :]) is None
@@ -291,6 +296,12 @@ class ChatState(Tables):
         refusal = self._refusal(base, send, fence, hlc)
         if refusal is not None:
             return self._without_notice(refusal)
+        is_reply = send.setting > _SETTING_BYTE and self.version.number >= V0_6.log_version
+        if is_reply:
+            reply = checked_reply(self, log, send)
+            if isinstance(reply, Rejected):
+                return self._without_notice(encode(reply))
+            send, payload, flags = reply, encode(reply), reply.flags
         if not log.dirty:
             heads.changed(log)
         if not key:
@@ -302,9 +313,11 @@ class ChatState(Tables):
         if log is base:
             if head.floors or sender not in head.senders:
                 self._note_first_reply(log, sender)
-            self.senders.note(log, sender)
-            if send.payload.find(MENTION_MARK) >= 0:
+            if is_reply:
+                self._put_outbox(note_reply(self, log, send))
+            elif send.payload.find(MENTION_MARK) >= 0:
                 note_mentions(self, log, send.payload)
+            self.senders.note(log, sender)
             if head.controls is not None and head.controls.slow_seconds:
                 note_send(self, log, sender, hlc)
         if base.head.floors and (

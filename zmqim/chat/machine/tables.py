@@ -43,6 +43,7 @@ from zmqim.chat.features.partition.model import HASHLESS_VERSION
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.features.streams.events import Streams
+from zmqim.chat.features.threads.rows import Threads
 from zmqim.chat.features.users.rows import Users
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.declared import DeclaredRows
@@ -98,6 +99,7 @@ class Tables:
             self.keys, view, self.sealed, self.deletions, self.retention, partitions
         )
         self.changes = Changes(self.rows, heads_max)
+        self.threads = Threads(self.rows, self.changes, self.senders, heads_max)
         self.erased = ErasedMessages(
             self.rows,
             view,
@@ -251,6 +253,8 @@ class Tables:
             if has_changes:
                 message, changed = self.changes.shown(channel.chan16, message, uid, removed_at)
                 fields.update(changed)
+                if self.threads.are_used and (changed or removed_at):
+                    fields.update(self._thread_of(channel, message.sequence, uid, removed_at))
             if fields:
                 message = replace(message, extras=encode(fields))
             size += size_of_messages([message])
@@ -258,6 +262,14 @@ class Tables:
                 break
             found.append(message)
         return found[::-1] if down else found
+
+    def _thread_of(
+        self, channel: Channel, root: int, uid: str, removed_at: int
+    ) -> dict[str, object]:
+        visible = self.visible_to(uid if removed_at else "", channel)
+        summary = self.threads.summary(channel.chan16, root, visible)
+        is_cleared = root <= self.changes.counter(channel.chan16).cleared
+        return {} if summary is None or is_cleared else {"thread": summary}
 
 
 def _notice_for_user(uid: str, event: bytes) -> EventNotice:

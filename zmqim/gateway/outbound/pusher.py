@@ -63,7 +63,8 @@ PUSH_OVERHEAD_BYTES: Final = 64
 _FIRST_PAUSE: Final = limits.REDELIVERY_PAUSES_MS[0]
 _WINDOW_MAX = limits.UNACKED_PUSHES_MAX
 _WINDOW_BYTES_MAX: Final = limits.UNACKED_BYTES_MAX
-_RECV_SETTING: Final = 0xFF & ~int(Setting.OLD_STREAM)
+_RECV_SETTING: Final = ~int(Setting.OLD_STREAM)
+"""The bits above the first byte stay, because they have the root of a reply."""
 _RECV_FLAGS: Final = int(MessageFlag.NO_PERSIST | MessageFlag.RED_DOT | MessageFlag.SYNC_ONCE)
 _DELETED: Final = int(DELETED_FLAG)
 _RED_DOT: Final = int(MessageFlag.RED_DOT)

@@ -61,6 +61,7 @@ REFUSALS: Final[dict[int, tuple[str, str]]] = {
         "use a new client_msg_no for a new message",
     ),
     Reason.SEQUENCE_EXHAUSTED: ("sequence_exhausted", "use another channel_id"),
+    Reason.BAD_THREAD: ("bad_thread", "give `thread` a message_seq of this channel, and no expire"),
 }
 """Code and hint for each reason. `zmqim.chat.refusals` has the sentences."""
 OTHER: Final = "refused"

@@ -51,6 +51,7 @@ class Export:
                 add("messages.json", data.messages()),
                 add("commands.json", data.messages(commands=True)),
                 add("reactions.json", data.reactions()),
+                add("threads.json", data.threads()),
                 add("reports.json", data.reports()),
                 add("resolved_reports.json", data.resolved_reports()),
                 self._files(),

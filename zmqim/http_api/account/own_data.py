@@ -39,6 +39,7 @@ from zmqim.chat.features.messages.model import MessagesQuery, decode_send
 from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsQuery
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.features.reports.model import ReportsQuery
+from zmqim.chat.features.threads.model import OwnFollows, OwnFollowsQuery
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.asker import Read
 from zmqim.gateway.partitions.refusals import StorageTooOld
@@ -148,6 +149,20 @@ class OwnData:
                         | {"message_id": str(one.message_id), "message_seq": one.sequence}
                         | {"emojis": one.emojis}
                         for one in page.rows
+                    ]
+                    if not (after := page.next_after):
+                        break
+
+    async def threads(self) -> AsyncIterator[list[Json]]:
+        for partition in self._caller.partitions:
+            after = b""
+            with suppress(StorageTooOld):  # Fallback for 0.5: it has no threads.
+                while True:
+                    page = await self._read(OwnFollowsQuery(self._uid, after).at(partition))
+                    yield [
+                        self._channel(row) | {"thread_seq": root, "read_message_seq": one.read}
+                        for row in page.rows
+                        for root, one in row.follows.items()
                     ]
                     if not (after := page.next_after):
                         break
@@ -295,7 +310,7 @@ class OwnData:
                 return
             start = page.messages[-1].sequence + 1
 
-    def _channel(self, row: ConversationRow | SentRange | OwnReaction) -> Json:
+    def _channel(self, row: ConversationRow | SentRange | OwnReaction | OwnFollows) -> Json:
         if row.channel_type == ChannelType.TEMPORARY:  # A user must not learn a backend's lists.
             return {"channel_id": "", "channel_type": row.channel_type}
         shown = channel_shown(row.channel_type, row.channel_id, self._uid)
@@ -334,6 +349,8 @@ def _content_of(message: StoredMessage, payload: bytes) -> Json:
         "client_msg_no": message.client_msg_no,
         "time": time_of(message.timestamp),
     }
+    if message.thread_seq:
+        content["thread_seq"] = message.thread_seq
     if message.event_meta is not None:
         content["stream"] = {one.event_key: one.snapshot for one in message.event_meta.events}
     try:

@@ -25,9 +25,9 @@ from zmqim.http_api.groups.handlers import channel_members
 from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
 from zmqim.http_api.messages.changes.feed import changes_query, pins, start_feed, updates_in
 from zmqim.http_api.messages.changes.shapes import PinsRequest, UpdatesAnswer, UpdatesRequest
-from zmqim.http_api.messages.history import history_query, page_of
+from zmqim.http_api.messages.history import covered_by, history_query, page_of
 from zmqim.http_api.messages.look_up import find_messages
-from zmqim.http_api.messages.shapes import SyncItem
+from zmqim.http_api.messages.shapes import Covered, RootsOnly, SyncItem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
@@ -50,9 +50,10 @@ class OpenRequest(PinsRequest):
     ] = ""
     limit: Annotated[int, Meta(ge=1, le=100, description="Maximum number of messages.")] = 40
     with_members: Annotated[Flag, about("True adds the first page of the members.")] = False
+    roots_only: RootsOnly = False
 
 
-class OpenAnswer(Struct):
+class OpenAnswer(Struct, omit_defaults=True):
     """A chat with its newest messages."""
 
     messages: Annotated[list[StoredMessage], about("The newest messages, in ascending order.")]
@@ -78,6 +79,7 @@ class OpenAnswer(Struct):
     members: Annotated[
         ChannelMembers | None, about("The answer of /channel/members, if it is available.")
     ]
+    covered: Covered = None
 
 
 class _Seen(Struct):
@@ -135,7 +137,7 @@ async def open_channel(
     kind, uid = data.channel_type, data.login_uid
     channel = kind, channel_read_by(kind, data.channel_id, uid)
     updates = UpdatesRequest(data.channel_id, kind, uid, data.update_cursor)
-    newest = SyncItem(data.channel_id, kind, 0, 0, data.limit, 0)
+    newest = SyncItem(data.channel_id, kind, 0, 0, data.limit, 0, roots_only=data.roots_only)
     of_feed, of_history = changes_query(updates), history_query(uid, newest).packed()
     with closing(_Ticks(caller, channel, uid)) as ticks:
         # The feed comes first, so that its cursor covers each change that the history lacks.
@@ -160,7 +162,15 @@ async def open_channel(
             for task in (pinned, quoted, read, members):
                 task.cancel()
     return OpenAnswer(
-        shown, page.more, changes, pinned_rows, quoted_rows, tick if own else 0, tick, people
+        shown,
+        page.more,
+        changes,
+        pinned_rows,
+        quoted_rows,
+        tick if own else 0,
+        tick,
+        people,
+        covered_by(page, newest),
     )
 
 

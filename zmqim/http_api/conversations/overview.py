@@ -98,6 +98,14 @@ class OverviewRequest(JsonObject):
     ] = None
 
 
+class OwnThreads(Struct):
+    """The sequences of the roots whose threads the user follows, ascending."""
+
+    followed: Annotated[list[int], about("All these threads.")]
+    unread: Annotated[list[int], about("The threads with unread replies.")]
+    mentioned: Annotated[list[int], about("The threads with an unread mention of the user.")]
+
+
 class OverviewRow(Struct, kw_only=True):
     """One conversation, with all that a list shows."""
 
@@ -122,6 +130,10 @@ class OverviewRow(Struct, kw_only=True):
     member_count: Annotated[int, about("Number of members. 0 before the first /group/ call.")]
     disbanded: Annotated[bool, about("True if the channel is disbanded.")]
     group_version: Annotated[int, about("Changes with the group's members, roles and profile.")]
+    unread_threads: Annotated[
+        int | UnsetType, about("With `threads`: the number of threads with unread replies.")
+    ] = UNSET
+    threads: Annotated[OwnThreads | UnsetType, about("Only if the user follows a thread.")] = UNSET
     tag: Annotated[str | UnsetType, about("With `since`: changes whenever the row does.")] = UNSET
 
 
@@ -152,6 +164,7 @@ class Overview(Struct):
         list[str] | UnsetType,
         about("Under /me/ with `hide_blocked`, and without `channels`: the senders to hide."),
     ] = UNSET
+    has_threads: Annotated[bool | UnsetType, about("True if threads are switched on.")] = UNSET
 
 
 _EXAMPLE_ROW: Final = {
@@ -266,6 +279,7 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
         answer.unchanged, answer.read_at = unchanged, wall_ms
     if not data.channels and reader.blocked is not None:
         answer.blocked = reader.blocked
+    answer.has_threads = caller.chat.threads or UNSET
     return answer
 
 
@@ -310,7 +324,7 @@ def _shown(
 ) -> OverviewRow:
     summary = head.card
     assert summary is not None
-    last = None
+    last, badges = None, summary.threads
     if head.messages and not has_expired(head.messages[-1], wall_clock_ms()):
         last = stored_messages(head.messages, head.streams, name, basic=False)[-1]
     return OverviewRow(
@@ -335,4 +349,6 @@ def _shown(
         member_count=summary.member_count,
         disbanded=summary.is_disbanded,
         group_version=summary.version,
+        unread_threads=len(badges.unread) if badges else UNSET,
+        threads=OwnThreads(badges.followed, badges.unread, badges.mentioned) if badges else UNSET,
     )

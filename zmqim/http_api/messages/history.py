@@ -23,7 +23,7 @@ from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL, ChannelFields
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
-from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
 from zmqim.http_api.messages.expiry import wall_clock_ms
@@ -81,7 +81,21 @@ async def message_sync(
         messages,
         first,
         page.is_incomplete,
+        covered_by(page, data),
     )
+
+
+def covered_by(page: ShownPage, wanted: SyncItem) -> list[int] | None:
+    """Return the range in which a page with `thread` or `roots_only` lacks no wanted message."""
+    if not (wanted.thread or wanted.roots_only) or page.is_incomplete:
+        return None
+    start, end = wanted.start_message_seq, wanted.end_message_seq
+    sequences = [one.sequence for one in page.messages]
+    newest = max([page.last_sequence, *sequences])
+    if wanted.pull_mode and (start or end):
+        last = min(end - 1, newest) if end else newest
+        return [max(start, 1), sequences[-1] if page.more else last]
+    return [sequences[0] if page.more else end + 1, min(start or newest, newest)]
 
 
 async def page_of(
@@ -112,6 +126,8 @@ async def page_of(
 
 def history_query(login_uid: str, wanted: SyncItem) -> MessagesQuery:
     """Return the first query for a page of history."""
+    if wanted.thread and wanted.roots_only:
+        raise bad_request("the request has both thread and roots_only", "leave out one of them")
     return MessagesQuery(
         wanted.channel_type,
         channel_of(wanted.channel_type, wanted.channel_id, login_uid),
@@ -121,6 +137,8 @@ def history_query(login_uid: str, wanted: SyncItem) -> MessagesQuery:
         wanted.limit or LIMIT_DEFAULT,
         wanted.pull_mode,
         streams=WITHOUT_SNAPSHOTS if wanted.event_summary_mode == "basic" else WITH_SNAPSHOTS,
+        thread=wanted.thread,
+        roots_only=bool(wanted.roots_only),
     )
 
 

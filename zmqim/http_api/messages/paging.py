@@ -77,13 +77,15 @@ async def read_page(
     if not any(one.is_deleted or is_over(one.until_ms, wall_ms) for one in found):
         return ShownPage(found, page.more, page.last_sequence, page.streams, page.first_sequence)
     builder = _PageBuilder(json_cache, query, wall_ms, counts_markers)
-    following = builder.take(page)
+    following, newest = builder.take(page), page.last_sequence
     for _ in range(READS_MAX - 1):
         if following is None:
             break
         page = await caller.read(following.packed())
         following = builder.take(page)
     shown = builder.page(page, await _shown(caller, json_cache, builder.rows, channel_id))
+    if query.thread or query.roots_only:
+        shown = shown._replace(last_sequence=newest)  # The page may lack later messages.
     return shown._replace(is_incomplete=following is not None and not shown.messages)
 
 
@@ -146,6 +148,8 @@ class _PageBuilder:
     def _add(self, packed: bytes, streams: dict[int, StreamView]) -> None:
         row = decode_message(packed)
         send = decode_send(row.operation)
+        if row.sequence != self._sequence + self._step:
+            self._gap = 0  # Pages with `thread` or `roots_only` skip live messages.
         self._sequence = row.sequence
         self._gap += 1
         if is_over(expiry_of(row.hlc, send.expire), self._wall_ms):

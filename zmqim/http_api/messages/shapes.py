@@ -34,6 +34,13 @@ ClientMsgNo = Annotated[
 ]
 
 
+RootsOnly = Annotated[Flag, about("True leaves out the replies whose roots the reader can see.")]
+Covered = Annotated[
+    list[int] | None,
+    about("With `thread` or `roots_only`: the first and the last sequence that the page covers."),
+]
+
+
 class MessageHeader(JsonObject):
     """Flags of a message."""
 
@@ -117,6 +124,8 @@ class SyncItem(JsonObject):
     limit: Annotated[int, Meta(ge=0, le=PULL_MESSAGES_MAX, extra=AMOUNT)] = 50
     pull_mode: Annotated[int, Meta(ge=0, le=1)] = 0
     event_summary_mode: OptionalText = ""
+    thread: Annotated[SequenceNumber, about("Only the replies to the root with this sequence.")] = 0
+    roots_only: RootsOnly = False
 
 
 class MessageSyncRequest(SyncItem, kw_only=True):
@@ -195,6 +204,7 @@ class MessageSyncAnswer(Struct, omit_defaults=True):
     incomplete: Annotated[
         bool, about("True if the call stopped among very many expired messages. Repeat the call.")
     ] = False
+    covered: Covered = None
 
 
 class SyncBatchPage(Struct):

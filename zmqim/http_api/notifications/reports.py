@@ -21,6 +21,7 @@ from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.devices.model import DeviceRow, key_of, owner_of_token
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
+from zmqim.chat.features.threads.model import root_in
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.notifications.shapes import DeviceReport
@@ -129,11 +130,15 @@ async def message_reports(
     lacks_dot = caller.chat.unread_needs_red_dot and not send.flags & (
         MessageFlag.RED_DOT | DELETED_FLAG
     )
-    is_silent = lacks_dot or send.channel_type == ChannelType.TEMPORARY
+    is_silent = (
+        lacks_dot and not root_in(send.setting)
+    ) or send.channel_type == ChannelType.TEMPORARY
     for one in reports:
         if one.uid == send.from_uid or is_silent:
             one.state = State.OWN if one.uid == send.from_uid else State.SILENT
             one.text = f"{_SENTENCES[one.state]}."
+        elif one.state == State.READ and root_in(send.setting):
+            one.text = f"{_SENTENCES[State.READ]}, or the user does not follow its thread."
     told = {send.from_uid, SYSTEM_UID, *(one.uid for one in reports)}
     reports += [
         _report(Record(uid, "", State.NO_DEVICE, 0), None) for uid in uids if uid not in told

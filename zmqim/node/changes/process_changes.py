@@ -113,6 +113,7 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
             topology.retention_days,
             topology.search_fields,
             topology.chat.friends_only,
+            topology.chat.threads,
             [getattr(limits, name) for name in _STORAGE_LIMITS],
         )
     return ()

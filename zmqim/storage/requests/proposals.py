@@ -23,6 +23,7 @@ from zmqim.chat.features.files.model import SweepFiles
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.receipts.apply import moves_nothing
 from zmqim.chat.features.search.model import SearchQuery
+from zmqim.chat.features.threads.replies import marked_if_reply
 from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
@@ -122,6 +123,7 @@ class Proposals:
         self._partitions = partitions
         self._multi_raft = multi_raft
         self._friends_only = sizes.friends_only
+        self._has_threads = sizes.threads
         self._transient_ids = TransientIds()
         self._uncommitted = 0
         self._has_room_counted = False
@@ -313,6 +315,11 @@ class Proposals:
         if type(operation) is SendMessage:
             is_usual = not friends_only and operation.channel_type <= _GROUP
             check_message(operation)
+            if self._has_threads:
+                logged = marked_if_reply(operation, replica.state.version.number)
+                if logged is not operation:
+                    operation, body = logged, encode(logged)
+                    size = len(body)
             # The first write to a channel has passed this check, so later messages can skip it.
             if not replica.state.heads.find(operation.channel_type, operation.channel_id).chan16:
                 early = replica.state.early_answer(operation)

@@ -60,6 +60,10 @@ class Audience:
 
     def _pass_on(self, name: Name, work_item: WorkItem, uids: list[str]) -> None:
         sender = "" if work_item.recounts else work_item.runs[name].sender
+        if sender and self._reads.has_threads:
+            run = work_item.runs[name]
+            if run.first < run.last and not run.is_of_one_client:
+                sender = ""  # The sender has not read the messages of others in another thread.
         for uid in uids:
             if uid != sender:
                 self.users.add(uid, work_item)

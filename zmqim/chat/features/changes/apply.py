@@ -167,6 +167,7 @@ def _recall(state: Tables, recall: RecallMessage) -> Change | Changed:
     state.deletions.delete(hlc, chan16, [sequence])
     state.file_endings.end_messages(chan16, [sequence], hlc)
     channel.newest = None
+    state.threads.remove_messages(chan16, [sequence], hlc)
     state.changes.note_deleted(chan16, sequence, hlc, recall.uid)
     is_red = bool(decode_send(message.operation).flags & RED_DOT)
     state.changes.note_recalled(chan16, sequence, is_red)

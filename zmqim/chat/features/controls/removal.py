@@ -23,7 +23,7 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.releases import V0_6
 
 RECALLED_REACTIONS_MAX: Final = 500
-"""Maximum number of messages from which one log entry takes the reactions of removed members. All
+"""Maximum number of reactions and replies of removed members that one log entry takes away. All
 replicas must use the same. When reached: the gateway sends another entry."""
 
 
@@ -55,6 +55,9 @@ def _recall(state: Tables, channel: Channel, change: ChangeGroup, removal: Chang
         removed = 0
         if room and state.version.number >= V0_6.log_version:
             removed = state.changes.remove_reactions(channel.chan16, uid, room, state.applied.hlc)
+            removed += state.threads.remove_sender(
+                channel.chan16, uid, room - removed, state.applied.hlc
+            )
             room -= removed
         if _delete_messages(state, channel, uid) or removed:
             events[uid] = _event(state, channel, uid)

@@ -27,6 +27,7 @@ from zmqim.chat.features.conversations.model import (
     HeadWanted,
     MoveCursor,
     PackedConversations,
+    Summary,
 )
 from zmqim.chat.features.conversations.unread import floor_leaving
 from zmqim.chat.features.leftovers.finding import dead_channel
@@ -36,6 +37,7 @@ from zmqim.chat.features.owners.rows import erased_upto
 from zmqim.chat.features.receipts.ticks import read_reports
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import last_event_hlc, size_of, with_streams
+from zmqim.chat.features.threads.reading import FollowedThreads
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Change, Rules
@@ -98,6 +100,8 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
             view, size = replace(view, messages=[], streams=[], omits_messages=True), 0
         if query.with_cards:
             summary = summary_of(state, query.uid, wanted, view.sent, query.blocked)
+            if summary.role and state.threads.are_used:
+                summary = _with_threads(state, query, wanted, summary, hlc)
             view = replace(view, card=summary)
             if summary.profile is not None:
                 size += len(summary.profile.avatar) + len(summary.profile.extra)
@@ -106,6 +110,15 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
             break
         heads.append(view)
     return HeadsPage(heads, state.applied.hlc)
+
+
+def _with_threads(
+    state: Tables, query: HeadsQuery, wanted: HeadWanted, summary: Summary, hlc: int
+) -> Summary:
+    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+    blocked = blocks_in(wanted.channel_type, query.blocked)
+    badges = FollowedThreads(state, channel, query.uid, wanted.above, blocked, hlc).badges()
+    return summary if badges is None else replace(summary, threads=badges)
 
 
 def _is_unchanged(state: Tables, wanted: HeadWanted) -> bool:
@@ -129,7 +142,7 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         return EMPTY_HEAD, 0  # Version 0.2 let a third user activate this channel.
     channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     last = channel.head.last_sequence
-    sent = state.senders.last(channel, query.uid)
+    sent = state.threads.last_outside(channel, query.uid)
     uid = state.reader(query.uid, channel, query.past_removal)
     visible, leaving = state.visible_to(uid, channel), wanted.leaving
     counts_all = query.counts_all

@@ -11,6 +11,7 @@ from zmqim.chat.features.groups.model import MEMBER
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.profiles.model import Profile
 from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.features.threads.model import ThreadBadges
 from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -199,13 +200,14 @@ class Summary(Value, frozen=True):
     role: str = MEMBER
     """Empty if the user is no member."""
     member_count: int = 0
+    threads: ThreadBadges | None = None
 
 
 class HeadView(Value, frozen=True):
     """The latest state of a channel as a person sees it.
 
     `last_hlc` is the stamp of the channel's newest message. `sent` is the sequence of the person's
-    own last message. `read_to` is the answer to `HeadWanted.leaving`.
+    own last message that is no reply. `read_to` is the answer to `HeadWanted.leaving`.
     """
 
     last_sequence: int

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import islice
 from typing import Final
 
 from zmqim.chat.features.conversations.blocked import without_blocked_reactions
@@ -9,6 +10,7 @@ from zmqim.chat.features.messages.look_up import messages_by
 from zmqim.chat.features.messages.model import MessagesBy, MessagesPage, MessagesQuery
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import with_streams
+from zmqim.chat.features.threads.reading import ThreadPages
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
@@ -32,7 +34,14 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
         last = min(start, visible) if start else visible
         bound = max(end + 1, kept)
         first = max(bound, last - limit + 1)
-    found = state.messages.run(channel, first, last, down=not upwards, bytes_max=PULL_BYTES_MAX)
+    if query.thread or (query.roots_only and state.threads.may_have_replies(channel)):
+        pages = ThreadPages(state, channel, uid, not upwards, hlc)
+        low, high = (first, bound) if upwards else (bound, last)
+        wanted = pages.replies(query.thread, low, high) if query.thread else pages.roots(low, high)
+        sequences = list(islice(wanted, limit + 1))
+        found, bound = pages.messages(sequences[:limit]), sequences[-1] if sequences else bound
+    else:
+        found = state.messages.run(channel, first, last, down=not upwards, bytes_max=PULL_BYTES_MAX)
     if not found:
         return MessagesPage([], False, visible, first_sequence=kept, epoch=state.changes.epoch)
     found = state.with_extras(channel, found, uid, down=not upwards)

@@ -70,6 +70,8 @@ class SendMessage(Operation["Sent | SentBeforeErasure | Strangers"], tag=1, froz
     with WELCOME or UNWELCOME. In other channels with an addressee it first reads `UserRow.welcome`.
     There ASK takes the place of WELCOME if the gateway counts strangers for `[public]`.
 
+    The leader adds the root of a reply to `setting` (`zmqim.chat.features.threads.model`).
+
     `owner` is `UserRow.owner` of the sender. A partition rejects the message if this owner of the
     uid is erased. With -1 the partition does not check that.
     """
@@ -128,6 +130,10 @@ class MessagesQuery(Query["MessagesPage"], tag=6, frozen=True):
     """True if a removed member sees the messages after the removal too."""
     blocked: bytes = b""
     """The people whose reactions the page leaves out, as `packed_blocks` gives them."""
+    thread: int = 0
+    """If not 0, the page has only the replies to this root."""
+    roots_only: bool = False
+    """True if the page leaves out the replies whose roots the reader can see."""
 
     def packed(self) -> Directed[PackedMessages]:
         """Return this query for a reader who wants the messages still encoded."""

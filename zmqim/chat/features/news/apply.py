@@ -34,6 +34,7 @@ from zmqim.chat.features.news.model import (
 from zmqim.chat.features.overview.mentions import is_member, last_mention
 from zmqim.chat.features.overview.model import SETTINGS, SETTINGS_MAX, Settings
 from zmqim.chat.features.profiles.model import BLOCKED_MAX
+from zmqim.chat.features.threads.reading import FollowedThreads
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import Rules
@@ -99,6 +100,8 @@ def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
         one = _unread(state, wanted, query.counts_all, blocked, hlc)
         if wanted.shown:
             one = _with_shown(state, wanted, one, hlc)
+        if state.threads.are_used:
+            one = _with_threads(state, wanted, one, blocked, hlc)
         found.append(one)
         if one.message is not None:
             size += len(one.message.operation) + len(one.message.extras)
@@ -120,7 +123,7 @@ def _unread(
         return _NOTHING
     if not is_member(state, channel, uid):
         return _NO_MEMBER
-    floor = max(wanted.floor, state.senders.last(channel, uid), hidden)
+    floor = max(wanted.floor, state.threads.last_outside(channel, uid), hidden)
     seen = max(floor, wanted.deleted)
     first, last = max(wanted.first, seen + 1), min(wanted.last, last_shown(channel, blocked))
     if wanted.needs_mention:
@@ -146,12 +149,44 @@ def _with_shown(state: Tables, wanted: UnreadWanted, unread: Unread, hlc: int) -
         return unread
     seen = last
     if unread.count:
-        seen = min(last, max(wanted.floor, wanted.deleted, state.senders.last(channel, wanted.uid)))
+        seen = min(
+            last, max(wanted.floor, wanted.deleted, state.threads.last_outside(channel, wanted.uid))
+        )
     shown = max(1, min(wanted.shown, last))
     message = message_at(state, channel, shown, hlc)
     if message is None or not is_deleted(message):
         return Unread(unread.count, True, unread.message, unread.title, seen)
     return Unread(unread.count, True, unread.message, _title(state, channel), seen, shown)
+
+
+def _with_threads(
+    state: Tables, wanted: UnreadWanted, unread: Unread, blocked: bytes, hlc: int
+) -> Unread:
+    """Count each unread thread once, and let its newest reply notify."""
+    channel, uid = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.uid
+    if not state.threads.may_have_replies(channel):
+        return unread
+    followed = FollowedThreads(state, channel, uid, wanted.deleted, blocked, hlc)
+    badges = followed.badges()
+    if badges is None or not badges.unread or not is_member(state, channel, uid):
+        return unread
+    roots = badges.mentioned if wanted.needs_mention else badges.unread
+    message, title, seen = unread.message, unread.title, unread.seen
+    newest = 0
+    for root in roots:
+        seen = min(seen, followed.follows[root].read)
+        if wanted.last:
+            last = (
+                followed.last_mention(root)
+                if wanted.needs_mention
+                else followed.last_unread(root, wanted.last)
+            )
+            if wanted.first <= last <= wanted.last:
+                newest = max(newest, last)
+    if newest > (0 if message is None else message.sequence):
+        message = state.with_extras(channel, [state.messages.get(channel, newest)], uid)[0]
+        title = _title(state, channel)
+    return Unread(unread.count + len(roots), True, message, title, seen, unread.recalled)
 
 
 def _title(state: Tables, channel: Channel) -> str:

@@ -18,6 +18,7 @@ from zmqim.chat.features.news.model import NewsPage, Run
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.receipts.model import MarkRead
+from zmqim.chat.features.threads.model import FollowThread, ReadThread, root_in
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.schema.catalog import OPERATIONS
@@ -57,7 +58,7 @@ class News:
             except SegmentDamaged as fault:
                 if not self._state.sealed.is_known(fault):
                     raise
-        elif isinstance(operation, MoveCursor):
+        elif isinstance(operation, (MoveCursor, ReadThread, FollowThread)):
             self._add_read(operation.uid, operation.channel_type, operation.channel_id)
         elif isinstance(operation, (ChangeSettings, DropConversations)):
             self._uids[operation.uid] = None
@@ -83,11 +84,12 @@ class News:
         if message is None:
             return
         name, sequence = (send.channel_type, send.channel_id), message.sequence
-        if sequence > 1 and self._sender_before(name, sequence) != send.from_uid:
-            # A reply marks the earlier messages as read.
+        is_reply = root_in(send.setting) > 0
+        if is_reply or (sequence > 1 and self._sender_before(name, sequence) != send.from_uid):
+            # An own message marks the earlier messages of its channel or thread as read.
             self._add_read(send.from_uid, send.channel_type, send.channel_id)
-        self._senders[name] = send.from_uid
-        if self._counts_all or send.flags & _RED_DOT:
+        self._senders[name] = "" if is_reply else send.from_uid
+        if is_reply or self._counts_all or send.flags & _RED_DOT:
             run, ms = self._runs.get(name), self._last_ms
             first, first_ms = (sequence, ms) if run is None else (run.first, run.first_ms)
             is_alone = run is None or (run.is_of_one_client and run.sender == send.from_uid)
@@ -98,7 +100,8 @@ class News:
         if name in self._senders:
             return self._senders[name]
         message = message_at(self._state, self._state.heads.find(*name), sequence - 1, 0)
-        return "" if message is None else decode_send(message.operation).from_uid
+        send = None if message is None else decode_send(message.operation)
+        return "" if send is None or root_in(send.setting) else send.from_uid
 
     def added_to(self, page: NewsPage) -> NewsPage:
         """Return the page with the news."""

@@ -87,7 +87,8 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
     if query.in_channel:
         channel = state.heads.find(kind, name)
         floors = [
-            max(state.senders.last(channel, uid), state.floor(uid, channel)) for uid in query.uids
+            max(state.threads.last_outside(channel, uid), state.floor(uid, channel))
+            for uid in query.uids
         ]
         return Positions([], floors, [state.floor(uid, channel) for uid in query.uids])
     rows = [state.conversations.get(uid, kind, name) for uid in query.uids]

@@ -1,0 +1,50 @@
+"""Replies notify only the followers of their thread."""
+
+import pytest
+from helpers.scenarios.notifier_stage import NotifierStage
+from helpers.scenarios.push_stage import GROUP
+
+from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.conversations.model import MoveCursor
+from zmqim.chat.features.overview.model import ChangeSettings
+from zmqim.chat.features.threads.model import ReadThread
+
+pytestmark = pytest.mark.promise("P30")
+
+
+@pytest.fixture
+def stage():
+    made = NotifierStage(threads=True)
+    yield made
+    made.plugin.kill()
+
+
+def test_a_reply_notifies_followers_until_they_read_its_thread(stage):
+    author, other, group = stage.near, stage.far, (GROUP, stage.group)
+    root = stage.say("root", sender=author, flags=0).sequence
+    stage.register(author, "author")
+    stage.register(other, "other")
+    stage.got()
+    reply = stage.say("reply", thread=root).sequence
+    assert stage.got() == [("author", "reply", 1)]
+    stage.commit(MoveCursor(author, *group, reply))
+    assert stage.got(10) == []
+    stage.commit(ReadThread(*group, author, root, reply))
+    assert stage.got(10) == [("author", "", 0)]
+
+    for uid in (author, other):
+        stage.commit(ChangeSettings(uid, *group, "mentions"))
+    stage.got(10)
+    sent = stage.say("look", thread=root, mention={"uids": [other]})
+    assert stage.got(10) == [("other", "look", 1)]
+    stage.commit(RecallMessage(*group, sent.message_id, "ann"))
+    assert stage.got(10) == [("other", "", 0)]
+
+
+def test_an_own_reply_does_not_swallow_the_notification_of_the_message_before(stage):
+    root = stage.say("root", flags=0).sequence
+    stage.register(stage.near)
+    stage.got()
+    stage.say("news")
+    stage.say("reply", sender=stage.near, thread=root)
+    assert [text for _, text, _ in stage.got() if text] == ["news"]

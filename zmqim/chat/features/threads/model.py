@@ -1,0 +1,228 @@
+"""Rows, operations and queries of threads. A thread is named by the sequence of its root."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.schema.checks import check_ids, no_check
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+
+THREAD_UPDATED: Final = "thread.updated"
+REPLY_SETTING: Final = 0x01
+"""The bit in a message's `setting` by which a client of WKProto knows a reply."""
+ROOT_SHIFT: Final = 8
+"""A reply has its root in `SendMessage.setting`, above the one byte that clients can set."""
+
+FOLLOWED_THREADS_MAX: Final = 100
+"""Maximum number of threads that a user follows in one channel. When reached: the user leaves the
+thread that the user has not read or written for the longest time."""
+COUNTED_REPLIES_MAX: Final = 100
+"""Maximum number of a thread's newest replies that a count reads. When reached: older replies do
+not count as unread."""
+
+THREAD: Final = RowKind(
+    b"th", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""By root: the `ThreadRow`. The row goes with the last reply, and not with the root."""
+REPLY: Final = RowKind(
+    b"tr",
+    (Part.CHANNEL, Part.NUMBER, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+)
+"""By root and sequence: a `Reply`. The rules delete this row together with its row ROOT_OF."""
+ROOT_OF: Final = RowKind(
+    b"ts",
+    (Part.CHANNEL, Part.SEQUENCE, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.DELETED,
+)
+"""By reply and sender: the root. So a deletion or an erasure need not read the reply."""
+REPLY_RUN: Final = RowKind(
+    b"tu", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""By its first sequence: a `ReplyRun`."""
+PARTICIPANT: Final = RowKind(
+    b"tf", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+)
+
+
+class Replying(msgspec.Struct):
+    """The payload of a reply."""
+
+    thread: int
+
+
+class Reply(Value, frozen=True):
+    """Row `tr`: a reply that nobody has deleted."""
+
+    sequence: int
+    uid: str
+    hlc: int
+
+
+class ThreadRow(Value, frozen=True):
+    """Row `th`. `until_ms` is the time at which the root and all replies expire, or 0."""
+
+    count: int
+    last: Reply
+    until_ms: int
+
+
+class ReplyRun(Value, frozen=True):
+    """Row `tu`: replies without another message between them. A page of roots jumps over them."""
+
+    last: int
+    roots: list[int]
+
+
+class Following(Value, frozen=True):
+    """A user's read mark in a thread, and the last replies that mention the user."""
+
+    read: int
+    mentions: tuple[int, ...] = ()
+
+
+class Participant(Value, frozen=True):
+    """Row `tf`: a user in the threads of one channel."""
+
+    follows: dict[int, Following] = msgspec.field(default_factory=dict)
+    """By root, in the order of their last changes."""
+    replied: int = 0
+    sent_before: int = 0
+    """The user's last reply, and the user's last message before it that was no reply."""
+
+
+class ThreadBadges(Value, frozen=True):
+    """The roots that a user follows, those with unread replies, and those with unread mentions."""
+
+    followed: list[int]
+    unread: list[int]
+    mentioned: list[int]
+
+
+class FollowThread(Operation[Done], tag=230, frozen=True):
+    """Let `uid` follow or leave a thread."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    root: int
+    on: bool
+    request_id: bytes = b""
+
+
+class ReadThread(Operation[Done], tag=231, frozen=True):
+    """Move the read mark of `uid` forward to `upto`, in one thread or with `root` 0 in all."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    root: int
+    upto: int
+
+
+class ThreadsQuery(Query["ThreadsPage"], tag=230, frozen=True):
+    """Read the threads that `uid` follows. No reply up to the sequence `deleted` is unread."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    deleted: int = 0
+    blocked: bytes = b""
+    """As in `HeadsQuery`."""
+
+
+class ThreadView(Value, frozen=True):
+    """A thread as a follower sees it. `mention` is the last unread reply with a mention, or 0."""
+
+    root: int
+    last: int
+    read: int
+    unread: int
+    mention: int
+
+
+class ThreadsPage(Result, tag=230, frozen=True):
+    """Threads, the most recent first. `roots` has those that the user may see, as many as fit."""
+
+    threads: list[ThreadView]
+    roots: list[MessageRow]
+    streams: list[StreamView]
+    epoch: int
+
+
+class ThreadFollowersQuery(Query["ThreadFollowers"], tag=231, frozen=True):
+    """Read the followers of some threads, from the uid after `after` on."""
+
+    channel_type: int
+    channel_id: str
+    roots: list[int]
+    after: str = ""
+
+
+class ThreadFollowers(Result, tag=231, frozen=True):
+    """Uids by root, with those of former members. `next_after` is empty on the last page."""
+
+    uids: dict[int, list[str]]
+    next_after: str
+
+
+class OwnFollowsQuery(Query["OwnFollowsPage"], tag=232, frozen=True):
+    """Read the threads that `uid` follows in one partition, for an export."""
+
+    uid: str
+    after: bytes = b""
+
+
+class OwnFollows(Value, frozen=True):
+    """The threads that a user follows in one channel, by root."""
+
+    channel_type: int
+    channel_id: str
+    follows: dict[int, Following]
+
+
+class OwnFollowsPage(Result, tag=232, frozen=True):
+    """A page of channels. `next_after` is empty on the last page."""
+
+    rows: list[OwnFollows]
+    next_after: bytes
+
+
+def root_in(setting: int) -> int:
+    """Return the root of the message with this `setting`, or 0 if the message is no reply."""
+    return setting >> ROOT_SHIFT if setting > 0 else 0
+
+
+FEATURE: Final = Feature(
+    rows=[THREAD, REPLY, ROOT_OF, REPLY_RUN, PARTICIPANT],
+    operations=[
+        OperationKind(
+            FollowThread, Sender.GATEWAY, Route.CHANNEL, Content.NONE, no_check, log_version=6
+        ),
+        OperationKind(
+            ReadThread,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            no_check,
+            log_version=6,
+            may_be_late=True,
+        ),
+    ],
+    queries=[
+        QueryKind(ThreadsQuery, Route.CHANNEL, check_ids),
+        QueryKind(ThreadFollowersQuery, Route.CHANNEL, check_ids),
+        QueryKind(OwnFollowsQuery, Route.ANY, check_ids),
+    ],
+    results=[ThreadsPage, ThreadFollowers, OwnFollowsPage],
+)

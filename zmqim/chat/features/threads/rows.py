@@ -1,0 +1,228 @@
+"""The rows of threads. No method reads a message."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import islice
+from typing import Final
+
+import msgspec
+from lru import LRU
+from msgspec.structs import replace
+
+from zmqim.chat.channels import shown_sender
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.rows import Changes, body_of_number
+from zmqim.chat.features.conversations.unread import Senders
+from zmqim.chat.features.threads.model import (
+    COUNTED_REPLIES_MAX,
+    FOLLOWED_THREADS_MAX,
+    PARTICIPANT,
+    REPLY,
+    REPLY_RUN,
+    ROOT_OF,
+    THREAD,
+    Following,
+    Participant,
+    Reply,
+    ReplyRun,
+    ThreadRow,
+)
+from zmqim.chat.machine.rows.declared import DeclaredRows, KeyValues
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.schema.row_kinds import RowKind
+from zmqim.ids import seconds_of
+
+RUN_THREADS_MAX: Final = 256
+"""Maximum number of threads in a run of replies. When reached: another run begins, which costs a
+page of roots one more row."""
+_FIRST_SCAN_ROWS: Final = 4
+_SCAN_ROWS: Final = 64
+
+decode_participant: Final = msgspec.msgpack.Decoder(Participant).decode
+_decode_thread: Final = msgspec.msgpack.Decoder(ThreadRow).decode
+_decode_reply: Final = msgspec.msgpack.Decoder(Reply).decode
+_decode_run: Final = msgspec.msgpack.Decoder(ReplyRun).decode
+
+
+class Threads:
+    """The threads of one partition."""
+
+    def __init__(
+        self, rows: DeclaredRows, changes: Changes, senders: Senders, cached_max: int
+    ) -> None:
+        """Cache at most `cached_max` threads."""
+        self._rows = rows
+        self._changes = changes
+        self._senders = senders
+        self._cached: LRU[tuple[bytes, int], ThreadRow | None] = LRU(max(cached_max, 1))
+        self.are_used = bool(rows.scan(REPLY_RUN, (), 1) or rows.scan(PARTICIPANT, (), 1))
+        """False if the partition has no row of threads, so that nobody needs to look for one."""
+
+    def may_have_replies(self, channel: Channel) -> bool:
+        """Return False if the channel surely has no reply. Each reply counts as a change."""
+        return self.are_used and self._changes.counter(channel.chan16).change > 0
+
+    def get(self, chan16: bytes, root: int) -> ThreadRow | None:
+        """Return a thread, or None if it has no reply."""
+        key = chan16, root
+        if key not in self._cached:
+            body = self._rows.get(THREAD, key)
+            self._cached[key] = None if body is None else _decode_thread(body)
+        return self._cached[key]
+
+    def summary(self, chan16: bytes, root: int, visible: int) -> dict[str, object] | None:
+        """Return the JSON of a thread for a reader who sees the messages up to `visible`."""
+        thread = self.get(chan16, root)
+        if thread is None:
+            return None
+        count, last = thread.count, thread.last
+        if last.sequence > visible:
+            seen = list(islice(self.replies(chan16, root, 1, visible, True), COUNTED_REPLIES_MAX))
+            if not seen:
+                return None
+            count, last = len(seen), seen[0]
+        return {
+            "count": count,
+            "last_message_seq": last.sequence,
+            "last_from_uid": shown_sender(last.uid),
+            "last_timestamp": seconds_of(last.hlc),
+        }
+
+    def replies(
+        self, chan16: bytes, root: int, first: int, last: int, down: bool
+    ) -> Iterator[Reply]:
+        """Yield the replies of a thread among the sequences `first` to `last`."""
+        for _, body in self._walk(REPLY, (chan16, root), first, last, down):
+            yield _decode_reply(body)
+
+    def runs(
+        self, chan16: bytes, first: int, last: int, down: bool
+    ) -> Iterator[tuple[int, ReplyRun]]:
+        """Yield each run that may touch the sequences `first` to `last`, with its beginning."""
+        before = self._rows.last(REPLY_RUN, (chan16,), 1, first)
+        lowest: int = before[0][0][1] if before else first
+        for start, body in self._walk(REPLY_RUN, (chan16,), lowest, last, down):
+            yield start, _decode_run(body)
+
+    def _walk(
+        self, kind: RowKind, owner: KeyValues, first: int, last: int, down: bool
+    ) -> Iterator[tuple[int, bytes]]:
+        """Yield the rows whose keys end with a number from `first` to `last`. Most callers stop
+        early, so the scans begin short."""
+        count = _FIRST_SCAN_ROWS
+        while first <= last:
+            if down:
+                found = self._rows.last(kind, owner, count, last + 1)
+            else:
+                found = self._rows.scan(kind, owner, count, (first - 1,))
+            for key, body in found:
+                number: int = key[-1]
+                if not first <= number <= last:
+                    return
+                yield number, body
+                first, last = (first, number - 1) if down else (number + 1, last)
+            if len(found) < count:
+                return
+            count = min(2 * count, _SCAN_ROWS)
+
+    def add(self, chan16: bytes, root: int, reply: Reply, until_ms: int) -> None:
+        """Put the newest message of a channel into a thread."""
+        self.are_used = True
+        rows, sequence, thread = self._rows, reply.sequence, self.get(chan16, root)
+        self._put(chan16, root, ThreadRow(thread.count + 1 if thread else 1, reply, until_ms))
+        rows.put(REPLY, (chan16, root, sequence), encode(reply))
+        rows.put(ROOT_OF, (chan16, sequence, reply.uid), body_of_number(root))
+        start, roots = sequence, [root]
+        for key, body in rows.last(REPLY_RUN, (chan16,), 1):
+            run = _decode_run(body)
+            if run.last == sequence - 1 and len(run.roots) < RUN_THREADS_MAX:
+                start, roots = key[1], sorted({root, *run.roots})
+        rows.put(REPLY_RUN, (chan16, start), encode(ReplyRun(sequence, roots)))
+
+    def trim(self, chan16: bytes, first_kept: int) -> None:
+        """Delete some runs whose replies are too old to exist."""
+        if first_kept > 1:
+            for key, body in self._rows.scan(REPLY_RUN, (chan16,), _FIRST_SCAN_ROWS):
+                if _decode_run(body).last < first_kept:
+                    self._rows.delete_one(REPLY_RUN, tuple(key))
+
+    def remove(self, replies: list[KeyValues]) -> list[tuple[bytes, int]]:
+        """Take replies out of their threads, by the keys of their rows ROOT_OF. Return the chan16
+        and the root of each changed thread."""
+        rows = self._rows
+        counts: dict[tuple[bytes, int], int] = {}
+        for key in replies:
+            chan16, root = key[0], int.from_bytes(rows.get(ROOT_OF, key) or b"", "big")
+            assert isinstance(chan16, bytes)
+            if self.get(chan16, root) is not None:
+                rows.delete_one(ROOT_OF, key)
+                rows.delete_one(REPLY, (chan16, root, key[1]))
+                counts[chan16, root] = counts.get((chan16, root), 0) + 1
+        for place, count in counts.items():
+            thread, left = self.get(*place), rows.last(REPLY, place, 1)
+            if thread is not None and left:
+                last = _decode_reply(left[0][1])
+                self._put(*place, ThreadRow(thread.count - count, last, thread.until_ms))
+            else:
+                self._cached[place] = None
+                rows.delete_one(THREAD, place)
+        return list(counts)
+
+    def remove_messages(self, chan16: bytes, sequences: list[int], hlc: int) -> None:
+        """Take the replies among these deleted messages out of their threads."""
+        keys = [key for sequence in sequences for key in self.keys_at(chan16, sequence)]
+        for _, root in self.remove(keys):
+            self.note_changed(chan16, root, hlc)
+
+    def remove_sender(self, chan16: bytes, uid: str, limit: int, hlc: int) -> int:
+        """Take at most `limit` replies of `uid` out of their threads, and return their number."""
+        keys = self._rows.keys_naming(uid, ROOT_OF, (chan16,), limit) if limit else []
+        for _, root in self.remove([tuple(key) for key in keys]):
+            self.note_changed(chan16, root, hlc)
+        return len(keys)
+
+    def keys_at(self, chan16: bytes, sequence: int) -> list[KeyValues]:
+        """Return the key of a reply for `remove`, or no key for any other message."""
+        found = self._rows.scan(ROOT_OF, (chan16, sequence), 1) if self.are_used else []
+        return [tuple(key) for key, _ in found]
+
+    def note_changed(self, chan16: bytes, root: int, hlc: int) -> None:
+        """Put a root with a new summary into the feed of changes, unless the root is gone."""
+        changes, counter = self._changes, self._changes.counter(chan16)
+        if root > max(counter.cleared, counter.trimmed):
+            changes.note(chan16, root, changes.state(chan16, root), hlc)
+
+    def _put(self, chan16: bytes, root: int, thread: ThreadRow) -> None:
+        self._cached[chan16, root] = thread
+        self._rows.put(THREAD, (chan16, root), encode(thread))
+
+    def participant(self, channel: Channel, uid: str) -> Participant:
+        """Return the user's row in a channel, or an empty row."""
+        is_possible = self.are_used and channel.exists
+        body = self._rows.get(PARTICIPANT, (channel.chan16, uid)) if is_possible else None
+        return Participant() if body is None else decode_participant(body)
+
+    def follow(self, channel: Channel, uid: str, changes: dict[int, Following | None]) -> None:
+        """Store the user's new state in some threads, by root. With None the user leaves."""
+        row = self.participant(channel, uid)
+        follows = [(root, one) for root, one in row.follows.items() if root not in changes]
+        follows += [(root, new) for root, new in changes.items() if new is not None]
+        self._put_user(channel, uid, replace(row, follows=dict(follows[-FOLLOWED_THREADS_MAX:])))
+
+    def note_reply(self, channel: Channel, uid: str) -> None:
+        """Note that the channel's last message is a reply of `uid`, before `Senders` notes it."""
+        follows, sent = self.participant(channel, uid).follows, self.last_outside(channel, uid)
+        self._put_user(channel, uid, Participant(follows, channel.head.last_sequence, sent))
+
+    def last_outside(self, channel: Channel, uid: str) -> int:
+        """Return the last message of `uid` that is no reply. It marks the channel as read."""
+        sent = self._senders.last(channel, uid)
+        if not sent or not self.may_have_replies(channel):
+            return sent
+        row = self.participant(channel, uid)
+        return row.sent_before if row.replied == sent else sent
+
+    def _put_user(self, channel: Channel, uid: str, row: Participant) -> None:
+        self.are_used = True
+        self._rows.put(PARTICIPANT, (channel.chan16, uid), encode(row))
