@@ -7,6 +7,10 @@ export function Mistakes() {
   talk.messages[0].quoted?.text.toFixed();
   // @ts-expect-error
   talk.live.retry(talk.messages[0]);
+  const { stream, live } = talk.messages[0];
+  if (stream?.lanes.status?.status === "open") talk.live.stop(live);
+  // @ts-expect-error
+  stream?.lanes.sources?.status.toFixed();
   // @ts-expect-error
   talk.unread = 0;
   // @ts-expect-error
