@@ -182,6 +182,33 @@ def test_the_address_of_a_payload_runs_no_script_and_loads_no_other_host(cluster
     ann.screenshot(tmp_path / "foreign.png")
 
 
+def test_a_picture_and_a_waiting_file_outlive_an_outage_and_a_chat_can_be_deleted(
+    cluster, tab, file, tmp_path
+):
+    ann = tab(cluster, "ann")
+    ann.pick("#file", file("hills.jpg", landscape()))
+    ann.click("#send")
+    wait_picture(ann, ".sent .attachment img")
+    ann.call("Network.enable")
+    ann.call("Network.setBlockedURLs", urls=["*/me/file*"])
+    ann.pick("#file", file("notes.txt", b"notes"))
+    ann.wait_text("notes.txt", ".sending")
+    ann.wait("import('./user_calls.js').then(({ chat }) => !chat.hasUnsavedFiles)")
+    ann.reload()
+    ann.wait_text("notes.txt", ".sending")
+    ann.wait(f"{one('.picture img')}?.complete && !{one('.picture img')}.src.endsWith('nail')")
+    ann.screenshot(tmp_path / "outage.png")
+    ann.call("Network.setBlockedURLs", urls=[])
+    wait_picture(ann, ".sent .attachment img")
+    ann.wait_text("notes.txt", ".sent .file-card")
+
+    ann.click("#show-details")
+    ann.screenshot(tmp_path / "details.png")
+    ann.click("[data-action=deleteChat]")
+    ann.click("dialog:last-of-type .primary")
+    ann.wait(f"!{one('#conversations')}.textContent.includes({ann.other!r})")
+
+
 def test_people_and_groups_get_avatars(cluster, tab, file, tmp_path):
     ben, ann = tab(cluster, "ben"), tab(cluster, "ann")
     ann.click("#change-name")

@@ -146,6 +146,14 @@ class UnchangedRow(Struct):
     tag: Annotated[str, about("The `tag` of the row.")]
 
 
+class DeletedRow(Struct):
+    """A conversation that the user has deleted, and that has had no message since."""
+
+    channel_id: str
+    channel_type: int
+    deleted_to_seq: Annotated[int, about("The user has hidden the messages up to this sequence.")]
+
+
 class Overview(Struct):
     """A page of a user's conversations."""
 
@@ -159,6 +167,9 @@ class Overview(Struct):
     ] = UNSET
     read_at: Annotated[
         int | UnsetType, about("With `since`: milliseconds since 1970 at which the read began.")
+    ] = UNSET
+    deleted: Annotated[
+        list[DeletedRow] | UnsetType, about("With `channels`: those that the user has deleted.")
     ] = UNSET
     blocked: Annotated[
         list[str] | UnsetType,
@@ -251,6 +262,7 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     views = await reader.read(rows, 1, may_omit=True, peers=peers if has_profiles else ())
     profiles = reader.profiles if has_profiles else dict.fromkeys(peers, NO_PROFILE)
     unchanged: list[UnchangedRow] = []
+    deleted: list[DeletedRow] = []
     answer, pauses = Overview([], [], following.hex()), Pauses(caller.pause)
     for row, name, view in zip(rows, names, views, strict=True):
         kind = row.channel_type
@@ -275,6 +287,9 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
             shown = _shown(name, row, head, head.card.profile or profile, own)
             shown.tag = tag
             answer.conversations.append(shown)
+        elif data.channels and row.present and row.deleted and head.last_sequence:
+            deleted.append(DeletedRow(name, kind, row.deleted))
+    answer.deleted = deleted or UNSET
     if data.since is not None:
         answer.unchanged, answer.read_at = unchanged, wall_ms
     if not data.channels and reader.blocked is not None:

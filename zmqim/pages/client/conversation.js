@@ -149,10 +149,8 @@ export class Conversation {
     const last = this.#newest;
     await this.#session.api.change("/conversations/delete", fieldsOf(this));
     this.close();
-    room.forget();
     room.timeline.remove((one) => one.state === "failed");
-    room.row.deleted_to_seq = Math.max(last, room.row.deleted_to_seq ?? 0);
-    Object.assign(room, { hasRow: false, attemptsLeft: 0 });
+    room.takeDeletion(last);
     await this.#session.rooms.read(room);
   }
 
@@ -169,10 +167,17 @@ export class Conversation {
     const call = ++this.#opens;
     this.#room.isOpen = true;
     this.#session.changed();
-    return this.#room.catchUp().catch((error) => {
+    return this.#load().catch((error) => {
       if (error.code !== "ended" && call === this.#opens) this.close();
       throw error;
     });
+  }
+
+  async #load() {
+    const room = this.#room;
+    await room.catchUp();
+    // The history still has the messages of a deleted conversation.
+    if (!room.hasRow && room.timeline.lastSequence) await this.#session.rooms.read(room);
   }
 
   close() {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { SYSTEM_UID } from "zmqim";
 import { offlineCopy } from "zmqim/offline";
-import { asyncStore, backend, chatOf, eventually, jwtOf, newNetwork, online, runCases } from "./users.mjs";
+import { asyncStore, backend, chatOf, eventually, jwtOf, newNetwork, noNetwork, online, runCases } from "./users.mjs";
 
 const becomes = (read, wanted) => eventually(async () => assert.deepEqual(await read(), wanted), 40);
 const has = (store, text, wanted = true) => becomes(() => [...store.items].join().includes(text), wanted);
@@ -79,10 +79,11 @@ const CASES = {
   },
 
   async closed_tab(uid) {
-    const { store, start } = await offlineDevice(uid);
-    const stays = await start({ network: undefined });
+    const { store, network, start } = await offlineDevice(uid);
+    network.set(true);
+    const stays = await start();
     await becomes(() => stays.isFromCopy, false);
-    const closes = await start();
+    const closes = await start({ token: noNetwork });
     closes.pal.send("older");
     closes.pal.sendFile(file("photo"));
     await has(store, " bytes ");
@@ -173,6 +174,10 @@ const CASES = {
     await chat.pal.delete();
     assert.deepEqual([chat.conversations, chat.pal.messages, await rowsOf(uid)], [[], [], []]);
     await has(store, "hello", false);
+    const other = await online(uid);
+    await other.person("pal").open();
+    assert.deepEqual(other.person("pal").messages, []);
+    other.close();
     await receive(uid, "again");
     await chat.pal.open();
     await becomes(() => [shown(chat.pal), chat.unread], [["again sent"], 1]);

@@ -174,6 +174,14 @@ export class Room {
     }
   }
 
+  /** @param {number} sequence The user has deleted the conversation up to this message. */
+  takeDeletion(sequence) {
+    this.row.deleted_to_seq = sequence;
+    if ((this.preview?.sequence ?? 0) > sequence) return this.#session.rooms.readSoon(this);
+    Object.assign(this, { hasRow: false, isGone: false, attemptsLeft: 0, preview: null });
+    this.unread = new Unread();
+  }
+
   /** Note that changes of messages are missing. */
   pull() {
     const { history } = this;

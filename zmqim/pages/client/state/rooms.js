@@ -107,6 +107,11 @@ export class Rooms {
         if (row.tag !== given.tag) lacking.push(room);
         else room.takeRow(row, room.preview !== (previews.get(room) ?? null));
       }
+      for (const row of page.deleted ?? []) {
+        const room = this.at(channelIn(row));
+        absent.delete(room);
+        room.takeDeletion(row.deleted_to_seq);
+      }
       for (const row of page.unresolved) {
         const room = this.at(channelIn(row));
         absent.delete(room);
