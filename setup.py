@@ -47,6 +47,7 @@ GROUPS = {
         "gateway/budgets",
         "gateway/outbound",
         "gateway/gaps",
+        "gateway/tracking",
         "gateway/presence",
         "gateway/marks",
         "gateway/requests",

@@ -473,6 +473,10 @@ class NoticeAcks(Body, frozen=True):
 # ---- presence and fan-out -----------------------------------------------------------------------
 
 
+ASLEEP = -1
+"""The `device_level` of a session whose client is away. It gets deliveries, but is offline."""
+
+
 class PresenceEntry(Body, frozen=True):
     """A session, as routers know it.
 
@@ -549,11 +553,12 @@ class PresenceDigest(Body, frozen=True):
     """A gateway's digests of its sessions, one for each partition whose users have sessions there.
 
     The gateway sends them every PRESENCE_DIGEST_MS. With `wants_reports` the router sends
-    `PushReport`s on this link, and names no `BlindSpell`.
+    `PushReport`s on this link, and names no `BlindSpell`. With `wants_hints` it also sends hints.
     """
 
     shards: list[ShardDigest]
     wants_reports: bool = False
+    wants_hints: bool = False
 
 
 class BlindSpell(Body, frozen=True):
@@ -640,6 +645,10 @@ class CallKind(IntEnum):
     """The notifier asks whether devices have acknowledged messages."""
     NOTIFIER = 2
     """The HTTP API asks the notifier."""
+    CLAIM = 3
+    """A client resumes, and its new gateway asks for the changes."""
+    PART = 4
+    """Some of these changes."""
 
 
 class GatewayCall(Body, frozen=True):
@@ -657,6 +666,8 @@ class Delivery(Body, frozen=True):
 
     The sessions are in `sessions`. If `plan` is not 0, they are on the fan-out list `plan`, at
     `plan_version` or later. `member_version` is that of the notice.
+
+    With an empty `operation` this is a hint (`zmqim.chat.hints`), and `hlc` is its `upto`.
     """
 
     channel_type: int
@@ -675,10 +686,13 @@ class Deliver(Body, frozen=True):
     """Deliveries that a router sends to a gateway in one turn.
 
     `frame` numbers the Deliver, Dirty, UserChanged and PushReport messages of a link, from 1 on.
+    A repeated frame `has_newer_lists` if its fan-out lists have changed. Only a gateway that wants
+    hints is told so.
     """
 
     frame: int
     items: list[Delivery]
+    has_newer_lists: bool = False
 
 
 class DeliverAck(Body, frozen=True):

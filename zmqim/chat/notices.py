@@ -9,6 +9,7 @@ from msgspec.structs import astuple
 
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.hints import Hint
 from zmqim.errors import WireError
 
 
@@ -117,7 +118,13 @@ class DetailedEvent(ChannelEvent, tag=41, frozen=True):
     details: bytes = b""
 
 
-Notice = MessageNotice | MembersNotice | UserNotice | EventNotice
+class HintsNotice(Value, tag=42, frozen=True):
+    """The hints of an entry that has no other notice."""
+
+    hints: list[Hint]
+
+
+Notice = MessageNotice | MembersNotice | UserNotice | EventNotice | HintsNotice
 
 _pushed: Final[msgspec.msgpack.Decoder[SendMessage | PushedEvents]] = msgspec.msgpack.Decoder(
     SendMessage | PushedEvents

@@ -9,6 +9,7 @@ These parts do most of the work:
     Sender       takes SENDs to their partitions
     FanOut       takes messages from the routers, and Pusher pushes them to sessions
     Positions    finds missed pushes with the routers' Reports, and GapReader reads them
+    Tracker      tells sessions what to read again; Sleepers and Resumes do so across an absence
     CommandAcks  stores which commands a person acknowledged
     Presence     tells the routers which sessions are open
     Subscriptions  pushes who is online, and Sightings stores when users were last online
@@ -29,6 +30,7 @@ from zmqim.bus.messages import (
     Announce,
     Answers,
     BlindSpell,
+    CallKind,
     Deliver,
     DeliverAck,
     Dirty,
@@ -57,6 +59,7 @@ from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.pacer import Pacer
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.effects import Effect
+from zmqim.gateway.gaps.barrier import Barrier
 from zmqim.gateway.gaps.deleted_pushes import DeletedPushes
 from zmqim.gateway.gaps.positions import Positions
 from zmqim.gateway.gaps.reader import GapReader
@@ -68,7 +71,7 @@ from zmqim.gateway.jwts.checker import JwtChecker
 from zmqim.gateway.marks.gatherer import MarkGatherer
 from zmqim.gateway.marks.packets import MARK
 from zmqim.gateway.outbound.command_acks import CommandAcks
-from zmqim.gateway.outbound.event_wishes import ENABLE, take_wish
+from zmqim.gateway.outbound.event_wishes import ENABLE, Wish, take_wish, wish_in
 from zmqim.gateway.outbound.fan_out import FanOut
 from zmqim.gateway.outbound.pusher import Pusher
 from zmqim.gateway.outbound.receipts import Receipts
@@ -96,6 +99,10 @@ from zmqim.gateway.sessions.logins import Logins
 from zmqim.gateway.sessions.presence import Presence
 from zmqim.gateway.sessions.rechecks import Rechecks
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
+from zmqim.gateway.tracking.handovers import Handovers
+from zmqim.gateway.tracking.resumes import Resumes
+from zmqim.gateway.tracking.sleepers import Sleepers
+from zmqim.gateway.tracking.tracker import Tracker
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
 from zmqim.gateway.words.word_list import WordList
@@ -124,6 +131,7 @@ ORIGIN_BYTES: Final = 4
 """Number of bytes of the node uuid at the start of `SendMessage.origin`. The session's number
 follows."""
 PONG: Final = Pong()
+_RESUME_CALLS: Final = (int(CallKind.CLAIM), int(CallKind.PART))
 
 
 class GatewayCore:
@@ -183,8 +191,9 @@ class GatewayCore:
             self._command_acks,
             self._trail,
         )
+        self.tracker = Tracker(self._sessions, self._wheel, self.counters)
         self._fan_out = FanOut(
-            self._sessions, self._pusher, self._wheel, self.counters, self.budgets
+            self._sessions, self._pusher, self._wheel, self.counters, self.budgets, self.tracker
         )
         listeners = self._fan_out.channel_events.read_listeners
         self._marks = MarkGatherer(
@@ -198,7 +207,9 @@ class GatewayCore:
         )
         self._presence = Presence(self._routers, self._wheel)
         self._rechecks = Rechecks(self._sessions, self._requests, self._wheel)
-        self._gap_reader = GapReader(self._sessions, self._requests, self._pusher, self._gap_read)
+        self._gap_reader = GapReader(
+            self._sessions, self._requests, self._pusher, self.tracker, self._gap_read
+        )
         self._deleted_pushes = DeletedPushes(
             self._sessions, self._gap_reader, self._routers, self._pusher, self._wheel
         )
@@ -243,6 +254,22 @@ class GatewayCore:
         self._sightings = Sightings(self._sessions, self._requests, self._routers, self._wheel)
         self._receipts = Receipts(self._sessions)
         self.calls = GatewayCalls(self._routers, self._wheel, numbers, self._receipts)
+        self._sleepers = Sleepers(self._sessions, self._presence, self._wheel)
+        self._sleepers.on_end.append(self._reports.forget_session)
+        barrier = Barrier(self._positions, self._gap_reader, ring.partitions)
+        self._handovers = Handovers(
+            name, self._sessions, self._sleepers, barrier, self._wheel, random
+        )
+        self._fan_out.on_newer_lists = self._handovers.doubt_all
+        self._resumes = Resumes(
+            name,
+            self._sessions,
+            self.tracker,
+            self._handovers,
+            self._routers,
+            self._wheel,
+            self.counters,
+        )
         self._presence.start(now)
         self._questions.probe(now)
         self._system.read(now)
@@ -253,6 +280,11 @@ class GatewayCore:
     def ready(self) -> bool:
         """True if the gateway can serve clients."""
         return self._questions.all_led and self._system.known and bool(self._routers.live)
+
+    @property
+    def offers_tracking(self) -> bool:
+        """True if the gateway will hear of each change, so that it can track sessions."""
+        return self.tracker.is_on and not self._positions.without_hints
 
     @property
     def system_uids(self) -> frozenset[str]:
@@ -276,6 +308,7 @@ class GatewayCore:
         return {
             "sessions": len(self._sessions.by_number) - self._sessions.connecting,
             "sessions_connecting": self._sessions.connecting,
+            "sessions_asleep": len(self._sessions.sleepers),
             "sends_waiting": len(self._sender),
             "requests_waiting": len(self._requests),
             "users_waiting": self.budgets.waiting_count,
@@ -331,6 +364,7 @@ class GatewayCore:
         if self._sender.public is not None:
             self._sender.public.wall_offset_ms = offset_ms
         self._marks.wall_offset_ms = offset_ms
+        self.tracker.wall_offset_ms = offset_ms
 
     # ---- clients -----------------------------------------------------------------------------
 
@@ -394,10 +428,7 @@ class GatewayCore:
                 self._pacer.client_left(now, session)
                 self._sessions.end(session, CloseReason.CLIENT_LEFT)
             case Event() if packet.event_type == ENABLE and session.takes_events:
-                wall_ms = now + self._pusher.wall_offset_ms
-                offers = self.subscriptions.is_offered, self._marks.is_on
-                ready = take_wish(session, packet, wall_ms, offers[0], offers[1])
-                self._sessions.tell(session, ready)
+                self._enable(now, session, wish_in(packet))
             case Event() if packet.event_type == SUBSCRIBE and session.takes_events:
                 self.subscriptions.subscribe(now, session, packet.data)
             case Event() if packet.event_type == MARK and session.takes_events:
@@ -413,6 +444,21 @@ class GatewayCore:
                 self._sessions.tell(session, answer)
             case _:
                 self.counters.count("packets_ignored")
+
+    def _enable(self, now: int, session: Session, wish: Wish | None) -> None:
+        tracks = wish is not None and wish.enabled and wish.track and self.offers_tracking
+        offer = Wish(
+            enabled=True,
+            presence=self.subscriptions.is_offered,
+            marks=self._marks.is_on,
+            track=tracks,
+            cursor=self._handovers.cursor_of(session.number) if tracks else "",
+        )
+        ready = take_wish(session, wish, offer, now + self._pusher.wall_offset_ms)
+        if wish is not None and tracks and session.record is None:
+            self._resumes.begin(now, session, wish.cursor, wish.heard, ready)
+        else:
+            self._sessions.tell(session, ready)
 
     # ---- listeners ---------------------------------------------------------------------------
 
@@ -503,6 +549,12 @@ class GatewayCore:
     def offer_read_marks(self, is_offered: bool) -> None:
         """Say whether sessions may mark messages as read."""
         self._marks.is_on = is_offered
+
+    def offer_tracking(self) -> None:
+        """Let sessions ask for tracking. A router must send hints from its first report on."""
+        assert not self._routers.linked, "call this before the first link is up"
+        self.tracker.is_on = self._presence.wants_hints = True
+        self._positions.without_hints = set(range(self._routers.partitions))
 
     def remember_receipts(self) -> None:
         """From now on, remember for the notifier what the last ended sessions have acknowledged."""
@@ -634,10 +686,12 @@ class GatewayCore:
                 self._fan_out.dirty(now, source, message)
             case UserChanged():
                 self._fan_out.user_changed(now, source, message)
+                self._sleepers.user_changed(message)
             case PushReport():
                 if self._fan_out.takes_report(now, source, message.frame):
                     self._reports.take(now, source, message)
                     if message.lacks_events:
+                        self.tracker.miss_everything(now)
                         self._deleted_pushes.check_soon(now)
             case LeaderMoved():
                 partitions = frozenset(message.partitions)
@@ -658,6 +712,8 @@ class GatewayCore:
                 self._presence.differs(source, message.partitions)
                 if message.blind is not None:
                     self._end_unknown(now, message.blind)
+            case GatewayCall() if self.tracker.is_on and message.kind in _RESUME_CALLS:
+                self._resumes.receive(now, source, message)
             case GatewayCall():
                 self.calls.receive(now, source, message)
             case OnlineAnswer():
@@ -723,6 +779,10 @@ class GatewayCore:
         if not waits_for_wave:
             effects += self._fan_out.flush()
         effects += for_listeners
+        if self.tracker.is_on:
+            effects += self._resumes.end_turn(now)
+            self._sleepers.end_turn(now)
+            self.tracker.end_turn(now)
         effects += self._sessions.flush()
         if self.calls.effects:
             effects += self.calls.effects

@@ -177,6 +177,8 @@ class Shell:
             topology.gateway_number(context.me.name),
             friends_only=topology.chat.friends_only,
         )
+        if offers_presence(topology):  # Only the apps of /me/ can read what has changed.
+            self._core.offer_tracking()
         self.budgets = BudgetPort(self._core.budgets, _now, self._want_turn)
         self._plugins = PluginCalls(context.logger, self._core.counters.count)
         self._endpoint = Endpoint(

@@ -13,7 +13,9 @@ from typing import TYPE_CHECKING, Final
 
 from zmqim.bus.effects import LinkState, Peer, Send, View
 from zmqim.bus.messages import (
+    ASLEEP,
     Announce,
+    CallKind,
     Deliver,
     DeliverAck,
     Dirty,
@@ -230,6 +232,9 @@ class RouterCore:
                 self._sends.append(Send(source, LoginAck(message.request, login_no)))
                 self._kick(displaced)
             case Announce():
+                asleep = [one.session for one in message.entries if one.device_level == ASLEEP]
+                if asleep:
+                    self.watches.left(now, self.presence.uids_at(source, asleep), False)
                 unknown = self.presence.unknown(source, message.entries)
                 self._blind_spells.note_unknown(source, unknown)
                 self._kick(self.presence.announce(now, source, message.entries))
@@ -267,6 +272,8 @@ class RouterCore:
         to = NodeName(call.gateway)
         if to in self._linked and self._peers[to].role == _GATEWAY:
             self._sends.append(Send(to, GatewayCall(call.request, source, call.kind, call.body)))
+        elif call.kind == CallKind.CLAIM:
+            self._sends.append(Send(source, GatewayCall(call.request, to, int(CallKind.PART), b"")))
 
     def _digest(self, now: Milliseconds, source: NodeName, digest: PresenceDigest) -> None:
         differing = self.presence.differing(now, source, digest.shards)
@@ -275,6 +282,8 @@ class RouterCore:
         if not reach:
             # This router was paused, and has read old notices. Other routers have served them.
             blind = None
+        if digest.wants_hints:
+            self.fanout.send_hints(source)
         if digest.wants_reports and not self.fanout.reports.has_reader(source):
             self._pass_on_presence()
             self.fanout.reports.begin(source, self.presence.sessions_at(source))

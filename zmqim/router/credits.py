@@ -122,6 +122,7 @@ class GatewayLink:
         self.name = name
         self._number = number
         self._busy = busy
+        self.wants_hints = False
         self.linked = False
         self._counts = counts
         self._settled = settled
@@ -335,7 +336,8 @@ class GatewayLink:
                 else item
                 for item in message.items
             ]
-            message = Deliver(message.frame, items)
+            is_newer = self.wants_hints and (message.has_newer_lists or items != message.items)
+            message = Deliver(message.frame, items, is_newer)
             self._in_flight[place] = sent._replace(message=message)
         self._put(message)
 

@@ -27,10 +27,12 @@ from zmqim.bus.messages import (
     Notices,
     Outcome,
 )
-from zmqim.chat.channels import members_channel
+from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, members_channel
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.hints import Hint
 from zmqim.chat.notices import (
     EventNotice,
+    HintsNotice,
     MembersNotice,
     MessageNotice,
     Notice,
@@ -49,6 +51,9 @@ _decode_notice: Final = decode_notice
 _PERSON: Final = int(ChannelType.PERSON)
 _AGENT: Final = int(ChannelType.AGENT)
 TRANSIENT: Final = 0
+HINTED_MEMBERS_MAX: Final = 1_000
+"""Maximum number of members of a channel in which each change of members is a hint for all of them.
+When reached: apps see such a change when they next read the channel's row."""
 
 
 class NoticeStream:
@@ -113,6 +118,7 @@ class Fanout:
         """Time at which the frames that the bus refused are repeated."""
         self._nudge_at: Milliseconds | None = None
         """Time of the next search for frames that were not acknowledged."""
+        self._has_hint_readers = False
         self.is_held = True
         """True until the router knows who is online (`release`). Until then no notice is sent."""
         self.notices_taken = 0
@@ -235,10 +241,20 @@ class Fanout:
             else:
                 self._online_members.push_by_plan(notice, large, mark)
             return True
-        mark = self._mark(partition, stream, index, notice)
         if isinstance(notice, MembersNotice):
-            self._change_members(notice)
-        elif isinstance(notice, UserNotice):
+            self._change_members(notice)  # A repeat changes nothing.
+        hints: list[Hint] = _hints_in(notice) if self._has_hint_readers else []
+        members: dict[str, None] | None = None
+        if hints and hints[0].member_version:
+            first = hints[0]
+            found = self._members.get(members_channel(first.kind, first.name), first.member_version)
+            if found is None:
+                return False
+            members = found.uids
+        mark = self._mark(partition, stream, index, notice)
+        for hint in hints:
+            self._online_members.hint(hint, hint.uids or members, mark)
+        if isinstance(notice, UserNotice):
             self._online_members.change_user(notice, mark)
             self.reports.note_user_change(partition)
         return True
@@ -294,9 +310,12 @@ class Fanout:
     def _read_members(
         self, now: Milliseconds, partition: PartitionId, notice: Notice | None
     ) -> None:
-        assert isinstance(notice, MessageNotice | EventNotice)
-        channel = members_channel(notice.channel_type, notice.channel_id)
-        self._member_reads.begin(now, partition, channel, notice.member_version)
+        if isinstance(notice, MessageNotice | EventNotice):
+            kind, name, version = notice.channel_type, notice.channel_id, notice.member_version
+        else:
+            hint = _hints_in(notice)[0]
+            kind, name, version = hint.kind, hint.name, hint.member_version
+        self._member_reads.begin(now, partition, members_channel(kind, name), version)
 
     def leader_moved(self, now: Milliseconds, partition: PartitionId) -> None:
         """Repeat the partition's query for members, because its leader changed."""
@@ -338,6 +357,10 @@ class Fanout:
                 gateway, self._last_link, self._settled, self._busy, self._counts
             )
         link.go_up()
+
+    def send_hints(self, gateway: NodeName) -> None:
+        """From now on, send hints to this life of a linked gateway."""
+        self._links[gateway].wants_hints = self._has_hint_readers = True
 
     def gateway_down(self, gateway: NodeName) -> None:
         """Note that the link to a gateway is down. The gateway may return, so its messages get
@@ -456,6 +479,18 @@ class Fanout:
             "member_snapshots": len(self._members),
             "large_channels": len(self._plans),
         }
+
+
+def _hints_in(notice: Notice | None) -> list[Hint]:
+    if isinstance(notice, HintsNotice):
+        return notice.hints
+    if isinstance(notice, MembersNotice) and (notice.count <= HINTED_MEMBERS_MAX or notice.reset):
+        kind = notice.channel_type
+        is_listed = kind not in TYPES_WITHOUT_CONVERSATION and kind != ChannelType.TEMPORARY
+        # The first members get their hints with their conversations.
+        if is_listed and notice.previous:
+            return [Hint(kind, notice.channel_id, (), notice.version)]
+    return []
 
 
 def _renew(queue: deque[tuple[int, Notice | None]], items: list[NoticeItem]) -> None:

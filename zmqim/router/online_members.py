@@ -9,6 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from zmqim.bus.messages import Delivery
+from zmqim.chat.hints import Hint
 from zmqim.chat.notices import EventNotice, MessageNotice, UserNotice
 from zmqim.ids import NodeName
 from zmqim.router.credits import GatewayLink, TurnMark
@@ -62,6 +63,22 @@ class OnlineMembers:
             if not (has_credit and link.push(delivery, mark)):
                 link.leave_out(delivery, one.sessions, (large.number, one.revision))
             self.deliveries += 1
+
+    def hint(self, hint: Hint, uids: Iterable[str] | None, mark: TurnMark | None) -> None:
+        """Give a hint to the gateways that want hints. None stands for all users."""
+        sessions: dict[NodeName, list[int]] = {}
+        if uids is None:
+            sessions = {name: [] for name in self._links}
+        else:
+            for uid in uids:
+                for gateway, session in self._places.get(uid, ()):
+                    sessions.setdefault(gateway, []).append(session)
+        for gateway, listed in sessions.items():
+            link = self._links[gateway]
+            if link.wants_hints:
+                delivery = Delivery(hint.kind, hint.name, 0, 0, hint.upto, b"", listed)
+                if not link.push(delivery, mark):
+                    link.leave_out(delivery, listed)
 
     def change_user(self, notice: UserNotice, mark: TurnMark | None) -> None:
         """Send a change of a person's bans or tokens to each gateway where the person is online."""

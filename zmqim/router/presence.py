@@ -3,6 +3,8 @@
 Each gateway announces its sessions to every router. Every PRESENCE_DIGEST_MS it also sends a digest
 of its sessions for each partition of uids. If a digest differs from the router's own, the router
 requests all sessions of that partition.
+
+A session that is ASLEEP has a place for deliveries. For all other purposes it has ended.
 """
 
 from __future__ import annotations
@@ -10,7 +12,7 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Final, NamedTuple, Protocol
 
-from zmqim.bus.messages import OnlineSession, PresenceEntry, ShardDigest
+from zmqim.bus.messages import ASLEEP, OnlineSession, PresenceEntry, ShardDigest
 from zmqim.bus.presence import entry_hash
 from zmqim.chat.codes import MASTER, Reason
 from zmqim.ids import Milliseconds, NodeName
@@ -65,10 +67,11 @@ class _Shard:
 
 
 class _Gateway:
-    __slots__ = ("awaited", "entries", "fresh", "shards", "synced")
+    __slots__ = ("asleep", "awaited", "entries", "fresh", "shards", "synced")
 
     def __init__(self) -> None:
         self.entries: dict[int, PresenceEntry] = {}
+        self.asleep: set[int] = set()
         self.shards: dict[int, _Shard] = {}
         self.fresh: dict[int, Milliseconds] = {}
         """Time of admission by this router, for the sessions of the last FRESH_MS."""
@@ -101,7 +104,12 @@ class Presence:
 
     def session_count(self, is_linked: Callable[[NodeName], bool]) -> int:
         """Return the number of sessions at linked gateways."""
-        return sum(len(one.entries) for name, one in self._gateways.items() if is_linked(name))
+        linked = [one for name, one in self._gateways.items() if is_linked(name)]
+        return sum([len(one.entries) - len(one.asleep) for one in linked])
+
+    def _awake(self, uid: str) -> list[Place]:
+        places = self.places.get(uid, ())
+        return [one for one in places if one[1] not in self._gateways[one[0]].asleep]
 
     def entry(self, place: Place) -> PresenceEntry:
         """Return the entry of a session that `places` names."""
@@ -113,7 +121,7 @@ class Presence:
         """Return the open sessions of `uids`, in the order of `uids`, at linked gateways."""
         sessions = []
         for uid in dict.fromkeys(uids):
-            for place in self.places.get(uid, ()):
+            for place in self._awake(uid):
                 if is_linked(place[0]):
                     entry = self.entry(place)
                     sessions.append(
@@ -123,16 +131,16 @@ class Presence:
 
     def is_connected(self, uid: str, is_linked: Callable[[NodeName], bool]) -> bool:
         """Return True if the user has a session at a linked gateway."""
-        return any(is_linked(gateway) for gateway, _ in self.places.get(uid, ()))
+        return any(is_linked(gateway) for gateway, _ in self._awake(uid))
 
     def uids_at(self, gateway: NodeName, sessions: Sequence[int] | None = None) -> list[str]:
         """Return the users of these sessions of a gateway, or of all its sessions."""
         known = self._gateways.get(gateway)
         if known is None:
             return []
-        if sessions is None:
-            return [entry.uid for entry in known.entries.values()]
-        return [known.entries[one].uid for one in sessions if one in known.entries]
+        entries, asleep = known.entries, known.asleep
+        numbers = list(entries) if sessions is None else list(sessions)
+        return [entries[one].uid for one in numbers if one in entries and one not in asleep]
 
     def unknown(self, gateway: NodeName, entries: Sequence[PresenceEntry]) -> list[int]:
         """Return the sessions among `entries` that this router does not know."""
@@ -177,6 +185,7 @@ class Presence:
             self._drop_place(entry.uid, (name, entry.session))
             self.news.append((name, entry.session, False))
         gateway.entries.clear()
+        gateway.asleep.clear()
         gateway.shards.clear()
         gateway.fresh.clear()
         gateway.synced = False
@@ -218,7 +227,7 @@ class Presence:
         if self.public is None or uid in self.public.exempt_uids:
             return []
         leaving = {(one.gateway, one.session) for one in displaced}
-        staying = [place for place in self.places[uid] if place not in leaving]
+        staying = [place for place in self._awake(uid) if place not in leaving]
         oldest = staying[: -self.public.connections_per_user]
         return [Displaced(gateway, session, int(Reason.KICKED)) for gateway, session in oldest]
 
@@ -350,7 +359,12 @@ class Presence:
         if held is not None:
             if held == entry:
                 return
+            if held.uid == entry.uid and ASLEEP in (held.device_level, entry.device_level):
+                self._put_to_sleep(gateway, held, entry)
+                return
             self._remove(name, entry.session)
+        if entry.device_level == ASLEEP:
+            gateway.asleep.add(entry.session)
         gateway.entries[entry.session] = entry
         self.news.append((name, entry.session, True))
         self.moved.append(entry.uid)
@@ -360,12 +374,22 @@ class Presence:
         self.places[entry.uid] = (*self.places.get(entry.uid, ()), (name, entry.session))
         self._observer.session_added(entry.uid, name, entry.session)
 
+    def _put_to_sleep(self, gateway: _Gateway, held: PresenceEntry, entry: PresenceEntry) -> None:
+        """Change an entry, and keep its place in the fan-out lists. No late copy wakes it."""
+        if entry.device_level == ASLEEP:
+            gateway.entries[entry.session] = entry
+            gateway.asleep.add(entry.session)
+            shard = gateway.shards[self._partition_of_uid(entry.uid)]
+            shard.digest ^= entry_hash(held) ^ entry_hash(entry)
+            self.moved.append(entry.uid)
+
     def _remove(self, name: NodeName, session: int) -> None:
         gateway = self._gateways[name]
         entry = gateway.entries.pop(session, None)
         if entry is None:
             return
         gateway.fresh.pop(session, None)
+        gateway.asleep.discard(session)
         partition = self._partition_of_uid(entry.uid)
         shard = gateway.shards[partition]
         shard.sessions.remove(session)
@@ -387,7 +411,7 @@ class Presence:
 
     def _logins(self, device: Device) -> list[tuple[Place, PresenceEntry]]:
         uid, flag = device
-        logins = [(place, self.entry(place)) for place in self.places.get(uid, ())]
+        logins = [(place, self.entry(place)) for place in self._awake(uid)]
         return [login for login in logins if login[1].device_flag == flag]
 
     def _displaced(self, device: Device) -> list[Displaced]:

@@ -95,6 +95,8 @@ HELP: Final = {
     "gateway_events_dropped": "Events that were not pushed, because the client was too "
     "slow or does not know events.",
     "gateway_events_pushed": "Events that were pushed.",
+    "gateway_resumes": "Clients that have returned, and read only what has changed.",
+    "gateway_stale_lists": "Times that a tracked session was told to read everything.",
     "gateway_push_gaps_read": "Parts of a log in which the gateway looked for missed pushes.",
     "gateway_frames_asked_again": "Frames that the gateway asked a router to repeat.",
     "gateway_handshakes_failed": "TLS handshakes that clients did not finish.",
@@ -121,6 +123,7 @@ HELP: Final = {
     "gateway_user_requests": "Requests to partitions for which calls under /me/ or read marks "
     "waited, without the check of the login.",
     "gateway_users_waiting": "Users whose work waits for its turn.",
+    "gateway_sessions_asleep": "Ended sessions whose clients can still resume.",
     "gateway_presence_watched": "Channels and members in the subscriptions to presence.",
     "gateway_requests_waiting": "Requests to partitions without an answer, except SENDs.",
     "gateway_routers": "Routers to which the gateway is linked.",

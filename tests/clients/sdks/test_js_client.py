@@ -59,10 +59,10 @@ def project(tmp_path_factory):
     return folder
 
 
-def topology(folder, features, tables=""):
+def topology(folder, features, tables="", **shape):
     (folder / "secret").write_text(SECRET)
     listener = r'{ url = \1, me = true, cors_origins = ["*"] }'
-    return re.sub('("http:[^"]*")', listener, topology_text()) + (
+    return re.sub('("http:[^"]*")', listener, topology_text(**shape)) + (
         f"[me]\nfeatures = {json.dumps(list(features))}\n"
         '[jwt]\nalgorithms = ["HS256"]\nissuer = "app"\naudience = "chat"\n'
         f'secret_file = "{folder}/secret"\ndisconnect_at_expiry = true\n{tables}'
@@ -109,6 +109,15 @@ def test_the_outbox_read_marks_notices_and_deletions(project, server):
 @pytest.mark.parametrize("members", ["20", "300"])
 def test_the_usual_actions_cost_few_calls_trips_and_frames(project, server, members):
     run(project, "node", "costs.mjs", members, env=environment(server))
+
+
+@pytest.mark.promise("P29")
+def test_an_app_reads_only_what_has_changed(project, new_cluster, tmp_path):
+    metrics = f"127.0.0.1:{free_port()}"
+    extra = f'partitions = 4\nmetrics = "{metrics}"'
+    text = topology(tmp_path, UserFeature, gateways=2, extra=extra)
+    words = f"http://{metrics}/metrics", re.findall('"(ws:[^"]*)"', text)[1]
+    print(run(project, "node", "returns.mjs", *words, env=environment(new_cluster(text).up())))
 
 
 @pytest.mark.parametrize("case", ["sending", "failing", "wukong"])

@@ -117,6 +117,9 @@ class Tables:
         self.notice_rows = self._numbers_of(self.keys.notice(0), self.keys.notice(NUMBER_MAX))
         """Log indexes of the rows `V`, ascending."""
         self.outbox_rows = self._numbers_of(self.keys.outbox(0), self.keys.outbox(NUMBER_MAX))
+        self.shown_change = 0
+        """Index of the last entry that has changed a profile, or disbanded or reopened a channel.
+        Only the leader's hints depend on it."""
         self._extras = extras
 
     def _numbers_of(self, start: bytes, stop: bytes) -> deque[int]:

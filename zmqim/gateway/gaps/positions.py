@@ -21,6 +21,7 @@ from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import later_id
+from zmqim.releases import V0_6
 
 POSITION_STILL_MS = 5_000
 """Time without news of a partition's pushes after which a gateway asks the leader."""
@@ -100,6 +101,8 @@ class Positions:
         """The positions with a gap, in the order in which the gateway reads a page of each."""
         self._reads = 0
         self._has_started = False
+        self.without_hints: set[int] = set()
+        """The partitions from which the gateway wants hints, until their leaders make them."""
 
     def finds_gaps(self) -> bool:
         """Return True if the gateway will find every push that it has missed."""
@@ -147,7 +150,8 @@ class Positions:
         for _step in range(min(PROGRESS_QUERIES_MAX, len(self._round))):
             position = self._round[0]
             self._round.rotate(-1)
-            if position.ask_at <= now and not position.is_busy:
+            is_due = position.ask_at <= now or position.partition in self.without_hints
+            if is_due and not position.is_busy:
                 self._ask(now, position)
         self._readable.update({n: one for n, one in self._positions.items() if one.ahead})
         self._read_gaps(now)
@@ -178,6 +182,8 @@ class Positions:
         if isinstance(result, Progress):
             if position.index == _UNKNOWN and not self._begin(now, position, query, result):
                 return
+            if result.log_version >= V0_6.log_version:
+                self.without_hints.discard(position.partition)
             self.cover(now, Span(position.partition, result.passed, result.quiet_upto, 0, 0))
             # A gap that only the leader shows can go on, so the gateway asks again soon.
             position.ask_at = now + (_GAP_WAIT_MS if position.ahead else POSITION_STILL_MS)

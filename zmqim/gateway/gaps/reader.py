@@ -2,7 +2,7 @@
 
 These are the sessions that were open at the commit, and whose users were members then. The `Pusher`
 drops the messages that a session already has. It closes a session whose pushes would lose their
-order, so that the client reads the history.
+order, so that the client reads the history. Tracked sessions also learn of the gap's other changes.
 """
 
 from __future__ import annotations
@@ -18,6 +18,7 @@ from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Query, Result
 from zmqim.chat.features.gaps.model import GapPage, GapQuery, MessageRun
+from zmqim.chat.hints import Hint
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage
 from zmqim.gateway.outbound.pusher import Pusher
@@ -25,6 +26,8 @@ from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.gateway.tracking.record import Record
+from zmqim.gateway.tracking.tracker import Tracker
 
 _ROUNDING_MS: Final = 2
 """Error of an age, because two clocks count whole milliseconds."""
@@ -45,6 +48,7 @@ class _PageRead:
         self.page = GapPage([], query)
         self.arrived_at = 0
         self.sessions: dict[_Audience, list[Session]] = {}
+        self.records: dict[_Audience, list[Record]] = {}
         self.open_queries = 1
 
 
@@ -57,12 +61,14 @@ class GapReader:
         sessions: Sessions,
         requests: Requests,
         pusher: Pusher,
+        tracker: Tracker,
         on_gap: Callable[[int, int], None],
     ) -> None:
         self.open_queries = 0
         self._sessions = sessions
         self._requests = requests
         self._pusher = pusher
+        self._tracker = tracker
         self._on_gap = on_gap
 
     def ask(self, now: int, partition: int, query: Query, then: OnResult) -> None:
@@ -77,14 +83,17 @@ class GapReader:
     def read(self, now: int, partition: int, query: GapQuery, then: OnRest) -> None:
         """Read one page. `then` gets the query for the rest, which is `query` after a failure."""
         read = _PageRead(partition, query, then)
-        self.ask(now, partition, query, lambda at, page: self._page_read(at, read, page))
+        asked = replace(query, with_hints=self._tracker.is_on)
+        self.ask(now, partition, asked, lambda at, page: self._page_read(at, read, page))
 
     def _page_read(self, now: int, read: _PageRead, page: Result | None) -> None:
         if isinstance(page, GapPage):
             read.page, read.arrived_at = page, now
-            for audience in dict.fromkeys([_audience_of(run) for run in page.runs]):
+            hinted = [_members_of(hint) for hint in page.hints if hint.member_version]
+            for audience in dict.fromkeys([_audience_of(run) for run in page.runs] + hinted):
                 kind, name, version = audience
                 read.sessions[audience] = self._sessions_of(list(named_in(kind, name)))
+                read.records[audience] = self._records_of(list(named_in(kind, name)))
                 if version and kind not in (ChannelType.PERSON, ChannelType.AGENT):
                     query = MembersQuery(kind, name, "", limits.MEMBERS_PAGE_MAX, version, True)
                     self._read_members(now, read, query)
@@ -102,6 +111,7 @@ class GapReader:
         if isinstance(page, MembersPage):
             audience = (query.channel_type, query.channel_id, query.as_of)
             read.sessions[audience] += self._sessions_of(page.uids)
+            read.records[audience] += self._records_of(page.uids)
             if page.next_after:
                 self._read_members(now, read, replace(query, after_uid=page.next_after))
         elif page is None:
@@ -110,6 +120,11 @@ class GapReader:
 
     def _sessions_of(self, uids: list[str]) -> list[Session]:
         return [session for uid in uids for session in self._sessions.of_uid(uid)]
+
+    def _records_of(self, uids: list[str]) -> list[Record]:
+        if not self._tracker.is_on:
+            return []
+        return [record for uid in uids for record in self._sessions.records_of(uid)]
 
     def _count_answer(self, now: int, read: _PageRead) -> None:
         read.open_queries -= 1
@@ -120,10 +135,29 @@ class GapReader:
             for session in read.sessions[_audience_of(run)]:
                 if session.phase is OPEN and session.admitted_at <= committed_by:
                     self._push(now, session, run)
-        rest = read.page.rest
+            if not run.command:
+                self._note_unpushed(now, read, run, committed_by)
+        for hint in read.page.hints:
+            self._note_hint(now, read, hint)
+        rest = replace(read.page.rest, with_hints=False)
         if rest.after == rest.upto or rest.after != read.query.after:
             self._on_gap(now, read.partition)
         read.then(now, rest)
+
+    def _note_unpushed(self, now: int, read: _PageRead, run: MessageRun, committed_by: int) -> None:
+        for record in read.records[_audience_of(run)]:
+            session = self._sessions.by_number.get(record.number)
+            if session is None or (record.is_resumed and session.admitted_at > committed_by):
+                self._tracker.take_gap(now, record, (run.channel_type, run.channel_id))
+
+    def _note_hint(self, now: int, read: _PageRead, hint: Hint) -> None:
+        records = self._records_of(list(hint.uids))
+        if hint.member_version:
+            records = read.records[_members_of(hint)]
+        elif not hint.uids:
+            self._tracker.miss_everything(now, hint.upto)
+        for record in records:
+            self._tracker.take_gap(now, record, (hint.kind, hint.name), hint.upto)
 
     def _push(self, now: int, session: Session, run: MessageRun) -> None:
         key, outbound = (run.channel_type, run.channel_id, run.command), session.outbound
@@ -135,6 +169,11 @@ class GapReader:
         else:
             mark = DirtyChannel(*key, run.first, run.last, [], run.member_version)
             self._pusher.mark_behind(now, session, mark)
+
+
+def _members_of(hint: Hint) -> _Audience:
+    kind, name = members_channel(hint.kind, hint.name)
+    return kind, name, hint.member_version
 
 
 def _audience_of(run: MessageRun) -> _Audience:

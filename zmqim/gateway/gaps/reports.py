@@ -84,14 +84,16 @@ class Reports:
 
     def take(self, now: int, source: NodeName, report: PushReport) -> None:
         """Take the next report of a router."""
-        by_number = self._sessions.by_number
+        by_number, sleepers = self._sessions.by_number, self._sessions.sleepers
         router = self._routers.get(source)
         if router is None:
             announced = {n for n, one in by_number.items() if one.phase >= Phase.ADMITTING}
-            router = self._routers[source] = _Router(announced)
+            router = self._routers[source] = _Router(announced.union(sleepers))
             self._positions.start(now)
-        router.unknown.update([number for number in report.forgotten if number in by_number])
-        if report.has_losses or any(by_number[number].phase is OPEN for number in router.unknown):
+        router.unknown.update([n for n in report.forgotten if n in by_number or n in sleepers])
+        if report.has_losses or any(
+            n in sleepers or by_number[n].phase is OPEN for n in router.unknown
+        ):
             router.is_doubted = True
         for partition in report.user_changes or ():
             self._changed_at[partition] = now
@@ -119,8 +121,13 @@ class Reports:
 
     def _ended(self, session: Session) -> None:
         self._waiting.pop(session.number, None)
+        if session.number not in self._sessions.sleepers:
+            self.forget_session(session.number)
+
+    def forget_session(self, number: int) -> None:
+        """Forget a session or a sleeper that needs no more pushes."""
         for router in self._routers.values():
-            router.unknown.discard(session.number)
+            router.unknown.discard(number)
 
 
 def _covered(router: _Router, span: Span) -> Span:

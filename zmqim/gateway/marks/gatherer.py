@@ -121,6 +121,8 @@ class MarkGatherer:
         self._open_count += 1
         cursor = session.outbound.cursors.get((mark.channel_type, mark.channel_id, False), 0)
         is_pushed = mark.sequence <= cursor
+        if session.record is not None:
+            session.record.note_mark(_channel_of(mark), mark.sequence)
         (self._unstored if is_pushed else self._unchecked).append(_OpenMark(session, wish, mark))
         self._budgets.charge(now, uid, (2 if is_pushed else 3) * REQUEST_WORK)
         if not self._is_gathering:

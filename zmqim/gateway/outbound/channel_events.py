@@ -11,8 +11,10 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.features.announcements.model import USER_UPDATED
 from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
 from zmqim.chat.features.receipts.model import READ_EVENT, HasRead, ReadDetails
+from zmqim.chat.hints import EVERYTHING, Subject
 from zmqim.chat.notices import ChannelEvent, DetailedEvent
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.marks.listeners import ReadListeners
@@ -22,6 +24,7 @@ from zmqim.gateway.outbound.v2_commands import command_of
 from zmqim.gateway.outbound.window import Removal
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 from zmqim.gateway.stored_message import channel_shown
+from zmqim.gateway.tracking.tracker import Tracker
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import ms_of
 from zmqim.wkproto.packets import Event, Recv
@@ -51,13 +54,14 @@ class ChannelEvents:
     """Decides which sessions get an event, when, and in which form."""
 
     def __init__(
-        self, sessions: Sessions, pusher: Pusher, wheel: Wheel, counters: Counters
+        self, sessions: Sessions, pusher: Pusher, wheel: Wheel, counters: Counters, tracker: Tracker
     ) -> None:
         self.sends_commands = False
         """True if a session that has not asked for events of changes gets commands."""
         self.read_listeners = ReadListeners()
         self._sessions = sessions
         self._pusher = pusher
+        self._tracker = tracker
         self._counters = counters
         self._rates = EventRates(wheel, self._send)
 
@@ -75,6 +79,7 @@ class ChannelEvents:
         if removal is not None:
             self._pusher.withdraw(now, (kind, name, False), removal, self._open_sessions(audience))
         if change is not None:
+            self._note_for_sleepers(event, audience)  # A sleeper can end while the event waits.
             subject = kind, name, change.kind, change.message_seq
             self._rates.offer(now, subject, event, audience, {change.change_seq: change.uid})
         elif read is not None:
@@ -89,11 +94,17 @@ class ChannelEvents:
         bounded rate. In a large channel the event names its receiver, and the others get none."""
         channel, listeners = (event.channel_type, event.channel_id), self.read_listeners
         has_others = False
+        for sleeper in self._tracker.sleepers_in(audience):
+            if sleeper.uid in read.details.authors:
+                sleeper.miss(channel)
         for session in self._open_sessions(audience):
             if not session.wants_reads or (event.only and event.only != session.uid):
                 continue
             if read.details.is_logged and (session.uid == read.uid or not session.wants_details):
                 continue
+            is_own = session.uid == read.uid and (session.wants_details or not event.only)
+            if is_own and session.record is not None:
+                session.record.note_mark(channel, read.sequence)
             if not session.wants_details:
                 has_others = True
                 continue
@@ -101,6 +112,7 @@ class ChannelEvents:
             if session.uid != read.uid and not written:
                 continue
             if not session.outbound.writable:
+                self._tracker.missed(session.record, channel)
                 self._counters.count("events_dropped")
             elif (
                 listeners.takes_own(session, channel, read.sequence)
@@ -110,9 +122,15 @@ class ChannelEvents:
                 shown = channel_shown(channel[0], channel[1], session.uid)
                 self._counters.count("events_pushed")
                 self._sessions.tell(session, _packet_of(event, shown, _PLAIN, {}))
+                self._tracker.told(session, channel)
         if has_others and not event.only:
             subject = channel[0], channel[1], READ_EVENT, read.uid
             self._rates.offer(now, subject, event, audience, {})
+
+    def _note_for_sleepers(self, event: ChannelEvent, audience: Collection[int]) -> None:
+        for sleeper in self._tracker.sleepers_in(audience):
+            if event.only in ("", sleeper.uid):
+                sleeper.miss(_subject_of(event))
 
     def _open_sessions(self, audience: Collection[int]) -> list[Session]:
         found = [self._sessions.by_number.get(number) for number in audience]
@@ -121,6 +139,8 @@ class ChannelEvents:
     def _send(self, event: ChannelEvent, audience: Collection[int], changes: Skipped) -> None:
         is_change, is_read = event.name == UPDATED_EVENT, event.name == READ_EVENT
         packets: dict[tuple[str, int], Event | Recv] = {}
+        subject = _subject_of(event)
+        self._note_for_sleepers(event, audience)
         for session in self._open_sessions(audience):
             if event.only not in ("", session.uid):
                 continue
@@ -130,6 +150,7 @@ class ChannelEvents:
             if as_command and not self.sends_commands:
                 continue
             if not session.outbound.writable or not (as_command or session.takes_events):
+                self._tracker.missed(session.record, subject)
                 self._counters.count("events_dropped")
                 continue
             shown = channel_shown(event.channel_type, event.channel_id, session.uid)
@@ -140,6 +161,12 @@ class ChannelEvents:
                 packets[shown, form] = _packet_of(event, shown, form, changes)
             self._counters.count("events_pushed")
             self._sessions.tell(session, packets[shown, form])
+            self._tracker.told(session, subject)
+
+
+def _subject_of(event: ChannelEvent) -> Subject:
+    # A block can change each row of the user's list.
+    return EVERYTHING if event.name == USER_UPDATED else (event.channel_type, event.channel_id)
 
 
 def _removal_of(change: Updated) -> Removal | None:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Annotated, Final
 
 import msgspec
 
@@ -23,28 +23,42 @@ class Wish(msgspec.Struct, frozen=True, omit_defaults=True):
     presence: bool = False
     details: bool = False
     marks: bool = False
+    track: bool = False
+    cursor: str = ""
+    heard: Annotated[int, msgspec.Meta(ge=0, le=2**53)] = 0
 
 
 _decode: Final = msgspec.json.Decoder(Wish).decode
 _INVALID: Final = 'send {"enabled":true}, or {"enabled":true,"receipts":true}'
 
 
-def take_wish(
-    session: Session, packet: Event, wall_ms: int, has_presence: bool, takes_marks: bool
-) -> Event:
-    """Switch the session's events on or off, and return the answer."""
+def wish_in(packet: Event) -> Wish | None:
+    """Return the client's wish, or None if it is invalid."""
     try:
-        wish = _decode(packet.data[:WISH_BYTES_MAX])
+        return _decode(packet.data[:WISH_BYTES_MAX])
     except (msgspec.DecodeError, ValueError, RecursionError):
+        return None
+
+
+def take_wish(session: Session, wish: Wish | None, offer: Wish, wall_ms: int) -> Event:
+    """Switch the session's events on or off, and return the answer. `offer` has the wishes that
+    depend on the cluster."""
+    if wish is None:
         data = msgspec.json.encode({"enabled": session.wants_changes, "error": _INVALID})
     else:
         session.wants_changes = wish.enabled
         session.wants_reads = wish.enabled and wish.receipts
-        presence = wish.presence and has_presence
         session.wants_details = wish.enabled and wish.details
-        marks = wish.marks and takes_marks
+        if not offer.track:
+            session.record = None
         granted = Wish(
-            session.wants_changes, session.wants_reads, presence, session.wants_details, marks
+            session.wants_changes,
+            session.wants_reads,
+            wish.presence and offer.presence,
+            session.wants_details,
+            wish.marks and offer.marks,
+            offer.track,
+            offer.cursor,
         )
         data = msgspec.json.encode(granted)
     return Event(READY, READY, wall_ms, data)

@@ -36,6 +36,7 @@ from zmqim.gateway.outbound.pusher import Message, Pusher
 from zmqim.gateway.outbound.stream_events import Events
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.sessions.sessions import OPEN, Phase, Session, Sessions
+from zmqim.gateway.tracking.tracker import Tracker
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import HLC_COUNTER_BITS, MS_MASK, NodeName
 from zmqim.telemetry.durations import Durations
@@ -86,15 +87,24 @@ class FanOut:
     """Takes the frames and fan-out lists of routers, and passes their messages on to sessions."""
 
     def __init__(
-        self, sessions: Sessions, pusher: Pusher, wheel: Wheel, counters: Counters, budgets: Budgets
+        self,
+        sessions: Sessions,
+        pusher: Pusher,
+        wheel: Wheel,
+        counters: Counters,
+        budgets: Budgets,
+        tracker: Tracker,
     ) -> None:
         self._sessions = sessions
         self._pusher = pusher
         self._wheel = wheel
         self._counters = counters
         self._budgets = budgets
-        self._events = Events(sessions, counters)
-        self.channel_events = ChannelEvents(sessions, pusher, wheel, counters)
+        self._events = Events(sessions, counters, tracker)
+        self._tracker = tracker
+        self.channel_events = ChannelEvents(sessions, pusher, wheel, counters, tracker)
+        self.on_newer_lists: Callable[[], None] | None = None
+        """Runs when a frame comes after a later change of its fan-out lists."""
         self.on_rights_changed: Callable[[int, int, str], None] | None = None
         """Gets `now` and a channel in which users may now see other people online."""
         self._links: dict[NodeName, _Link] = {}
@@ -118,6 +128,7 @@ class FanOut:
         if link is None or not self._is_next(now, source, link, message.frame):
             return
         audiences: list[list[int] | dict[int, None]] = []
+        has_newer_lists = message.has_newer_lists
         for item in message.items:
             if not item.plan:
                 audiences.append(item.sessions)
@@ -128,11 +139,18 @@ class FanOut:
                 self._ask_again(now, source, link, missing)
                 return
             audiences.append(held.sessions_at(item.member_version))
+            has_newer_lists = has_newer_lists or held.version > item.plan_version
+        if has_newer_lists and self.on_newer_lists is not None:
+            self.on_newer_lists()
         link.taken = message.frame
         for item, audience in zip(message.items, audiences, strict=True):
             self._push(now, item, audience)
 
     def _push(self, now: int, item: Delivery, audience: list[int] | dict[int, None]) -> None:
+        if not item.sequence and not item.operation:
+            subject = item.channel_type, item.channel_id
+            self._tracker.take_hint(now, subject, item.hlc, item.sessions)
+            return
         try:
             operation = decode_pushed(item.operation)
         except WireError:
@@ -161,6 +179,8 @@ class FanOut:
             session = by_number.get(number)
             if session is not None and session.phase is OPEN:
                 self._pusher.push(now, session, message)
+            elif message.sequence and not message.key[2] and number in self._sessions.sleepers:
+                self._sessions.sleepers[number].miss((message.channel_type, message.channel_id))
 
     def dirty(self, now: int, source: NodeName, message: Dirty) -> None:
         """Push messages that the router left out. The gateway reads them from the log."""
@@ -173,6 +193,8 @@ class FanOut:
                 session = self._sessions.by_number.get(number)
                 if session is not None and session.phase is Phase.OPEN:
                     self._pusher.mark_behind(now, session, channel)
+                elif not channel.command and number in self._sessions.sleepers:
+                    self._sessions.sleepers[number].miss((channel.channel_type, channel.channel_id))
 
     def user_changed(self, now: int, source: NodeName, message: UserChanged) -> None:
         """Apply a changed ban to the user's sessions, and end the sessions on the devices that

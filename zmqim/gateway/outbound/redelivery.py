@@ -70,6 +70,8 @@ class Redelivery:
         next_due = 0
         for message_id, unacked in list(outbound.window.items()):
             due = _due(outbound, unacked)
+            if due <= now and session.record is not None:  # The push may leave the window now.
+                session.record.note_unacknowledged(unacked.recv, session.events_out)
             if due <= now and self._is_over(now, unacked.expires_at):
                 del outbound.window[message_id]
                 outbound.push_bytes_done += unacked.size

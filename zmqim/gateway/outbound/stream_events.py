@@ -24,6 +24,7 @@ from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.notices import PushedEvent, PushedEvents
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
+from zmqim.gateway.tracking.tracker import Tracker
 from zmqim.wkproto.packets import Event
 
 EVENT_CURSORS_MAX = 256
@@ -58,7 +59,8 @@ class EventData(msgspec.Struct, frozen=True):
 class Events:
     """Pushes events to sessions."""
 
-    def __init__(self, sessions: Sessions, counters: Counters) -> None:
+    def __init__(self, sessions: Sessions, counters: Counters, tracker: Tracker) -> None:
+        self._tracker = tracker
         self._sessions = sessions
         self._counters = counters
 
@@ -70,12 +72,16 @@ class Events:
         made: dict[tuple[int, str, bool], Event] = {}
         key = (pushed.channel_type, pushed.channel_id, False)
         hidden = {(one.message_id, uid) for one in pushed.events for uid in one.hidden_from}
+        channel = pushed.channel_type, pushed.channel_id
+        for sleeper in self._tracker.sleepers_in(audience):
+            sleeper.miss(channel)
         for number in audience:
             session = by_number.get(number)
             if session is None or session.phase is not OPEN:
                 continue
             outbound = session.outbound
             if not outbound.writable or not session.takes_events:
+                self._tracker.missed(session.record, channel)
                 self._counters.count("events_dropped")
                 continue
             is_behind = outbound.lagging or key in outbound.behind
@@ -92,6 +98,7 @@ class Events:
                 if is_private and event.event_type != EventType.FINISH:
                     continue
                 if is_behind and not _ends_followed_lane(outbound.event_cursors, event):
+                    self._tracker.missed(session.record, channel)
                     self._counters.count("events_dropped")
                     continue
                 if not _advance_cursor(outbound.event_cursors, event):
@@ -104,6 +111,7 @@ class Events:
                     made[place, shown, is_private] = packet
                 self._counters.count("events_pushed")
                 self._sessions.tell(session, packet)
+                self._tracker.told(session, channel)
 
 
 def _ends_followed_lane(cursors: dict[int, int], event: PushedEvent) -> bool:

@@ -354,7 +354,10 @@ class Logins:
         request = self._by_session.pop(session.number, None)
         if request is not None:
             self._logins.pop(request, None)
-            self._presence.withdraw(session.number)
+            if session.number in self._sessions.sleepers:
+                self._presence.put_to_sleep(session.number)
+            else:
+                self._presence.withdraw(session.number)
 
     def flush(self) -> list[Send]:
         """Return this turn's `Login` messages."""

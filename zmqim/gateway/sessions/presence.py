@@ -11,9 +11,12 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import TypeVar
 
+from msgspec.structs import replace
+
 from zmqim import limits
 from zmqim.bus.effects import Send
 from zmqim.bus.messages import (
+    ASLEEP,
     Announce,
     PresenceDigest,
     PresenceEntry,
@@ -42,6 +45,7 @@ class Presence:
 
     def __init__(self, routers: Routers, wheel: Wheel) -> None:
         self.is_draining = False
+        self.wants_hints = False
         self._routers = routers
         self._wheel = wheel
         self._shards: dict[int, _Shard] = {}
@@ -68,6 +72,16 @@ class Presence:
         for name in self._routers.linked:
             if name != owner:
                 self._announces.setdefault(name, []).append(entry)
+
+    def has(self, session: int) -> bool:
+        """Return True if the session is announced, and not withdrawn."""
+        return session in self._partitions
+
+    def put_to_sleep(self, session: int) -> None:
+        """Tell the routers that an announced session is offline, but still gets deliveries."""
+        partition = self._partitions[session]
+        entry = replace(self._shards[partition].entries[session], device_level=ASLEEP)
+        self.announce(entry, partition, NodeName(""))
 
     def withdraw(self, session: int) -> None:
         """Tell the routers that a session has ended."""
@@ -123,6 +137,7 @@ class Presence:
                 for partition, shard in self._shards.items()
             ],
             wants_reports=True,
+            wants_hints=self.wants_hints,
         )
 
     def _digest_due(self, now: int, _: None) -> None:

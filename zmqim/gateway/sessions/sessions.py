@@ -13,15 +13,17 @@ from typing import Final
 
 from zmqim import limits
 from zmqim.chat.codes import Reason
+from zmqim.chat.features.allowances.refusal import REFUSED_EVENT
 from zmqim.gateway.budgets.addresses import AddressPlaces
 from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.effects import CloseClient, Effect, SetReading, ToClient
 from zmqim.gateway.inbound.lanes import Inbound
 from zmqim.gateway.outbound.window import Outbound
 from zmqim.gateway.plugin import CloseReason, SessionChanged
+from zmqim.gateway.tracking.record import Record
 from zmqim.limits import MB
 from zmqim.topology.values import Limits
-from zmqim.wkproto.packets import Connack, Connect, Disconnect, FromServer
+from zmqim.wkproto.packets import Connack, Connect, Disconnect, Event, FromServer
 
 SESSION_SEND_BYTES_PENDING_MAX = 4 * MB
 """Maximum size of all unanswered SENDs per session. When reached: as for
@@ -59,6 +61,7 @@ class Session:
         "device_id",
         "device_level",
         "endings",
+        "events_out",
         "expires_at",
         "has_jwt",
         "ignores_close",
@@ -76,6 +79,7 @@ class Session:
         "peer_address",
         "phase",
         "reading",
+        "record",
         "salt",
         "send_ban",
         "takes_events",
@@ -135,6 +139,9 @@ class Session:
         self.out: list[FromServer] = []
         self.packets_in = 0
         self.packets_out = 0
+        self.events_out = 0
+        self.record: Record | None = None
+        """None unless the client has asked for tracking."""
         self.reading = True
         self.inbound = Inbound(sends)
         self.outbound = Outbound()
@@ -146,6 +153,9 @@ class Sessions:
     def __init__(self, bounds: Limits, count: Callable[[str], None], gateway_origin: int) -> None:
         """`gateway_origin` is this gateway's part of every `SendMessage.origin`."""
         self.by_number: dict[int, Session] = {}
+        self.sleepers: dict[int, Record] = {}
+        self.sleepers_by_uid: dict[str, list[Record]] = {}
+        """The records of ended sessions, the oldest first. Only `Sleepers` changes both tables."""
         self.connecting = 0
         """Number of sessions that are not OPEN yet."""
         self.draining = False
@@ -221,16 +231,30 @@ class Sessions:
         """Return the sessions whose CONNECT named `uid`, admitted or not."""
         return tuple(self._by_uid.get(uid, ()))
 
+    def record_of(self, number: int) -> Record | None:
+        """Return the record of an open or sleeping session, if the session is tracked."""
+        session = self.by_number.get(number)
+        return self.sleepers.get(number) if session is None else session.record
+
+    def records_of(self, uid: str) -> list[Record]:
+        """Return the records of a user's open and sleeping sessions."""
+        found = [one.record for one in self.of_uid(uid) if one.record is not None]
+        return found + self.sleepers_by_uid.get(uid, [])
+
     def tell(self, session: Session, packet: FromServer) -> None:
         """Write `packet` to the client at the end of the turn."""
         out = session.out
         if not out:
             self._spoken_to.append(session)
         out.append(packet)
+        # JSON-RPC shows the reason of a refusal as an error, and not as an event.
+        if type(packet) is Event and packet.event_type != REFUSED_EVENT:
+            session.events_out += 1
 
     def dismiss(self, session: Session, reason: int, text: str) -> None:
         """End an OPEN session with a DISCONNECT, so that its SDK does not reconnect."""
         self.tell(session, Disconnect(int(reason), text))
+        session.record = None
         self.end(session, CloseReason.KICKED)
 
     def end(self, session: Session, reason: CloseReason) -> None:

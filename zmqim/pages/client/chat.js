@@ -20,7 +20,7 @@ import { Session } from "./session.js";
  * @property {string} [systemName] The title of the conversation with the system account.
  * @property {boolean} [allReadEvents] Listeners of `event` get the `message_read` of each member.
  * @property {new (address: string) => unknown} [WebSocket] For Node.js before version 22.
- * @property {number} [checkSeconds] How often the client looks for lost events. 60 by default.
+ * @property {number} [checkSeconds] How often the client reads its whole list. 3,600 by default.
  */
 /** @typedef {import("./network/api.js").Login & Settings} Options */
 /**

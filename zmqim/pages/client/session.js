@@ -10,6 +10,7 @@ import { readDeviceId } from "./network/device_id.js";
 import { Outbox, STORE_MS_MAX } from "./network/outbox.js";
 import { isReactNative } from "./network/platform.js";
 import { Presence } from "./presence.js";
+import { Expiry } from "./state/expiry.js";
 import { People } from "./state/people.js";
 import { Rooms } from "./state/rooms.js";
 import { within } from "./tasks.js";
@@ -30,10 +31,19 @@ import { within } from "./tasks.js";
  */
 /** @typedef {(session: Session) => Copy} Offline */
 
-const CHECK_SECONDS = 60;
-/** The first list waits so long for the socket. An earlier list would need a second read. */
+const CHECK_SECONDS = 3_600;
+/** Without a cursor, nobody tells the client of lost events. */
+const POLL_SECONDS = 60;
+/** The first list waits so long for a silent socket. An earlier list would need a second read. */
 const SOCKET_WAIT_MS_MAX = 2_000;
-const WISHES = { enabled: true, receipts: true, presence: true, details: true, marks: true };
+const WISHES = {
+  enabled: true,
+  receipts: true,
+  presence: true,
+  details: true,
+  marks: true,
+  track: true,
+};
 
 /**
  * Return false for the events that change no conversation of the user.
@@ -53,13 +63,16 @@ export class Session {
   rooms = new Rooms(this);
   /** @type {People} */
   people = new People(this);
+  /** @type {Expiry} */
+  expiry = new Expiry(this);
   /** @type {Presence} */
   presence = new Presence(this);
   /** @type {Uploads} */
   uploads = new Uploads(this);
-  /** @type {(read: {list: Promise<void>} | null) => void} Ends the first list's wait. */
+  /** @type {(read: {list?: Promise<void>}) => void} Ends the first list's wait. */
   #endWait = () => {};
-  #checkMs;
+  #checkSeconds;
+  #checkedAt = 0;
   #checkTimer = 0;
   #isCheckDue = false;
   #changeTimer = 0;
@@ -68,9 +81,9 @@ export class Session {
 
   /** @param {import("./chat.js").Options} options */
   constructor(options) {
-    const { WebSocket = globalThis.WebSocket, checkSeconds = CHECK_SECONDS } = options;
+    const { WebSocket = globalThis.WebSocket, checkSeconds } = options;
     if (!WebSocket) throw new TypeError('give the option WebSocket, for example from "ws"');
-    if (!(checkSeconds >= 1 && checkSeconds <= 86_400)) {
+    if (checkSeconds !== undefined && !(checkSeconds >= 1 && checkSeconds <= 86_400)) {
       throw new RangeError("checkSeconds must be from 1 to 86400");
     }
     const { storage, lifecycle } = options;
@@ -81,7 +94,7 @@ export class Session {
     this.systemName = options.systemName ?? "System";
     // With `details`, the gateway sends only the read marks that move a tick.
     this.wishes = { ...WISHES, details: !options.allReadEvents };
-    this.#checkMs = 1000 * checkSeconds;
+    this.#checkSeconds = checkSeconds;
     this.api = new Api(options, () => {
       for (const room of this.rooms.all) room.forget();
       this.start(this.rooms.readAll());
@@ -121,7 +134,9 @@ export class Session {
     const waiting = new Promise((resolve) => (this.#endWait = resolve));
     this.connection.connect();
     await this.copy?.loaded;
-    const read = await within(SOCKET_WAIT_MS_MAX, waiting);
+    let read;
+    do read = await within(SOCKET_WAIT_MS_MAX, waiting);
+    while (!read && !this.connection.isOpening);
     await (read?.list ?? this.rooms.readAll()).catch((/** @type {unknown} */ error) => {
       if (this.connection.state !== "ended") this.connection.end(asChatError(error));
       // A wrong topology is no refused login. `problem` names it.
@@ -191,14 +206,14 @@ export class Session {
 
   #takeState() {
     const { state } = this.connection;
-    clearInterval(this.#checkTimer);
+    clearTimeout(this.#checkTimer);
+    this.expiry.sweep();
     if (state !== "online" && state !== "connecting") {
-      this.#endWait(null);
+      this.#endWait({});
       for (const room of this.rooms.all) room.marks.takeLoss();
     }
     if (state === "ended") this.#watching.abort();
     if (state === "online") {
-      this.#checkTimer = setInterval(() => this.#check(), this.#checkMs);
       this.start(this.#catchUp());
     }
     this.outbox.takeState();
@@ -207,25 +222,60 @@ export class Session {
   }
 
   async #catchUp() {
-    const granted = await this.connection.enable(this.wishes).catch(() => null);
+    const { place } = this.connection;
+    const granted = await this.connection.enable({ ...this.wishes, ...place }).catch(() => null);
     if (!granted) return; // The socket is lost, and the next one catches up.
     this.granted = granted;
-    for (const room of this.rooms.all) room.markOld();
-    this.people.markOld();
-    const list = this.rooms.readAll();
-    this.#endWait({ list });
-    await list;
+    // After a resume, the gateway says what to read.
+    if (place.cursor && granted.track) this.#planCheck();
+    else await this.#readEverything();
   }
 
-  /** Events can get lost while the socket stays open. A hidden page checks when it shows again. */
+  /** @param {number} expired Retention may have removed the messages up to this time. */
+  #readEverything(expired = 0) {
+    for (const room of this.rooms.all) {
+      const { timeline, history } = room;
+      const isOld = (/** @type {{time: number}} */ { time }) => time <= expired;
+      if (timeline.messages.some(isOld) || timeline.notedWith(isOld).length) history.cursor = "";
+      room.markOld();
+    }
+    this.people.markOld();
+    this.#planCheck(Date.now());
+    const list = this.rooms.readAll();
+    this.#endWait({ list });
+    return list;
+  }
+
+  /** Give up the cursor, because a read of rows has failed for good. */
+  distrust() {
+    this.connection.place = {};
+    this.#planCheck();
+  }
+
+  #planCheck(checkedAt = this.#checkedAt) {
+    const { place, state } = this.connection;
+    const ms = 1_000 * (this.#checkSeconds ?? (place.cursor ? CHECK_SECONDS : POLL_SECONDS));
+    this.#checkedAt = checkedAt;
+    clearTimeout(this.#checkTimer);
+    if (state !== "online") return;
+    this.#checkTimer = setTimeout(
+      () => this.#check(),
+      Math.min(ms, Math.max(0, checkedAt + ms - Date.now())),
+    );
+  }
+
+  /** Read the whole list. A hidden page checks when it shows again. */
   #check() {
     this.#isCheckDue = Boolean(globalThis.document?.hidden);
     if (this.#isCheckDue) return;
+    this.#planCheck(Date.now());
     // The list itself brings the names of its conversations.
     if (this.rooms.all.some((room) => room.isOpen)) this.people.markOld();
     this.start(this.rooms.readAll());
     for (const { isOpen, history } of this.rooms.all) {
-      if (isOpen && history.isLoaded) this.start(history.readTicks().catch(nullIfRefused));
+      if (!isOpen || !history.isLoaded) continue;
+      this.start(history.readTicks().catch(nullIfRefused));
+      if (this.granted.track) this.start(history.readStreams());
     }
   }
 
@@ -254,6 +304,11 @@ export class Session {
       if (data.channel_id) this.rooms.at(channelIn(data)).marks.takeAnswer(data);
       return;
     }
+    if (type === "message_updates.stale") {
+      for (const uid of data.uids ?? []) this.people.takeChange(uid);
+      return this.start(data.all ? this.#readEverything(data.expired) : this.rooms.takeStale(data));
+    }
+    if (data.kind === "erase") this.people.takeChange(data.uid);
     if (type === "user.updated") {
       this.people.markOld();
       if (this.people.hidden && data.kind !== "profile") this.start(this.rooms.readAll());

@@ -18,18 +18,23 @@ from zmqim.chat.codes import MessageFlag
 from zmqim.chat.features.gaps.model import GapPage, GapQuery, MessageRun, Progress, ProgressQuery
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.messages.model import decode_send
+from zmqim.chat.hints import Hint
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import key_above
+from zmqim.chat.operations import decode_logged
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import is_id_too_high, later_id
 from zmqim.limits import MB
 from zmqim.raft.entry import OPERATION, decode_entry
+from zmqim.storage.partition.hints import hints_in_gap
 from zmqim.storage.partition.partition import Partition
 from zmqim.store.interface import JournalReader
 
 GAP_PAGE_MAX = 256
 """Maximum number of log entries or channels that a leader reads for one page of a gap. When
 reached: the gateway asks for the next page."""
+GAP_UIDS_MAX: Final = 2_000
+"""Maximum number of users in the hints of one page of a gap. When reached: as for GAP_PAGE_MAX."""
 _READ_BYTES: Final = MB
 
 
@@ -41,12 +46,16 @@ def answer_gateway(
         return _progress(now, replica, query)
     if not 0 <= query.after < query.upto <= replica.raft.applied:
         return GapPage([], query)
-    if later_id(query.after_id, replica.state.applied.last_message_id) == query.after_id:
-        return GapPage([], replace(query, after=query.upto))
-    if query.after_channel or query.after + 1 < replica.raft.log.extent.first:
+    is_in_log = not query.after_channel and query.after + 1 >= replica.raft.log.extent.first
+    has_messages = later_id(query.after_id, replica.state.applied.last_message_id) != query.after_id
+    if is_in_log and (has_messages or query.with_hints):
+        page = _from_log(now, replica, journal, query)
+    elif has_messages:
         page = _from_channels(now, replica, query)
     else:
-        page = _from_log(now, replica, journal, query)
+        page = GapPage([], replace(query, after=query.upto))
+    if query.with_hints and not is_in_log:
+        page = replace(page, hints=[Hint(0, "")])  # Only the entries say whom they concern.
     replica.state.heads.trim()
     return page
 
@@ -56,7 +65,8 @@ def _progress(now: int, replica: Partition, query: ProgressQuery) -> Progress:
     notices = replica.duties.notices
     time, index, message_id = replica.timeline.at(now - query.age_ms)
     quiet_upto = max(notices.passed, notices.cut_bound(replica.raft.applied))
-    return Progress(notices.passed, quiet_upto, index, message_id, now - time)
+    version = replica.state.version.number
+    return Progress(notices.passed, quiet_upto, index, message_id, now - time, version)
 
 
 def _from_log(now: int, replica: Partition, journal: JournalReader, query: GapQuery) -> GapPage:
@@ -65,7 +75,11 @@ def _from_log(now: int, replica: Partition, journal: JournalReader, query: GapQu
     if last <= index:
         return GapPage([], query)
     runs: dict[tuple[int, str, bool, int, int], MessageRun] = {}
+    hints: dict[Hint, None] = {}
+    named = 0
     for body in journal.read(replica.partition, index + 1, last, _READ_BYTES):
+        if named >= GAP_UIDS_MAX:
+            break
         index += 1
         entry = decode_entry(body)
         if entry.kind != OPERATION:
@@ -76,6 +90,10 @@ def _from_log(now: int, replica: Partition, journal: JournalReader, query: GapQu
             if not state.sealed.is_known(fault):
                 raise
             continue
+        if message is None and query.with_hints:
+            for hint in hints_in_gap(state, decode_logged(entry.payload)):
+                hints[hint] = None
+                named += len(hint.uids)
         if message is None or later_id(last_id, message.message_id) == last_id:
             continue
         last_id, send = message.message_id, decode_send(entry.payload)
@@ -89,7 +107,7 @@ def _from_log(now: int, replica: Partition, journal: JournalReader, query: GapQu
         )
         first = runs[key].first if key in runs else message.sequence
         runs[key] = MessageRun(*key, first, message.sequence)
-    return GapPage(list(runs.values()), replace(query, after=index, after_id=last_id))
+    return GapPage(list(runs.values()), replace(query, after=index, after_id=last_id), list(hints))
 
 
 def _from_channels(now: int, replica: Partition, query: GapQuery) -> GapPage:

@@ -30,6 +30,7 @@ from zmqim.raft.entry import CONFIG, OPERATION, Entry, decode_entry
 from zmqim.raft.groups import MultiRaft
 from zmqim.raft.replica_meta import ReplicaMeta
 from zmqim.storage.partition.bundles import Part
+from zmqim.storage.partition.hints import hints_notice
 from zmqim.storage.partition.notices import NoticeQueue
 from zmqim.storage.partition.outbox import Outbox
 from zmqim.storage.partition.replica import Machine, Replica
@@ -207,6 +208,8 @@ class Partition(Replica):
                 self.uncommitted -= len(payload)
             elif results and index in results:
                 results[index] = result  # The first attempt was undone.
+            if notice is None and not is_quiet:
+                notice = hints_notice(state, operation or decode_logged(payload), is_last=True)
             if notice is not None:
                 notices.append(NoticeItem(index, notice))
         state.flush()
@@ -252,6 +255,9 @@ class Partition(Replica):
                 if entry.kind == OPERATION:
                     try:
                         notice = self.state.notice_again(index, entry.hlc, entry.payload)
+                        if notice is None:
+                            logged = decode_logged(entry.payload)
+                            notice = hints_notice(self.state, logged, is_last=False)
                     except SegmentDamaged:
                         # The gateways read this gap when the segment is repaired.
                         notices.skipped, notice = max(notices.skipped, index), None

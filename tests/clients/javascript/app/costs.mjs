@@ -1,5 +1,6 @@
 // node costs.mjs SIZE: counts the calls, trips and frames of the usual actions, in a group of SIZE.
 import assert from "node:assert/strict";
+import WebSocket from "ws";
 import { address, API_KEY, backend, chatOf, eventually } from "./users.mjs";
 
 const SIZE = Number(process.argv[2]);
@@ -63,6 +64,8 @@ async function start(uid) {
   chats.push(chat);
 }
 
+// Otherwise each first login stores a name, which the contacts then read.
+for (const uid of uids.slice(0, ONLINE)) await backend("/user/profile_set", { uid, name: uid });
 await backend("/channel", { ...team, subscribers: uids });
 await backend("/message/send", { ...team, from_uid: uids[0], payload });
 for (const uid of uids.slice(1, ONLINE)) {
@@ -121,8 +124,12 @@ const gap = await costsOf(async () => {
 });
 assert.equal(gap.calls.filter((path) => path === "/channel/messageupdates").length, 1);
 
-// A reconnect gets only the rows that have changed since the last list.
+// A reconnect that cannot resume gets only the rows that have changed since the last list.
 groups[0].close();
+const { send } = WebSocket.prototype;
+WebSocket.prototype.send = function (frame) {
+  send.call(this, frame.replace(/"cursor":"\d+/, '"cursor":"0'));
+};
 for (const changed of [null, [team.channel_id]]) {
   answers.length = 0;
   if (changed) await backend("/message/send", { ...team, from_uid: ben.uid, payload });

@@ -16,8 +16,8 @@ const below = (count) => createHash("sha256").update(`${seed} ${draws++}`).diges
 const pick = (list) => list[below(list.length)];
 
 const uids = ["ann", "ben", "cy"].map((name) => `${name}-${seed}`);
-// A process that dies can lose events while the sockets stay open.
-const options = victims.length ? { checkSeconds: 3 } : {};
+// A process that dies can lose a tick while the sockets stay open.
+const options = victims.length ? { checkSeconds: 15 } : {};
 const stores = new Map(uids.map((uid) => [uid, asyncStore()]));
 const copyOf = (uid) => globalThis.phone && { uid, offline: offlineCopy(stores.get(uid)) };
 const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { ...options, sleeps: true, ...copyOf(uid) })));

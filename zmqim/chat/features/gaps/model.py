@@ -11,6 +11,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Query, Result
+from zmqim.chat.hints import Hint
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Feature, QueryKind, Route
 
@@ -34,6 +35,7 @@ class Progress(Result, tag=90, frozen=True):
     index: int
     message_id: int
     age_ms: int
+    log_version: int = 0
 
 
 class GapQuery(Query["GapPage"], tag=91, frozen=True):
@@ -48,6 +50,7 @@ class GapQuery(Query["GapPage"], tag=91, frozen=True):
     after_id: int
     upto_id: int
     after_channel: bytes = b""
+    with_hints: bool = False
 
 
 class MessageRun(msgspec.Struct, array_like=True, frozen=True):
@@ -68,6 +71,8 @@ class GapPage(Result, tag=91, frozen=True):
 
     runs: list[MessageRun]
     rest: GapQuery
+    hints: list[Hint] = msgspec.field(default_factory=list)
+    """If the query is `with_hints`: the other changes in these entries."""
 
 
 FEATURE: Final = Feature(

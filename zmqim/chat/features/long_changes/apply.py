@@ -197,6 +197,7 @@ def _disband(state: Tables, operation: Disband) -> None:
     if channel.exists:
         state.heads.changed(channel)
         channel.head.disband = True
+        state.shown_change = state.applied.index
         end_avatar(state, channel)
 
 

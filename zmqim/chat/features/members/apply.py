@@ -71,6 +71,8 @@ def upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Change
     head = channel.head
     head.large = operation.large
     head.ban = operation.ban
+    if head.disband != operation.disband:
+        state.shown_change = state.applied.index
     head.disband = operation.disband or (head.disband and not operation.reopens)
     head.send_ban = operation.send_ban
     head.allow_stranger = operation.allow_stranger

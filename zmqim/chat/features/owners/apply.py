@@ -36,10 +36,11 @@ from zmqim.chat.features.owners.model import (
 )
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.model import WATCHER
+from zmqim.chat.features.profiles.model import PROFILE
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
-from zmqim.releases import V0_5
+from zmqim.releases import V0_5, V0_6
 
 
 def _prepare(state: Tables, operation: PrepareErasure) -> None:
@@ -52,6 +53,9 @@ def _begin(state: Tables, operation: BeginErasure) -> Begun:
     if operation.number > state.owners.fence(uid):
         state.owners.set_fence(uid, operation.number)
         state.owners.set_erased_at(uid, state.applied.hlc)
+        # The later steps make apps read the user's name again.
+        if state.version.number >= V0_6.log_version and state.rows.get(PROFILE, (uid,)):
+            state.rows.delete_one(PROFILE, (uid,))
     return Begun(state.applied.index, state.applied.hlc)
 
 

@@ -61,6 +61,7 @@ def _set_profile(state: Tables, change: SetProfile) -> Change | Decision:
         return ACCEPTED
     state.rows.put(PROFILE, (change.uid,), encode(new))
     choose_avatar(state, _PERSON, change.uid, new.profile.avatar)
+    state.shown_change = state.applied.index
     return Change(None, [user_event(state, change.uid, "profile", [])], ACCEPTED)
 
 

@@ -34,6 +34,12 @@ export class Connection {
   state = "connecting";
   /** @type {ChatError | null} */
   problem = null;
+  /** @type {{cursor?: string, heard?: number}} With this, the next socket resumes the last one. */
+  place = {};
+  /** The number of events on this socket. */
+  #count = { heard: 0 };
+  /** The server's clock minus this device's. */
+  #skew = 0;
   #api;
   #owner;
   #Socket;
@@ -65,6 +71,16 @@ export class Connection {
     this.#api = api;
     this.#Socket = Socket;
     this.#owner = owner;
+  }
+
+  /** The server's time. */
+  get now() {
+    return Date.now() + this.#skew;
+  }
+
+  /** True while the socket has not reached the server. */
+  get isOpening() {
+    return this.#socket?.readyState === 0;
   }
 
   async connect() {
@@ -117,7 +133,7 @@ export class Connection {
 
   /**
    * Ask for events. Return the wishes that this gateway grants: it leaves out those it does not know.
-   * @param {Record<string, boolean>} wishes
+   * @param {object} wishes
    * @returns {Promise<Record<string, boolean | undefined>>}
    */
   enable(wishes) {
@@ -154,6 +170,7 @@ export class Connection {
   /** @param {ChatError | null} problem */
   end(problem) {
     this.#drop();
+    this.place = {};
     this.#api.forgetToken();
     this.#change("ended", problem);
   }
@@ -165,6 +182,7 @@ export class Connection {
    */
   #use(socket, token, deviceId) {
     this.#socket = socket;
+    this.#count = { heard: 0 };
     this.#expectFrame();
     socket.onopen = () => socket === this.#socket && this.#logIn(token, deviceId);
     socket.onerror = () => socket === this.#socket && this.#fail();
@@ -226,8 +244,13 @@ export class Connection {
       const ack = { jsonrpc: "2.0", method: "recvack", params: { header, messageId, messageSeq } };
       this.#socket?.send(JSON.stringify(ack));
     }
-    if (method === "event" && params.type === READY)
-      this.#enabling?.resolve(JSON.parse(params.data));
+    if (method === "event") this.#count.heard += 1;
+    if (method === "event" && params.type === READY) {
+      const granted = JSON.parse(params.data);
+      this.place = Object.assign(this.#count, { cursor: granted.cursor });
+      this.#skew = params.timestamp - Date.now();
+      this.#enabling?.resolve(granted);
+    }
     if (asked) {
       this.#waiting.delete(id);
       const { code = "refused", retry_after } = error?.data ?? {};

@@ -9,6 +9,8 @@ import { within } from "../tasks.js";
 
 /** A gateway holds back the events of a busy message for up to a second. */
 const GAP_WAIT_MS = 1_500;
+/** A tracked session gets each event, so a read would only burden a slow server. */
+const OWN_WAIT_MS = 10_000;
 const EARLY_MAX = 1_000;
 
 export class Changes {
@@ -73,9 +75,10 @@ export class Changes {
    * @returns {Promise<true | null>}
    */
   async reach(number) {
-    if (this.isUnsure || !this.#session.granted.details) return null;
+    const { granted, connection } = this.#session;
+    if (this.isUnsure || !granted.details || connection.state !== "online") return null;
     return within(
-      GAP_WAIT_MS,
+      granted.track ? OWN_WAIT_MS : GAP_WAIT_MS,
       new Promise((resolve) => {
         this.#waiting.set(resolve, number);
         this.#advance();

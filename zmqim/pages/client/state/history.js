@@ -26,6 +26,8 @@ export class History {
   #channel;
   #timeline;
   #needsPage = true;
+  /** The page under way must reach this sequence. */
+  #awaited = 0;
   #needsChanges = false;
   #needsPins = true;
   /** Rises with each restart. A page that was requested earlier no longer fits. */
@@ -56,6 +58,12 @@ export class History {
   markOld() {
     this.isLoaded = false;
     this.#needsPage = this.#needsChanges = true;
+  }
+
+  /** @param {number} sequence A missing message. A page that is under way can still bring it. */
+  miss(sequence) {
+    if (this.isLoaded) this.markOld();
+    this.#awaited = Math.max(this.#awaited, sequence);
   }
 
   /** Drop all stored messages. */
@@ -131,6 +139,7 @@ export class History {
     const known = timeline.lastSequence;
     const takeMembers = this.#room.isOpen ? this.#room.members.delegate() : null;
     this.#needsPage = this.#needsChanges = false;
+    this.#awaited = 0;
     const body = { update_cursor: this.cursor, limit: PAGE_SIZE, with_members: !!takeMembers };
     const found = await this.#read("/channel/open", body).catch((error) => {
       takeMembers?.();
@@ -183,6 +192,8 @@ export class History {
   #takeNewest(page, hasOlder) {
     this.#timeline.putNewest(page, hasOlder);
     this.pageEnd = page.at(-1)?.sequence ?? 0;
+    if (this.pageEnd < this.#awaited) this.markOld();
+    this.#awaited = 0;
     this.isLoaded = !this.#needsPage;
     this.#session.changed();
   }

@@ -57,6 +57,11 @@ export class Members {
     };
   }
 
+  /** @param {import("./people.js").Profile} profile */
+  rename({ uid, name, avatar }) {
+    this.list = this.list.map((one) => (one.uid === uid ? { ...one, name, avatar } : one));
+  }
+
   /** @param {Json[]} pages */
   #take(pages) {
     this.list = pages.flatMap((page) => page.members);

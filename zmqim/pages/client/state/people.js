@@ -9,6 +9,8 @@ import { inTurns } from "../tasks.js";
 /** @typedef {{uid: string, name: string, avatar: string, extra: Record<string, unknown>}} Profile */
 
 const PROFILES_MAX = 20_000;
+/** The server tells only of the profiles of contacts. A look at another one reads it so often. */
+const STRANGER_MS = 60_000;
 /** One impossible uid would make the server refuse a whole call. */
 export const UID = /^[^@#&\p{C}]{1,128}$/u;
 
@@ -16,8 +18,8 @@ export class People {
   #session;
   /** @type {Map<string, Profile>} */
   #profiles = new Map();
-  /** @type {Set<string>} The uids that were read or requested since `markOld`. */
-  #fresh = new Set();
+  /** @type {Map<string, number>} The times of the reads since `markOld`, by uid. */
+  #fresh = new Map();
   /** @type {string[]} */
   #wanted = [];
   /** @type {string[]} */
@@ -39,7 +41,11 @@ export class People {
 
   /** @param {string} uid */
   profile(uid) {
-    if (!this.#fresh.has(uid) && UID.test(uid) && this.#session.api.features.includes("profiles")) {
+    const { api, rooms } = this.#session;
+    const readAt = this.#fresh.get(uid);
+    const isFresh =
+      readAt && (uid === api.uid || rooms.withPerson(uid) || Date.now() < readAt + STRANGER_MS);
+    if (!isFresh && UID.test(uid) && api.features.includes("profiles")) {
       this.#session.start(this.read(uid));
     }
     return this.known(uid);
@@ -55,10 +61,18 @@ export class People {
     );
   }
 
+  /** @param {string} uid A user whose profile has changed. */
+  takeChange(uid) {
+    const { rooms } = this.#session;
+    const room = rooms.withPerson(uid);
+    if (room) rooms.readSoon(room); // A row under way can still have the old name.
+    if (this.#fresh.delete(uid) || this.#profiles.has(uid)) this.profile(uid);
+  }
+
   /** @param {Partial<Profile> & {uid: string}} given A profile with `extra` is whole. */
   put(given) {
     this.#profiles.set(given.uid, { ...this.known(given.uid), ...given });
-    if (given.extra) this.#fresh.add(given.uid);
+    if (given.extra) this.#fresh.set(given.uid, Date.now());
   }
 
   /**
@@ -72,7 +86,7 @@ export class People {
 
   /** @param {string} uid */
   read(uid) {
-    this.#fresh.add(uid);
+    this.#fresh.set(uid, Date.now());
     if (!this.#wanted.includes(uid)) this.#wanted.push(uid);
     return this.#readWanted();
   }
@@ -80,8 +94,12 @@ export class People {
   #readWanted = inTurns(async () => {
     while (this.#wanted.length) {
       const uids = this.#wanted.splice(0, UIDS_PER_CALL);
-      const rows = await this.#session.api.call("/user/profiles", { uids }).catch(nullIfRefused);
-      for (const row of rows ?? []) this.put(row);
+      const rows = await this.#session.api.insist("/user/profiles", { uids }).catch(nullIfRefused);
+      const open = this.#session.rooms.all.filter((room) => room.isOpen);
+      for (const row of rows ?? []) {
+        this.put(row);
+        for (const { members } of open) members.rename(row);
+      }
       this.#session.changed();
     }
   });

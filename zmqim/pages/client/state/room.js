@@ -21,7 +21,7 @@ const SEEN_MAX = 1_000;
 const LIST_ATTEMPTS = 8;
 
 export class Room {
-  timeline = new Timeline();
+  timeline = new Timeline((message) => this.#session.expiry.watch(message));
   unread = new Unread();
   /** @type {Json} The last row of the overview. */
   row = {};
@@ -92,8 +92,10 @@ export class Room {
     await this.members.catchUp().catch(nullIfRefused);
   }
 
-  #reload() {
-    this.history.markOld();
+  /** @param {number} [missing] The last missing message, if nothing else is missing. */
+  #reload(missing) {
+    if (missing) this.history.miss(missing);
+    else this.history.markOld();
     if (this.isOpen && !this.isGone) this.#session.start(this.catchUp());
   }
 
@@ -109,7 +111,7 @@ export class Room {
     if (this.#seen.add(id).size > SEEN_MAX)
       this.#seen = new Set([...this.#seen].slice(SEEN_MAX / 2));
     const { uid } = this.#session.api;
-    if (sequence > this.timeline.lastSequence + 1) this.#reload();
+    if (sequence > this.timeline.lastSequence + 1) this.#reload(sequence - 1);
     // The server must count the unread messages in a gap.
     const newest = Math.max(
       this.preview?.sequence ?? 0,
@@ -149,6 +151,7 @@ export class Room {
     const isBehind = !changes.isUnsure && preview && preview.change > (row.change_seq ?? 0);
     const isNewer = last?.sequence >= (preview?.sequence ?? 0) + Number(Boolean(isBehind));
     if (isNewer || !(isCrossed || isBehind) || this.hides(preview?.sender)) this.preview = last;
+    this.#session.expiry.watch(last);
     const known = last && this.timeline.find(last.sequence);
     if (known && !history.cursor) update(known, last);
     if (this.channel.type === PERSON && hasTitle) {
@@ -156,18 +159,20 @@ export class Room {
       this.#session.people.put({ uid: this.channel.id, name, avatar, extra });
     }
     if (isGone) this.markOld();
-    else if (last?.sequence > this.timeline.lastSequence) this.#reload();
+    else if (last?.sequence > this.timeline.lastSequence) this.#reload(last.sequence);
     changes.takeCounter(row.change_seq ?? 0);
     if (!this.isOpen) return;
     this.#session.start(members.catchUp().catch(nullIfRefused));
-    this.#session.start(history.readStreams());
+    if (!this.#session.granted.track) this.#session.start(history.readStreams());
   }
 
   /** Note that the server does not list this conversation. */
   takeAbsence() {
     if (this.attemptsLeft > 1) {
-      this.attemptsLeft -= 1;
-      this.#session.rooms.readLater(this);
+      // A tracked session is told when the row exists. It asks again only for a channel without one.
+      const seconds = this.#session.granted.track ? this.attemptsLeft - 1 : 1;
+      this.attemptsLeft -= seconds;
+      setTimeout(() => this.hasRow || this.#session.rooms.readSoon(this), 1_000 * seconds);
     } else if (this.hasRow || this.attemptsLeft) {
       this.isGone ||= this.hasRow && this.channel.type !== PERSON;
       Object.assign(this, { hasRow: false, attemptsLeft: 0, unread: new Unread() });
@@ -229,7 +234,7 @@ export class Room {
       this.#session.rooms.readSoon(this);
     }
     clearTimeout(this.#streamTimer);
-    if (!copies.some((one) => one?.stream?.isOpen)) return;
+    if (this.#session.granted.track || !copies.some((one) => one?.stream?.isOpen)) return;
     this.#streamTimer = setTimeout(() => this.#session.rooms.readSoon(this), STREAM_SILENCE_MS);
   }
 

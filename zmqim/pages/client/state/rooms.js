@@ -1,6 +1,6 @@
 // All conversations of the user, and the reads of /conversation/overview that keep them true.
 
-import { channelIn, fieldsOf } from "../message.js";
+import { channelIn, fieldsOf, PERSON } from "../message.js";
 import { inTurns, sleep } from "../tasks.js";
 import { Room } from "./room.js";
 
@@ -9,7 +9,7 @@ const GATHER_MS = 300;
 const RETRY_MS = 1_000;
 
 export class Rooms {
-  /** How often the server has sent the whole list. */
+  /** How often the server has sent the whole list, or all changes of it. */
   listCount = 0;
   #session;
   /** @type {Map<string, Room>} */
@@ -46,6 +46,25 @@ export class Rooms {
     return room;
   }
 
+  /** @param {string} uid Return the listed chat with this user. */
+  withPerson(uid) {
+    const room = this.#all.get(`${PERSON} ${uid}`);
+    return room?.hasRow ? room : null;
+  }
+
+  /** @param {import("../message.js").Json} stale The conversations that the server says to read. */
+  async takeStale({ channels = [], rows = [] }) {
+    for (const name of rows) this.readSoon(this.at(channelIn(name)));
+    for (const name of channels) {
+      const room = this.at(channelIn(name));
+      room.markOld();
+      this.#wanted.add(room);
+    }
+    await (channels.length ? this.#readWanted() : this.#gather());
+    this.listCount &&= this.listCount + 1;
+    this.#session.changed();
+  }
+
   readAll() {
     this.#wantsAll = true;
     return this.#readWanted();
@@ -73,7 +92,14 @@ export class Rooms {
 
   #gather = inTurns(() => sleep(GATHER_MS).then(this.#readWanted));
 
-  #readWanted = inTurns(async () => {
+  #readWanted = inTurns(() =>
+    this.#readOnce().catch((error) => {
+      this.#session.distrust();
+      throw error;
+    }),
+  );
+
+  async #readOnce() {
     let wanted = [...this.#wanted];
     this.#wanted.clear();
     if (this.#wantsAll || wanted.length > CHANNELS_PER_CALL) {
@@ -85,7 +111,7 @@ export class Rooms {
       const channels = wanted.map((room) => fieldsOf(room.channel));
       await this.#readRows(wanted, { since: 0, channels });
     }
-  });
+  }
 
   /**
    * Return the rooms whose rows the answers have left out, although the client lacks them.

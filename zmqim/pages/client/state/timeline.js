@@ -17,6 +17,13 @@ export class Timeline {
   /** @type {WeakMap<Message, number>} The last sequence at the time when a message failed. */
   #failedAfter = new WeakMap();
 
+  #watch;
+
+  /** @param {(message: Message) => void} [watch] Gets each message that is added or updated. */
+  constructor(watch) {
+    this.#watch = watch;
+  }
+
   get firstSequence() {
     return this.messages.find((one) => one.sequence)?.sequence ?? 0;
   }
@@ -94,6 +101,12 @@ export class Timeline {
     this.messages = this.messages.filter((one) => !test(one));
   }
 
+  /** @param {(message: Message) => boolean} test Also remove such pinned and quoted messages. */
+  forget(test) {
+    this.remove(test);
+    for (const { sequence } of this.notedWith(test)) this.#noted.delete(sequence);
+  }
+
   /** Distrust the stored messages up to a sequence. The next `putNewest` replaces them. */
   restart(last = Infinity) {
     this.excerpt = null;
@@ -152,6 +165,7 @@ export class Timeline {
   #update(known, given) {
     if (this.#stale.delete(known)) Object.assign(known, given);
     else update(known, given);
+    this.#watch?.(known);
   }
 
   /**

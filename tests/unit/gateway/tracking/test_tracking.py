@@ -1,0 +1,304 @@
+"""A tracked session hears of each change, or is told what to read. All cores are real."""
+
+import json
+from contextlib import closing
+from itertools import count
+
+import pytest
+from helpers.cores.served_cluster import Device, ServedCluster
+from msgspec.structs import replace
+
+from zmqim.bus.messages import Deliver, GatewayCall, PushReport
+from zmqim.chat.hints import EVERYTHING
+from zmqim.gateway.core import GatewayCore
+from zmqim.gateway.tracking import resumes, sleepers
+from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
+from zmqim.gateway.tracking.sleepers import USER_SLEEPERS_MAX
+from zmqim.gateway.tracking.tracker import HINT_BURST_MAX, STALE
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.wkproto.packets import Connack, Connect, Event, Recv, Recvack
+
+pytestmark = [pytest.mark.promise("P29"), pytest.mark.plain_source]
+NUMBERS = count()
+
+
+class Gateway(GatewayCore):
+    """`fault` changes each message of the bus, or drops it."""
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.fault = None
+        self.offer_tracking()
+
+    def receive(self, now, source, message):
+        if (message := self.fault(message) if self.fault else message) is not None:
+            super().receive(now, source, message)
+
+
+def lose_pushes(message):
+    """Act as if the router had not known the sessions, which leaves a gap."""
+    if isinstance(message, PushReport):
+        return replace(message, has_losses=True)
+    return replace(message, items=[]) if isinstance(message, Deliver) else message
+
+
+class App(Device):
+    def __init__(self, cluster, uid, gateway=1, device="phone", **place):
+        super().__init__(cluster.simulation.gateways[gateway])
+        self.cluster, self.uid, self.looked = cluster, uid, 0
+        self.send(Connect(5, 0, device, uid, "t", 0, ""))
+        cluster.until(lambda: self.got(Connack))
+        wish = dict.fromkeys(("enabled", "receipts", "details", "track"), True) | place
+        self.send(Event("", "message_updates.enable", 0, json.dumps(wish).encode()))
+        cluster.until(lambda: self.events("message_updates.ready"))
+
+    def send(self, *packets):
+        self.gateway.packets(self.session, packets)
+
+    def events(self, name):
+        return [json.loads(one.data) for one in self.got(Event) if one.event_type == name]
+
+    def place(self):
+        cursor = self.events("message_updates.ready")[0]["cursor"]
+        return {"cursor": cursor, "heard": len(self.got(Event))}
+
+    def leave(self):
+        self.send(*[Recvack(one.message_id, one.message_seq) for one in self.got(Recv)])
+        self.cluster.wait(10)
+        self.gateway.drop(self.session)
+        self.cluster.wait(10)
+        return self.place()
+
+    def told(self, wait_ms=400):
+        """Return the names in the new orders to read."""
+        self.cluster.wait(wait_ms)
+        events = self.events(STALE)
+        names = set()
+        for stale in events[self.looked :]:
+            channels = stale.get("channels", []) + stale.get("rows", [])
+            names |= {one["channel_id"] for one in channels} | {*stale.get("uids", [])}
+            names |= stale.keys() & {"all"}
+        self.looked = len(events)
+        return names
+
+
+class Scene:
+    """Ann and Bob have a chat and a group. Ann's app is at the second gateway."""
+
+    def __init__(self, cluster):
+        self.cluster, self.done = cluster, cluster.done
+        self.ann, self.bob, self.team = (f"{one}{next(NUMBERS)}" for one in ("ann", "bob", "team"))
+        self.group = {"channel_id": self.team, "channel_type": 2}
+        for uid in (self.ann, self.bob):
+            self.done("/user/token", uid=uid, token="t", device_flag=0)
+        self.done("/channel", **self.group, subscribers=[self.ann, self.bob])
+        self.write_to_ann()
+        sent = self.done("/message/send", **self.group, from_uid=self.ann, payload="e30=")
+        self.message_id = sent.get("data", sent)["message_id"]
+        cluster.until(
+            lambda: len(self.done("/conversation/overview", uid=self.ann)["conversations"]) == 2
+        )
+        cluster.wait(600)
+        self.app = App(cluster, self.ann)
+        self.core = self.app.gateway.core
+
+    def write_to_ann(self):
+        to = {"channel_id": self.ann, "channel_type": 1}
+        self.done("/message/send", **to, from_uid=self.bob, payload="e30=")
+
+    def react(self):
+        message = {**self.group, "message_id": self.message_id}
+        self.done("/message/react", **message, login_uid=self.bob, emoji="x", on=True)
+
+    def resume(self, place, gateway=0):
+        return App(self.cluster, self.ann, gateway, **place)
+
+
+@pytest.fixture(scope="module")
+def served():
+    with closing(ServedCluster(Cores(gateway=Gateway))) as cluster:
+        yield cluster
+
+
+@pytest.fixture
+def scene(served):
+    gateways = served.simulation.gateways
+    served.until(lambda: all(one.core.offers_tracking for one in gateways))
+    yield Scene(served)
+    for one in gateways:
+        one.core.fault = None
+
+
+@pytest.mark.parametrize("way", ["live", "asleep", "gap"])
+def test_changes_without_an_event_are_named(scene, way):
+    ann, bob, team, group, app = scene.ann, scene.bob, scene.team, scene.group, scene.app
+    chat = {"uid": ann, "channel_id": bob, "channel_type": 1}
+    for path, body, names in [
+        ("/user/profile_set", {"uid": bob, "name": "Bob"}, {bob}),
+        ("/conversations/setUnread", {**chat, "unread": 3}, {bob}),
+        ("/channel/subscriber_add", {**group, "subscribers": ["cy"]}, {team}),
+        ("/channel/delete", group, {team}),
+        ("/channel/info", group, {team}),
+        ("/channel/subscriber_remove", {**group, "subscribers": [ann]}, {team}),
+        ("/channel/blacklist_add", {"channel_id": ann, "channel_type": 1, "uids": [bob]}, {"all"}),
+    ]:
+        place = app.leave() if way == "asleep" else None
+        scene.core.fault = lose_pushes if way == "gap" else None
+        scene.done(path, **body)
+        app = scene.resume(place, next(NUMBERS) % 2) if place else app
+        assert app.told(2_000 if way == "gap" else 600) == names, path
+
+
+def test_a_call_without_an_effect_makes_nobody_read(scene):
+    scene.done("/user/profile_set", uid=scene.bob, name="Bob")
+    assert scene.app.told() == {scene.bob}
+    scene.done("/user/profile_set", uid=scene.bob, name="Bob")
+    scene.done("/channel/info", **scene.group)
+    assert scene.app.told() == set()
+
+
+def test_a_flood_of_new_names_is_paced_and_the_last_one_is_heard(scene):
+    for number in range(HINT_BURST_MAX):
+        scene.done("/user/profile_set", uid=scene.bob, name=str(number))
+    assert scene.app.told() == {scene.bob}
+    scene.done("/user/profile_set", uid=scene.bob, name="last")
+    assert (scene.app.told(), scene.app.told(10_000)) == (set(), {scene.bob})
+
+
+@pytest.mark.parametrize("gateway", [0, 1])
+def test_a_resume_names_only_the_changes_of_the_absence(scene, gateway):
+    scene.react()
+    scene.cluster.wait(50)
+    place = scene.app.leave()
+    assert not any(
+        one.core.presence.sessions_of([scene.ann], bool) for one in scene.cluster.simulation.routers
+    )
+    scene.write_to_ann()
+    scene.cluster.wait(50)
+    back = scene.resume(place, gateway)
+    assert back.told() == {scene.bob}
+    scene.write_to_ann()
+    scene.cluster.until(lambda: scene.ann not in scene.core._sessions.sleepers_by_uid)
+    assert (back.told(), back.got(Recv)[0].message_seq) == (set(), 3)
+    assert not back.gateway.core._sessions.record_of(back.session).awaits_parts
+
+
+def test_frames_on_a_half_dead_socket_count_as_missed(scene):
+    place = scene.app.place()
+    scene.react()
+    scene.write_to_ann()
+    assert scene.app.told() == set()
+    assert scene.resume(place).told() == {scene.bob, scene.team}
+
+
+def test_a_gap_that_the_old_gateway_finds_late_follows_through_two_resumes(scene):
+    place = scene.app.leave()
+    scene.core.fault = lose_pushes
+    scene.react()
+    scene.write_to_ann()
+    scene.cluster.wait(50)
+    back = scene.resume(scene.resume(place).leave())
+    assert (back.told(0), back.told(4_000)) == (set(), {scene.bob, scene.team})
+
+
+def test_a_resume_that_is_cut_off_loses_nothing(scene):
+    first = scene.app.leave()
+    scene.react()
+    second = scene.resume(first).leave()
+    assert scene.resume({**second, "heard": 1}).told(1_500) == {scene.team}
+    assert scene.resume(first).told() == {"all"}
+
+
+def test_a_gap_concerns_only_the_members(scene):
+    scene.done("/user/token", uid="stranger", token="t", device_flag=0)
+    stranger = App(scene.cluster, "stranger")
+    scene.core.fault = lose_pushes
+    scene.react()
+    chat = {"uid": scene.ann, "channel_id": scene.bob, "channel_type": 1}
+    scene.done("/conversations/settings", **chat, pinned=True)
+    assert (scene.app.told(2_000), stranger.told()) == ({scene.team, scene.bob}, set())
+
+
+def test_a_slow_socket_is_told_when_it_takes_bytes_again(scene):
+    scene.app.gateway.writable(scene.app.session, False)
+    scene.react()
+    assert scene.app.told() == set()
+    scene.app.gateway.writable(scene.app.session, True)
+    assert scene.app.told() == {scene.team}
+
+
+def test_all_read_everything_at_different_times_if_a_router_left_out_events(scene):
+    apps = [scene.app, App(scene.cluster, scene.bob)]
+    scene.core.fault = lambda one: (
+        replace(one, lacks_events=True) if type(one) is PushReport else one
+    )
+    scene.write_to_ann()
+    assert [one.told(6_000) for one in apps] == [{"all"}, {"all"}]
+    assert len({one.got(Event)[-1].timestamp for one in apps}) == 2
+
+
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_the_mark_of_another_device_needs_a_read_only_without_its_event(scene, is_lost):
+    scene.core.fault = lose_pushes if is_lost else None
+    scene.done("/conversations/clearUnread", uid=scene.ann, channel_id=scene.bob, channel_type=1)
+    assert scene.app.told(5_000) == ({scene.bob} if is_lost else set())
+
+
+def test_a_wrong_cursor_shows_nothing_and_ends_nothing(scene):
+    place = scene.app.leave()
+    number, _, name = place["cursor"].split(":")
+    scene.write_to_ann()
+    assert App(scene.cluster, scene.bob, **place).told(0) == {"all"}
+    for cursor in ("x", f"x:y:{name}", f"{number}:other-life:{name}"):
+        assert scene.resume({"cursor": cursor}).told(0) == {"all"}
+    assert scene.resume(place).told() == {scene.bob}
+
+
+def test_a_logout_ends_the_sleep(scene):
+    place = scene.app.leave()
+    scene.done("/user/device_quit", uid=scene.ann, device_flag=0)
+    scene.done("/user/token", uid=scene.ann, token="t", device_flag=0)
+    assert scene.ann not in scene.core._sessions.sleepers_by_uid
+    assert scene.resume(place).told() == {"all"}
+
+
+def test_a_sleep_ends_after_its_time_also_at_the_routers(scene, monkeypatch):
+    monkeypatch.setattr(sleepers, "SLEEP_MS_MAX", 200)
+    place, known = scene.app.leave(), scene.cluster.simulation.routers[0].core.presence.places
+    assert scene.ann in known
+    scene.cluster.until(lambda: scene.ann not in known)
+    assert scene.resume(place).told() == {"all"}
+
+
+def test_a_user_has_few_sleepers(scene):
+    place = scene.app.leave()
+    for number in range(USER_SLEEPERS_MAX):
+        App(scene.cluster, scene.ann, device=str(number)).leave()
+    assert len(scene.core._sessions.sleepers_by_uid[scene.ann]) == USER_SLEEPERS_MAX
+    assert scene.resume(place).told() == {"all"}
+
+
+def test_a_client_reads_everything_if_its_old_gateway_is_silent(scene):
+    scene.core.fault = lambda one: None if isinstance(one, GatewayCall) else one
+    assert scene.resume(scene.app.leave()).told() == {"all"}
+
+
+def test_a_client_reads_everything_if_its_old_gateway_dies_before_the_last_part(scene, monkeypatch):
+    monkeypatch.setattr(resumes, "LAST_PART_MS_MAX", 5_000)
+    back = scene.resume(scene.app.leave())
+    scene.app.gateway.kill()
+    scene.app.gateway.start()
+    assert (back.told(), back.told(6_000)) == (set(), {"all"})
+
+
+def test_a_record_is_bounded_and_knows_what_it_has_forgotten():
+    def untold(heard):
+        record = Record(1, ("ann", 0, "phone", 0, 0), 0)
+        for event in range(1, TRACKED_SUBJECTS_MAX + 3):
+            record.note_told((2, str(event)), event)
+            record.note_mark((2, str(event)), event)
+        assert len(record.marks) == TRACKED_SUBJECTS_MAX
+        record.miss_after(heard)
+        return list(record.untold)
+
+    assert (untold(1), len(untold(2))) == ([EVERYTHING], TRACKED_SUBJECTS_MAX)

@@ -1,0 +1,138 @@
+"""The old gateway's side of a resume: it hands a sleeper's record over to the new session.
+
+The new session is open before its claim comes. So the routers can forget the sleeper at once: the
+new session gets all that they fan out later. Earlier pushes can still be on their way to this
+gateway, or lie in a gap. They follow in further parts, and the last part waits for the `Barrier`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.hints import EVERYTHING
+from zmqim.gateway.gaps.barrier import Barrier
+from zmqim.gateway.plugin import CloseReason
+from zmqim.gateway.sessions.sessions import Sessions
+from zmqim.gateway.tracking.record import Record
+from zmqim.gateway.tracking.sleepers import Sleepers
+from zmqim.gateway.tracking.values import Claim, Part, decode_claim
+from zmqim.gateway.wheel import Wheel
+from zmqim.limits import PUSH_REPORT_MS
+
+if TYPE_CHECKING:
+    from random import Random
+
+SETTLE_MS: Final = 2_000
+"""Minimum time for which a claimed record stays. Events that are in no log arrive meanwhile."""
+
+Reply = Callable[[bytes], None]
+
+
+class _Handover:
+    def __init__(self, now: int, record: Record, cursor: str, reply: Reply) -> None:
+        self.began_at = now
+        self.record = record
+        self.cursor = cursor
+        self.reply = reply
+        self.parts = 0
+
+    def send(self, is_last: bool) -> None:
+        self.parts += 1
+        subjects = [(one[0], one[1], whole) for one, whole in self.record.take_untold().items()]
+        self.reply(encode(Part(self.cursor, self.parts, subjects, is_last)))
+
+
+class Handovers:
+    """The claimed records of this gateway."""
+
+    def __init__(
+        self,
+        name: str,
+        sessions: Sessions,
+        sleepers: Sleepers,
+        barrier: Barrier,
+        wheel: Wheel,
+        random: Random,
+    ) -> None:
+        self._name = name
+        self._sessions = sessions
+        self._sleepers = sleepers
+        self._barrier = barrier
+        self._wheel = wheel
+        self._random = random
+        self._life = ""
+        self._open: dict[int, _Handover] = {}
+        self._has_timer = False
+        sleepers.on_end.append(self._sleeper_ended)
+
+    def cursor_of(self, number: int) -> str:
+        """Return the cursor of a session. No other life of this process makes the same one."""
+        self._life = self._life or self._random.randbytes(8).hex()
+        return f"{number}:{self._life}:{self._name}"
+
+    def take_claim(self, now: int, body: bytes, reply: Reply) -> None:
+        """Answer an encoded `Claim` with its first part, or with an empty body."""
+        try:
+            claim = decode_claim(body)
+            record = self._claimed(claim)
+        except (msgspec.DecodeError, ValueError):
+            record = None
+        if record is None:
+            reply(b"")
+            return
+        record.miss_after(claim.heard)
+        self._sleepers.stop_deliveries(record.number)
+        handover = self._open[record.number] = _Handover(now, record, claim.cursor, reply)
+        self._pass_on(handover, False)
+        self._plan_look(now)
+
+    def _claimed(self, claim: Claim) -> Record | None:
+        number = int(claim.cursor.partition(":")[0])
+        record = self._sessions.record_of(number)
+        if record is None or record.identity != claim.identity or number in self._open:
+            return None
+        if claim.cursor != self.cursor_of(number):
+            return None
+        session = self._sessions.by_number.get(number)
+        if session is not None:  # The gateway has not noticed the end of the connection.
+            self._sessions.end(session, CloseReason.REPLACED)
+        return self._sessions.sleepers.get(number)
+
+    def doubt_all(self) -> None:
+        """Note that a late delivery may no longer name the claimed records that it was for."""
+        for handover in self._open.values():
+            handover.record.miss(EVERYTHING)
+
+    def _plan_look(self, now: int) -> None:
+        if self._open and not self._has_timer:
+            self._has_timer = True
+            self._wheel.add(now + PUSH_REPORT_MS, self._look, None)
+
+    def _look(self, now: int, _: None) -> None:
+        self._has_timer = False
+        handovers = list(self._open.values())
+        if handovers and now >= handovers[0].began_at + SETTLE_MS:
+            self._barrier.advance(now)
+        settled_at = min(self._barrier.passed, now - SETTLE_MS)
+        for handover in handovers:
+            is_last = handover.began_at < settled_at and not handover.record.awaits_parts
+            if is_last or handover.record.untold:
+                self._pass_on(handover, is_last)
+        self._plan_look(now)
+
+    def _pass_on(self, handover: _Handover, is_last: bool) -> None:
+        record = handover.record
+        is_last = is_last or EVERYTHING in record.untold
+        handover.send(is_last)
+        if is_last:
+            del self._open[record.number]
+            self._sleepers.end(record.number)
+
+    def _sleeper_ended(self, number: int) -> None:
+        handover = self._open.pop(number, None)
+        if handover is not None:
+            handover.reply(b"")

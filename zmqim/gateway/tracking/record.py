@@ -1,0 +1,92 @@
+"""The record of a tracked session: the subjects whose changes its client may lack.
+
+Events have no acknowledgement. So the gateway and the client both count the events of a connection.
+Example: event 7 was about a group, and the client returns with `heard` 6. It must read the group.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id
+from zmqim.chat.codes import MessageFlag
+from zmqim.chat.hints import EVERYTHING, Subject
+from zmqim.wkproto.packets import Recv
+
+TRACKED_SUBJECTS_MAX: Final = 200
+"""Maximum number of changed conversations and profiles that wait for a tracked session. When
+reached: the client reads everything."""
+
+Identity = tuple[str, int, str, int, int]
+"""The uid, the device flag, the device id, and the `endings` and `owner` of the login."""
+
+
+class Record:
+    """A record outlives its connection as a *sleeper*."""
+
+    def __init__(self, number: int, identity: Identity, user_version: int) -> None:
+        self.number = number
+        self.identity = identity
+        self.uid = identity[0]
+        self.user_version = user_version
+        self.is_resumed = False
+        self.awaits_parts = False
+        """True until the record of the client's earlier session is handed over."""
+        self.untold: dict[Subject, bool] = {}
+        """The subjects that the client must read. False if their row in the list is enough."""
+        self.due_at = 0
+        """The time at which the client is told, or 0."""
+        self.rests_until = 0
+        self.read_all_at = 0
+        self.marks: dict[Subject, int] = {}
+        """The user's last read positions that the client knows."""
+        self.awaited_marks: dict[Subject, int] = {}
+        """Stored read positions whose events have not come yet."""
+        self._told: dict[Subject, int] = {}
+        """The number of the last event about each subject, the oldest first."""
+        self._forgotten = 0
+
+    def miss(self, subject: Subject, is_whole: bool = True) -> None:
+        """Note a change of which the client has not been told."""
+        untold = self.untold
+        if EVERYTHING not in untold:
+            untold[subject] = is_whole or untold.get(subject, False)
+            if subject == EVERYTHING or len(untold) > TRACKED_SUBJECTS_MAX:
+                self.untold = {EVERYTHING: True}
+
+    def note_told(self, subject: Subject, event: int) -> None:
+        """Note that the client knows of a change once it has the event with this number."""
+        told = self._told
+        told[subject] = max(event, told.pop(subject, 0))
+        if len(told) > TRACKED_SUBJECTS_MAX:
+            self._forgotten = max(self._forgotten, told.pop(next(iter(told))))
+
+    def note_unacknowledged(self, recv: Recv, events: int) -> None:
+        """Note a push without a RECVACK. Any event after the first `events` proves its arrival."""
+        if not recv.flags & MessageFlag.SYNC_ONCE:
+            kind, shown = recv.channel_type, recv.channel_id or SYSTEM_UID
+            self.note_told((kind, canonical_channel_id(kind, shown, self.uid)), events + 1)
+
+    def note_mark(self, channel: Subject, sequence: int) -> None:
+        """Note a read position of the user that needs no hint."""
+        marks = self.marks
+        marks[channel] = max(sequence, marks.pop(channel, 0))
+        if len(marks) > TRACKED_SUBJECTS_MAX:
+            del marks[next(iter(marks))]
+        if self.awaited_marks.get(channel, 0) <= sequence:
+            self.awaited_marks.pop(channel, None)
+
+    def miss_after(self, heard: int) -> None:
+        """Note that the client has got only the first `heard` events."""
+        if heard < self._forgotten:
+            self.miss(EVERYTHING)
+        for subject, event in self._told.items():
+            if event > heard:
+                self.miss(subject)
+        self._told = {}
+
+    def take_untold(self) -> dict[Subject, bool]:
+        """Return the untold subjects, which the caller passes on."""
+        untold = self.untold
+        self.untold, self.due_at = {}, 0
+        return untold

@@ -1,0 +1,158 @@
+"""Begins the tracking of a session, and is the new gateway's side of a resume.
+
+Nobody repeats a claim or a part. If one of them is missing, the client reads everything.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from typing import Final
+
+import msgspec
+
+from zmqim.bus.effects import Send
+from zmqim.bus.messages import CallKind, GatewayCall
+from zmqim.chat.encoding import encode
+from zmqim.chat.hints import EVERYTHING
+from zmqim.gateway.counters import Counters
+from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.sessions.sessions import Session, Sessions
+from zmqim.gateway.tracking.handovers import Handovers
+from zmqim.gateway.tracking.record import Record
+from zmqim.gateway.tracking.tracker import Tracker
+from zmqim.gateway.tracking.values import Claim, decode_part
+from zmqim.gateway.wheel import Wheel
+from zmqim.ids import NodeName
+from zmqim.wkproto.packets import Event
+
+FIRST_PART_MS_MAX: Final = 4_000
+"""Maximum time for which a resume waits for the client's earlier gateway. When reached: the client
+reads everything."""
+LAST_PART_MS_MAX: Final = 30_000
+"""Maximum time until the earlier gateway has ruled out late changes, plus 64 ms per partition. When
+reached: the client reads everything."""
+_MS_PER_PARTITION: Final = 64
+
+
+class _Resume:
+    def __init__(self, record: Record, cursor: str, ready: Event) -> None:
+        self.record = record
+        self.cursor = cursor
+        self.ready = ready
+        self.parts = 0
+
+
+class Resumes:
+    """The sessions that wait for parts of their earlier records."""
+
+    def __init__(
+        self,
+        name: str,
+        sessions: Sessions,
+        tracker: Tracker,
+        handovers: Handovers,
+        routers: Routers,
+        wheel: Wheel,
+        counters: Counters,
+    ) -> None:
+        self._name = name
+        self._sessions = sessions
+        self._tracker = tracker
+        self._handovers = handovers
+        self._routers = routers
+        self._wheel = wheel
+        self._counters = counters
+        self._open: dict[int, _Resume] = {}
+        self._own_parts: list[tuple[int, bytes]] = []
+        self._sends: list[Send] = []
+
+    def begin(self, now: int, session: Session, cursor: str, heard: int, ready: Event) -> None:
+        """Track a session. With a `cursor`, the answer `ready` waits for the first part."""
+        number, device = session.number, session.device_id
+        identity = session.uid, session.device_flag, device, session.endings, session.owner
+        record = Record(number, identity, session.user_version)
+        if cursor:
+            record.is_resumed = record.awaits_parts = True
+            self._open[number] = _Resume(record, cursor, ready)
+            self._wheel.add(now + FIRST_PART_MS_MAX, self._first_part_due, number)
+            self._claim(now, number, Claim(cursor, heard, identity))
+        else:
+            self._sessions.tell(session, ready)
+        session.record = record
+
+    def _claim(self, now: int, number: int, claim: Claim) -> None:
+        gateway, routers = claim.cursor.split(":", 2)[-1], self._routers.best_informed()
+        if gateway == self._name or not routers:
+            self._handovers.take_claim(now, encode(claim), partial(self._reply_here, number))
+        else:
+            call = GatewayCall(number, gateway, int(CallKind.CLAIM), encode(claim))
+            self._sends.append(Send(routers[number % len(routers)], call))
+
+    def receive(self, now: int, router: NodeName, call: GatewayCall) -> None:
+        """Take a claim or a part of another gateway."""
+        if call.kind == CallKind.CLAIM:
+            reply = partial(self._reply, router, call)
+            self._handovers.take_claim(now, call.body, reply)
+        else:
+            self._take_part(now, call.request, call.body)
+
+    def _reply_here(self, number: int, body: bytes) -> None:
+        self._own_parts.append((number, body))
+
+    def _reply(self, router: NodeName, claim: GatewayCall, body: bytes) -> None:
+        routers = self._routers.best_informed()
+        part = GatewayCall(claim.request, claim.gateway, int(CallKind.PART), body)
+        if routers:
+            self._sends.append(Send(router if router in routers else routers[0], part))
+
+    def _take_part(self, now: int, number: int, body: bytes) -> None:
+        resume = self._open.get(number)
+        if resume is None:
+            return
+        try:
+            part = decode_part(body)
+        except (msgspec.DecodeError, ValueError):
+            self._give_up(now, number)
+            return
+        if part.cursor != resume.cursor or part.number != resume.parts + 1:
+            self._give_up(now, number)
+            return
+        for kind, name, is_whole in part.subjects:
+            self._tracker.missed(resume.record, (kind, name), is_whole)
+        self._count_part(now, resume, part.is_last)
+
+    def _first_part_due(self, now: int, number: int) -> None:
+        resume = self._open.get(number)
+        if resume is not None and resume.parts:
+            wait_ms = LAST_PART_MS_MAX + _MS_PER_PARTITION * self._routers.partitions
+            self._wheel.add(now + wait_ms - FIRST_PART_MS_MAX, self._give_up, number)
+        else:
+            self._give_up(now, number)
+
+    def _give_up(self, now: int, number: int) -> None:
+        resume = self._open.get(number)
+        if resume is not None:
+            self._tracker.missed(resume.record, EVERYTHING)
+            self._count_part(now, resume, True)
+
+    def _count_part(self, now: int, resume: _Resume, is_last: bool) -> None:
+        record = resume.record
+        session = self._sessions.by_number.get(record.number)
+        if not resume.parts and session is not None:
+            if EVERYTHING not in record.untold:
+                self._counters.count("resumes")
+            self._sessions.tell(session, resume.ready)
+            self._tracker.tell(now, session, record)
+        resume.parts += 1
+        if is_last:
+            record.awaits_parts = False
+            del self._open[record.number]
+
+    def end_turn(self, now: int) -> list[Send]:
+        """Take the parts of this gateway's own records. Return the calls for other gateways."""
+        if self._own_parts:
+            for number, body in self._own_parts:
+                self._take_part(now, number, body)
+            self._own_parts = []
+        sends, self._sends = self._sends, []
+        return sends

@@ -1,0 +1,91 @@
+"""Keeps the record of a tracked session after the end of its connection.
+
+The routers still name a sleeper in their deliveries, but count it as offline. The gateway only
+notes the channels of these deliveries.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import Final
+
+from zmqim.bus.messages import UserChanged
+from zmqim.gateway.sessions.presence import Presence
+from zmqim.gateway.sessions.sessions import Session, Sessions
+from zmqim.gateway.wheel import Wheel
+
+SLEEP_MS_MAX: Final = 300_000
+"""Maximum time for which a client can resume. When reached: the client reads everything."""
+SLEEPERS_MAX = 20_000
+"""Maximum number of sleeping sessions per gateway process. When reached: the oldest one ends."""
+USER_SLEEPERS_MAX: Final = 8
+"""Maximum number of a user's sleeping sessions per gateway process. When reached: as for
+SLEEPERS_MAX."""
+
+
+class Sleepers:
+    """Adds and removes `Sessions.sleepers`. It must hear of an ended session before the other
+    parts of the gateway do."""
+
+    def __init__(self, sessions: Sessions, presence: Presence, wheel: Wheel) -> None:
+        self.on_end: list[Callable[[int], None]] = []
+        """Functions that get the number of each sleeper that has ended."""
+        self._sessions = sessions
+        self._presence = presence
+        self._wheel = wheel
+        self._new: list[int] = []
+        sessions.on_end.insert(0, self._session_ended)
+
+    def _session_ended(self, session: Session) -> None:
+        record, sessions = session.record, self._sessions
+        if record is None or sessions.draining or not self._presence.has(session.number):
+            return
+        for unacked in session.outbound.window.values():
+            record.note_unacknowledged(unacked.recv, session.events_out)
+        for kind, name, is_command in session.outbound.behind:
+            if not is_command:
+                record.miss((kind, name))
+        for channel in record.awaited_marks:
+            record.miss(channel, False)
+        record.awaited_marks.clear()
+        sessions.sleepers[record.number] = record
+        own = sessions.sleepers_by_uid.setdefault(record.uid, [])
+        own.append(record)
+        self._new.append(record.number)
+        if len(own) > USER_SLEEPERS_MAX:
+            self.end(own[0].number)
+        elif len(sessions.sleepers) > SLEEPERS_MAX:
+            self.end(next(iter(sessions.sleepers)))
+
+    def end_turn(self, now: int) -> None:
+        """Start the time of this turn's sleepers."""
+        while self._new:
+            self._wheel.add(now + SLEEP_MS_MAX, self._expire, self._new.pop())
+
+    def _expire(self, now: int, number: int) -> None:
+        self.end(number)
+
+    def user_changed(self, change: UserChanged) -> None:
+        """End the sleepers whose login a ban, a logout or an erasure has ended."""
+        for record in list(self._sessions.sleepers_by_uid.get(change.uid, [])):
+            is_ended = change.ban or change.kick_flag in (-1, record.identity[1])
+            if is_ended and not 0 < change.version <= record.user_version:
+                self.end(record.number)
+
+    def stop_deliveries(self, number: int) -> None:
+        """Let the routers forget a sleeper. Its record still takes late deliveries and gaps."""
+        if self._presence.has(number):
+            self._presence.withdraw(number)
+
+    def end(self, number: int) -> None:
+        """Forget a sleeper, if it still exists."""
+        record = self._sessions.sleepers.pop(number, None)
+        if record is None:
+            return
+        own = self._sessions.sleepers_by_uid[record.uid]
+        own.remove(record)
+        if not own:
+            del self._sessions.sleepers_by_uid[record.uid]
+        self.stop_deliveries(number)
+        for ended in self.on_end:
+            ended(number)

@@ -1,0 +1,204 @@
+"""Notes each change that a tracked session does not get as a push, and tells the session to read.
+
+An event that makes many sessions read is spread over time.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+import msgspec
+from lru import LRU
+
+from zmqim.chat.channels import peer_of
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.hints import EVERYTHING, PROFILE, Subject
+from zmqim.gateway.counters import Counters
+from zmqim.gateway.sessions.sessions import Session, Sessions
+from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
+from zmqim.gateway.wheel import Wheel
+from zmqim.wkproto.packets import Event
+
+STALE: Final = "message_updates.stale"
+STALE_PAUSE_MS: Final = 250
+"""Minimum time between two events that tell a session to read."""
+SPREAD_MS_MAX: Final = 60_000
+"""Maximum time over which a gateway spreads the reads of its sessions. When reached: more sessions
+read in each second."""
+READ_ALL_PAUSE_MS: Final = 5_000
+"""Time that a session rests, beyond the spread, between two orders to read everything."""
+MARK_WAIT_MS: Final = 2_500
+"""Time for which a gateway waits for the event of a stored read mark."""
+HINT_BURST_MAX: Final = 20
+"""Maximum number of hints about one subject that make others read at once. When reached: one hint
+in HINT_PAUSE_MS does, and the others wait for it."""
+HINT_PAUSE_MS: Final = 10_000
+_PACED_SUBJECTS: Final = 20_000
+_MS_PER_ROW: Final = 1
+_MS_PER_LIST: Final = 20
+_SCATTER: Final = 7_919
+
+
+class _Name(msgspec.Struct):
+    channel_id: str
+    channel_type: int
+
+
+class _Stale(msgspec.Struct, omit_defaults=True):
+    all: bool = False
+    expired: int = 0
+    channels: list[_Name] = msgspec.field(default_factory=list)
+    rows: list[_Name] = msgspec.field(default_factory=list)
+    uids: list[str] = msgspec.field(default_factory=list)
+
+
+class Tracker:
+    """The records of all open sessions and sleepers."""
+
+    def __init__(self, sessions: Sessions, wheel: Wheel, counters: Counters) -> None:
+        self.is_on = False
+        """True if the routers send hints to this gateway."""
+        self.wall_offset_ms = 0
+        self._sessions = sessions
+        self._wheel = wheel
+        self._counters = counters
+        self._urgent: dict[int, Record] = {}
+        self._expired_ms = 0
+        self._free_at: LRU[tuple[int, str, int], int] = LRU(_PACED_SUBJECTS)
+
+    # ---- pushes ------------------------------------------------------------------------------
+
+    def told(self, session: Session, subject: Subject) -> None:
+        """Note that the session's last event was about `subject`."""
+        if session.record is not None:
+            session.record.note_told(subject, session.events_out)
+
+    def missed(self, record: Record | None, subject: Subject, is_whole: bool = True) -> None:
+        """Tell a client soon that it must read `subject` again."""
+        if record is not None:
+            record.miss(subject, is_whole)
+            self._urgent[record.number] = record
+
+    def sleepers_in(self, audience: Iterable[int]) -> list[Record]:
+        """Return the sleepers among the sessions of a delivery."""
+        sleepers = self._sessions.sleepers
+        return [sleepers[number] for number in audience if number in sleepers] if sleepers else []
+
+    # ---- hints and losses --------------------------------------------------------------------
+
+    def take_hint(self, now: int, subject: Subject, upto: int, audience: list[int]) -> None:
+        """Take a hint from a router. `upto` is as in `Hint`."""
+        if not audience:
+            self.miss_everything(now, upto)
+            return
+        due = now if upto else self._paced(now, subject, audience[0])
+        for number in audience:
+            record = self._sessions.record_of(number)
+            if record is None:
+                continue
+            if upto:
+                self._await_mark(now, record, subject, upto)
+            else:
+                record.marks.pop(subject, None)  # A "mark as unread" makes the same mark news.
+                record.miss(subject, False)
+                self._plan(now, record, due + _offset(record, len(audience) * _MS_PER_ROW))
+
+    def take_gap(self, now: int, record: Record, subject: Subject, upto: int = 0) -> None:
+        """Note a change that the gateway has found in a gap."""
+        if upto:
+            self._await_mark(now, record, subject, upto)
+            return
+        record.marks.pop(subject, None)
+        record.miss(subject)
+        self._plan(now, record, now + _offset(record, len(self._sessions.by_number) * _MS_PER_ROW))
+
+    def miss_everything(self, now: int, expired_ms: int = 0) -> None:
+        """Let all clients read everything, because nobody knows whom a change concerns."""
+        if not self.is_on:
+            return
+        self._expired_ms = max(self._expired_ms, expired_ms)
+        for sleeper in self._sessions.sleepers.values():
+            sleeper.miss(EVERYTHING)
+        spread = min(len(self._sessions.by_number) * _MS_PER_LIST, SPREAD_MS_MAX)
+        for session in self._sessions.by_number.values():
+            record = session.record
+            if record is not None and EVERYTHING not in record.untold:
+                record.miss(EVERYTHING)
+                rested_at = record.read_all_at + spread + READ_ALL_PAUSE_MS
+                self._plan(now, record, max(now + _offset(record, spread), rested_at))
+
+    def _paced(self, now: int, subject: Subject, first: int) -> int:
+        """Return when a hint may go out. Otherwise one user's calls could keep many apps busy."""
+        key = subject[0], subject[1], first  # Each user's own changes have their own pace.
+        earliest = now - (HINT_BURST_MAX - 1) * HINT_PAUSE_MS
+        free_at = max(self._free_at.get(key, earliest), earliest)
+        if free_at <= now:
+            self._free_at[key] = free_at + HINT_PAUSE_MS
+        return max(now, free_at)
+
+    def _await_mark(self, now: int, record: Record, channel: Subject, sequence: int) -> None:
+        """The event of a read mark is in no log. So the client reads the row if none comes."""
+        awaited = record.awaited_marks
+        if sequence <= record.marks.get(channel, 0):
+            return
+        if record.number in self._sessions.sleepers or len(awaited) >= TRACKED_SUBJECTS_MAX:
+            self.missed(record, channel, False)
+        elif sequence > awaited.get(channel, 0):
+            awaited[channel] = sequence
+            self._wheel.add(now + MARK_WAIT_MS, self._mark_overdue, (record, channel, sequence))
+
+    def _mark_overdue(self, now: int, mark: tuple[Record, Subject, int]) -> None:
+        record, channel, sequence = mark
+        if record.awaited_marks.get(channel) == sequence:
+            del record.awaited_marks[channel]
+            self.missed(record, channel, False)
+
+    # ---- events ------------------------------------------------------------------------------
+
+    def end_turn(self, now: int) -> None:
+        """Plan the events for the misses of this turn."""
+        if self._urgent:
+            for record in self._urgent.values():
+                self._plan(now, record, now)
+            self._urgent.clear()
+
+    def _plan(self, now: int, record: Record, due: int) -> None:
+        due = max(due, now + 1, record.rests_until)
+        if record.untold and not 0 < record.due_at <= due:
+            record.due_at = due
+            self._wheel.add(due, self._tell_if_due, record.number)
+
+    def _tell_if_due(self, now: int, number: int) -> None:
+        session = self._sessions.by_number.get(number)
+        record = None if session is None else session.record
+        if session is None or record is None or not 0 < record.due_at <= now:
+            return
+        if session.outbound.writable:
+            self.tell(now, session, record)
+        else:
+            record.due_at = 0
+            self._plan(now, record, now + STALE_PAUSE_MS)
+
+    def tell(self, now: int, session: Session, record: Record) -> None:
+        """Tell a session all its untold subjects now, also if there are none."""
+        stale = _Stale()
+        for subject, is_whole in record.take_untold().items():
+            kind, name = subject
+            record.note_told(subject, session.events_out + 1)
+            if subject == EVERYTHING:
+                stale.all, stale.expired, record.read_all_at = True, self._expired_ms, now
+                self._counters.count("stale_lists")
+            elif kind == PROFILE:
+                stale.uids.append(name)
+            else:
+                names = stale.channels if is_whole else stale.rows
+                shown = peer_of(name, session.uid) if kind == ChannelType.PERSON else name
+                names.append(_Name(shown, kind))
+        record.rests_until = now + STALE_PAUSE_MS
+        data = msgspec.json.encode(stale)
+        self._sessions.tell(session, Event(STALE, STALE, now + self.wall_offset_ms, data))
+
+
+def _offset(record: Record, spread_ms: int) -> int:
+    return record.number * _SCATTER % max(1, min(spread_ms, SPREAD_MS_MAX))

@@ -1,0 +1,131 @@
+"""Derives the hints of an applied log entry.
+
+Only the leader does this, and it stores nothing. So hints are no part of the replicated state. A
+needless hint only costs a read. The hints of an entry are for the members of at most one channel.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import members_channel, named_in, peer_of
+from zmqim.chat.codes import ChannelType, ListName
+from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.announcements.model import USER_UPDATED, Announce
+from zmqim.chat.features.conversations.model import (
+    DeriveConversations,
+    MoveCursor,
+    decode_conversation,
+)
+from zmqim.chat.features.deletions.model import DeleteMessages, Expire
+from zmqim.chat.features.leftovers.model import DropConversations
+from zmqim.chat.features.long_changes.model import ChangeSet, Disband, TakeStep
+from zmqim.chat.features.members.model import ChangeList, UpsertChannel, decode_head_row
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.profiles.model import SetProfile
+from zmqim.chat.features.receipts.model import MarkRead
+from zmqim.chat.hints import PROFILE, Hint
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import HintsNotice
+from zmqim.chat.schema.catalog import OPERATIONS
+from zmqim.chat.schema.feature import Route
+from zmqim.ids import ms_of
+from zmqim.releases import V0_6
+
+HINTED_CONTACTS_MAX: Final = 2_000
+"""Maximum number of a user's conversations whose other person hears of the user's new profile. When
+reached: the others see the profile with their next whole list."""
+
+_PERSON: Final = int(ChannelType.PERSON)
+_TEMPORARY: Final = int(ChannelType.TEMPORARY)
+
+
+def hints_notice(state: Tables, operation: Operation, *, is_last: bool) -> bytes | None:
+    """Return the notice for an entry whose rule has made none. `is_last` says that the state is
+    still that of this entry."""
+    if state.version.number < V0_6.log_version:
+        return None  # Fallback for 0.5: its routers do not know this notice.
+    hints = hints_of(state, operation, not is_last or state.shown_change == state.applied.index)
+    return encode(HintsNotice(hints)) if hints else None
+
+
+def hints_in_gap(state: Tables, operation: Operation) -> list[Hint]:
+    """Return the hints for a gateway that has missed an entry. They also stand for its event."""
+    if isinstance(operation, SendMessage):
+        return []
+    hints, route = hints_of(state, operation, True), OPERATIONS[type(operation)].route
+    kind: int = getattr(operation, "channel_type", 0)
+    name: str = getattr(operation, "channel_id", "")
+    uid: str = getattr(operation, "uid", "")
+    if hints or not kind:
+        return hints
+    if isinstance(operation, Announce):
+        if operation.name == USER_UPDATED:
+            return [_everything_of(uid)]
+        route = Route.USER if uid else Route.CHANNEL
+    if route is Route.USER:
+        return [Hint(kind, name, (uid,))]
+    return _for_members(state, kind, name) if route is Route.CHANNEL else []
+
+
+def hints_of(state: Tables, operation: Operation, may_differ: bool) -> list[Hint]:
+    """Return the hints of an operation. Backends often repeat calls with equal flags or profiles,
+    and then `may_differ` is False."""
+    if isinstance(operation, MarkRead):
+        return [
+            Hint(one.channel_type, one.channel_id, (one.uid,), 0, one.sequence)
+            for one in operation.marks
+        ]
+    if isinstance(operation, MoveCursor):
+        only_reads = not (operation.listed or operation.deleted or operation.marked_count > 0)
+        upto = operation.read if only_reads else 0
+        return [Hint(operation.channel_type, operation.channel_id, (operation.uid,), 0, upto)]
+    if isinstance(operation, DeriveConversations):
+        kind, uids = operation.channel_type, tuple(operation.uids)
+        return [Hint(kind, operation.channel_id, uids)] if uids and kind != _TEMPORARY else []
+    if isinstance(operation, DropConversations):
+        return [Hint(one[0], one[1], (operation.uid,)) for one in operation.channels]
+    if isinstance(operation, SetProfile) and may_differ:
+        return [Hint(PROFILE, operation.uid, _contacts(state, operation.uid))]
+    if isinstance(operation, Expire):
+        return [Hint(0, "", upto=ms_of(state.retention.expiry.highest))]
+    return _of_channel(state, operation, may_differ)
+
+
+def _of_channel(state: Tables, operation: Operation, may_differ: bool) -> list[Hint]:
+    if isinstance(operation, (ChangeList, ChangeSet)) and operation.channel_type == _PERSON:
+        return [_everything_of(operation.channel_id)] if operation.which == ListName.DENY else []
+    if isinstance(operation, (UpsertChannel, ChangeSet, Disband)) and may_differ:
+        return _for_members(state, operation.channel_type, operation.channel_id)
+    if isinstance(operation, DeleteMessages) and operation.erased_uid:
+        return _for_members(state, operation.channel_type, operation.channel_id)
+    if isinstance(operation, TakeStep) and operation.chan16 not in state.long_changes.under_way:
+        body = state.view.get(state.keys.head_tag + operation.chan16)
+        head = None if body is None else decode_head_row(body)
+        if head is not None and head.channel_type == _PERSON:
+            return [_everything_of(head.channel_id)]
+        if head is not None and may_differ:
+            return _for_members(state, head.channel_type, head.channel_id)
+    return []
+
+
+def _everything_of(uid: str) -> Hint:
+    return Hint(0, "", (uid,))
+
+
+def _for_members(state: Tables, kind: int, name: str) -> list[Hint]:
+    if kind == _TEMPORARY or (kind == _PERSON and "@" not in name):
+        return []
+    version = state.heads.find(*members_channel(kind, name)).head.member_version
+    if version:
+        return [Hint(kind, name, (), version)]
+    named = tuple(named_in(kind, name))
+    return [Hint(kind, name, named)] if named else []
+
+
+def _contacts(state: Tables, uid: str) -> tuple[str, ...]:
+    """Return the user, and the people who have a chat with the user."""
+    bodies, _ = state.conversations.unparked_page(uid, b"", HINTED_CONTACTS_MAX)
+    rows = [decode_conversation(body) for body in bodies]
+    peers = [peer_of(row.channel_id, uid) for row in rows if row.channel_type == _PERSON]
+    return tuple(dict.fromkeys([uid, *peers]))
