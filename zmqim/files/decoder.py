@@ -22,7 +22,7 @@ and height. When reached: the picture is a plain file."""
 SIDE_PIXELS: Final = 640
 """The longer side of a thumbnail. A smaller picture keeps its size."""
 
-_FORMATS: Final = ("JPEG", "PNG", "GIF", "WEBP", "AVIF")
+_FORMATS: Final = ("JPEG", "PNG", "GIF", "WEBP", "AVIF", "BMP")
 _TALL_RATIO: Final = 4
 _WIDE_RATIO: Final = 8
 """Beyond these ratios of its sides, the thumbnail of a whole picture would be a thin strip."""

@@ -15,8 +15,9 @@ _QUICK_PIXELS: Final = 26_000_000
 _RGB_SPACE: Final = 1
 _CHROMAS: Final = {"RGB": 10, "RGBA": 11}
 _INTERLEAVED: Final = 10
-_SHARED_GAIN_MAP: Final = re.compile(rb"(?<=\0\0\0\x10)auxl(?=..\0\x02)", re.DOTALL)
-"""Since iOS 18, a gain map refers to two pictures. Before 1.18, libheif refuses such a file."""
+_NEEDLESS_LINKS: Final = re.compile(rb"(?<=\0\0..)(?:cdsc|auxl(?=..\0[\x02-\xff]))", re.DOTALL)
+"""The links of metadata, and of a gain map that several pictures share. Since iOS 18 they also lead
+to the HDR picture. Before 1.18, libheif does not know that picture, and refuses the file."""
 
 
 class Decoded(NamedTuple):
@@ -55,7 +56,7 @@ class Libheif:
 
     def decode(self, content: bytes, pixels_max: int) -> Decoded:
         """Decode the main picture, or its own thumbnail if it is too large. Raise ValueError."""
-        content = _SHARED_GAIN_MAP.sub(b"skip", content, count=16)
+        content = _NEEDLESS_LINKS.sub(b"skip", content, count=256)
         context, handle = self._pointer("context_alloc"), c_void_p()
         self._library.heif_context_set_max_decoding_threads(context, 0)
         size = c_size_t(len(content))

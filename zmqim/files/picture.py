@@ -1,4 +1,4 @@
-"""The formats of pictures, and the answers of the processes that read pictures."""
+"""The formats of pictures and videos, and the answers of the processes that read them."""
 
 from __future__ import annotations
 
@@ -14,9 +14,12 @@ ANSWER_BYTES: Final = 4 * MB
 
 _FORMATS: Final = re.compile(
     rb"(?P<jpeg>\xff\xd8\xff)|(?P<png>\x89PNG\r\n\x1a\n)|(?P<gif>GIF8[79]a)|(?P<webp>RIFF....WEBP)"
-    rb"|(?P<heif>....ftyp(?:hei[cxms]|hev[cxms]|avi[fso]|mif[12]|msf1))",
+    rb"|(?P<heif>....ftyp(?:hei[cxms]|hev[cxms]|avi[fso]|mif[12]|msf1))"
+    rb"|(?P<bmp>BM.{12}[\x0c\x28\x34\x38\x40\x6c\x7c]\0\0\0)",
     re.DOTALL,
 )
+_MOVIE: Final = re.compile(rb"\0...(?:ftyp(?!crx )|moov|mdat|wide)", re.DOTALL)
+"""An old QuickTime file has no `ftyp`. The brand `crx` is a raw photo of Canon."""
 
 
 class Picture(NamedTuple):
@@ -35,10 +38,15 @@ class Cleaned(NamedTuple):
     size: int
     sha256: bytes
     fault: str = ""
-    """The reason why the picture cannot be cleaned, for its sender."""
+    """The reason why the file cannot be cleaned, for its sender."""
 
 
 def format_of(head: bytes) -> str:
     """Return the format of a picture by its first bytes, or "". AVIF and HEIC are both "heif"."""
     found = _FORMATS.match(head)
     return str(found.lastgroup) if found else ""
+
+
+def is_movie(head: bytes) -> bool:
+    """Return True for the first bytes of an MP4, QuickTime or 3GP file, also of pure sound."""
+    return bool(_MOVIE.match(head)) and not format_of(head)

@@ -93,6 +93,10 @@ def chunk(kind, body):
     return len(body).to_bytes(4) + kind + body + zlib.crc32(kind + body).to_bytes(4)
 
 
+def box(kind, *parts):
+    return (8 + sum(map(len, parts))).to_bytes(4) + kind + b"".join(parts)
+
+
 def gif():
     packet = b"!\xff\x0bXMP DataXMP" + XMP + bytes([1, *range(255, -1, -1), 0])
     other = b"!\xff\x0bMGKIPTC0000\x08Atlantis\0"
@@ -107,6 +111,17 @@ def flipped():
 def heic():
     """Return `pixels` with `exif` and `XMP`. zmqim has no encoder for HEVC, so these are bytes."""
     return zlib.decompress(base64.b64decode(_HEIC))
+
+
+def hdr_heic(*described):
+    """Return `heic` with links as iOS 18 writes them. Item 9 stands for the HDR picture."""
+    content = heic()
+    start = content.index(b"iref") + 8
+    size = int.from_bytes(content[start - 12 : start - 8]) - 12
+    source = content[start + 8 : start + 10]
+    targets = (described * size)[: (size - 12) // 2]  # The offsets of the items must stay.
+    link = box(b"cdsc", source, struct.pack(f">{1 + len(targets)}H", len(targets), *targets))
+    return content[:start] + link + content[start + size :]
 
 
 def located_pictures():

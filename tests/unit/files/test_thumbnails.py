@@ -143,7 +143,7 @@ def test_the_sandbox_of_a_decoder_can_only_compute_and_answer(tmp_path):
 
 async def test_other_bytes_are_no_picture(picture_of, maker):
     noise = Image.effect_noise((64, 64), 50)
-    for content in (b"", b"<svg/>", saved(noise, "bmp")):
+    for content in (b"", b"<svg/>", b"BMW and other makers of cars", saved(noise, "tiff")):
         assert await picture_of(content) is None
     assert maker.pid == 0
     huge = saved(Image.new("1", (9_000, 9_000)), "png")

@@ -10,15 +10,18 @@ from typing import BinaryIO, Final
 from zmqim.files.location.formats.gif import clean_gif
 from zmqim.files.location.formats.heif import clean_heif
 from zmqim.files.location.formats.jpeg import clean_jpeg
+from zmqim.files.location.formats.movie import clean_movie
 from zmqim.files.location.formats.png import clean_png
 from zmqim.files.location.formats.webp import clean_webp
 from zmqim.files.location.work import Budget, Uncleanable
-from zmqim.files.picture import Cleaned, format_of
+from zmqim.files.picture import Cleaned, format_of, is_movie
 from zmqim.files.serving import serve
 from zmqim.limits import KB, MB
 
 CLEANED_BYTES_MAX: Final = 200 * MB
 """Maximum size of a picture under `remove_location`. When reached: status 400."""
+CLEANED_VIDEO_BYTES_MAX: Final = 2_048 * MB
+"""Maximum size of a video under `remove_location`. When reached: status 400."""
 
 _BLOCK_BYTES: Final = 64 * KB
 _CLEANERS: Final = {
@@ -42,14 +45,27 @@ def without_location(content: bytearray) -> memoryview:
 def _clean(file: BinaryIO) -> Cleaned:
     fd = file.fileno()
     size = os.fstat(fd).st_size
-    if size > CLEANED_BYTES_MAX:
-        return Cleaned(0, b"", f"it is larger than {CLEANED_BYTES_MAX} bytes")
-    file.seek(0)
-    content = bytearray(file.read())
+    is_video = is_movie(os.pread(fd, 12, 0))
+    bytes_max = CLEANED_VIDEO_BYTES_MAX if is_video else CLEANED_BYTES_MAX
+    if size > bytes_max:
+        return Cleaned(0, b"", f"it is larger than {bytes_max} bytes")
     try:
-        picture = without_location(content)
+        return _clean_video(fd, size) if is_video else _clean_picture(file)
     except Uncleanable as error:
         return Cleaned(0, b"", str(error))
+
+
+def _clean_video(fd: int, size: int) -> Cleaned:
+    with open(fd, "r+b", closefd=False) as video:
+        clean_movie(video, Budget())
+        video.seek(0)
+        return Cleaned(size, hashlib.file_digest(video, "sha256").digest())
+
+
+def _clean_picture(file: BinaryIO) -> Cleaned:
+    fd = file.fileno()
+    file.seek(0)
+    picture = without_location(bytearray(file.read()))
     for offset in range(0, len(picture), _BLOCK_BYTES):
         block = bytes(picture[offset : offset + _BLOCK_BYTES])
         if os.pread(fd, len(block), offset) != block and os.pwrite(fd, block, offset) < len(block):

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from zmqim.files.child import Child
-from zmqim.files.picture import Cleaned, format_of
+from zmqim.files.picture import Cleaned, format_of, is_movie
 from zmqim.files.spool import Spool
 
 
@@ -17,7 +17,8 @@ class LocationRemover(Child[Cleaned]):
 
     async def clean(self, spool: Spool, uid: str) -> Cleaned | None:
         """Clean a finished spool. After None or a `fault`, the spool may still have a location."""
-        if not format_of(spool.head):
+        # A BMP has no field for a location.
+        if format_of(spool.head) in ("", "bmp") and not is_movie(spool.head):
             return Cleaned(spool.size, spool.sha256)
         cleaned = await self.answer_for(spool.file, uid)
         if cleaned is not None and not cleaned.fault:

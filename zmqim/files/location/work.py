@@ -6,7 +6,7 @@ import re
 from typing import Final
 
 CLEANING_STEPS_MAX: Final = 1_000_000
-"""Maximum work to clean one picture. A step is one part of the picture, or 16 bytes of its
+"""Maximum work to clean one file. A step is one part of the file, or 16 bytes of its
 metadata. When reached: status 400."""
 
 _BYTES_PER_STEP: Final = 16

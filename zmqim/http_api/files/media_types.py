@@ -7,6 +7,10 @@ from functools import cache
 from mimetypes import MimeTypes
 from typing import Final
 
+import filetype
+
+from zmqim.files.picture import is_movie
+
 UNKNOWN: Final = "application/octet-stream"
 
 _INLINE_BY_ENDING: Final = {
@@ -16,6 +20,7 @@ _INLINE_BY_ENDING: Final = {
     "png": "image/png",
     "gif": "image/gif",
     "webp": "image/webp",
+    "bmp": "image/bmp",
     "avif": "image/avif",
     "heic": "image/heic",
     "heif": "image/heif",
@@ -43,6 +48,7 @@ INLINE: Final = frozenset(_INLINE_BY_ENDING.values())
 _OTHER_NAMES: Final = {
     "image/jpeg": "image/jpg image/pjpeg",
     "image/png": "image/apng",
+    "image/bmp": "image/ms-bmp",
     "image/heic": "image/heic-sequence",
     "image/heif": "image/heif-sequence",
     "audio/mpeg": "audio/mp3 audio/mpeg3 audio/mpeg-3 audio/mpg",
@@ -62,9 +68,36 @@ _TYPE: Final = re.compile(r"[a-z]{1,32}/[a-z0-9][a-z0-9.+_-]{0,126}")
 _DEFAULTS_OF_CLIENTS: Final = (UNKNOWN, "application/x-www-form-urlencoded")
 
 
-def media_type_of(declared: str, name: str) -> str:
-    """Return the type of a file from the sender's `Content-Type`, and from the name."""
+def media_type_of(declared: str, name: str, head: bytes = b"") -> str:
+    """Return the type of a file from the sender's `Content-Type`, the name and the first bytes.
+    The bytes can only make a file audio or video, and never one that is labelled as a document."""
     declared = declared.partition(";")[0].strip().lower()
+    label = _label_of(declared, name)
+    if label != UNKNOWN and not label.startswith(("audio/", "video/")):
+        return label
+    # Ogg can have a picture, and several formats of audio begin with an ID3 tag.
+    if label in INLINE and (label.startswith("video/") or head.startswith(b"ID3")):
+        return label
+    found = _recording_type_of(head)
+    # The first bytes of MP4 and WebM do not tell whether the file has a picture.
+    if declared.startswith("audio/") or (label.startswith("audio/") and label in INLINE):
+        found = found.replace("video/", "audio/")
+    return found if found in INLINE else label
+
+
+def usual_name_of(media_type: str) -> str:
+    """Return the name under which browsers show a type: audio/mp4 for audio/x-m4a."""
+    return _USUAL_NAMES.get(media_type.replace("/x-", "/"), media_type)
+
+
+def _recording_type_of(head: bytes) -> str:
+    if head[4:8] == b"ftyp" and not is_movie(head):  # Some photos also name a brand of MP4.
+        return UNKNOWN
+    found = filetype.audio_match(head) or filetype.video_match(head)
+    return usual_name_of(found.mime) if found else UNKNOWN
+
+
+def _label_of(declared: str, name: str) -> str:
     ending = name.rpartition(".")[2].lower()
     if declared in INLINE:
         return declared
@@ -73,11 +106,6 @@ def media_type_of(declared: str, name: str) -> str:
     if _TYPE.fullmatch(declared) and declared not in _DEFAULTS_OF_CLIENTS:
         return usual_name_of(declared)
     return usual_name_of(_python_types().get(f".{ending}", UNKNOWN))
-
-
-def usual_name_of(media_type: str) -> str:
-    """Return the name under which browsers show a type: audio/mp4 for audio/x-m4a."""
-    return _USUAL_NAMES.get(media_type.replace("/x-", "/"), media_type)
 
 
 @cache

@@ -11,7 +11,7 @@ from PIL import Image
 
 from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, FileQuery, UsageQuery
 from zmqim.http_api.files.downloads.headers import headers_of
-from zmqim.http_api.files.media_types import media_type_of
+from zmqim.http_api.files.media_types import UNKNOWN, media_type_of
 from zmqim.http_api.serving.form import Form
 
 
@@ -47,7 +47,29 @@ def test_a_picture_that_cannot_be_cleaned_is_not_stored(rig, monkeypatch):
     monkeypatch.setattr(rig.port.locations, "_ask", lambda _file: None)
     assert outcome(rig.upload(made.jpeg())) == (503, "unavailable")
     assert rig.place.objects().keys() == before
-    assert rig.client.get(rig.stored(made.VIDEO)["url"]).content == made.VIDEO
+    assert outcome(rig.upload(made.VIDEO)) == (503, "unavailable")
+    assert rig.client.get(rig.stored(made.XMP)["url"]).content == made.XMP
+
+
+def test_a_video_without_a_label_plays_and_has_no_location(rig):
+    stored = rig.stored(made.VIDEO, name="recording")
+    response = rig.client.get(stored["url"])
+    assert (response.headers["content-type"], stored["size"]) == ("video/mp4", len(made.VIDEO))
+    assert not made.has_location(response.content)
+    (row,) = rig.port.partition.query(FileQuery(stored["file_id"])).rows
+    assert row.info.sha256 == hashlib.sha256(response.content).digest()
+
+
+def test_a_bmp_is_a_picture(rig):
+    stored = rig.stored(made.saved("bmp"))
+    assert rig.client.get(stored["url"]).headers["content-type"] == "image/bmp"
+    assert Image.open(io.BytesIO(rig.client.get(stored["thumbnail_url"]).content)).size == (64, 32)
+
+
+@pytest.mark.needs_libheif
+def test_an_hdr_photo_of_an_iphone_has_a_thumbnail(rig):
+    stored = rig.stored(made.hdr_heic(1, 9))
+    assert Image.open(io.BytesIO(rig.client.get(stored["thumbnail_url"]).content)).size == (32, 64)
 
 
 @pytest.mark.needs_libheif
@@ -116,3 +138,27 @@ def test_another_name_of_a_type_shows_in_a_browser(declared, usual):
     of_old_row = headers_of("file", declared.lower().partition(";")[0], b"", is_saved=False)
     assert dict(of_old_row)[b"content-type"] == usual.encode()
     assert media_type_of("application/x-tar", "file") == "application/x-tar"
+
+
+@pytest.mark.parametrize(
+    ("declared", "name", "head", "found"),
+    [
+        (UNKNOWN, "note", b"\xff\xf1\x50\x80", "audio/aac"),
+        ("audio/mpeg", "note.mp3", b"\xff\xf1\x50\x80", "audio/aac"),
+        ("", "note", b"RIFF\0\0\0\0WAVE", "audio/wav"),
+        ("", "note", made.box(b"ftyp", b"M4A \0\0\0\0isom"), "audio/mp4"),
+        ("audio/*", "note", made.VIDEO, "audio/mp4"),
+        ("", "note.m4a", made.VIDEO, "audio/mp4"),
+        ("", "clip.3gp", made.VIDEO, "video/mp4"),
+        ("", "clip", b"\x1a\x45\xdf\xa3\x42\x82\x84webm", "video/webm"),
+        ("", "clip.ogv", b"OggS", "video/ogg"),
+        ("", "song.flac", b"ID3\4", "audio/flac"),
+        ("", "raw", made.box(b"ftyp", b"crx \0\0\0\0isom"), UNKNOWN),
+        ("", "page.html", b"ID3<script>", "text/html"),
+        ("audio/*", "page", b"<html><script>", UNKNOWN),
+        ("", "drawing", b"<svg onload=''>", UNKNOWN),
+        ("", "paper", b"%PDF-1.7", UNKNOWN),
+    ],
+)
+def test_the_first_bytes_tell_only_audio_and_video(declared, name, head, found):
+    assert media_type_of(declared, name, head) == found

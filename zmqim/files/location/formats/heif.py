@@ -7,8 +7,9 @@ packets. The bytes of an item are in `mdat` or `idat`. A sequence also has track
 from __future__ import annotations
 
 from collections.abc import Iterator
-from typing import Final, NamedTuple
+from typing import Final
 
+from zmqim.files.location.formats.boxes import Box, boxes_in
 from zmqim.files.location.formats.jpeg import clean_embedded_jpeg
 from zmqim.files.location.metadata.exif import clean_exif
 from zmqim.files.location.metadata.xmp import clean_xmp
@@ -19,13 +20,6 @@ _METADATA: Final = (b"udta", b"uuid", b"xml ", b"bxml", b"XMP_", b"free", b"skip
 _PICTURE_TRACKS: Final = (b"pict", b"vide", b"auxv", b"soun")
 _APPLE: Final = b"tag:apple.com,"
 """These items describe how an iPhone shows a photo."""
-
-
-class _Box(NamedTuple):
-    kind: bytes
-    start: int
-    body: int
-    end: int
 
 
 def clean_heif(picture: memoryview, budget: Budget) -> int:
@@ -70,20 +64,13 @@ class _Cleaner:
                 self._erase_unused(box)
         return size
 
-    def _boxes(self, offset: int, end: int) -> Iterator[_Box]:
-        """Yield the boxes up to the first damaged one. The last box may be cut."""
-        while offset + 8 <= end:
-            self._budget.spend(steps=4)
-            size, body = int.from_bytes(self._picture[offset : offset + 4]), offset + 8
-            if size == 1:
-                size, body = int.from_bytes(self._picture[body : body + 8]), body + 8
-            stop = min(end, offset + size) if size else end
-            if stop < body:
-                return
-            yield _Box(bytes(self._picture[offset + 4 : offset + 8]), offset, body, stop)
-            offset = stop
+    def _boxes(self, offset: int, end: int) -> Iterator[Box]:
+        return boxes_in(self._read, offset, end, self._budget)
 
-    def _clean_boxes(self, boxes: list[_Box]) -> None:
+    def _read(self, start: int, end: int) -> bytes:
+        return bytes(self._picture[start:end])
+
+    def _clean_boxes(self, boxes: list[Box]) -> None:
         for box in boxes:
             if box.kind in (b"moov", b"trak", b"mdia"):
                 inner = list(self._boxes(box.body, box.end))
@@ -102,11 +89,11 @@ class _Cleaner:
             elif box.kind in _METADATA:
                 self._free(box)
 
-    def _handler_in(self, boxes: list[_Box]) -> bytes:
+    def _handler_in(self, boxes: list[Box]) -> bytes:
         found = (self._body(one)[8:12] for one in boxes if one.kind == b"hdlr")
         return bytes(next(found, b""))
 
-    def _clean_items(self, boxes: dict[bytes, _Box]) -> None:
+    def _clean_items(self, boxes: dict[bytes, Box]) -> None:
         if b"iinf" not in boxes or b"iloc" not in boxes:
             raise Uncleanable
         extents = dict(self._extents(boxes[b"iloc"], boxes.get(b"idat")))
@@ -121,7 +108,7 @@ class _Cleaner:
             if about.startswith((b"Exif", b"mime", b"uri ", b"jpeg")):
                 self._clean_item(about, extents.pop(item, []))
 
-    def _extents(self, box: _Box, own_data: _Box | None) -> Iterator[tuple[int, list[range]]]:
+    def _extents(self, box: Box, own_data: Box | None) -> Iterator[tuple[int, list[range]]]:
         """Yield each item's id, and the ranges of its bytes in the file."""
         fields = _Fields(self._body(box))
         version = fields.take(4) >> 24
@@ -165,7 +152,7 @@ class _Cleaner:
         for part in parts:
             part[:], content = content[: len(part)], content[len(part) :]
 
-    def _erase_unused(self, box: _Box) -> None:
+    def _erase_unused(self, box: Box) -> None:
         self._budget.spend(steps=len(self._used))
         offset = box.body
         for extent in self._used:
@@ -175,9 +162,9 @@ class _Cleaner:
         if box.kind != b"mdat":
             self._picture[box.start + 4 : box.start + 8] = b"free"
 
-    def _free(self, box: _Box) -> None:
+    def _free(self, box: Box) -> None:
         self._picture[box.start + 4 : box.start + 8] = b"free"
         erase(self._body(box))
 
-    def _body(self, box: _Box) -> memoryview:
+    def _body(self, box: Box) -> memoryview:
         return self._picture[box.body : box.end]

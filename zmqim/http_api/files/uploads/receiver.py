@@ -52,7 +52,7 @@ class Receiver:
         files = self._port.files
         async with self._received(incoming, self._settings.file_bytes_max) as (upload, spool):
             name = plain_file_name(name or incoming.name) or "file"
-            media_type = media_type_of(incoming.media_type, name)
+            media_type = media_type_of(incoming.media_type, name, spool.head)
             if self._settings.remove_location:
                 await self._remove_location(spool)
             info = FileInfo(spool.size, name, media_type, spool.sha256)
@@ -79,7 +79,7 @@ class Receiver:
         async with self._received(incoming, bytes_max) as (upload, spool):
             picture = await self._port.thumbnails.of(spool, self._to.uid)
             if picture is None:
-                hint = "send a JPEG, PNG, GIF, WebP, AVIF or HEIC of a usual size"
+                hint = "send a JPEG, PNG, GIF, WebP, AVIF, HEIC or BMP of a usual size"
                 raise Problem(400, "not_a_picture", "the picture cannot be read", hint=hint)
             content, media_type = picture.thumbnail, picture.thumbnail_type
             _check_room(upload, len(content))
@@ -152,13 +152,13 @@ class Receiver:
         await spool.finish()
 
     async def _remove_location(self, spool: Spool) -> None:
-        """Refuse a picture that may keep its location, because its sender relies on the removal."""
+        """Refuse a file that may keep its location, because its sender relies on the removal."""
         cleaned = await self._port.locations.clean(spool, self._to.uid)
         if cleaned is None:
             raise too_many("pictures to clean")
         if cleaned.fault:
-            msg = f"the location cannot be removed from this picture: {cleaned.fault}"
-            hint = "save the picture again as a JPEG or PNG, or send it in a ZIP file"
+            msg = f"the location cannot be removed from this file: {cleaned.fault}"
+            hint = "save the file again as a JPEG, PNG or MP4, or send it in a ZIP file"
             raise Problem(400, "location_not_removed", msg, hint=hint)
 
     async def _count(self, size: int) -> None:
