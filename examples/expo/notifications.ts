@@ -50,7 +50,7 @@ export function useNotifications(open: (channel: Channel) => void) {
 }
 
 async function askForToken() {
-  // Android asks the user only if the app has a channel.
+  // Android asks the user only if the app has a channel. app.json names it as `defaultChannel`.
   const importance = Notifications.AndroidImportance.HIGH;
   await Notifications.setNotificationChannelAsync("default", { name: "Messages", importance });
   const { granted } = await Notifications.requestPermissionsAsync();

@@ -88,6 +88,19 @@ def test_the_package_is_small_and_has_the_version_of_the_server():
     assert json.loads((PACKAGE / "package.json").read_text())["version"] == __version__
 
 
+def test_a_bundler_that_ignores_exports_finds_the_modules_for_phones(project):
+    package = project / "node_modules/zmqim"
+    exports = json.loads((package / "package.json").read_text())["exports"]
+    for name in (".", "./offline", "./phone", "./react"):
+        fields = json.loads((package / name / "package.json").read_text())
+        assert (package / name / fields["main"]).samefile(package / exports[name]["default"])
+        assert (package / name / fields["types"]).samefile(package / exports[name]["types"])
+
+
+def test_the_worker_closes_young_notifications_in_safari(project):
+    run(project, "node", "safari.mjs")
+
+
 @pytest.mark.parametrize(
     "case", ["renewal", "closing", "refusals", "reload", "gaps", "pages", "later_calls", "wukong"]
 )

@@ -19,6 +19,8 @@ const LINK = "zmqim-open";
 const SUBSCRIBE_MS_MAX = 30_000;
 /** In this time the client learns the names, and hears of a read on another device. */
 const HIDDEN_PAUSE_MS = 1_000;
+/** Safari ignores `close()` for 30 s after it has shown a notification. */
+const CLOSABLE_AFTER_MS = 30_500;
 const BODY_LENGTH_MAX = 200;
 const WORDS = {
   picture: ["[Picture]", "[图片]"],
@@ -218,7 +220,10 @@ export class Notifications {
     const registration = await this.#installed();
     if (!registration) return;
     const subscription = await registration.pushManager.getSubscription();
-    for (const shown of await registration.getNotifications()) shown.close();
+    for (const shown of await registration.getNotifications()) {
+      shown.close();
+      setTimeout(() => shown.close(), CLOSABLE_AFTER_MS);
+    }
     await subscription?.unsubscribe();
     await registration.unregister();
     await navigator.clearAppBadge?.().catch(() => {});
@@ -269,7 +274,8 @@ export class Notifications {
     if (!isWanted || !conversation.isUnread(message)) return;
     const { text, file } = this.#server.content ? message : { text: "", file: null };
     const word = WORDS[file?.kind ?? "other"][Number(language().startsWith("zh"))];
-    const body = [...text].slice(0, BODY_LENGTH_MAX).join("") || word;
+    const whole = text || `${word} ${file?.caption ?? ""}`.trim();
+    const body = [...whole].slice(0, BODY_LENGTH_MAX).join("");
     this.#registration?.active?.postMessage({
       ...fieldsOf(conversation),
       message_seq: message.sequence,
@@ -290,8 +296,11 @@ export class Notifications {
       if (!shown.data.id) continue;
       const { last, unread } = chat.conversation(shown.data);
       const isKnown = last && last.sequence >= shown.data.sequence;
-      if (isKnown && (!unread || (last.isDeleted && last.sequence === shown.data.sequence)))
+      if (isKnown && (!unread || (last.isDeleted && last.sequence === shown.data.sequence))) {
         shown.close();
+        if (Date.now() - shown.data.time < CLOSABLE_AFTER_MS)
+          setTimeout(this.#tidy, CLOSABLE_AFTER_MS);
+      }
     }
     await sleep(HIDDEN_PAUSE_MS); // A stream or an upload makes many changes a second.
   });

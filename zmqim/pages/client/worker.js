@@ -13,12 +13,15 @@
  * @property {{channel_id: string, channel_type: number, message_seq: number}[]} [done]
  *   The notifications that should go.
  */
-/** @typedef {{type: number, id: string, sequence: number}} ShownMessage */
+/** @typedef {{type: number, id: string, sequence: number, time?: number}} ShownMessage */
 /** @typedef {{oldSubscription?: PushSubscription | null, newSubscription?: PushSubscription | null}} Change */
 
 /** A browser lets a worker open a window only shortly after the click. */
 const ANSWER_MS_MAX = 500;
 const RENEW_MS_MAX = 20_000;
+/** Safari ignores `close()` for 30 s after it has shown a notification. It gives a push 30 s too. */
+const CLOSABLE_AFTER_MS = 30_500;
+const PUSH_MS_MAX = 29_500;
 
 const worker = /** @type {ServiceWorkerGlobalScope} */ (/** @type {unknown} */ (self));
 const given = new URLSearchParams(location.search);
@@ -26,7 +29,7 @@ const uid = given.get("uid");
 const page = new URL(given.get("page") ?? "/", location.origin);
 const renewal = given.get("renew") || "/me/notifications/renew";
 /** Each notice must see the notifications of the one before it. */
-let showing = Promise.resolve();
+let showing = Promise.resolve(/** @type {Notification[]} */ ([]));
 
 worker.addEventListener("install", () => worker.skipWaiting());
 worker.addEventListener("push", (event) => event.waitUntil(showInTurn(noticeIn(event.data))));
@@ -53,19 +56,40 @@ function noticeIn(data) {
 }
 
 /** @param {Notice} notice */
-function showInTurn(notice) {
+async function showInTurn(notice) {
+  const began = Date.now();
   const work = () => show(notice);
-  return (showing = showing.then(work, work));
+  const closed = await (showing = showing.then(work, work));
+  // This wait is outside the turn, because the next push must show at once.
+  if (isSafari())
+    await Promise.race([Promise.all(closed.map(closeAgain)), until(began + PUSH_MS_MAX)]);
 }
 
-/** @param {Notice} notice */
+/** @param {Notification} shown */
+async function closeAgain(shown) {
+  await until(timeOf(shown) + CLOSABLE_AFTER_MS);
+  shown.close();
+}
+
+/** @param {number} time */
+const until = (time) =>
+  new Promise((resolve) => setTimeout(resolve, Math.max(0, time - Date.now())));
+
+/** @type {(shown: Notification) => number} */
+const timeOf = (shown) => shown.data?.time ?? 0;
+
+/** @param {Notice} notice Return the notifications that the notice has closed. */
 async function show(notice) {
   const { channel_id: id, channel_type: type, message_seq: sequence } = notice;
   const tag = `zmqim ${uid} ${type} ${id}`;
   const done = Array.isArray(notice.done) ? notice.done : [];
   /** @type {Notification | undefined} */
   let before;
-  for (const shown of await worker.registration.getNotifications().catch(() => [])) {
+  const closed = [];
+  const all = await worker.registration.getNotifications().catch(() => []);
+  all.sort((one, other) => timeOf(one) - timeOf(other));
+  const newest = new Map(all.map((shown) => [shown.tag, shown]));
+  for (const shown of all) {
     /** @type {ShownMessage} */
     const data = shown.data ?? {};
     const isSame = data.type === type && data.id === id;
@@ -77,8 +101,9 @@ async function show(notice) {
     );
     if (isSame) before = shown;
     // Safari replaces nothing by its tag. Other browsers do, and a close could hit the new one.
-    if (isSame ? ignoresTags() : isDone) shown.close();
+    if (isSame ? isSafari() : isDone || newest.get(shown.tag) !== shown) closed.push(shown);
   }
+  for (const shown of closed) shown.close();
   const isQuiet = Boolean(notice.recalled || (id && before?.data.sequence === sequence));
   // A hidden tab may have shown a later message, of which the server knows nothing.
   const later = notice.recalled && before?.data.sequence > sequence ? before : undefined;
@@ -89,7 +114,7 @@ async function show(notice) {
     renotify: !isQuiet,
     silent: isQuiet || undefined,
     icon: given.get("icon") || undefined,
-    data: later?.data ?? { type, id, sequence },
+    data: { type, id, sequence, ...later?.data, time: Date.now() },
   };
   await worker.registration.showNotification(title || location.host, options);
   // There was no text to replace. But without a visible tab, a push must leave a notification.
@@ -97,10 +122,11 @@ async function show(notice) {
     for (const shown of await worker.registration.getNotifications({ tag })) shown.close();
   }
   if (id) await navigator.setAppBadge?.(notice.badge).catch(() => {});
+  return closed;
 }
 
 /** All browsers of an iPhone are Safari inside, and none of them says "Chrome/". */
-function ignoresTags() {
+function isSafari() {
   return /AppleWebKit/.test(navigator.userAgent) && !/Chrome\//.test(navigator.userAgent);
 }
 

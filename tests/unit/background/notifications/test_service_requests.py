@@ -31,6 +31,7 @@ from zmqim.background.notifications.services.bodies import BROWSER_NOTIFICATION_
 from zmqim.background.notifications.services.health import SHOWN_SECONDS, Health
 from zmqim.background.notifications.services.keys import public_text, public_vapid_key
 from zmqim.background.notifications.services.protocols import google_login
+from zmqim.background.notifications.services.protocols.fcm_rations import BadgeRations
 from zmqim.background.notifications.services.values import Answer, BadgeUpdate, Done, Outcome
 
 SENT, DEAD, RETRY, REFUSED = Outcome
@@ -195,6 +196,20 @@ def test_fcm_stores_no_replacement_in_place_of_another_alert(rigs):
     rig.send(BadgeUpdate("bob", 1, may_be_stored=False))  # It has its own collapse key.
     ttls = [json.loads(one.body)["message"]["android"]["ttl"] for one in rig.requests]
     assert ttls == ["86400s", "0s", "86400s"]
+
+
+def test_many_badge_updates_stay_within_the_rations_of_fcm(tmp_path):
+    with SenderRig(tmp_path, "fcm") as rig:
+        for _ in range(25):
+            rig.send(BadgeUpdate("bob", 1))
+        sent = [json.loads(one.body)["message"]["android"] for one in rig.requests]
+    assert (sent[0]["collapseKey"], sent[-1]) == ("badge", {"ttl": "86400s", "priority": "NORMAL"})
+    rations = BadgeRations(86_400)
+    day = [rations.take("busy", now) for now in range(0, 86_400, 20)]
+    assert 200 < day.count({"collapseKey": "badge"}) <= (20 + 86_400 / 180) / 2
+    assert 50 < day.count({}) < 100
+    assert {"ttl": "0s"} in day
+    assert rations.take("quiet", 86_400) == {"collapseKey": "badge"}
 
 
 def test_fcm_logs_in_once_and_only_for_the_first_device(tmp_path):

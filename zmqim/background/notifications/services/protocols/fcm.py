@@ -19,6 +19,7 @@ from zmqim.background.notifications.services.bodies import (
 )
 from zmqim.background.notifications.services.connections.http1 import Http1Client
 from zmqim.background.notifications.services.connections.replies import Reply
+from zmqim.background.notifications.services.protocols.fcm_rations import BadgeRations
 from zmqim.background.notifications.services.protocols.google_login import GoogleLogin
 from zmqim.background.notifications.services.values import (
     Answer,
@@ -60,6 +61,7 @@ class Fcm:
     def __init__(self, settings: FcmSettings, secret: bytes, ttl_seconds: int) -> None:
         self._origin = settings.url or ORIGIN
         self._ttl_seconds = ttl_seconds
+        self._rations = BadgeRations(ttl_seconds)
         self._http = Http1Client()
         self.use_key(secret)
 
@@ -71,7 +73,10 @@ class Fcm:
         token = await login.access_token()
         if isinstance(token, Answer):
             return token
-        message = fitted(what, self._message) | {"fid" if device.is_fid else "token": device.token}
+        is_badge = isinstance(what, BadgeUpdate)
+        delivery = self._rations.take(device.token, time.monotonic()) if is_badge else {}
+        message = fitted(what, lambda cut: self._message(cut, delivery))
+        message |= {"fid" if device.is_fid else "token": device.token}
         reply = await self._http.post(
             f"{self._origin}/v1/projects/{login.project}/messages:send",
             {"Authorization": f"Bearer {token}"},
@@ -85,7 +90,7 @@ class Fcm:
     async def close(self) -> None:
         await self._http.close()
 
-    def _message(self, what: Notification | BadgeUpdate) -> Json:
+    def _message(self, what: Notification | BadgeUpdate, delivery: Json) -> Json:
         android: Json = {"ttl": f"{self._ttl_seconds}s"}
         message: Json = {
             "data": {key: _as_text(value) for key, value in facts_of(what).items()},
@@ -96,7 +101,7 @@ class Fcm:
             },
         }
         if isinstance(what, BadgeUpdate):
-            android |= {"priority": "NORMAL", "collapseKey": "badge"}
+            android |= {"priority": "NORMAL", **delivery}
             return message
         if not what.may_be_stored:  # For an absent phone, FCM keeps only the last notification.
             android["ttl"] = "0s"
