@@ -104,7 +104,6 @@ def tabs(origin: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tabs
     film.write_bytes(b"YUV4MPEG2 W64 H48 F4:1 Ip A1:1 C420jpeg\nFRAME\n" + brightness + colour)
     with Chromium(
         folder,
-        "--use-fake-device-for-media-stream",
         f"--use-file-for-fake-video-capture={film}",
         "--allow-loopback-in-peer-connection",
         "--disable-back-forward-cache",

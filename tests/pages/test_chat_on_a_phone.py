@@ -24,6 +24,21 @@ IPHONE = "navigator.standalone = false; delete window.PushManager"
 FIELD = "document.querySelector('#text').value"
 OFFERS = "[...document.querySelectorAll('#offers li')].map(one => one.children[1].textContent)"
 HAS_WORKER = "navigator.serviceWorker.getRegistration().then(one => one?.active?.state)"
+PEOPLE = "[...document.querySelectorAll('.people-offers .muted')].map(one => one.textContent)"
+WATCH_MICROPHONE = """{
+  const ask = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
+  navigator.mediaDevices.getUserMedia = async wish => window.microphone = await ask(wish);
+}"""
+# A recording in pieces does not state its length, and a picked WebM always has the type of a video.
+SEND_PIECES = """(async () => {
+  const { chat } = await import("./user_calls.js");
+  const recorder = new MediaRecorder(await navigator.mediaDevices.getUserMedia({ audio: true }));
+  const pieces = [];
+  recorder.ondataavailable = ({ data }) => pieces.push(data) === 4 && recorder.stop();
+  recorder.start(100);
+  await new Promise(done => recorder.onstop = done);
+  chat.person("demo-u1").sendFile(new File(pieces, "pieces.webm", { type: "video/webm" }));
+})()"""
 # All that the browser keeps in localStorage and IndexedDB, as one text.
 KEPT = """(async () => {
   const result = asked => new Promise(done => asked.onsuccess = () => done(asked.result));
@@ -42,7 +57,7 @@ KEPT = """(async () => {
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra=ALL_FEATURES))
-    running = RunningCluster(tmp_path_factory.mktemp("cluster"), f"{text}[files]\n")
+    running = RunningCluster(tmp_path_factory.mktemp("cluster"), f"{text}[files]\n[search]\n")
     try:
         yield running.up()
     finally:
@@ -215,7 +230,7 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
 
         # The viewer keeps the thumbnail if the original does not load, as with HEIC.
         width = page.wait(f"{one('.picture img')}.naturalWidth")
-        assert [error for error in page.errors if "usersearch" not in error] == []  # No [search].
+        assert page.errors == []
         page.call("Network.enable")
         page.call("Network.setBlockedURLs", urls=["*/me/files/*"])
         page.click(".picture")
@@ -227,8 +242,86 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         page.call("Network.setBlockedURLs", urls=[])
         page.click(".picture")
         page.wait(f"{one('.viewer img')}?.naturalWidth === {sent['width']}")
+        page.press("Escape")
+
+        # A caption can be edited and found.
+        page.click(".own .more")
+        page.click(".menu .edit")
+        assert page.run(FIELD) == caption
+        page.call("Input.insertText", text=" <sunrise>")
+        page.press("Enter")
+        page.wait_text("<sunrise>", ".sent .caption")
+        wait_for(lambda: backend.search("demo-ben", "sunrise").total, 30, "the new caption")
+        page.click("#back")
+        page.run(f"{one('#search')}.value = ''")
+        page.write("#search", "sunrise")
+        page.wait_text("<sunrise>", "#hits .hit")
+        page.screenshot(tmp_path / "caption-found.png")
+        page.click("#hits .hit")
+        page.click(".picture")
+        page.wait_text("<sunrise>", ".viewer")
         backend.recall("demo-ben", backend.history("demo-ben", group, 2)[-1])
         page.wait(f"!{one('.viewer')}")
+
+
+def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
+    cluster, backend, chromium, tmp_path
+):
+    def permit(setting):
+        wish = {"permission": {"name": "microphone"}, "setting": setting, "origin": cluster.http}
+        chromium.call("Browser.setPermission", wish)
+
+    names = {"demo-u1": "Mia Wong", "demo-u2": "Max", "demo-u3": "Max"}
+    for uid, name in names.items():
+        backend.set_profile(uid, name=name)
+    group = backend.start_group("demo-u1", "Choir", ["demo-fay", "demo-u2", "demo-u3"])
+    backend.send("demo-u1", group, text_payload("welcome"), 2)
+    link = f"{cluster.http}/chat/#key={cluster.api_key}"
+    with phone(chromium, f"{link}&as=demo-fay", WATCH_MICROPHONE) as page:
+        page.run(f"{AXE.read_text()}; true")
+        page.wait_text("Choir", "#conversations")
+        page.click("#new-chat")
+        wait_value(page, f"{PEOPLE}.sort()", list(names))
+        page.screenshot(tmp_path / "known-people.png")
+        page.write("#people", "max")
+        page.press("Enter")
+        page.wait_text("Several people are called max", "dialog")
+        page.click("text=demo-u3")
+        assert page.run(f"{one('#people')}.value") == "demo-u3, "
+        page.run(f"{one('#people')}.value = 'mia wong'")
+        page.press("Enter")
+        page.wait_text("Mia Wong", "#talk-name")
+
+        permit("granted")
+        page.click("#record")
+        page.click("#drop-note")
+        page.wait("!microphone.active")
+        with without_gateway(cluster):
+            page.wait_text("No connection", "#connection")
+            tap(page, "#record")
+            page.wait(f"microphone.active && {one('#note-length')}.textContent >= '0:02'")
+            page.screenshot(tmp_path / "voice-recording.png")
+            assert page.run(FAULTS) == []
+            tap(page, "#send")
+            page.wait_text("Voice note", ".message.sending")
+            page.wait("!microphone.active")
+            page.screenshot(tmp_path / "voice-waiting.png")
+        page.wait(f"{one('.sent audio')} !== null", 90)
+        page.run(SEND_PIECES)
+        page.wait("document.querySelectorAll('.message.sent').length === 2")
+        permit("denied")
+        page.click("#record")
+        page.wait_text("Allow this site to use the microphone", ".toasts")
+    notes = [message.json for message in backend.history("demo-u1", "demo-fay")]
+    assert [(note["type"], note["timeTrad"] > 0) for note in notes] == [(4, True), (4, True)]
+
+    with phone(chromium, f"{link}&as=demo-u1&with=demo-fay") as page:
+        page.wait(f"{one('audio')}?.duration > 0")
+        page.click("#talk-name")  # A page may play only after a gesture.
+        page.run(f"{one('audio')}.play()")
+        page.wait(f"{one('audio')}.currentTime > 0")
+        page.screenshot(tmp_path / "voice-playing.png")
+        assert page.errors == []
 
 
 def test_the_page_starts_without_its_server_and_without_the_key(

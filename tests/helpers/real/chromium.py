@@ -73,7 +73,8 @@ class Chromium:
             "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run", "--mute-audio",
             "--disable-background-networking", "--disable-component-update", "--disable-sync",
             "--disable-dev-shm-usage", "--hide-scrollbars", "--remote-debugging-port=0",
-            f"--disable-features={','.join(_OWN_PAGES)}", *more_options,
+            f"--disable-features={','.join(_OWN_PAGES)}", "--use-fake-device-for-media-stream",
+            *more_options,
         )  # fmt: skip
         self._log = (folder / "chromium.log").open("wb")
         self._process = subprocess.Popen(

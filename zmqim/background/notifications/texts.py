@@ -14,6 +14,7 @@ NOTIFICATION_CHARACTERS_MAX: Final = 1_000
 
 _TEXT: Final = 1
 _FILE: Final = 8
+_CAPTIONED: Final = (2, 3, 4, 5, _FILE)
 _HIDDEN: Final = ("New message", "新消息")
 _RECALLED: Final = ("Message recalled", "消息已撤回")
 _LABELS: Final = {
@@ -42,6 +43,8 @@ def text_of(payload: bytes, language: str) -> str:
     match fields:
         case {"type": kind, "content": str(content)} if kind == _TEXT and content.strip():
             text = content.strip()
+        case {"type": int(kind), "content": str(caption)} if kind in _CAPTIONED and caption.strip():
+            text = f"{_in(language, _LABELS[kind])} {caption.strip()}"
         case {"type": kind, "name": str(name)} if kind == _FILE:
             text = f"{_in(language, _LABELS[_FILE])} {plain_file_name(name)}".rstrip()
         case {"type": int(kind)} if kind in _LABELS:

@@ -49,7 +49,7 @@ translate(say);
 for (const [name, drawing] of Object.entries({
   "new-chat": "plus", back: "back", "add-members": "people", "show-calls": "code",
   "add-file": "clip", send: "send", "end-subject": "close", "change-name": "edit",
-  "show-details": "more",
+  "show-details": "more", record: "microphone", "drop-note": "close",
 })) {
   part(name).append(icon(drawing));
 }
@@ -146,6 +146,7 @@ function leave() {
   choices += 1;
   open?.close();
   open = null;
+  composer.close();
   delete page.dataset.open;
   document.querySelector(".talk").hidden = true;
   sessionStorage.removeItem("open");
@@ -302,7 +303,7 @@ document.addEventListener("visibilitychange", draw);
 document.addEventListener("fullscreenchange", draw);
 
 part("me").addEventListener("click", async () => {
-  const name = await askPerson(me, knownPeople());
+  const name = await askPerson(me, demoPartners());
   if (name && name !== me) become(name);
 });
 
@@ -328,7 +329,7 @@ async function deleteOpen() {
 }
 
 part("new-chat").addEventListener("click", async () => {
-  const asked = await askPeople({ title: say("who"), button: say("start"), known: knownPeople() });
+  const asked = await askPeople({ title: say("who"), button: say("start") });
   if (!asked) return;
   const people = asked.people.filter((uid) => uid !== me);
   if (people.length === 1) {
@@ -343,9 +344,7 @@ part("new-chat").addEventListener("click", async () => {
 
 part("add-members").addEventListener("click", async () => {
   const group = open;
-  const asked = await askPeople({
-    title: say("addMembers"), button: say("add"), known: knownPeople(), withGroup: false,
-  });
+  const asked = await askPeople({ title: say("addMembers"), button: say("add"), members: group.members });
   if (!asked) return;
   await group.add(asked.people);
   await tellAdded(group, asked.people, PEOPLE_ADDED);
@@ -360,7 +359,7 @@ function tellAdded(group, people, type) {
   return sendAs(me, group, notice, { number: randomDigits(), redDot: 0 });
 }
 
-const knownPeople = () =>
+const demoPartners = () =>
   chat.conversations
     .filter(({ type, id }) => type === PERSON && isDemo(id) && id !== ASSISTANT)
     .map(({ id }) => id);

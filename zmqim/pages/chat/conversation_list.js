@@ -1,6 +1,5 @@
 // Draws the list of conversations.
 
-import { stringOf } from "../client/files/shapes.js";
 import { GROUP } from "../client/index.js";
 import { element, icon } from "../elements.js";
 import { language } from "../words.js";
@@ -105,7 +104,7 @@ function previewOf({ type, last }, me) {
 }
 
 /** Return the text of a message, or the caption of its file. */
-export const wordsOf = ({ text, file, payload }) => (file ? stringOf(payload.content) : text);
+export const wordsOf = ({ text, file }) => (file ? file.caption : text);
 
 /** Return a message in a few words, also if it is no text. */
 export function describe(message, me) {

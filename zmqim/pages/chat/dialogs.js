@@ -3,32 +3,31 @@
 import { element } from "../elements.js";
 import { demoUid, isName } from "./login/person.js";
 import { listed, nameOf } from "./faces.js";
+import { knownPeople, namesIn, peopleOffers, uidFor } from "./features/known_people.js";
 import { say } from "./texts.js";
 
-/** Ask for people. Return their names and the name of a group, or null. A group needs a name if it
- * has several people and `withGroup` is true. */
-export function askPeople({ title, button, known, withGroup = true }) {
-  const people = element("input", { id: "people", required: true, list: "known", autocomplete: "off" });
+/** Ask for people. Return their uids and the name of a group, or null. Several people need the name
+ * of a group, unless they join the given `members`. */
+export async function askPeople({ title, button, members }) {
+  const people = element("input", { id: "people", required: true, autocomplete: "off" });
+  const known = await knownPeople(() => people.dispatchEvent(new Event("input")));
+  if (document.querySelector("dialog[open]")) return null; // The person has clicked again meanwhile.
   const name = element("input", { id: "group-name", autocomplete: "off", maxlength: 60 });
-  const typed = () => people.value.split(/[,，、;\n]/).map((one) => one.trim()).filter(Boolean);
-  const names = () => [...new Set(typed().map(demoUid))];
+  const names = () => [...new Set(namesIn(people.value))];
   const group = field("group-name", "groupName", name);
   group.hidden = true;
   people.addEventListener("input", () => {
-    group.hidden = !withGroup || names().length < 2;
-    name.placeholder = listed(names());
+    group.hidden = Boolean(members) || names().length < 2;
+    name.placeholder = [...listed(names())].slice(0, 50).join("");
   });
-  const suggestions = element("datalist", { id: "known" }, known.map((one) => element("option", { value: one })));
+  const offers = peopleOffers(people, known, members?.map(({ uid }) => uid) ?? []);
   return ask({
     title,
     button,
-    fields: [field("people", "people", people, "peopleHint"), suggestions, group],
+    fields: [field("people", "people", people, "peopleHint"), offers, group],
     read() {
-      const found = names();
-      const groupName = name.value.trim() || [...listed(found)].slice(0, 50).join("");
-      const wrong = found.find((one) => !isName(one));
-      if (wrong !== undefined) throw new Error(say("wrongName", { name: wrong }));
-      return found.length ? { people: found, name: groupName } : null;
+      const found = [...new Set(names().map((one) => uidFor(one, known)))];
+      return found.length ? { people: found, name: name.value.trim() || name.placeholder } : null;
     },
   });
 }

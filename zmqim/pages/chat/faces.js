@@ -19,7 +19,7 @@ export function personName(uid) {
 /** Return the name of a conversation, or of a person with `type` and `id`. */
 export const nameOf = (channel) => (channel.type === PERSON ? personName(channel.id) : channel.title);
 
-const folded = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
+export const folded = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
 
 /** True if a name has the typed words, in any case and with any accents. */
 export const fits = (name, words) => folded(name).includes(folded(words));
@@ -31,8 +31,8 @@ export function avatarOf(channel) {
 }
 
 /** Return the avatar or the first letter of a name, with a dot if the person is online. */
-export function face(channel, isOnline = channel.isOnline) {
-  const name = withoutDemo(nameOf(channel));
+export function face(channel, isOnline = channel.isOnline, fullName = nameOf(channel)) {
+  const name = withoutDemo(fullName);
   const sum = [...channel.id].reduce((total, sign) => (31 * total + sign.codePointAt(0)) % 9973, 0);
   const kind = `face ${channel.type === GROUP ? "group" : ""} colour-${(sum % COLOURS) + 1}`;
   const dot = isOnline && element("span", { class: "online" });

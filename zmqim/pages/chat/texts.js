@@ -140,6 +140,14 @@ const TEXTS = {
   addCaption: ["Add a caption", "添加图片说明"],
   zoom: ["Enlarge the picture", "放大图片"],
   picture: ["Picture", "图片"],
+  record: ["Record a voice note", "录制语音"],
+  recording: ["Recording", "正在录音"],
+  voiceNote: ["Voice note", "语音消息"],
+  dropNote: ["Delete the recording", "删除录音"],
+  emptyNote: ["The recording is too short.", "录音时间太短。"],
+  microphoneDenied: ["Allow this site to use the microphone in your browser's settings.", "请在浏览器设置中允许此网站使用麦克风。"],
+  microphoneNeedsHttps: ["A browser records only on a page with HTTPS.", "浏览器只能在 HTTPS 页面上录音。"],
+  noMicrophone: ["The browser cannot record. Check your microphone.", "浏览器无法录音，请检查麦克风。"],
   audio: ["Audio", "音频"],
   video: ["Video", "视频"],
   file: ["File", "文件"],
@@ -184,8 +192,8 @@ const TEXTS = {
   who: ["Who do you want to write to?", "您想和谁聊天？"],
   people: ["People", "成员"],
   peopleHint: [
-    "One or more names, with commas between them. Zoe becomes demo-zoe, so no real user gets a message.",
-    "一个或多个名字，用逗号分隔。Zoe 会变成 demo-zoe，因此真实用户不会收到消息。",
+    "One or more names, with commas between them. A new name is a demo user: Zoe becomes demo-zoe.",
+    "一个或多个名字，用逗号分隔。新名字是演示用户：Zoe 会变成 demo-zoe。",
   ],
   groupName: ["Name of the group", "群聊名称"],
   start: ["Start", "开始"],
@@ -197,6 +205,8 @@ const TEXTS = {
     "Zoe 会变成 demo-zoe。名字中不可用 @、# 和 &。",
   ],
   change: ["Change", "更改"],
+  knownPeople: ["People you know", "您认识的人"],
+  unclearName: ["Several people are called {name}. Choose one from the list.", "有多人名叫 {name}，请从列表中选择。"],
   wrongName: ["{name} cannot be a name.", "{name} 不能用作名字。"],
   // calls
   calls: ["What this page sends", "此页面发送的内容"],
@@ -240,7 +250,7 @@ const TEXTS = {
   refused_cancelled: ["the upload was cancelled", "上传已取消"],
   refused_unreadable: ["the browser cannot read this file or folder", "浏览器无法读取此文件或文件夹"],
   refused_file_not_found: ["the file is gone", "文件已不存在"],
-  refused_not_a_picture: ["choose a JPEG, PNG, GIF, WebP, AVIF or HEIC picture", "请选择 JPEG、PNG、GIF、WebP、AVIF 或 HEIC 图片"],
+  refused_not_a_picture: ["choose a JPEG, PNG, GIF, WebP, AVIF, HEIC or BMP picture", "请选择 JPEG、PNG、GIF、WebP、AVIF、HEIC 或 BMP 图片"],
   refused_location_not_removed: [
     "the location cannot be removed from this picture. Save it again as JPEG",
     "无法移除此图片的位置信息，请另存为 JPEG 后重试",
@@ -269,5 +279,7 @@ export function sizeText(bytes) {
   const power = Math.max(0, UNITS.findLastIndex((_, index) => bytes >= 1024 ** index));
   return `${(bytes / 1024 ** power).toLocaleString(language, { maximumFractionDigits: 1 })} ${UNITS[power]}`;
 }
+
+export const lengthText = (seconds) => `${Math.floor(seconds / 60)}:${String(Math.floor(seconds % 60)).padStart(2, "0")}`;
 
 export const fileName = ({ name, kind }) => name || say(kind);

@@ -2,6 +2,7 @@
 
 import { itemsIn, previewIn, reportIn } from "./community/shapes.js";
 import { asChatError } from "./errors.js";
+import { KINDS } from "./files/shapes.js";
 import { channelIn, GROUP, PERSON, randomDigits, storedMessage, TEXT } from "./message.js";
 import { UIDS_PER_CALL } from "./network/api.js";
 import { Session } from "./session.js";
@@ -282,13 +283,15 @@ export class Chat {
   }
 
   /**
-   * Search the user's text messages. With `highlight`, each text is escaped HTML with <mark>.
+   * Search the user's text messages, and with `captions` also the captions of files. With
+   * `highlight`, each text and caption is escaped HTML with <mark>.
    * @param {string} words
    * @returns {Promise<{hits: PlacedMessage[], total: number, hasMore: boolean, isIncomplete: boolean}>}
    */
-  async search(words, { page = 1, highlight = false } = {}) {
+  async search(words, { page = 1, highlight = false, captions = false } = {}) {
     const highlights = highlight ? ["payload.content"] : [];
-    const body = { payload: { content: words }, payload_types: [TEXT], page, highlights };
+    const types = captions ? [TEXT, ...KINDS.keys()] : [TEXT];
+    const body = { payload: { content: words }, payload_types: types, page, highlights };
     const found = await this.#session.api.call("/plugins/wk.plugin.search/usersearch", body, 0);
     const { rooms } = this.#session;
     const shown = found.messages.filter(

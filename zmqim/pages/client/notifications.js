@@ -299,7 +299,7 @@ export class Notifications {
       if (isKnown && (!unread || (last.isDeleted && last.sequence === shown.data.sequence))) {
         shown.close();
         if (Date.now() - shown.data.time < CLOSABLE_AFTER_MS)
-          setTimeout(this.#tidy, CLOSABLE_AFTER_MS);
+          setTimeout(() => this.#tidy().catch(() => {}), CLOSABLE_AFTER_MS);
       }
     }
     await sleep(HIDDEN_PAUSE_MS); // A stream or an upload makes many changes a second.

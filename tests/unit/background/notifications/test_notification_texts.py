@@ -20,6 +20,8 @@ from zmqim.background.notifications.texts import text_of
     [
         (b'{"type": 1, "content": " hi "}', "hi", "hi"),
         (b'{"type": 2, "url": "/me/files/1"}', "[Picture]", "[图片]"),
+        (b'{"type": 2, "content": " hills "}', "[Picture] hills", "[图片] hills"),
+        (b'{"type": 12, "content": "data"}', "[Sticker]", "[表情]"),
         (b'{"type": 8, "name": "a.pdf"}', "[File] a.pdf", "[文件] a.pdf"),
         (b'{"type": 8, "name": 5}', "[File]", "[文件]"),
         (b'{"type": 1, "content": ""}', "New message", "新消息"),

@@ -35,7 +35,7 @@ export function showMenu(anchor, conversation, message, me, actions) {
     Boolean(wordsOf(message)) && item("copy", "copyText"),
     item("forward"),
     item("pin", message.isPinned ? "unpin" : "pin"),
-    isOwn && !message.stream && Boolean(message.text) && isInTime(chat.timeLimits.edit) && item("edit"),
+    isOwn && !message.stream && Boolean(message.text || message.file) && isInTime(chat.timeLimits.edit) && item("edit"),
     mayRecall && item("recall"),
     !isOwn && item("report", "report", "warning"),
     isOwn && readersOf(conversation, message),

@@ -41,19 +41,19 @@ export function connectSearch(field, place, show) {
     place.hidden = !words;
   }
 
-  function hitOf({ conversation, message: { text, sequence, time } }) {
+  function hitOf({ conversation, message: { text, file, sequence, time } }) {
     return element(
       "button",
       { class: "conversation hit", onclick: () => show(conversation, sequence) },
       face(conversation),
       element("span", { class: "conversation-name truncate" }, nameOf(conversation)),
       element("time", { class: "muted" }, shortTime(time)),
-      element("span", { class: "hit-text muted" }, highlighted(text)),
+      element("span", { class: "hit-text muted" }, file && `${say(file.kind)} · `, highlighted(file?.caption ?? text)),
     );
   }
 
   async function contentOf(page, earlier) {
-    const found = await chat.search(field.value.trim(), { page, highlight: true });
+    const found = await chat.search(field.value.trim(), { page, highlight: true, captions: true });
     const hits = [...earlier, ...found.hits.map(hitOf)];
     const onclick = () => search(page + 1, hits);
     return [

@@ -4,7 +4,7 @@
 import { fileIdIn } from "../../client/files/shapes.js";
 import { element, icon } from "../../elements.js";
 import { personName } from "../faces.js";
-import { fileName, say, sizeText } from "../texts.js";
+import { fileName, lengthText, say, sizeText } from "../texts.js";
 import { chat } from "../user_calls.js";
 import { showViewer } from "./viewer.js";
 
@@ -158,6 +158,7 @@ function player(file, fail) {
   media.preload = fileIdIn(file.cover) ? "none" : "metadata";
   if (file.kind === "video") sized(media, file);
   const link = element("a", { class: "media-name small", download: true }, icon("download"), element("span", { class: "truncate" }, fileName(file)));
+  if (file.seconds) link.append(element("span", { class: "media-length" }, `· ${lengthText(file.seconds)}`));
   let isPlaying = false;
   function renew() {
     const address = chat.fileAddress(file.url);

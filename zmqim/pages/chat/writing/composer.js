@@ -2,7 +2,7 @@
 // text of an own message.
 
 import { toast } from "../../elements.js";
-import { describe, nameFor } from "../conversation_list.js";
+import { describe, nameFor, wordsOf } from "../conversation_list.js";
 import { watchFiles } from "../files/intake.js";
 import { picturePayload } from "../files/pictures.js";
 import { say } from "../texts.js";
@@ -10,6 +10,7 @@ import { chat } from "../user_calls.js";
 import { isComposing } from "./keys.js";
 import { MemberOffers } from "./member_offers.js";
 import { mentionsIn } from "./mentions.js";
+import { Recorder } from "./recorder.js";
 import { isPicture, Tray } from "./tray.js";
 
 const part = (name) => document.getElementById(name);
@@ -24,6 +25,7 @@ export class Composer {
   #subject = null;
   #offers = new MemberOffers(field, part("offers"));
   #tray = new Tray(part("tray"), () => this.#focus());
+  #recorder = new Recorder(() => this.draw());
 
   /** `sent(conversation)` is called after each new message. */
   constructor(me, sent) {
@@ -49,7 +51,12 @@ export class Composer {
     this.#conversation = conversation;
     this.#offers.open(conversation);
     this.#tray.open(conversation);
+    this.#recorder.open(conversation);
     this.#show(null);
+  }
+
+  close() {
+    this.#recorder.open(null);
   }
 
   reply(message) {
@@ -65,13 +72,22 @@ export class Composer {
   draw() {
     const { message, isEdit } = this.#subject ?? {};
     this.#offers.draw();
-    part("tray").hidden = isEdit || this.#tray.files.length === 0;
-    field.placeholder = say(!isEdit && this.#tray.files.some(isPicture) ? "addCaption" : "writeHere");
+    if (isEdit || part("composer").hidden) this.#recorder.stop();
+    const showsNote = this.#showsNote;
+    part("note").hidden = part("drop-note").hidden = !showsNote;
+    field.hidden = part("add-file").hidden = showsNote;
+    part("record").hidden = showsNote || isEdit || !chat.files;
+    part("tray").hidden = isEdit || showsNote || this.#tray.files.length === 0;
+    field.placeholder = say((isEdit ? message.file : this.#tray.files.some(isPicture)) ? "addCaption" : "writeHere");
     part("subject").hidden = !message;
     part("subject-text").textContent = message ? describe(message, this.#me) : "";
     if (!message) return;
     const name = nameFor(message.sender, this.#me);
     part("subject-title").textContent = say(isEdit ? "editing" : "replyTo", { name });
+  }
+
+  get #showsNote() {
+    return this.#recorder.hasNote && !this.#subject?.isEdit;
   }
 
   #focus() {
@@ -86,16 +102,17 @@ export class Composer {
 
   #show(subject) {
     this.#subject = subject;
-    field.value = subject?.isEdit ? subject.message.text : sessionStorage.getItem(draftKey(this.#conversation)) ?? "";
+    field.value = subject?.isEdit ? wordsOf(subject.message) : sessionStorage.getItem(draftKey(this.#conversation)) ?? "";
     this.draw();
   }
 
   #submit(event) {
     event.preventDefault();
+    if (this.#showsNote) return this.#sendNote();
     field.focus();
     const content = field.value.trim();
     if (this.#subject?.isEdit) {
-      if (content) this.#save(this.#subject, content);
+      if (content || this.#subject.message.file) this.#save(this.#subject, content);
       return;
     }
     const conversation = this.#conversation;
@@ -111,13 +128,23 @@ export class Composer {
     this.#sent(conversation);
   }
 
+  async #sendNote() {
+    const conversation = this.#conversation;
+    const replyTo = this.#subject?.message;
+    this.#show(null);
+    const file = await this.#recorder.take();
+    if (!file.size) return toast(say("emptyNote"), "bad");
+    conversation.sendFile(file, { replyTo });
+    this.#sent(conversation);
+  }
+
   /** Store an edit. If the server refuses it, the new text stays in the field. */
   async #save(subject, content) {
     if (field.readOnly) return;
     const { message } = subject;
     field.readOnly = true;
     try {
-      if (content !== message.text) await this.#conversation.edit(message, content);
+      if (content !== wordsOf(message)) await this.#conversation.edit(message, content);
       if (this.#subject === subject) this.#show(null);
     } finally {
       field.readOnly = false;

@@ -4,6 +4,8 @@ import { within } from "../tasks.js";
 
 const MEASURE_MS_MAX = 10_000;
 const COVER_SIDE_MAX = 640;
+/** A denser file without a picture is a video whose codec this browser lacks. */
+const SOUND_BYTES_PER_SECOND_MAX = 48_000;
 
 /**
  * Return the length, the size and a still picture, or null if nothing here can play the file.
@@ -12,20 +14,28 @@ const COVER_SIDE_MAX = 640;
 export async function measure(file) {
   if (!globalThis.document) return null;
   const video = document.createElement("video");
-  const ready = new Promise((resolve) => {
-    // The first frame is often black.
-    video.onloadedmetadata = () => (video.videoWidth ? (video.currentTime = 0.1) : resolve(null));
-    video.onseeked = video.onerror = resolve;
-  });
-  Object.assign(video, { muted: true, preload: "auto", src: URL.createObjectURL(file) });
-  await within(MEASURE_MS_MAX, ready);
+  /** @param {Partial<HTMLVideoElement>} change */
+  const apply = (change) =>
+    within(
+      MEASURE_MS_MAX,
+      new Promise((resolve) => {
+        video.onloadedmetadata = video.onseeked = video.onerror = resolve;
+        Object.assign(video, change);
+      }),
+    );
+  await apply({ muted: true, preload: "auto", src: URL.createObjectURL(file) });
+  // A recording in pieces does not state its length. The browser learns it at the end.
+  if (video.duration === Infinity) await apply({ currentTime: 1e9 });
+  // The first frame is often black.
+  if (video.videoWidth && !video.error) await apply({ currentTime: 0.1 });
   const { videoWidth: width, videoHeight: height, duration, readyState, src } = video;
   const cover = width && readyState > video.HAVE_METADATA ? await coverOf(video) : null;
   video.removeAttribute("src");
   video.load();
   URL.revokeObjectURL(src);
   const seconds = Number.isFinite(duration) ? Math.ceil(duration) : 0;
-  return readyState ? { width, height, seconds, cover } : null;
+  const isSound = !width && file.size < seconds * SOUND_BYTES_PER_SECOND_MAX;
+  return readyState ? { width, height, seconds, cover, isSound } : null;
 }
 
 /**

@@ -9,6 +9,7 @@ import { plainFileName } from "../names.js";
  * @property {string} url For `chat.fileAddress` and `chat.download`. Empty during the upload.
  * @property {string} cover The url of a video's still picture.
  * @property {string} name
+ * @property {string} caption
  * @property {number} size Bytes. Each number is 0 if it is unknown.
  * @property {number} width
  * @property {number} height
@@ -17,7 +18,7 @@ import { plainFileName } from "../names.js";
 
 export const [PICTURE, GIF, VOICE, VIDEO, FILE] = [2, 3, 4, 5, 8];
 /** @type {Map<unknown, Attachment["kind"]>} */
-const KINDS = new Map([
+export const KINDS = new Map([
   [PICTURE, "picture"],
   [GIF, "picture"],
   [VOICE, "audio"],
@@ -49,6 +50,7 @@ export function attachmentIn(payload) {
     url: stringOf(payload.url),
     cover: stringOf(payload.cover),
     name: plainFileName(stringOf(payload.name)),
+    caption: stringOf(payload.content),
     size: amountOf(payload.size),
     width: amountOf(payload.width),
     height: amountOf(payload.height),

@@ -102,12 +102,11 @@ export class Uploads {
     /** @type {(name: unknown, transfer: import("../network/transfer.js").Transfer) => Promise<any>} */
     const store = (name, transfer) =>
       api.upload("/file/upload", { ...targetOf(entry), name }, { ...transfer, signal });
-    const payload = payloadFor(
-      await store(message.payload.name, { file, onProgress }),
-      file.type ?? "",
-    );
+    const answer = await store(message.payload.name, { file, onProgress });
+    let payload = payloadFor(answer, file.type ?? "");
     const isMedia = payload.type === VOICE || payload.type === VIDEO;
     const media = isMedia ? await measure(/** @type {Blob} */ (file)) : null;
+    if (media?.isSound) payload = payloadFor(answer, "audio/*");
     if (media && payload.type === VOICE) payload.timeTrad = media.seconds;
     else if (media) {
       const { width, height, seconds, cover } = media;
