@@ -60,9 +60,9 @@ export async function newTraveller(uid, pick, { hasKills }) {
     (tab) => replace(tab, true),
     (tab) => tab.link.sleep(),
     () => network.set(false),
-    function expire({ link }) {
+    function expire({ link, state }) {
       hasExpired = true;
-      link.socket?.emit("message", JSON.stringify({ method: "disconnect", params: { reasonCode: 2 } }));
+      if (state === "online") link.socket.emit("message", JSON.stringify({ method: "disconnect", params: { reasonCode: 2 } }));
       link.wake();
     },
     ...Array(3).fill(comeBack),

@@ -27,6 +27,10 @@ const targetOf = ({ room, message }) => ({
   client_msg_no: message.number,
 });
 
+/** @param {ChatError} error Return true if the next connection or login can end the error. */
+const canPass = ({ isTemporary, status, code }) =>
+  isTemporary || status === 401 || code === "no_token";
+
 export class Uploads {
   #session;
   /** @type {{entry: Entry, ending: AbortController, wasAway?: boolean} | null} */
@@ -65,7 +69,7 @@ export class Uploads {
     this.#running = running;
     const work = job.file ? this.#upload(entry, job.file, signal) : this.#copy(entry);
     const result = await untilAborted(signal, work).catch(asChatError);
-    const isTemporary = result instanceof ChatError && result.isTemporary;
+    const isTemporary = result instanceof ChatError && canPass(result);
     // A socket without a network seems open for a while. Only an answer puts the blame on the upload.
     if (isTemporary && !signal.aborted) {
       await connection.request("ping").catch((error) => (running.wasAway ||= error.isTemporary));

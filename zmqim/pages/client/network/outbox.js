@@ -147,8 +147,13 @@ export class Outbox {
 
   /** @param {boolean} hasJob Return the first entry that waits for its file, or that does not. */
   async next(hasJob) {
-    if (this.waiting.length || this.#session.connection.state === "online") await this.restore();
-    return this.waiting.find((one) => Boolean(one.job) === hasJob);
+    const first = () => this.waiting.find((one) => Boolean(one.job) === hasJob);
+    for (;;) {
+      const entry = first();
+      if (entry || this.#session.connection.state === "online") await this.restore();
+      // An entry that came during the wait can be newer than a message of another tab.
+      if (entry === first()) return entry;
+    }
   }
 
   /** Store `waiting` after a change, and go on with it. */
