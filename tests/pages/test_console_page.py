@@ -41,7 +41,7 @@ def two_gateways(
 ) -> Iterator[RunningCluster]:
     """Two gateways that must ask each other, with a webhook, search and files."""
     folder = tmp_path_factory.mktemp("cluster")
-    topology = hooked(folder, application, topology_text(gateways=2))
+    topology = hooked(folder, application, topology_text(gateways=2, extra="chat.threads = true"))
     running = RunningCluster(folder, f"{topology}\n[search]\n[files]\nprivate = true\n")
     try:
         yield running.up()
@@ -222,6 +222,15 @@ def test_an_operator_bans_a_channel_and_lifts_the_ban(
     page.wait_text("ban", ".facts")
     confirm(page, "Lift the ban")
     page.wait("!document.querySelector('.facts').innerText.includes('ban')")
+
+
+def test_a_channel_shows_its_threads(two_gateways: RunningCluster, page: Page) -> None:
+    for fields in ({}, {"thread": 1}):
+        payload = base64.b64encode(json.dumps({"content": "hi", **fields}).encode()).decode()
+        post(two_gateways, "/message/send", channel_id="talk", channel_type=2, payload=payload)
+    show(page, "channel", "2", "talk")
+    page.wait_text("(replies: 1)", ".table")
+    page.wait_text("(reply to 1)", ".table")
 
 
 def test_an_operator_sends_a_message_as_the_system(

@@ -74,6 +74,10 @@ class MessageFlag(IntFlag):
     DUP = 8
 
 
+REPLY_SETTING: Final = 0x01
+"""The bit in a message's `setting` by which a client of WKProto knows a reply."""
+
+
 class Stranger(IntEnum):
     """Values of `SendMessage.stranger`. Strangers are two people who never exchanged a message
     (ADR 0010)."""

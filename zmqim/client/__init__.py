@@ -27,9 +27,10 @@ from zmqim.client.groups import (
 )
 from zmqim.client.lanes import Lane
 from zmqim.client.me import Me
-from zmqim.client.messages import Message, Reaction, Sent, text_payload
+from zmqim.client.messages import Message, Reaction, Sent, ThreadSummary, text_payload
 from zmqim.client.presence import Presence
 from zmqim.client.reports import AuditEntry, Report
+from zmqim.client.threads import FollowedThread
 from zmqim.errors import DeadlinePassed, NotRunning, RefusedByServer, UsageError, ZmqimError
 
 __all__ = [
@@ -47,6 +48,7 @@ __all__ = [
     "Conversation",
     "DeadlinePassed",
     "Event",
+    "FollowedThread",
     "GroupInfo",
     "GroupPreview",
     "Hits",
@@ -68,6 +70,7 @@ __all__ = [
     "Report",
     "Sent",
     "StoredFile",
+    "ThreadSummary",
     "UsageError",
     "ZmqimError",
     "text_payload",

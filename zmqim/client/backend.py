@@ -33,6 +33,7 @@ from zmqim.client.messages import (
     text_payload,
 )
 from zmqim.client.reports import ReportCalls
+from zmqim.client.threads import ThreadCalls
 from zmqim.errors import UsageError
 from zmqim.limits import CLIENT_API_MS_MAX, CLIENT_BATCH_MS_MAX
 
@@ -58,7 +59,7 @@ class Conversation(NamedTuple):
     """The newest messages, in ascending order."""
 
 
-class Backend(GroupCalls, ReportCalls, FileCalls):
+class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
     """The HTTP API of a cluster, for a program with asyncio.
 
         backend = Backend("http://127.0.0.1:5001", api_key)
@@ -300,6 +301,8 @@ class Backend(GroupCalls, ReportCalls, FileCalls):
         end: int = 0,
         limit: int = 50,
         upwards: bool = False,
+        thread: int = 0,
+        roots_only: bool = False,
     ) -> list[Message]:
         """Return stored messages of a channel as the user `uid` sees them, in ascending order.
 
@@ -309,6 +312,8 @@ class Backend(GroupCalls, ReportCalls, FileCalls):
         Without `start` and `end` the page has the newest messages. Otherwise the page begins with
         sequence `start` and goes downwards to older messages, or `upwards` to newer ones. It stops
         before sequence `end`. Raise `UsageError` if `end` lies in the other direction.
+
+        With `thread`, the page has only the replies to this root. `roots_only` leaves replies out.
         """
         if has_wrong_direction(start, end, upwards=upwards):
             raise UsageError(
@@ -323,6 +328,8 @@ class Backend(GroupCalls, ReportCalls, FileCalls):
             "end_message_seq": end,
             "limit": limit,
             "pull_mode": int(upwards),
+            "thread": thread,
+            "roots_only": roots_only,
         }
         page = await self.call("/channel/messagesync", body)
         # The server does not count deleted messages towards the limit, but this call does.
@@ -514,6 +521,9 @@ class BlockingBackend:
     react = _blocking(Backend.react)
     pin = _blocking(Backend.pin)
     pins = _blocking(Backend.pins)
+    threads = _blocking(Backend.threads)
+    follow_thread = _blocking(Backend.follow_thread)
+    mark_thread_read = _blocking(Backend.mark_thread_read)
     receipts = _blocking(Backend.receipts)
     changes = _blocking(Backend.changes)
     set_profile = _blocking(Backend.set_profile)

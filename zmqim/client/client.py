@@ -46,6 +46,7 @@ from zmqim.client.messages import (
     Stopped,
     check_types,
     payload_bytes,
+    reply_payload,
 )
 from zmqim.client.open_streams import OpenStreams
 from zmqim.client.presence import Presence
@@ -250,11 +251,13 @@ class Client:
         expire: int = 0,
         topic: str = "",
         asker: str = "",
+        thread: int = 0,
     ) -> Sent:
         """Send a message and return the server's acknowledgement.
 
         A mapping is sent as JSON. The other SDKs show only JSON, such as ``{"type": 1, "content":
-        "hello"}``. Text and bytes are sent as they are.
+        "hello"}``. Text and bytes are sent as they are. With `thread`, the message is a reply to
+        the root with this sequence.
 
         An async iterator of str becomes one message that grows, and `send` returns at its end.
         This needs `api`, and the user in `stream_uids` of the topology's `[me]`. The iterator may
@@ -272,6 +275,8 @@ class Client:
         )
 
         async def submit(content: bytes, setting: int) -> Sent:
+            if thread:
+                content = reply_payload(content, thread)
             return await self._submit(
                 lambda: self._core.send(
                     self._now(),
@@ -479,6 +484,8 @@ class Client:
         end: int = 0,
         limit: int = 50,
         upwards: bool = False,
+        thread: int = 0,
+        roots_only: bool = False,
     ) -> list[Message]:
         """Read stored messages from the HTTP API and return them in ascending order.
 
@@ -486,6 +493,8 @@ class Client:
         sequence `start` and goes downwards to older messages, or `upwards` to newer ones. It stops
         before sequence `end`. The page is empty if `end` lies in the other direction. Raise
         `UsageError` if the client has no `api`.
+
+        With `thread`, the page has only the replies to this root. `roots_only` leaves replies out.
         """
         if not self._api:
             raise UsageError(
@@ -503,6 +512,8 @@ class Client:
             end=end,
             limit=limit,
             upwards=upwards,
+            thread=thread,
+            roots_only=roots_only,
         )
         return [message.answered_by(self.send) for message in page]
 

@@ -24,7 +24,7 @@ from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, Refusal, refusal_in
 from zmqim.client import events
-from zmqim.client.messages import Message, Sent, check_types
+from zmqim.client.messages import Message, Sent, check_types, thread_of_push
 from zmqim.client.presence import Watch
 from zmqim.errors import RefusedByServer, UsageError, ZmqimError
 from zmqim.limits import (
@@ -444,6 +444,7 @@ class ClientCore:
             packet.topic,
             packet.expire,
             is_streaming=bool(packet.setting & Setting.STREAM and packet.message_seq),
+            thread_seq=thread_of_push(packet.payload, packet.setting),
         )
         self._effects.append(Deliver(message))
 

@@ -103,6 +103,7 @@ class OverviewRow(NamedTuple):
     disbanded: bool
     active_at: int
     last_message: Message | None
+    unread_threads: int = 0
 
 
 def uid_list(uids: Iterable[str]) -> list[str]:
@@ -294,6 +295,7 @@ class GroupCalls(ABC):
         found = []
         for row in await self._all_pages("/conversation/overview", {"uid": uid}, "conversations"):
             row["last_message"] = row["last_message"] and message_of_row(row["last_message"])
+            row.setdefault("unread_threads", 0)
             found.append(OverviewRow._make(row[name] for name in OverviewRow._fields))
         return sorted(found, key=lambda one: (one.pinned, one.active_at), reverse=True)
 

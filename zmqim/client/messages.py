@@ -11,7 +11,7 @@ from typing import Any, NamedTuple, Protocol
 import msgspec
 
 from zmqim.chat.channels import SYSTEM_UID
-from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.codes import REPLY_SETTING, ChannelType, MessageFlag
 from zmqim.client.files.shapes import Attachment, attachment_in
 from zmqim.client.lanes import Lane, lanes_in
 from zmqim.errors import UsageError
@@ -54,6 +54,15 @@ class Reaction(NamedTuple):
     is_mine: bool
 
 
+class ThreadSummary(NamedTuple):
+    """The replies to a message."""
+
+    replies: int
+    last_message_seq: int
+    last_from_uid: str
+    last_timestamp: int
+
+
 class Sender(Protocol):
     """The part of `Client.send` that `Message.reply` needs."""
 
@@ -65,6 +74,7 @@ class Sender(Protocol):
         *,
         client_msg_no: str,
         asker: str = "",
+        thread: int = 0,
     ) -> Sent: ...
 
 
@@ -103,6 +113,10 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     """The lanes of the stream beside its text."""
     stopped_by: str = ""
     """The uid that has stopped the stream."""
+    thread: ThreadSummary | None = None
+    """The replies when the message was read, if it had any."""
+    thread_seq: int = 0
+    """The root of a reply, or 0. In a push it can be another reply of the same thread."""
 
     @property
     def text(self) -> str:
@@ -118,12 +132,7 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     @property
     def json(self) -> dict[str, Any]:
         """The payload as a dict, or an empty dict if the payload is not a JSON object."""
-        text = self.payload.decode("utf-8", "replace")
-        try:
-            document = json.loads(text.removeprefix("\N{ZERO WIDTH NO-BREAK SPACE}"))
-        except (ValueError, RecursionError):
-            return {}
-        return document if isinstance(document, dict) else {}
+        return _object_in(self.payload)
 
     @property
     def file(self) -> Attachment | None:
@@ -131,7 +140,11 @@ class Message(msgspec.Struct, frozen=True, dict=True):
         return attachment_in(self.json)
 
     async def reply(
-        self, payload: Payload | AsyncIterable[str] | PiecesWithLanes, *, client_msg_no: str = ""
+        self,
+        payload: Payload | AsyncIterable[str] | PiecesWithLanes,
+        *,
+        client_msg_no: str = "",
+        in_thread: bool | None = None,
     ) -> Sent:
         """Send a message to the channel of this message, that is, to the other person or to the
         group.
@@ -139,6 +152,9 @@ class Message(msgspec.Struct, frozen=True, dict=True):
         A str is sent as a text message that every SDK shows. Any other payload is sent as
         `Client.send` does, so an async iterator of str becomes a stream. The sender of this
         message is the stream's asker.
+
+        With `in_thread`, the answer goes into the thread of this message. By default, only the
+        answer to a reply does, if its payload is a JSON object or a stream.
         """
         send: Sender | None = self.__dict__.get(_SENDER)
         if send is None:
@@ -147,6 +163,12 @@ class Message(msgspec.Struct, frozen=True, dict=True):
             payload = text_payload(payload)
         if isinstance(payload, AsyncIterable) and self.channel_type != ChannelType.PERSON:
             send = partial(send, asker=self.from_uid)
+        if in_thread is None and self.thread_seq:
+            in_thread = isinstance(payload, AsyncIterable) or bool(
+                _object_in(payload_bytes(payload))
+            )
+        if in_thread:
+            send = partial(send, thread=self.thread_seq or self.message_seq)
         return await send(self.channel_id, payload, self.channel_type, client_msg_no=client_msg_no)
 
     def answered_by(self, send: Sender) -> Message:
@@ -172,6 +194,28 @@ def payload_bytes(payload: object) -> bytes:
         return bytes(payload)
     kind = type(payload).__name__
     raise TypeError(f"A payload is text, bytes or a dict that becomes JSON, not {kind}.")
+
+
+def reply_payload(payload: bytes, thread: int) -> bytes:
+    """Return the payload with the root of its thread. Raise UsageError if it is no JSON object."""
+    if not (fields := _object_in(payload)):
+        raise UsageError("A reply in a thread needs a JSON object. Use text_payload(…) or a dict.")
+    return payload_bytes(fields | {"thread": thread})
+
+
+def thread_of_push(payload: bytes, setting: int) -> int:
+    """Return the message that a pushed reply names, or 0 if the push is no reply."""
+    named = _object_in(payload).get("thread") if setting & REPLY_SETTING else 0
+    return named if isinstance(named, int) else 0
+
+
+def _object_in(payload: bytes) -> dict[str, Any]:
+    text = payload.decode("utf-8", "replace")
+    try:
+        document = json.loads(text.removeprefix("\N{ZERO WIDTH NO-BREAK SPACE}"))
+    except (ValueError, RecursionError):
+        return {}
+    return document if isinstance(document, dict) else {}
 
 
 def check_types(kind: type, **arguments: object) -> None:
@@ -230,6 +274,15 @@ def message_of_row(row: Mapping[str, Any]) -> Message:
         _is_streaming(row),
         lanes_in(stream),
         stream.get("stopped_by", ""),
+        _summary_of(row["thread"]) if row.get("thread") else None,
+        row.get("thread_seq", 0),
+    )
+
+
+def _summary_of(thread: Mapping[str, Any]) -> ThreadSummary:
+    sender = thread["last_from_uid"] or SYSTEM_UID
+    return ThreadSummary(
+        thread["count"], thread["last_message_seq"], sender, thread["last_timestamp"]
     )
 
 

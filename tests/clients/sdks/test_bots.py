@@ -20,11 +20,18 @@ pytestmark = [pytest.mark.slow, pytest.mark.compiled]
 
 TYPING = {"type": 99, "cmd": "typing"}
 WEBHOOK = ', skip_typing = true, events = ["msg.offline", "stream.stopped"]'
-STREAMS = '[me]\nstream_uids = ["writer", "echo", "helper"]\nfeatures = ["stop", "blocks"]\n'
+STREAMS = (
+    '[me]\nstream_uids = ["writer", "echo", "helper", "aide"]\nfeatures = ["stop", "blocks"]\n'
+)
 
 
 def with_me():
-    return re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text()) + STREAMS
+    return (
+        re.sub(
+            '("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra="chat.threads = true")
+        )
+        + STREAMS
+    )
 
 
 @pytest.fixture(scope="module")
@@ -69,6 +76,32 @@ async def pieces(*parts):
             raise part
         yield part
         await asyncio.sleep(0.15)
+
+
+def test_a_bot_answers_in_the_thread_of_its_question(cluster):
+    async def scene(ada):
+        async with await client_of(cluster, "aide") as bot:
+            root = (await ada.send("aide", text_payload("root"))).message_seq
+            await (await anext(bot)).reply("one", in_thread=True)
+            await (await anext(ada)).reply("two")
+            question = await anext(bot)
+            await question.reply(pieces("three"))
+            replies = await ada.me.history("aide", thread=root)
+            assert [one.text for one in replies] == ["one", "two", "three"]
+            assert {one.thread_seq for one in (question, *replies)} == {root}
+            (thread,) = await ada.me.threads("aide")
+            assert (thread.unread, thread.root.thread[:3]) == (1, (3, root + 3, "aide"))
+            await ada.me.mark_thread_read("aide", root)
+            assert (await ada.me.threads("aide"))[0].unread == 0
+            await ada.me.follow_thread("aide", root, on=False)
+            assert await ada.me.threads("aide") == []
+            await bot.forward(ada.uid, question)
+            roots = await ada.me.history("aide", roots_only=True)
+            assert [one.text for one in roots] == ["root", "two"]
+            with pytest.raises(RefusedByServer, match="bad thread"):
+                await ada.send("aide", text_payload("lost"), thread=99)
+
+    play(cluster, scene)
 
 
 @pytest.mark.parametrize("has_api", [True, False])

@@ -70,7 +70,7 @@ class FileCalls(ABC):
         client_msg_no: str,
     ) -> Payload:
         """Return the payload that forwards a message with this `client_msg_no`. It has its own
-        copies of the files, and no reply or mention."""
+        copies of the files, and no quote, mention or thread."""
         if message.is_deleted:
             raise UsageError("A deleted or recalled message cannot be forwarded.")
         if message.stream_text:
@@ -83,7 +83,11 @@ class FileCalls(ABC):
             if file_id := file_id_in(payload.get(field)):
                 copy = await self.call("/file/copy", {**target, "file_id": file_id})
                 payload[field] = copy["url"]
-        return {name: value for name, value in payload.items() if name not in ("reply", "mention")}
+        return {
+            name: value
+            for name, value in payload.items()
+            if name not in ("reply", "mention", "thread")
+        }
 
     async def download(
         self,

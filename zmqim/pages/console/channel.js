@@ -130,6 +130,11 @@ function banButton(channel, state, then) {
   );
 }
 
+function threadNote({ thread, thread_seq: root }) {
+  const note = root ? say("replyTo", { root }) : thread && say("replies", thread);
+  return note ? [" ", element("span", { class: "hint" }, note)] : [];
+}
+
 const tableOfMessages = (channel, messages, again) =>
   table(
     ["sequence", "time", "user", "text", "", ""],
@@ -137,7 +142,7 @@ const tableOfMessages = (channel, messages, again) =>
       number(one.message_seq),
       time(1_000 * one.timestamp),
       one.from_uid ? link("user", one.from_uid) : say("system"),
-      element("span", { class: "text" }, shortText(one)),
+      element("span", { class: "text" }, shortText(one), ...threadNote(one)),
       wayLink(one, channel),
       deleteButton(one, channel, again),
     ]),

@@ -151,6 +151,8 @@ export const say = textsOf({
   lastSequence: ["Messages", "消息数"],
   flags: ["Flags", "标志"],
   messages: ["Newest messages", "最新消息"],
+  replyTo: ["(reply to {root})", "（回复第 {root} 条）"],
+  replies: ["(replies: {count})", "（{count} 条回复）"],
   sequence: ["Number", "序号"],
   time: ["Time", "时间"],
   text: ["Text", "内容"],

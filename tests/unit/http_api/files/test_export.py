@@ -110,6 +110,7 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     assert [one["path"] for one in found.pop("files.json")] == [f"files/{kept}/猫.txt"]
     for name in ("commands", "reactions", "resolved_reports"):
         assert found.pop(f"{name}.json") == []
+    assert found.pop("threads.json") == []
     assert found == {f"files/{kept}/猫.txt": b"kept"}
 
 

@@ -48,7 +48,7 @@ def _root_of(state: Tables, follow: FollowThread) -> MessageRow | None:
 
 def _follow(state: Tables, follow: FollowThread) -> Change | Decision | None:
     channel, uid = state.heads.find(follow.channel_type, follow.channel_id), follow.uid
-    if not is_member(state, channel, uid):
+    if follow.on and not is_member(state, channel, uid):
         return Decision("channel_not_accessible", "only members follow threads")
     message = _root_of(state, follow)
     root = follow.root if message is None else message.sequence

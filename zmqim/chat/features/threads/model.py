@@ -14,8 +14,6 @@ from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 
 THREAD_UPDATED: Final = "thread.updated"
-REPLY_SETTING: Final = 0x01
-"""The bit in a message's `setting` by which a client of WKProto knows a reply."""
 ROOT_SHIFT: Final = 8
 """A reply has its root in `SendMessage.setting`, above the one byte that clients can set."""
 

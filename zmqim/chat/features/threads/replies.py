@@ -12,7 +12,7 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.channels import route_key_of_channel
-from zmqim.chat.codes import ChannelType, MessageFlag, Reason
+from zmqim.chat.codes import REPLY_SETTING, ChannelType, MessageFlag, Reason
 from zmqim.chat.features.announcements.model import announcement
 from zmqim.chat.features.changes.feed import is_deleted, message_at
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
@@ -20,7 +20,6 @@ from zmqim.chat.features.messages.rows import RED_DOT
 from zmqim.chat.features.overview.mentions import MENTION_MARK, MENTIONED_MAX, is_member, mention_in
 from zmqim.chat.features.partition.model import Derived, Rejected
 from zmqim.chat.features.threads.model import (
-    REPLY_SETTING,
     ROOT_SHIFT,
     THREAD_UPDATED,
     Following,
