@@ -158,7 +158,9 @@ function player(file, fail) {
   media.preload = fileIdIn(file.cover) ? "none" : "metadata";
   if (file.kind === "video") sized(media, file);
   const link = element("a", { class: "media-name small", download: true }, icon("download"), element("span", { class: "truncate" }, fileName(file)));
-  if (file.seconds) link.append(element("span", { class: "media-length" }, `· ${lengthText(file.seconds)}`));
+  // The sender's length shows until the player knows the length itself.
+  const length = link.appendChild(element("span", { class: "media-length", hidden: !file.seconds }, `· ${lengthText(file.seconds)}`));
+  media.addEventListener("durationchange", () => Number.isFinite(media.duration) && length.remove());
   let isPlaying = false;
   function renew() {
     const address = chat.fileAddress(file.url);
