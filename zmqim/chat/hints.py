@@ -14,6 +14,8 @@ Subject = tuple[int, str]
 """The type and canonical id of a channel, or (PROFILE, uid), or EVERYTHING."""
 PROFILE: Final = 0
 EVERYTHING: Final = (0, "")
+PEER_READ: Final = 256
+"""Added to the type of a channel of two, if the other user has read up to the hint's `upto`."""
 
 
 class Hint(Value, frozen=True):

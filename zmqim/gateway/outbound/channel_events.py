@@ -11,6 +11,8 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.channels import peer_of
+from zmqim.chat.encoding import encode
 from zmqim.chat.features.announcements.model import USER_UPDATED
 from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
 from zmqim.chat.features.receipts.model import READ_EVENT, HasRead, ReadDetails
@@ -26,7 +28,7 @@ from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.gateway.tracking.tracker import Tracker
 from zmqim.gateway.wheel import Wheel
-from zmqim.ids import ms_of
+from zmqim.ids import HLC_COUNTER_BITS, Channel, ms_of
 from zmqim.wkproto.packets import Event, Recv
 
 _decode_fields: Final = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
@@ -87,6 +89,19 @@ class ChannelEvents:
         else:
             self._send(event, audience, {})
 
+    def push_tick(self, now: int, channel: Channel, sequence: int, audience: list[int]) -> None:
+        """Tell the tracked sessions of a user how far the other user of a channel of two has read.
+        This follows from a hint, because the mark's own event can get lost."""
+        records = [self._sessions.record_of(number) for number in audience]
+        tracked = [record for record in records if record is not None]
+        if not tracked:
+            return
+        uid, hlc = tracked[0].uid, (now + self._tracker.wall_offset_ms) << HLC_COUNTER_BITS
+        body = msgspec.json.encode(HasRead(peer_of(channel[1], uid), sequence))
+        details = encode(ReadDetails({uid: sequence}, True))
+        event = DetailedEvent(channel[0], channel[1], [], READ_EVENT, hlc, body, uid, details)
+        self._push_read(now, event, _Read(event), [record.number for record in tracked])
+
     def _push_read(
         self, now: int, event: ChannelEvent, read: _Read, audience: Collection[int]
     ) -> None:
@@ -95,17 +110,19 @@ class ChannelEvents:
         channel, listeners = (event.channel_type, event.channel_id), self.read_listeners
         has_others = False
         for sleeper in self._tracker.sleepers_in(audience):
-            if sleeper.uid in read.details.authors:
+            if sleeper.uid in read.details.authors or read.details.earlier:
                 sleeper.miss(channel)
         for session in self._open_sessions(audience):
             if not session.wants_reads or (event.only and event.only != session.uid):
                 continue
-            if read.details.is_logged and (session.uid == read.uid or not session.wants_details):
+            is_logged = read.details.is_logged
+            needs_ticks = session.wants_details or session.record is not None
+            if is_logged and (session.uid == read.uid or not needs_ticks):
                 continue
             is_own = session.uid == read.uid and (session.wants_details or not event.only)
             if is_own and session.record is not None:
                 session.record.note_mark(channel, read.sequence)
-            if not session.wants_details:
+            if not (session.wants_details or is_logged):
                 has_others = True
                 continue
             written = read.details.authors.get(session.uid, read.details.earlier)

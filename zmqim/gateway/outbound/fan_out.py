@@ -26,6 +26,7 @@ from zmqim.bus.messages import (
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.announcements.model import GROUP_UPDATED
+from zmqim.chat.hints import PEER_READ
 from zmqim.chat.notices import ChannelEvent, PushedEvents, decode_pushed
 from zmqim.chat.operations import SendMessage
 from zmqim.errors import WireError
@@ -149,7 +150,11 @@ class FanOut:
     def _push(self, now: int, item: Delivery, audience: list[int] | dict[int, None]) -> None:
         if not item.sequence and not item.operation:
             subject = item.channel_type, item.channel_id
-            self._tracker.take_hint(now, subject, item.hlc, item.sessions)
+            if item.channel_type > PEER_READ:
+                channel = item.channel_type - PEER_READ, item.channel_id
+                self.channel_events.push_tick(now, channel, item.hlc, item.sessions)
+            else:
+                self._tracker.take_hint(now, subject, item.hlc, item.sessions)
             return
         try:
             operation = decode_pushed(item.operation)

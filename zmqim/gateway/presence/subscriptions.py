@@ -122,8 +122,6 @@ class Subscriptions:
 
     def hand_over(self, uid: str) -> bytes:
         """Return the known rights of a user who returns through another gateway."""
-        for subscription in self._subscriptions_of(uid):
-            self._handovers.remember(uid, list(subscription.views))
         return self._handovers.give(uid)
 
     def take_over(self, now: int, data: bytes) -> None:

@@ -13,7 +13,7 @@ from lru import LRU
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.hints import EVERYTHING, PROFILE, Subject
+from zmqim.chat.hints import EVERYTHING, PEER_READ, PROFILE, Subject
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
@@ -106,7 +106,9 @@ class Tracker:
 
     def take_gap(self, now: int, record: Record, subject: Subject, upto: int = 0) -> None:
         """Note a change that the gateway has found in a gap."""
-        if upto:
+        if subject[0] > PEER_READ:
+            subject = subject[0] - PEER_READ, subject[1]
+        elif upto:
             self._await_mark(now, record, subject, upto)
             return
         record.marks.pop(subject, None)

@@ -24,7 +24,7 @@ from zmqim.chat.features.members.model import ChangeList, UpsertChannel, decode_
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.model import SetProfile
 from zmqim.chat.features.receipts.model import MarkRead
-from zmqim.chat.hints import PROFILE, Hint
+from zmqim.chat.hints import PEER_READ, PROFILE, Hint
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import HintsNotice
 from zmqim.chat.schema.catalog import OPERATIONS
@@ -37,6 +37,7 @@ HINTED_CONTACTS_MAX: Final = 2_000
 reached: the others see the profile with their next whole list."""
 
 _PERSON: Final = int(ChannelType.PERSON)
+_AGENT: Final = int(ChannelType.AGENT)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 
 
@@ -72,14 +73,16 @@ def hints_of(state: Tables, operation: Operation, may_differ: bool) -> list[Hint
     """Return the hints of an operation. Backends often repeat calls with equal flags or profiles,
     and then `may_differ` is False."""
     if isinstance(operation, MarkRead):
-        return [
-            Hint(one.channel_type, one.channel_id, (one.uid,), 0, one.sequence)
-            for one in operation.marks
-        ]
+        hints: list[Hint] = []
+        for mark in operation.marks:
+            hints.append(Hint(mark.channel_type, mark.channel_id, (mark.uid,), 0, mark.sequence))
+            hints += _for_peer(mark.channel_type, mark.channel_id, mark.uid, mark.sequence)
+        return hints
     if isinstance(operation, MoveCursor):
         only_reads = not (operation.listed or operation.deleted or operation.marked_count > 0)
         upto = operation.read if only_reads else 0
-        return [Hint(operation.channel_type, operation.channel_id, (operation.uid,), 0, upto)]
+        own = Hint(operation.channel_type, operation.channel_id, (operation.uid,), 0, upto)
+        return [own, *_for_peer(own.kind, own.name, operation.uid, operation.read)]
     if isinstance(operation, DeriveConversations):
         kind, uids = operation.channel_type, tuple(operation.uids)
         return [Hint(kind, operation.channel_id, uids)] if uids and kind != _TEMPORARY else []
@@ -107,6 +110,14 @@ def _of_channel(state: Tables, operation: Operation, may_differ: bool) -> list[H
         if head is not None and may_differ:
             return _for_members(state, head.channel_type, head.channel_id)
     return []
+
+
+def _for_peer(kind: int, name: str, reader: str, sequence: int) -> list[Hint]:
+    """Return the hint of a tick in a channel of two. A group's own log has its ticks."""
+    if not sequence or kind not in (_PERSON, _AGENT) or reader not in named_in(kind, name):
+        return []
+    peer = peer_of(name, reader)
+    return [] if peer == reader else [Hint(PEER_READ + kind, name, (peer,), 0, sequence)]
 
 
 def _everything_of(uid: str) -> Hint:

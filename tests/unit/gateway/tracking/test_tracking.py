@@ -302,3 +302,22 @@ def test_a_record_is_bounded_and_knows_what_it_has_forgotten():
         return list(record.untold)
 
     assert (untold(1), len(untold(2))) == ([EVERYTHING], TRACKED_SUBJECTS_MAX)
+
+
+@pytest.mark.parametrize("way", ["live", "without details", "asleep", "gap"])
+def test_a_tick_outlasts_the_loss_of_its_event(scene, way, monkeypatch):
+    to_bob = {"channel_id": scene.bob, "channel_type": 1}
+    scene.done("/message/send", **to_bob, from_uid=scene.ann, payload="e30=")
+    scene.cluster.wait(1_000)
+    app = App(scene.cluster, scene.ann, details=way != "without details")
+    monkeypatch.setattr(scene.cluster.port, "announce_mark", lambda mark: None)
+    place = app.leave() if way == "asleep" else None
+    scene.core.fault = lose_pushes if way == "gap" else None
+    for channel in (scene.group, to_bob | {"channel_id": scene.ann}):
+        scene.done("/conversations/clearUnread", **channel, uid=scene.bob)
+    scene.cluster.wait(100)
+    app = scene.resume(place) if place else app
+    told = app.told(2_000)
+    ticks = {one["channel_id"]: (one["uid"], one["read_seq"]) for one in app.events("message_read")}
+    wanted = {scene.team: (scene.bob, 1), scene.bob: (scene.bob, 2)}
+    assert (told, ticks) == ((set(wanted), {}) if way in ("asleep", "gap") else (set(), wanted))

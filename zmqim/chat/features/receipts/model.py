@@ -180,7 +180,7 @@ class ReadDetails(Value, frozen=True):
 
     authors: dict[str, int]
     is_logged: bool = False
-    """True in the event of a `NoteRead`. It is only for authors who have not heard of the mark."""
+    """True if the event follows from a log entry. It is only for authors who lack the tick."""
     earlier: int = 0
     """Any other member may have an unread message up to this sequence."""
 
