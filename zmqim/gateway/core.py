@@ -266,6 +266,7 @@ class GatewayCore:
             self._sessions,
             self.tracker,
             self._handovers,
+            self.subscriptions,
             self._routers,
             self._wheel,
             self.counters,

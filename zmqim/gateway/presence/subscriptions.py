@@ -35,8 +35,8 @@ from zmqim.gateway.counters import Counters
 from zmqim.gateway.gaps.positions import Positions
 from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.presence.blockers import BLOCKS_WAIT_MS
+from zmqim.gateway.presence.departures import Departures
 from zmqim.gateway.presence.events import Row, channels_in, error_event, rows_event
-from zmqim.gateway.presence.handovers import Handovers
 from zmqim.gateway.presence.people import People, Person
 from zmqim.gateway.presence.reads import Reads
 from zmqim.gateway.presence.rights import TYPES_OF_TWO, blocks_of, is_blocked, shows_presence
@@ -100,7 +100,7 @@ class Subscriptions:
         self._budgets = budgets
         self._counters = counters
         self._positions = positions
-        self._handovers = Handovers(self.reads)
+        self._departures = Departures(self.reads)
         self._forgets_at = 0
         """The end of the present FORGET_MS, or 0 while the gateway follows no changes."""
         self._by_session: dict[int, Subscription] = {}
@@ -122,12 +122,12 @@ class Subscriptions:
 
     def hand_over(self, uid: str) -> bytes:
         """Return the known rights of a user who returns through another gateway."""
-        return self._handovers.give(uid)
+        return self._departures.give(uid)
 
     def take_over(self, now: int, data: bytes) -> None:
         """Take the result of another gateway's `hand_over`."""
         if data:
-            self._handovers.take(data)
+            self._departures.take(data)
             self._begin_following(now)
 
     def subscribe(self, now: int, session: Session, data: bytes) -> None:
@@ -185,7 +185,7 @@ class Subscriptions:
     def _session_ended(self, session: Session) -> None:
         subscription = self._by_session.pop(session.number, None)
         if subscription is not None:
-            self._handovers.remember(session.uid, list(subscription.views))
+            self._departures.remember(session.uid, list(subscription.views))
             for view in list(subscription.views.values()):
                 self._remove(view)
 

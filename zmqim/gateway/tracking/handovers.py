@@ -40,10 +40,10 @@ class _Handover:
         self.reply = reply
         self.parts = 0
 
-    def send(self, is_last: bool) -> None:
+    def send(self, is_last: bool, rights: bytes) -> None:
         self.parts += 1
         subjects = [(one[0], one[1], whole) for one, whole in self.record.take_untold().items()]
-        self.reply(encode(Part(self.cursor, self.parts, subjects, is_last)))
+        self.reply(encode(Part(self.cursor, self.parts, subjects, is_last, rights)))
 
 
 class Handovers:
@@ -74,7 +74,9 @@ class Handovers:
         self._life = self._life or self._random.randbytes(8).hex()
         return f"{number}:{self._life}:{self._name}"
 
-    def take_claim(self, now: int, body: bytes, reply: Reply) -> None:
+    def take_claim(
+        self, now: int, body: bytes, reply: Reply, rights_of: Callable[[str], bytes] | None = None
+    ) -> None:
         """Answer an encoded `Claim` with its first part, or with an empty body."""
         try:
             claim = decode_claim(body)
@@ -87,7 +89,7 @@ class Handovers:
         record.miss_after(claim.heard)
         self._sleepers.stop_deliveries(record.number)
         handover = self._open[record.number] = _Handover(now, record, claim.cursor, reply)
-        self._pass_on(handover, False)
+        self._pass_on(handover, False, b"" if rights_of is None else rights_of(record.uid))
         self._plan_look(now)
 
     def _claimed(self, claim: Claim) -> Record | None:
@@ -124,10 +126,10 @@ class Handovers:
                 self._pass_on(handover, is_last)
         self._plan_look(now)
 
-    def _pass_on(self, handover: _Handover, is_last: bool) -> None:
+    def _pass_on(self, handover: _Handover, is_last: bool, rights: bytes = b"") -> None:
         record = handover.record
         is_last = is_last or EVERYTHING in record.untold
-        handover.send(is_last)
+        handover.send(is_last, rights)
         if is_last:
             del self._open[record.number]
             self._sleepers.end(record.number)

@@ -15,6 +15,7 @@ from zmqim.bus.messages import CallKind, GatewayCall
 from zmqim.chat.encoding import encode
 from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.presence.subscriptions import Subscriptions
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.tracking.handovers import Handovers
@@ -51,6 +52,7 @@ class Resumes:
         sessions: Sessions,
         tracker: Tracker,
         handovers: Handovers,
+        subscriptions: Subscriptions,
         routers: Routers,
         wheel: Wheel,
         counters: Counters,
@@ -59,6 +61,7 @@ class Resumes:
         self._sessions = sessions
         self._tracker = tracker
         self._handovers = handovers
+        self._subscriptions = subscriptions
         self._routers = routers
         self._wheel = wheel
         self._counters = counters
@@ -92,7 +95,7 @@ class Resumes:
         """Take a claim or a part of another gateway."""
         if call.kind == CallKind.CLAIM:
             reply = partial(self._reply, router, call)
-            self._handovers.take_claim(now, call.body, reply)
+            self._handovers.take_claim(now, call.body, reply, self._subscriptions.hand_over)
         else:
             self._take_part(now, call.request, call.body)
 
@@ -117,6 +120,7 @@ class Resumes:
         if part.cursor != resume.cursor or part.number != resume.parts + 1:
             self._give_up(now, number)
             return
+        self._subscriptions.take_over(now, part.rights)
         for kind, name, is_whole in part.subjects:
             self._tracker.missed(resume.record, (kind, name), is_whole)
         self._count_part(now, resume, part.is_last)

@@ -23,6 +23,8 @@ class Part(msgspec.Struct, array_like=True, frozen=True):
     number: int
     subjects: list[tuple[int, str, bool]]
     is_last: bool
+    rights: bytes = b""
+    """In the first part for another gateway: the known rights of the user's subscription."""
 
 
 decode_claim: Final = msgspec.msgpack.Decoder(Claim).decode

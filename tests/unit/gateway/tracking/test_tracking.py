@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from zmqim.bus.messages import Deliver, GatewayCall, PushReport
 from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.core import GatewayCore
+from zmqim.gateway.presence import reads
 from zmqim.gateway.tracking import resumes, sleepers
 from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
 from zmqim.gateway.tracking.sleepers import USER_SLEEPERS_MAX
@@ -321,3 +322,19 @@ def test_a_tick_outlasts_the_loss_of_its_event(scene, way, monkeypatch):
     ticks = {one["channel_id"]: (one["uid"], one["read_seq"]) for one in app.events("message_read")}
     wanted = {scene.team: (scene.bob, 1), scene.bob: (scene.bob, 2)}
     assert (told, ticks) == ((set(wanted), {}) if way in ("asleep", "gap") else (set(), wanted))
+
+
+def test_a_resume_through_another_gateway_reads_no_right_of_presence(scene, monkeypatch):
+    asked, query_of = [], reads._query_of
+    monkeypatch.setattr(reads, "_query_of", lambda part: asked.extend(part) or query_of(part))
+    data = json.dumps({"channels": [scene.group, {"channel_id": scene.bob, "channel_type": 1}]})
+
+    def reads_of(app):
+        asked.clear()
+        app.gateway.core.offer_presence(app.gateway.now(), True, True)
+        app.send(Event("", "presence.subscribe", 0, data.encode()))
+        scene.cluster.wait(1_000)
+        assert sum(len(one["channels"]) for one in app.events("presence.changed")) == 2
+        return len(asked)
+
+    assert (reads_of(scene.app), reads_of(scene.resume(scene.app.leave()))) == (3, 0)

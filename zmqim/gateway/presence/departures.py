@@ -28,7 +28,7 @@ HANDED_CHANNELS_BYTES_MAX: Final = 12 * KB
 the first channels."""
 
 
-class _Handover(msgspec.Struct, array_like=True, frozen=True):
+class _HandedFacts(msgspec.Struct, array_like=True, frozen=True):
     """Each row begins with its log index."""
 
     uid: str
@@ -36,11 +36,11 @@ class _Handover(msgspec.Struct, array_like=True, frozen=True):
     times: list[tuple[int, str, LastSeen]]
 
 
-_decode: Final = msgspec.msgpack.Decoder(_Handover).decode
+_decode: Final = msgspec.msgpack.Decoder(_HandedFacts).decode
 _decode_channels: Final = msgspec.msgpack.Decoder(list[tuple[int, str]]).decode
 
 
-class Handovers:
+class Departures:
     """The channels that users have watched until their sessions ended."""
 
     def __init__(self, reads: Reads) -> None:
@@ -60,7 +60,7 @@ class Handovers:
         packed = self._channels.get(uid)
         if packed is None:
             return b""
-        handover = _Handover(uid, [], [])
+        handover = _HandedFacts(uid, [], [])
         for kind, name in _decode_channels(packed):
             index, answer = self._known((uid, kind, name))
             if isinstance(answer, Access):
