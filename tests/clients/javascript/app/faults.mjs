@@ -16,13 +16,11 @@ const below = (count) => createHash("sha256").update(`${seed} ${draws++}`).diges
 const pick = (list) => list[below(list.length)];
 
 const uids = ["ann", "ben", "cy"].map((name) => `${name}-${seed}`);
-// A process that dies can lose a tick while the sockets stay open.
-const options = victims.length ? { checkSeconds: 15 } : {};
 const stores = new Map(uids.map((uid) => [uid, asyncStore()]));
 const copyOf = (uid) => globalThis.phone && { uid, offline: offlineCopy(stores.get(uid)) };
-const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { ...options, sleeps: true, ...copyOf(uid) })));
+const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { sleeps: true, ...copyOf(uid) })));
 // The guest only comes and goes.
-const guest = await online(`dan-${seed}`, options);
+const guest = await online(`dan-${seed}`);
 for (const uid of uids) guest.person(uid).send("hello");
 const groupIds = [];
 for (const chat of chats.slice(0, 2)) groupIds.push((await chat.createGroup({ name: "team", members: [...uids, guest.uid] })).id);
