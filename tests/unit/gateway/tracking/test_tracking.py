@@ -99,7 +99,7 @@ class Scene:
         cluster.until(
             lambda: len(self.done("/conversation/overview", uid=self.ann)["conversations"]) == 2
         )
-        cluster.wait(600)
+        cluster.wait(1_500)  # Until then, a new leader may repeat the reports of its outbox.
         self.app = App(cluster, self.ann)
         self.core = self.app.gateway.core
 
