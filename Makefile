@@ -26,7 +26,7 @@ up chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTHONPATH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage compare side-by-side scale soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage apps compare side-by-side scale soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -129,6 +129,9 @@ docs: .venv/.docs  ## Build the manual as a site in build/site. A broken link is
 
 coverage:  ## Run the quick tests and all tests of the cores, and check the coverage.
 	@$(MAKE) --no-print-directory test COVERAGE=1
+
+apps: .compiled/.installed  ## Find the users of apps that a cluster holds: APPS=--help.
+	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.apps $(APPS)
 
 compare: .compiled/.installed  ## Measure a day: COMPARE="--wukongim PATH --before FOLDER".
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.compare $(COMPARE)

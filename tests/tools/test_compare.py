@@ -10,21 +10,27 @@ from importlib import import_module
 from pathlib import Path
 from xml.etree import ElementTree
 
+import msgspec
 import pytest
 from docopt import docopt
 from helpers.real.running_cluster import wait_for
 
-from tools.bench import compare
-from tools.bench.figures.__main__ import comparison_in, tables_of, with_tables
+from tools.bench import apps, compare
+from tools.bench.figures.__main__ import results_in, tables_of, with_tables
+from tools.bench.figures.apps import HeldApps
 from tools.bench.figures.chart import FASTER, SLOWER, chart_of
 from tools.bench.figures.comparison import ONE, Comparison, rate
 from tools.bench.figures.tables import kinds_table
 from tools.bench.parts.peak import result_of
 from tools.bench.parts.servers import pids_of
+from tools.bench.scale.results import Results, Run, row_of
+from zmqim.bench.apps.levels import Level
+from zmqim.bench.apps.report import report_of
 from zmqim.bench.day.report import Report
 from zmqim.bench.result import Result
 from zmqim.bench.sampling import usages_of
 from zmqim.errors import ZmqimError
+from zmqim.topology import load
 
 COMMAND = (sys.executable, "-m", "tools.bench.compare", "--rounds=1", "--only=one", "--json")
 
@@ -101,6 +107,31 @@ def test_a_new_table_replaces_the_old_table_and_no_other_text() -> None:
         with_tables(page, {"faults": ""})
 
 
+def test_the_sizing_follows_from_the_saved_runs(tmp_path: Path) -> None:
+    rates, versions = day(few=100, many=300).kinds, {"zmqim": "zmqim 0.6.0"}
+    used = {"actions": rates["few"], "cores": 1, "generator_cores": 0.1, "busy": 0.5}
+    level = Level(users=2_000, online=1_800, is_hold=True, holds=True, seconds=120, **used)
+    held = {"zmqim, three replicas": report_of([level], 120, 0, {})}
+    scale = Results(machine="m", versions=versions, cores=1, slower=1, seconds=2, search=False)
+    for hosts, result in zip((3, 12), rates.values(), strict=True):
+        sizes = {"hosts": hosts, "processes": 0, "users": 0, "idle_cores": 0}
+        rows = {"apps": row_of(result, {}, 0.5, 1, hosts)}
+        scale.runs.append(Run(build="zmqim", shape="1-1-1", rows=rows, **sizes))
+    for name, saved in (("apps", HeldApps("m", 2, versions, False, held)), ("scale", scale)):
+        (tmp_path / name).write_bytes(msgspec.json.encode(saved))
+    tables = tables_of([results_in(file) for file in tmp_path.iterdir()])
+    assert list(tables) == ["apps", "sizing", "hosts"]
+    assert tables["sizing"].split("**")[1::2] == ["500 users", "370 users"]
+    assert "the cluster may hold more" in tables["apps"]
+
+
+@pytest.mark.parametrize("size", apps.TOPOLOGIES)
+def test_each_gateway_of_a_day_of_apps_serves_users(size: str, tmp_path: Path) -> None:
+    (tmp_path / "topology.toml").write_text(apps.topology_of(size, has_search=True))
+    for gateway in load(tmp_path / "topology.toml", key_needed=False).gateways:
+        assert any(listener.serves_users for listener in gateway.listeners)
+
+
 def test_each_build_gets_both_topologies() -> None:
     servers = compare.servers_of(docopt(compare.__doc__, []), {"zmqim": Path()})
     assert [(server.name, server.start.args[0]) for server in servers] == [
@@ -130,7 +161,7 @@ def test_a_server_is_measured_with_its_indexer(tmp_path: Path) -> None:
     done = subprocess.run([*COMMAND, *words], capture_output=True, text=True, check=False)
     assert done.returncode == 0, done.stderr
     assert done.stdout == file.read_text()
-    found = comparison_in(file)
+    found = results_in(file)
     kinds = found.reports["zmqim, one node"][0].kinds
     assert kinds["peak"].per_s > 0
     assert set(kinds["first"].processor_us) >= {"gateway", "router", "storage", "indexer"}

@@ -58,10 +58,11 @@ class Phone(_Client):
         self._reasons: dict[int, asyncio.Future[int]] = {}
         self._client_seq = _LOGIN
 
-    async def log_in(self, token: str) -> None:
+    async def log_in(self, token: str, device_flag: int = 0) -> None:
         """Log in, or raise Failure."""
         uid, key = self._uid, self._codec.client_key
-        await self._ask(_LOGIN, Connect(VERSION, 0, uid, uid, token, int(time() * 1000), key))
+        connect = Connect(VERSION, device_flag, uid, uid, token, int(time() * 1000), key)
+        await self._ask(_LOGIN, connect)
 
     async def send(self, channel: str, channel_type: int, number: str, payload: bytes) -> None:
         """Send a message and wait for its SENDACK, or raise Failure."""
@@ -123,11 +124,16 @@ class Backend:
         self._room = asyncio.Semaphore(target.calls_at_once)
 
     async def post(self, path: str, **fields: object) -> bytes:
-        """Return the body of the answer. Raise Failure unless the status is 200."""
+        """Make a call with the API key."""
+        return await self.call(path, msgspec.json.encode(fields), f"token: {self._key}\r\n")
+
+    async def call(self, path: str, content: bytes, headers: str) -> bytes:
+        """Return the body of the answer. Raise Failure unless the status is 200. A call without
+        content is a GET."""
         async with self._room:
             connection = await self._connection()
             try:
-                status, body = await connection.post(path, msgspec.json.encode(fields))
+                status, body = await connection.call(path, content, headers)
             except BaseException:
                 connection.transport.abort()
                 raise
@@ -171,7 +177,7 @@ class Backend:
             connection.transport.close()
         host, port = next(self._addresses)
         authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
-        headers = f"host: {authority}\r\ntoken: {self._key}\r\ncontent-type: application/json"
+        headers = f"host: {authority}\r\ncontent-type: application/json"
         loop = asyncio.get_running_loop()
         return (await loop.create_connection(lambda: _HttpConnection(headers), host, port))[1]
 
@@ -186,10 +192,13 @@ class _HttpConnection(_Client):
         self._chunks: list[bytes] = []
         self._answer: asyncio.Future[tuple[int, bytes]] | None = None
 
-    def post(self, path: str, body: bytes) -> asyncio.Future[tuple[int, bytes]]:
+    def call(self, path: str, body: bytes, headers: str) -> asyncio.Future[tuple[int, bytes]]:
         if self.transport.is_closing():
             raise Failure(_CLOSED)
-        head = f"POST {path} HTTP/1.1\r\n{self._headers}\r\ncontent-length: {len(body)}\r\n\r\n"
+        head = (
+            f"{'POST' if body else 'GET'} {path} HTTP/1.1\r\n{self._headers}\r\n{headers}"
+            f"content-length: {len(body)}\r\n\r\n"
+        )
         self._answer = asyncio.get_running_loop().create_future()
         self.transport.write(head.encode() + body)
         return self._answer

@@ -50,6 +50,7 @@ class Arrivals:
         """For each message, the time until its last receiver had the push."""
         self.last_push_at = 0.0
         self.messages_read = 0
+        self.late_lists = 0
         self.faults: Counter[str] = Counter()
 
     def check(self, number: str, sender: str, payload: bytes) -> None:

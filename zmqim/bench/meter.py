@@ -62,6 +62,7 @@ class Meter:
             },
             client_us=round((process_time() - client_before) * to_us, 1),
             messages_read=arrivals.messages_read,
+            late_lists=arrivals.late_lists,
             faults=dict(pacer.failures + arrivals.faults),
         )
 

@@ -21,6 +21,8 @@ class Result(Struct, frozen=True, kw_only=True):
     """The server's processor time for one action, by kind of process."""
     client_us: float = 0
     messages_read: int = 0
+    late_lists: int = 0
+    """Lists that showed a new conversation only at a later read. This is no fault."""
     faults: dict[str, int]
 
     @property
@@ -42,7 +44,8 @@ class Result(Struct, frozen=True, kw_only=True):
 
     def __str__(self) -> str:
         faults = "".join(f"; {text}: {count:,}" for text, count in self.faults.items())
+        late = f"; lists with a late row: {self.late_lists:,}" if self.late_lists else ""
         return (
             f"{self.per_s:,.0f} a second, p99 {max(self.p99_ms, self.push_p99_ms):,.0f} ms, "
-            f"{self.processor_ms:.2f} ms of processor time{faults}"
+            f"{self.processor_ms:.2f} ms of processor time{late}{faults}"
         )

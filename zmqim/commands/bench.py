@@ -2,14 +2,15 @@
 
 Usage:
   zmqim bench day [--users N] [--kinds LIST] [--lasting S] [options]
-  zmqim bench apps [--users N] [options]
+  zmqim bench apps [--users N] [--hold S] [options]
   zmqim bench [person|group|crowd|idle] [options]
 
 Shapes:
   day     An ordinary day: users write to ten contacts and a group, read, and log in. The command
           checks what arrives, and finds the highest rate with a p99 of 200 ms. Plan with this rate.
-  apps    A day of the same users without a backend. Their apps make the calls of the JavaScript
-          client, and each user acts every 30 s. The command prints what a user costs.
+  apps    A day of users without a backend, each with 100 conversations. Their apps make the calls
+          of the JavaScript client, and each user acts every 30 s. The command prints what a user
+          costs. It can also find the number of users that the cluster holds.
   person  Connections form pairs, and each writes to its partner (default). This is the peak.
   group   Groups whose members are all online. Some members write.
   crowd   One group of --group-size members, of whom --connections are online. One of them writes.
@@ -24,13 +25,16 @@ Kinds of work in a day, with their shares of the mix:
   group    10 %  a message to 20 members       first   1 %  the first message of a conversation
 Outside of the mix, `full_page` reads 20 messages of history, and `long_list` 100 conversations.
 
-Actions of apps, which also ping, check their lists, and watch who is online:
-  message  30 %  a message to a contact        group  10 %  a message that 20 members read
+Actions of apps, which also ping and watch who is online:
+  message  30 %  a message to a contact        return  8 %  a phone returns from the background
   read     25 %  a message that is read        react   5 %  a reaction in the group
-  open     25 %  opening a chat                start   5 %  opening the app
+  open     20 %  opening a chat                start   2 %  a new start of the app
+  group    10 %  a message that 20 members read
 
 Options:
-  --users N         Users of a day, a multiple of 20. Nine in ten stay online [default: 2000].
+  --users N         Users of a day, a multiple of 20. Nine in ten are online [default: 2000].
+  --hold S          Find the most users of apps that the cluster holds for S seconds with a p99 of
+                    200 ms. The search begins with --users, and probes each level for --seconds.
   --kinds LIST      Kinds of a day to measure one by one, with commas, or `all` [default: mix].
                     Each day begins with `login` and `first`, which take as long as they need.
   --lasting S       Keep a day at full load for S seconds, and then measure its mix again.
@@ -55,7 +59,8 @@ exit code is 0. It is 1 if a message was refused, damaged or not answered, or if
 lost. If a process of the cluster is down before the measured time ends, the report names the
 process as `ended`. The report then has no figures for this process, and no records per sync.
 A day ends with an error in this case. A day takes only the options that name it, --data and --json.
-Apps take --users, --seconds, --data and --json. Give them 120 s, to include all periodic work.
+Apps take --users, --hold, --seconds, --data and --json. Plan with the result of
+`zmqim bench apps --hold 120 --users 500`. Its exit code is also 1 if the cluster held no level.
 
 The users and messages of a run stay in the cluster. So use a cluster without real users.
 """
@@ -72,6 +77,7 @@ from typing import Any
 import msgspec
 from docopt import docopt
 
+from zmqim.bench.apps.levels import Search
 from zmqim.bench.apps.run import measure_apps
 from zmqim.bench.day.plan import Day, kinds_of, users_of
 from zmqim.bench.day.report import show_day
@@ -147,15 +153,16 @@ def check_unlimited(topology: Topology, arguments: dict[str, Any]) -> None:
 def _run_apps(arguments: dict[str, Any]) -> int:
     _refuse_options(arguments, "apps", (*_NOT_FOR_A_DAY, "--rate"))
     users, seconds = users_of(arguments["--users"]), _whole(arguments, "--seconds", 1, 86_400)
+    hold = _whole(arguments, "--hold", 1, 86_400) if arguments["--hold"] else 0
     cluster = running_cluster(Path(arguments["--data"]))
-    report = measure_apps(users, seconds, target_of(cluster), _tell)
+    report = measure_apps(Search(users, seconds, hold), target_of(cluster), _tell)
     if arguments["--json"]:
         fields = msgspec.to_builtins(report)
         print_json({"compiled": is_compiled(cluster), "shape": "apps", **fields})
     else:
         for line in str(report).splitlines():  # The console escapes a line break in a text.
             stdout_console().print(line, markup=False)
-    return EXIT_FAILED if report.actions.faults else EXIT_OK
+    return EXIT_FAILED if report.has_failed else EXIT_OK
 
 
 def _refuse_options(arguments: dict[str, Any], shape: str, options: tuple[str, ...]) -> None:

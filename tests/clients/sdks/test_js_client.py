@@ -173,9 +173,11 @@ def test_an_app_of_the_benchmark_sends_what_the_client_sends(project, server):
     for uid in ("real", "copy"):
         api.sent("friend", uid, "{}")
         api.sent(uid, "friend", "{}")
+        api.sent(uid, "other", "{}")
         listed = partial(api.done, "/conversation/sync", uid=uid)
-        wait_for(lambda listed=listed: len(listed()) == 2, 30, "the chats are not listed")
+        wait_for(lambda listed=listed: len(listed()) == 3, 30, "the chats are not listed")
     real = json.loads(run(project, "node", "trace.mjs", env=environment(server)))
+    api.sent("copy", "traced", "{}", channel_type=2)  # The message of `real` is now read.
     receive = partial(api.sent, "friend", "copy", "{}", header={"red_dot": 1})
     copy = asyncio.run(steps_of_the_benchmark(server.http, "copy", "t", receive))
     assert shapes_of(copy) == shapes_of(real)

@@ -1,12 +1,18 @@
 """Records what an app of `zmqim bench apps` sends, in the steps of trace.mjs."""
 
 import asyncio
+from urllib.parse import urlsplit
 
 import aiohttp
 import msgspec
 
-from zmqim.bench.apps.app import CHECK_SECONDS, PING_SECONDS, App
-from zmqim.bench.clients import GROUP, PERSON
+from zmqim.bench.apps.app import App
+from zmqim.bench.apps.link import Link
+from zmqim.bench.clients import GROUP, PERSON, Backend
+from zmqim.bench.target import Target
+
+PAUSE_SECONDS = 0.6
+"""A message has reached the gateway by then, as in trace.mjs."""
 
 
 def shape_of(value):
@@ -37,23 +43,30 @@ async def steps_of_the_benchmark(address, uid, token, receive):
     steps, pushed = {}, asyncio.Event()
 
     async def step(name, action):
-        app.trace = steps[name] = []
+        app.link.trace = steps[name] = []
         await action
 
     async def get_message():
         await asyncio.to_thread(receive)
         await pushed.wait()
 
-    headers = {"content-type": "application/json"}
-    async with aiohttp.ClientSession(headers=headers) as http, asyncio.timeout(90):
-        app, group = App(http, address, uid, lambda *_: bool(pushed.set())), (GROUP, "traced")
-        await step("start", app.start(token))
-        await step(f"every {PING_SECONDS} s", app.ping())
-        await step(f"every {CHECK_SECONDS} s", app.check())
+    http = Backend(Target([], [("127.0.0.1", urlsplit(address).port)], "", {}))
+    async with aiohttp.ClientSession() as sockets, asyncio.timeout(90):
+        app = App(Link(sockets, http), uid, token, ["friend"], lambda *_: bool(pushed.set()))
+        await step("start", app.start())
+        for work, seconds in app.periodic_work:
+            await step(f"every {seconds} s", work(app))
+        await step("leave", app.sleep())
+        await step("return", app.wake())
         await step("receive", get_message())
+        await step("leave again", app.sleep())
+        await step("miss a message", asyncio.to_thread(receive))
+        await asyncio.sleep(PAUSE_SECONDS)
+        await step("return to a message", app.wake())
         await step("open", app.open((PERSON, "friend")))
-        await step("open a group", app.open(group))
-        await step("send", app.send(group, "number", b'{"type":1,"content":"hello"}'))
-        await step("react", app.react(group))
-        await app.close()
+        await step("open a group", app.open((GROUP, "traced")))
+        await step("send", app.send((GROUP, "traced"), "number", b'{"type":1,"content":"hello"}'))
+        await step("react", app.react("traced"))
+        await app.sleep()
+    http.close()
     return steps

@@ -11,14 +11,16 @@ import pytest
 from docopt import docopt
 from msgspec.structs import replace
 
+from zmqim.bench import population
 from zmqim.bench.apps.crowd import SHARES
 from zmqim.bench.clients import Failure
 from zmqim.bench.day.plan import KINDS, MIX
 from zmqim.bench.day.report import Report, capacity_of
-from zmqim.bench.messages import DAMAGED, MISSING, PAGE_WITH_GAP, Arrivals, Texts
+from zmqim.bench.messages import DAMAGED, MISSING, PAGE_WITH_GAP, SHORT_LIST, Arrivals, Texts
 from zmqim.bench.pace import FAILURES_IN_A_ROW_MAX, Pacer, next_rate
 from zmqim.bench.people import People
 from zmqim.bench.result import Result
+from zmqim.bench.target import Target
 from zmqim.commands import bench
 from zmqim.errors import UsageError, ZmqimError
 
@@ -94,6 +96,21 @@ def test_above_its_rate_a_server_may_be_late_but_must_lose_nothing(change, fault
 def test_a_rare_failure_counts_as_a_late_answer_and_is_reported() -> None:
     capacity = capacity_of({100: replace(GOOD, faults={"no answer": 1})})
     assert (capacity.rate, Report(40, fresh=capacity).faults) == (100, {"no answer": 1})
+
+
+def test_a_late_row_is_counted_and_a_lost_row_is_a_fault(monkeypatch: pytest.MonkeyPatch) -> None:
+    users = population.Population(Target([], [], "", {}), Random(1), ())
+    answers = iter([True, False, True, False])
+
+    async def has_contact() -> bool:
+        return next(answers)
+
+    for late_lists in (0, 1):
+        asyncio.run(users.read_until_whole(has_contact, SHORT_LIST))
+        assert users.arrivals.late_lists == late_lists
+    monkeypatch.setattr(population, "LISTING_SECONDS_MAX", 0)
+    with pytest.raises(Failure, match=SHORT_LIST):
+        asyncio.run(users.read_until_whole(has_contact, SHORT_LIST))
 
 
 def test_a_load_ends_when_every_action_fails() -> None:

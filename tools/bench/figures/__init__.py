@@ -1,1 +1,1 @@
-"""Turns the results of `tools.bench.compare` into tables and a chart."""
+"""Turns the results of the other tools into tables and a chart."""

@@ -1,81 +1,99 @@
-"""Print the tables of the performance page, and draw its chart.
+"""Print the tables of the pages on performance and sizing, and draw the chart beside WuKongIM.
 
 Usage:
-  tools.bench.figures FILE... [--page PAGE] [--chart SVG]
+  tools.bench.figures FILE... [--page PAGE]... [--chart SVG]
 
 Options:
   --page PAGE  Also put each table into this page, between `<!-- NAME -->` and `<!-- end -->`.
   --chart SVG  Draw the chart into this file.
   -h --help    Show this.
 
-Each FILE comes from `make compare COMPARE="--save FILE"`. All files must be of one version and one
-kind of machine. The first file with one node gives the rates and the chart. The first file with
-three replicas gives the costs. Each file adds rows to the table of capacities.
+Each FILE has the JSON of `make apps`, `make scale` or `make compare`. All files must be of one
+version and one kind of machine. A page keeps the tables for which no file has results.
+
+  apps, sizing  the rows of all files of `make apps`; sizing also has the factors of the hosts
+  hosts         the first file of `make scale`
+  rates, costs  the first comparison with one node, and the first with three replicas
+  capacity      the rows of all comparisons; `faults` has their faults
 """
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from contextlib import suppress
 from pathlib import Path
 
 import msgspec
 
+from tools.bench.figures.apps import HeldApps, apps_table, sizing_table
 from tools.bench.figures.chart import chart_of
 from tools.bench.figures.comparison import ONE, THIS, THREE, Comparison, cost, name_of, rate
 from tools.bench.figures.tables import capacity_table, faults_list, kinds_table
-from tools.bench.parts.command_line import Arguments, path_of, run_tool
+from tools.bench.parts.command_line import Arguments, run_tool
+from tools.bench.scale.results import Results
+from tools.bench.scale.tables import rates_table
 from zmqim.errors import UsageError
 
 END = "<!-- end -->"
+Saved = HeldApps | Results | Comparison
 
 
 def main(arguments: Arguments) -> None:
-    """Print the tables, and write the page and the chart."""
-    comparisons = [comparison_in(Path(file)) for file in arguments["FILE"]]
-    tables = tables_of(comparisons)
+    """Print the tables, and write the pages and the chart."""
+    saved = [results_in(Path(file)) for file in arguments["FILE"]]
+    tables = tables_of(saved)
     print("\n\n".join(tables.values()))
-    if arguments["--page"]:
-        page = path_of(arguments, "--page")
+    for page in map(Path, arguments["--page"]):
         page.write_text(with_tables(page.read_text(), tables))
     if arguments["--chart"]:
-        Path(arguments["--chart"]).write_text(chart_of(_first_with(ONE, comparisons)))
+        if (comparison := _first_with(ONE, saved)) is None:
+            raise UsageError("The chart needs a file of `make compare` with one node.")
+        Path(arguments["--chart"]).write_text(chart_of(comparison))
 
 
-def comparison_in(file: Path) -> Comparison:
+def results_in(file: Path) -> Saved:
     """Return the results in a file. Raise UsageError if the file has other content."""
-    try:
-        return msgspec.json.decode(file.read_bytes(), type=Comparison)
-    except msgspec.DecodeError as error:
-        raise UsageError(f"{file} has no results of `make compare`: {error}") from None
+    for kind in (HeldApps, Results, Comparison):
+        with suppress(msgspec.DecodeError):
+            found: Saved = msgspec.json.decode(file.read_bytes(), type=kind)
+            return found
+    raise UsageError(f"{file} has no results of `make apps`, `make scale` or `make compare`.")
 
 
-def tables_of(comparisons: list[Comparison]) -> dict[str, str]:
+def tables_of(saved: Sequence[Saved]) -> dict[str, str]:
     """Return the tables by name. Raise UsageError if the results do not belong together."""
-    origins = sorted({f"{one.versions[THIS]} on {one.machine}" for one in comparisons})
+    origins = sorted({f"{next(iter(one.versions.values()))} on {one.machine}" for one in saved})
     if len(origins) > 1:
         raise UsageError(f"The files differ in version or machine: {'; '.join(origins)}.")
-    return {
-        "capacity": capacity_table(comparisons),
-        "rates": kinds_table(_first_with(ONE, comparisons), ONE, rate),
-        "costs": kinds_table(_first_with(THREE, comparisons), THREE, cost),
-        "faults": faults_list(comparisons) or "No action and no check failed.",
-    }
+    apps = [one for one in saved if isinstance(one, HeldApps)]
+    scale = next((one for one in saved if isinstance(one, Results)), None)
+    tables = {"apps": apps_table(apps), "sizing": sizing_table(apps, scale)}
+    if scale is not None:
+        tables["hosts"] = rates_table(scale)
+    for name, size, figure in (("rates", ONE, rate), ("costs", THREE, cost)):
+        if comparison := _first_with(size, saved):
+            tables[name] = kinds_table(comparison, size, figure)
+    if comparisons := [one for one in saved if isinstance(one, Comparison)]:
+        tables["capacity"] = capacity_table(comparisons)
+        tables["faults"] = faults_list(comparisons) or "No action and no check failed."
+    return {name: table for name, table in tables.items() if table}
 
 
 def with_tables(page: str, tables: dict[str, str]) -> str:
-    """Return the page with new tables. Raise UsageError if a table has no place."""
-    for name, table in tables.items():
+    """Return the page with new tables. Raise UsageError if the page has a place for no table."""
+    for name in [name for name in tables if f"<!-- {name} -->" in page] or tables:
         before, mark, rest = page.partition(f"<!-- {name} -->")
         if END not in rest:
             raise UsageError(f"The page needs the lines `<!-- {name} -->` and `{END}`.")
-        page = f"{before}{mark}\n{table}\n{rest[rest.index(END) :]}"
+        page = f"{before}{mark}\n{tables[name]}\n{rest[rest.index(END) :]}"
     return page
 
 
-def _first_with(size: str, comparisons: list[Comparison]) -> Comparison:
-    for comparison in comparisons:
-        if name_of(THIS, size) in comparison.reports:
-            return comparison
-    raise UsageError(f"No file has results of this build with {size}.")
+def _first_with(size: str, saved: Sequence[Saved]) -> Comparison | None:
+    for one in saved:
+        if isinstance(one, Comparison) and name_of(THIS, size) in one.reports:
+            return one
+    return None
 
 
 if __name__ == "__main__":

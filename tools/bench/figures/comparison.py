@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import re
 from collections.abc import Callable
 from statistics import median
 from typing import NamedTuple
 
 from msgspec import Struct
 
+from tools.bench.parts.builds import label_of
 from zmqim.bench.day.plan import ALL_KINDS
 from zmqim.bench.day.report import Report
 from zmqim.bench.pace import P99_MS
@@ -50,9 +50,7 @@ class Comparison(Struct):
 
     def label_of(self, build: str) -> str:
         """Return the name of a build for readers, for example `zmqim 0.3.0`."""
-        number = re.search(r"\d[\w.]+", self.versions.get(build, ""))
-        is_unique = len(set(self.versions.values())) == len(self.versions)
-        return f"zmqim {number[0]}" if number and is_unique else build
+        return label_of(self.versions, build)
 
     def median_of(self, server: str, figure: Figure, row: str) -> float | None:
         """Return the median of all rounds, or None if no round has the figure."""

@@ -39,6 +39,13 @@ def versions_of(builds: dict[str, Path]) -> dict[str, str]:
     return versions
 
 
+def label_of(versions: dict[str, str], build: str) -> str:
+    """Return the name of a build for readers, for example `zmqim 0.3.0`."""
+    number = re.search(r"\d[\w.]+", versions.get(build, ""))
+    is_unique = len(set(versions.values())) == len(versions)
+    return f"zmqim {number[0]}" if number and is_unique else build
+
+
 def output_of(build: Path, *words: str) -> str:
     """Return the output of a build's command `zmqim`. Raise ZmqimError if the command fails."""
     done = subprocess.run(

@@ -24,6 +24,7 @@ STOP_SECONDS_MAX = 60.0
 PAUSE_SECONDS = 0.1
 LOG_LINES = 15
 """Number of lines that the error message shows of the log of a failed server."""
+FEATURES_OF_APPS = '[me]\nfeatures = ["profiles", "groups", "members"]\n'
 NO_SEND_LIMITS = "\n[limits]\nsends_per_second = 1_000_000\nsend_burst = 1_000_000\n"
 
 

@@ -4,17 +4,18 @@ Usage:
   tools.bench.scale [options]
 
 Options:
-  --before FOLDER  Also measure another build, from 0.4 on: the folder `.compiled` of its clone.
+  --before FOLDER  Also measure another build, from 0.5 on: the folder `.compiled` of its clone.
   --hosts LIST     Numbers of hosts, from 3 on [default: 3,6,12].
   --cores N        Cores of each host [default: 1].
   --shapes LIST    Workers, routers and storages of each host, such as 2-1-4. `init` is the shape
                    that `zmqim init` writes for these cores [default: init].
   --partitions N   Number of partitions. Without it: as many as `zmqim init` writes.
   --search         Turn search on.
-  --no-teams       Leave out `storage_teams = true`, which `zmqim init` writes. 0.4 never gets it.
+  --no-teams       Leave out `storage_teams = true`, which `zmqim init` writes.
   --rows LIST      Kinds of work of `zmqim bench day`, and `apps`, in the order of their
                    measurement [default: message,history,list,mix,apps].
-  --users N        Users for each core of a cluster, a multiple of 20 [default: 200].
+  --users N        Users for each core of a cluster, a multiple of 20. Apps need a multiple of 100
+                   to have 100 conversations each [default: 200].
   --seconds S      Measured time of each row, on the hosts' clocks [default: 2].
   --idle S         Measured time of each cluster without users, on these clocks [default: 5].
   --rounds N       Number of times that each cluster is started and measured [default: 1].
@@ -30,7 +31,7 @@ with the cores of the cluster, which has three replicas. The set-up of the users
 machine. Disks and the network are not slowed.
 
 The tables count frames of the bus, turns, syncs of the journal and wake-ups for each action. A
-wake-up ends a wait of the main thread of a process. 0.4 does not count its turns.
+wake-up ends a wait of the main thread of a process.
 
 The command needs Linux, libfaketime, the right to create cgroups, and a quiet machine.
 `make scale SCALE="--before FOLDER"` compiles zmqim first. The exit code is 1 if a cluster or an
@@ -78,8 +79,8 @@ def main(arguments: Arguments) -> int:
         seconds=options.seconds,
         search=options.search,
     )
-    if OTHER in builds and _release_of(results.versions[OTHER]) < (0, 4):
-        raise UsageError(f"--before needs zmqim 0.4 or later, not {results.versions[OTHER]!r}.")
+    if OTHER in builds and _release_of(results.versions[OTHER]) < (0, 5):
+        raise UsageError(f"--before needs zmqim 0.5 or later, not {results.versions[OTHER]!r}.")
     try:
         return _measure_all(results, builds, options, brakes, out)
     finally:
@@ -123,8 +124,6 @@ def _measure_all(
 def _measure(
     results: Results, build: str, folder: Path, cluster: Cluster, options: Options, brakes: Brakes
 ) -> None:
-    is_0_4 = _release_of(results.versions[build]) == (0, 4)
-    options = options._replace(teams=options.teams and not is_0_4)
     with running_hosts(folder, cluster, options, brakes) as hosts:
         run = Run(
             build=build,
@@ -136,7 +135,7 @@ def _measure(
         )
         results.runs.append(run)
         say(f"  without users: {run.idle_cores:.2f} cores")
-        measure_rows(hosts, options, run.rows, is_0_4=is_0_4)
+        measure_rows(hosts, options, run.rows)
 
 
 if __name__ == "__main__":

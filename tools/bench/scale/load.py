@@ -28,15 +28,15 @@ WARMUP_SHARE = 0.1
 """Each row first runs for this share of its time, which opens the HTTP connections."""
 
 
-def measure_rows(hosts: Hosts, options: Options, rows: dict[str, Row], *, is_0_4: bool) -> None:
+def measure_rows(hosts: Hosts, options: Options, rows: dict[str, Row]) -> None:
     """Add each row to `rows` as soon as it is measured."""
     users = options.users_of(hosts.count)
     prepare_process(users, 2 * users + 2 * hosts.target.calls_at_once)
     hosts.slow_clocks_down()
-    uvloop.run(_measure(hosts, options, rows, is_0_4))
+    uvloop.run(_measure(hosts, options, rows))
 
 
-async def _measure(hosts: Hosts, options: Options, rows: dict[str, Row], is_0_4: bool) -> None:
+async def _measure(hosts: Hosts, options: Options, rows: dict[str, Row]) -> None:
     count = options.users_of(hosts.count)
     loads: dict[str, tuple[Population, Action]] = {}
     async with AsyncExitStack() as stack:
@@ -51,11 +51,10 @@ async def _measure(hosts: Hosts, options: Options, rows: dict[str, Row], is_0_4:
             loads |= {row: (users, action) for row, action in users.actions.items()}
         if APPS in options.rows:
             say(f"  setting up {count:,} users of apps")
-            crowd = BusyCrowd(count, hosts.target, is_0_4=is_0_4)
+            crowd = BusyCrowd(hosts.target)
             stack.push_async_callback(crowd.close)
             stack.callback(asyncio.create_task(crowd.keep_open()).cancel)
-            await crowd.set_up()
-            await crowd.complete(partial(crowd.come_online, uid) for uid in crowd.people.online)
+            await crowd.resize(count, lambda text: say(f"  {text}"))
             loads[APPS] = crowd, crowd.act
         stack.callback(hosts.lift_limits)
         hosts.limit_processors()

@@ -7,6 +7,7 @@ from math import ceil
 from typing import NamedTuple
 
 from tools.bench.parts.command_line import Arguments, whole
+from tools.bench.parts.servers import FEATURES_OF_APPS
 from zmqim.bench.day.plan import KINDS, MIX, USER_COUNTS
 from zmqim.bench.people import GROUP_SIZE
 from zmqim.errors import UsageError
@@ -135,8 +136,8 @@ def ports_count_of(cluster: Cluster) -> int:
 
 
 def topology_of(cluster: Cluster, options: Options, first_port: int) -> str:
-    """Return the topology of a cluster. 0.4 reads it only without teams. The storages of a host
-    form a zone, so the replicas of a partition are on three hosts."""
+    """Return the topology of a cluster. The storages of a host form a zone, so the replicas of a
+    partition are on three hosts."""
     hosts, shape = cluster
     # As in `zmqim init`, each storage can lead a partition.
     enough = max(PARTITIONS_DEFAULT, 1 << (hosts * shape.storages - 1).bit_length())
@@ -144,7 +145,7 @@ def topology_of(cluster: Cluster, options: Options, first_port: int) -> str:
         f'cluster = "scale"\nreplicas = {REPLICAS}\npartitions = {options.partitions or enough}\n'
         f"bus_port = {first_port + 3 * hosts}\n",
         "storage_teams = true\n" if options.teams else "",
-        '[me]\nfeatures = ["profiles", "groups", "members"]\n',
+        FEATURES_OF_APPS,
     ]
     if options.search:
         parts.append("[search]\n")

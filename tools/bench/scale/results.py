@@ -7,6 +7,7 @@ from statistics import median
 
 from msgspec import Struct
 
+from tools.bench.parts.builds import label_of
 from zmqim.bench.result import Result
 
 
@@ -87,7 +88,8 @@ class Results(Struct, kw_only=True):
     def label_of(self, series: Series) -> str:
         """Return the name of a series. It has the shape only if the shapes differ."""
         has_shapes = len({one.shape for one in self.series}) > 1
-        return f"{series.build}, {series.shape}" if has_shapes else series.build
+        build = label_of(self.versions, series.build)
+        return f"{build}, {series.shape}" if has_shapes else build
 
     def runs_of(self, series: Series, hosts: int) -> list[Run]:
         """Return the rounds of one cluster."""

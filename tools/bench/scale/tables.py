@@ -6,7 +6,6 @@ from statistics import median
 from textwrap import fill
 
 from tools.bench.parts.output import cell, markdown
-from tools.bench.scale.apps import PRESENCE_SECONDS_OF_0_4
 from tools.bench.scale.hosts import COUNTERS, WAKE_UPS
 from tools.bench.scale.plan import APPS, TITLES
 from tools.bench.scale.results import Figure, Results, Series
@@ -27,8 +26,7 @@ NOT_SHOWN = (
 ABOUT_APPS = (
     f"An action of apps includes the pings and checks of {ACTION_EVERY_SECONDS} s of one user. But "
     "users act far more often than real users, so a gateway gathers more of their events. Each "
-    "build gets a model of its own client. In 0.4 it asks every "
-    f"{PRESENCE_SECONDS_OF_0_4} s who is online, as the page /chat/ does."
+    "build gets a model of its own client."
 )
 
 

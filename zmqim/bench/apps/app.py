@@ -1,126 +1,134 @@
 """One app. For each action it sends the calls and frames of the JavaScript client.
 
-tests/clients/sdks/test_js_client.py compares the two.
+The app behaves like the client of its gateway's release. tests/clients/sdks/test_js_client.py
+compares the app with the client.
 """
 
 from __future__ import annotations
 
 import asyncio
 import secrets
-from collections.abc import Callable
-from contextlib import suppress
+from collections.abc import Awaitable, Callable
 from typing import Any, Final
 
-import aiohttp
 import msgspec
 
-from zmqim.bench.clients import GROUP, PERSON, Failure
+from zmqim.bench.apps.link import Link, Params
+from zmqim.bench.clients import GROUP, PERSON
 from zmqim.ids import Channel
 
 WEB: Final = 1
 PAGE_MESSAGES: Final = 40
 PING_SECONDS: Final = 25
-CHECK_SECONDS: Final = 60
-_WISHES: Final = dict.fromkeys(("enabled", "receipts", "presence", "details", "marks"), True)
-_CLOSED: Final = "lost connection"
+CHECK_SECONDS: Final = 3_600
+POLL_SECONDS: Final = 60
+"""The period of the check if the gateway does not track what changes."""
+GATHER_SECONDS: Final = 0.3
+_WISHES: Final = ("enabled", "receipts", "presence", "details", "marks", "track")
+_READY: Final = "message_updates.ready"
+_STALE: Final = "message_updates.stale"
 
 
-class Params(msgspec.Struct, rename="camel"):
-    """The fields of a `recv`, an `event` and the answer to a `send` that an app uses."""
-
-    header: dict[str, bool] = {}
-    message_id: str = ""
-    message_seq: int = 0
-    client_msg_no: str = ""
-    from_uid: str = ""
-    channel_id: str = ""
-    channel_type: int = 0
-    payload: msgspec.Raw = msgspec.Raw(b"")
-    type: str = ""
+class _Message(msgspec.Struct):
+    message_idstr: str
 
 
-class _Frame(msgspec.Struct):
-    id: str = ""
-    method: str = ""
-    params: Params | None = None
-    result: Params | None = None
-    error: dict[str, Any] | None = None
+class _Row(msgspec.Struct):
+    channel_id: str
+    channel_type: int
+    unread: int
+    last_msg_seq: int
+    last_message: _Message | None
 
 
-_decode: Final = msgspec.json.Decoder(_Frame).decode
+class _List(msgspec.Struct):
+    conversations: list[_Row]
+    read_at: int
+
+
+_decode_list: Final = msgspec.json.Decoder(_List).decode
 
 
 class App:
-    """The app of one user. `on_push` returns True if the user reads the message at once."""
+    """The app of one user. Its screen shows whether the people in `shown` are online. `on_push`
+    returns True if the user reads the message at once."""
 
     def __init__(
         self,
-        http: aiohttp.ClientSession,
-        address: str,
+        link: Link,
         uid: str,
+        token: str,
+        shown: list[str],
         on_push: Callable[[str, Params], bool],
     ) -> None:
+        self.link = link
         self.uid = uid
-        self.last_ids: dict[Channel, str] = {}
-        """The id of the last message that the app has seen in each channel."""
-        self.trace: list[tuple[str, dict[str, Any]]] | None = None
-        """If this is a list, it gets the name and the fields of each call and frame."""
-        self._http = http
-        self._address = address
+        self.conversations_count = 0
+        self._token = token
         self._on_push = on_push
-        self._headers: dict[str, str] = {}
+        self._device = ""
         self._has_members = False
-        self._socket: aiohttp.ClientWebSocketResponse[Any] | None = None
-        self._reader: asyncio.Task[None] | None = None
-        self._waiting: dict[str, asyncio.Future[_Frame]] = {}
-        self._requests = 0
         self._read_at = 0
-        self._people: list[Channel] = []
+        self._cursor = ""
+        """Empty if the gateway does not track what changes."""
+        self._heard = 0
+        self._stale: set[Channel] = set()
+        self._is_all_stale = False
+        self._refresh: asyncio.Task[None] | None = None
+        self._people: list[Channel] = [(PERSON, one) for one in shown]
         self._watched: list[Channel] = []
         self._unread: dict[Channel, int] = {}
+        self._last_ids: dict[str, str] = {}
+        """The id of the last message of each group."""
 
-    async def start(self, token: str) -> None:
-        """Log in, connect, read the list, and subscribe to the people in it."""
-        login = await self._call("/login", uid=self.uid, token=token, device_flag=WEB)
-        self._headers = {"authorization": f"Bearer {login['access_token']}"}
+    @property
+    def periodic_work(self) -> list[tuple[Callable[[App], Awaitable[object]], int]]:
+        """The work that the app repeats while it is online, with each period in seconds."""
+        seconds = CHECK_SECONDS if self._cursor else POLL_SECONDS
+        return [(App.ping, PING_SECONDS), (App.check, seconds)]
+
+    async def start(self) -> None:
+        """Log in, connect, read the whole list, and subscribe to the people on the screen."""
+        self._device, self._read_at, self._cursor = secrets.token_hex(16), 0, ""
+        login = await self.link.log_in(uid=self.uid, token=self._token, device_flag=WEB)
         self._has_members = "members" in login["features"]
-        if not login.get("ws_addr"):
-            raise Failure("the gateway has no ws:// listener")
-        try:
-            self._socket = await self._http.ws_connect(login["ws_addr"])
-        except aiohttp.ClientError as error:
-            raise Failure(f"no WebSocket: {type(error).__name__}") from None
-        self._reader = asyncio.create_task(self._read(self._socket))
-        device = secrets.token_hex(16)
-        await self._request("connect", uid=self.uid, token=token, deviceId=device, deviceFlag=WEB)
-        await self._request("event", type="message_updates.enable", data=_WISHES)
-        rows = await self.check()
-        self._people = [
-            (PERSON, row["channel_id"]) for row in rows if row["channel_type"] == PERSON
-        ]
+        await self._connect(login.get("ws_addr", ""))
+        channels = await self.check()
+        self.conversations_count = len(channels)
+        if not self._cursor:  # Fallback for 0.5: its client watches all people of the list.
+            self._people = [one for one in channels if one[0] == PERSON]
         await self._watch(self._people)
 
-    async def close(self) -> None:
-        """Close the socket."""
-        if self._socket is not None:
-            await self._socket.close()
-        if self._reader is not None:
-            await self._reader
+    async def sleep(self) -> None:
+        """Go to the background, with the list on the screen."""
+        await self.link.close()
+        if self._refresh is not None:
+            self._refresh.cancel()
+            self._refresh = None
+
+    async def wake(self) -> None:
+        """Return from the background, and catch up."""
+        await self._connect(msgspec.json.decode(await self.link.call("/route"))["ws_addr"])
+        await asyncio.gather(self._watch(self._people), self._read_stale())
 
     async def ping(self) -> None:
-        """Keep the socket open."""
-        await self._request("ping")
+        """Keep the socket open. Also raise the failure of a read that the gateway asked for."""
+        await self.link.request("ping")
+        if self._refresh is not None and self._refresh.done():
+            failed, self._refresh = self._refresh, None
+            await failed
 
-    async def check(self) -> list[dict[str, Any]]:
-        """Return the rows of the list that have changed since the last read."""
-        page = await self._call("/conversation/overview", since=self._read_at, cursor="")
-        self._read_at = page["read_at"]
-        return list(page["conversations"])
+    async def check(self) -> list[Channel]:
+        """Read the list, and return the channels that have changed since the last read."""
+        self._stale, self._is_all_stale = set(), False
+        page = await self._read_rows(since=self._read_at)
+        self._read_at = page.read_at
+        return [(row.channel_type, row.channel_id) for row in page.conversations]
 
     async def open(self, channel: Channel) -> None:
         """Show a chat, and mark its messages as read."""
         is_group = channel[0] == GROUP
-        await self._call(
+        await self.link.call(
             "/channel/open",
             **_fields_of(channel),
             update_cursor="",
@@ -133,7 +141,7 @@ class App:
 
     async def send(self, channel: Channel, number: str, payload: bytes) -> None:
         """Send a message, and wait until it is stored."""
-        frame = await self._request(
+        stored = await self.link.request(
             "send",
             channelId=channel[1],
             channelType=channel[0],
@@ -141,77 +149,88 @@ class App:
             payload=msgspec.Raw(payload),
             header={"redDot": True},
         )
-        self._unread.pop(channel, None)
-        self.last_ids[channel] = frame.result.message_id if frame.result else ""
+        self._note(channel, stored.message_id, 0)
 
-    async def react(self, channel: Channel) -> None:
-        """React to the last message of a chat."""
-        message_id = self.last_ids[channel]
-        fields = _fields_of(channel)
-        await self._call("/message/react", **fields, message_id=message_id, emoji="👍", on=True)
+    async def react(self, group: str) -> None:
+        """React to the last message of a group."""
+        fields = {**_fields_of((GROUP, group)), "message_id": self._last_ids[group]}
+        await self.link.call("/message/react", **fields, emoji="👍", on=True)
+
+    async def _connect(self, address: str) -> None:
+        link, self._watched = self.link, []
+        await link.open(address, self._take)
+        await link.request(
+            "connect", uid=self.uid, token=self._token, deviceId=self._device, deviceFlag=WEB
+        )
+        wishes: dict[str, object] = dict.fromkeys(_WISHES, True)
+        if self._cursor:
+            wishes |= {"cursor": self._cursor, "heard": self._heard}
+        self._heard = 0
+        self._is_all_stale |= not self._cursor
+        until = _STALE if self._cursor else _READY
+        await link.request("event", until, type="message_updates.enable", data=wishes)
+
+    async def _read_stale(self) -> None:
+        if self._is_all_stale:
+            await self.check()
+        elif self._stale:
+            channels, self._stale = self._stale, set()
+            await self._read_rows(since=0, channels=[_fields_of(one) for one in channels])
+
+    async def _read_stale_soon(self) -> None:
+        while self._stale or self._is_all_stale:
+            await asyncio.sleep(GATHER_SECONDS)
+            await self._read_stale()
+        self._refresh = None
+
+    async def _read_rows(self, **fields: object) -> _List:
+        page = _decode_list(await self.link.call("/conversation/overview", **fields, cursor=""))
+        for row in page.conversations:
+            if row.last_message:
+                channel, unread = (row.channel_type, row.channel_id), row.unread
+                self._note(channel, row.last_message.message_idstr, unread and row.last_msg_seq)
+        return page
+
+    def _note(self, channel: Channel, message_id: str, unread_sequence: int) -> None:
+        if channel[0] == GROUP:
+            self._last_ids[channel[1]] = message_id
+        if unread_sequence:
+            self._unread[channel] = unread_sequence
+        else:
+            self._unread.pop(channel, None)
 
     async def _watch(self, channels: list[Channel]) -> None:
         if channels != self._watched:
             self._watched = channels
             data = {"channels": [_fields_of(one) for one in channels]}
-            await self._request("event", type="presence.subscribe", data=data)
+            await self.link.request("event", type="presence.subscribe", data=data)
 
     async def _mark(self, channel: Channel) -> None:
         data = {**_fields_of(channel), "read_seq": self._unread.pop(channel)}
-        await self._put("event", {"type": "message_read.set", "data": data})
+        await self.link.put("event", {"type": "message_read.set", "data": data})
 
-    async def _call(self, path: str, **fields: object) -> Any:
-        if self.trace is not None:
-            self.trace.append((path, fields))
-        url, body = f"{self._address}/me{path}", msgspec.json.encode(fields)
-        try:
-            async with self._http.post(url, data=body, headers=self._headers) as answer:
-                if answer.status != 200:
-                    raise Failure(f"/me{path} answered {answer.status}")
-                return msgspec.json.decode(await answer.read())
-        except aiohttp.ClientError:
-            raise Failure(_CLOSED) from None
+    async def _take(self, method: str, params: Params) -> None:
+        if method == "recv":
+            await self._take_message(params)
+        elif method == "event":
+            self._take_event(params)
 
-    async def _request(self, method: str, **params: object) -> _Frame:
-        self._requests += 1
-        number = str(self._requests)
-        answer = self._waiting[number] = asyncio.get_running_loop().create_future()
-        try:
-            await self._put(method, params, id=number)
-            frame: _Frame = await answer
-        finally:
-            del self._waiting[number]
-        if frame.error is not None:
-            raise Failure(f"{method} refused with reason {frame.error.get('code')}")
-        return frame
+    def _take_event(self, event: Params) -> None:
+        self._heard += 1
+        if event.type == _READY:
+            self._cursor = msgspec.json.decode(event.data).get("cursor", "")
+        elif event.type == _STALE:
+            stale = msgspec.json.decode(event.data)
+            self._is_all_stale |= stale.get("all", False)
+            named = stale.get("channels", []) + stale.get("rows", [])
+            self._stale.update((one["channel_type"], one["channel_id"]) for one in named)
+            self._refresh = self._refresh or asyncio.create_task(self._read_stale_soon())
 
-    async def _put(self, method: str, params: dict[str, Any], **more: str) -> None:
-        if self._socket is None or self._socket.closed:
-            raise Failure(_CLOSED)
-        if self.trace is not None:
-            self.trace.append((method, params))
-        frame = {"jsonrpc": "2.0", **more, "method": method, "params": params}
-        await self._socket.send_frame(msgspec.json.encode(frame), aiohttp.WSMsgType.TEXT)
-
-    async def _read(self, socket: aiohttp.ClientWebSocketResponse[Any]) -> None:
-        with suppress(Failure, OSError):
-            async for message in socket:
-                if message.type is aiohttp.WSMsgType.TEXT:
-                    await self._take(_decode(message.data))
-        for answer in self._waiting.values():
-            if not answer.done():
-                answer.set_exception(Failure(_CLOSED))
-
-    async def _take(self, frame: _Frame) -> None:
-        answer, push = self._waiting.get(frame.id), frame.params
-        if answer is not None and not answer.done():
-            answer.set_result(frame)
-        if frame.method != "recv" or push is None:
-            return
+    async def _take_message(self, push: Params) -> None:
         ack = {"header": push.header, "messageId": push.message_id, "messageSeq": push.message_seq}
-        await self._put("recvack", ack)
+        await self.link.put("recvack", ack)
         channel = push.channel_type, push.channel_id
-        self.last_ids[channel], self._unread[channel] = push.message_id, push.message_seq
+        self._note(channel, push.message_id, push.message_seq)
         if self._on_push(self.uid, push):
             await self._mark(channel)
 

@@ -1,87 +1,115 @@
-"""Controls a day of apps, and reports what one user costs."""
+"""Controls a day of apps: measures one level of users, or each level of a search."""
 
 from __future__ import annotations
 
 import asyncio
+import gc
+import os
 from collections.abc import Callable
-from functools import partial
-from math import inf
+from math import ceil, inf
 from random import Random
+from time import perf_counter, process_time
 
 import uvloop
-from msgspec import Struct
 
+from zmqim.bench.apps.circle import CIRCLE_SIZE
 from zmqim.bench.apps.crowd import Crowd
+from zmqim.bench.apps.levels import Level, Search, next_level
+from zmqim.bench.apps.report import AppsReport, report_of
 from zmqim.bench.day.plan import ACTION_EVERY_SECONDS
 from zmqim.bench.meter import Meter
-from zmqim.bench.pace import P99_MS
-from zmqim.bench.population import prepare_process
-from zmqim.bench.result import Result
+from zmqim.bench.pace import Pacer
+from zmqim.bench.population import online_max, prepare_process
 from zmqim.bench.target import Target
+from zmqim.limits import MB
 
 IDLE_SECONDS = 3
 """Time for which the run measures the cluster without apps."""
+PROGRESS_SECONDS = 20
 
 
-class AppsReport(Struct, frozen=True):
-    """The results of a run."""
-
-    online: int
-    actions: Result
-    idle_cores: float
-    cores: float
-    user_minute_ms: float
-    """The processor time that one user adds to the idle cluster in a minute."""
-    users_per_core: int
-
-    def __str__(self) -> str:
-        verdict = "holds" if self.actions.holds else "does not hold"
-        return (
-            f"{self.online:,} users online, who each act every {ACTION_EVERY_SECONDS} s: "
-            f"{self.actions}\n"
-            f"The cluster {verdict} this load with a p99 of {P99_MS} ms. It uses {self.cores:.2f} "
-            f"cores, and {self.idle_cores:.2f} without users.\n"
-            f"A user costs {self.user_minute_ms:.1f} ms a minute, so {self.users_per_core:,} users "
-            "fill one core."
-        )
-
-
-def measure_apps(
-    users: int, seconds: float, target: Target, tell: Callable[[str], None]
-) -> AppsReport:
+def measure_apps(search: Search, target: Target, tell: Callable[[str], None]) -> AppsReport:
     """Put a day of apps on a server, and return the report. `tell` gets lines of progress."""
-    prepare_process(users, users)
-    return uvloop.run(_measure(users, seconds, target, tell))
+    if search.hold_seconds:  # All levels of a search have whole circles.
+        users = ceil(search.users / CIRCLE_SIZE) * CIRCLE_SIZE
+        most = min(search.users_max, online_max()) // CIRCLE_SIZE * CIRCLE_SIZE
+        search = search._replace(users=users, users_max=max(users, most))
+    prepare_process(search.users, search.users)
+
+    async def run() -> AppsReport:
+        return await _Run(search, target, tell).report()
+
+    return uvloop.run(run())
 
 
-async def _measure(
-    users: int, seconds: float, target: Target, tell: Callable[[str], None]
-) -> AppsReport:
-    crowd, meter = Crowd(users, target, Random()), Meter(target)
-    people = crowd.people
-    background = asyncio.create_task(crowd.stay_online())
-    try:
-        idle_cores = await meter.cores(IDLE_SECONDS)
-        tell(f"registering {users:,} users, with their contacts and groups")
-        await crowd.set_up()
-        tell(f"starting {len(people.online):,} apps")
-        await crowd.complete(partial(crowd.come_online, uid) for uid in people.online)
-        await meter.settle(idle_cores)
-        tell(f"measuring for {seconds:g} s")
-        rate = len(people.online) / ACTION_EVERY_SECONDS
-        actions = await meter.measure(
-            crowd, lambda pacer: pacer.at_rate(crowd.any_action, rate, seconds, inf)
+class _Run:
+    def __init__(self, search: Search, target: Target, tell: Callable[[str], None]) -> None:
+        self._search = search
+        self._crowd = Crowd(target, Random())
+        self._meter = Meter(target)
+        self._tell = tell
+
+    async def report(self) -> AppsReport:
+        search, crowd, meter = self._search, self._crowd, self._meter
+        background = asyncio.create_task(crowd.stay_online())
+        tries: list[Level] = []
+        users, is_hold = search.users, False
+        try:
+            idle_cores = await meter.cores(IDLE_SECONDS)
+            while users:
+                await crowd.resize(users, self._tell)
+                await meter.settle(idle_cores)
+                tries.append(await self._measure(users, is_hold))
+                if not search.hold_seconds:
+                    break
+                self._tell(str(tries[-1]))
+                users, is_hold = next_level(tries, search.users_max)
+            rss_mb = {name: one.rss_bytes // MB for name, one in meter.usages().items()}
+        finally:
+            background.cancel()
+            await crowd.close()
+            gc.unfreeze()
+        return report_of(tries, search.hold_seconds, idle_cores, rss_mb)
+
+    async def _measure(self, users: int, is_hold: bool) -> Level:
+        search, crowd, meter = self._search, self._crowd, self._meter
+        seconds = search.hold_seconds if is_hold else search.seconds
+        online = len(crowd.online)
+        rate = online / ACTION_EVERY_SECONDS
+        late_max = rate * seconds / 100 if search.hold_seconds else inf  # Then the p99 is lost.
+        cores: list[float] = []
+        passed = generator_cores = 0.0
+
+        async def load(pacer: Pacer) -> None:
+            nonlocal passed, generator_cores
+            before, own_before, began = meter.usages(), process_time(), perf_counter()
+            progress = asyncio.create_task(self._tell_progress(pacer))
+            try:
+                await pacer.at_rate(crowd.any_action, rate, seconds, late_max)
+            finally:
+                progress.cancel()
+            passed = perf_counter() - began
+            generator_cores = (process_time() - own_before) / passed
+            for name, usage in meter.usages().items():
+                cores.append((usage.cpu_seconds - before[name].cpu_seconds) / passed)
+
+        self._tell(f"measuring {users:,} users for {seconds} s")
+        gc.freeze()  # A collection that walks through all apps would look like a slow server.
+        actions = await meter.measure(crowd, load)
+        machine_share = (sum(cores) + generator_cores) / len(os.sched_getaffinity(0))
+        return Level(
+            users=users,
+            online=online,
+            is_hold=is_hold,
+            holds=actions.holds and passed >= seconds,
+            seconds=round(passed, 1),
+            actions=actions,
+            cores=round(sum(cores), 3),
+            generator_cores=round(generator_cores, 3),
+            busy=round(max(machine_share, generator_cores, *cores), 3),
         )
-    finally:
-        background.cancel()
-        await crowd.close()
-    cores = actions.processor_ms * actions.done / seconds / 1_000
-    user_cores = max(cores - idle_cores, 0) / len(people.online)
-    return AppsReport(
-        len(people.online),
-        actions,
-        round(idle_cores, 3),
-        round(cores, 3),
-        round(60_000 * user_cores, 2),
-        round(1 / user_cores) if user_cores else 0,
-    )
+
+    async def _tell_progress(self, pacer: Pacer) -> None:
+        while True:
+            await asyncio.sleep(PROGRESS_SECONDS)
+            self._tell(f"  {pacer.times.total:,} actions so far, {pacer.late_count:,} of them late")

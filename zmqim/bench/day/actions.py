@@ -15,6 +15,7 @@ from zmqim.bench.clients import GROUP, PERSON, Failure, Phone
 from zmqim.bench.day.plan import KINDS, MIX
 from zmqim.bench.messages import EMPTY_PAGE, PAGE_WITH_GAP, SHORT_LIST
 from zmqim.bench.pace import Action
+from zmqim.bench.people import People
 from zmqim.bench.population import Population
 from zmqim.bench.target import Target
 from zmqim.wkproto.packets import Recv
@@ -51,7 +52,8 @@ class Users(Population):
 
     def __init__(self, count: int, target: Target, random: Random) -> None:
         self.phones: dict[str, Phone] = {}
-        super().__init__(count, target, random, self.phones)
+        self.people = People(count, random)
+        super().__init__(target, random, self.phones)
         self.actions: dict[str, Action] = {
             "login": self._visit,
             "first": self._write_first,
@@ -66,6 +68,7 @@ class Users(Population):
         self._mix = [self.actions[name] for name, kind in KINDS.items() for _ in range(kind.share)]
         self._addresses = cycle(target.tcp)
         self._new_pairs = self.people.new_pairs()
+        self._unwritten: set[tuple[str, str]] = set()
         self._visitors: asyncio.Queue[str] = asyncio.Queue()
         for uid in self.people.away:
             self._visitors.put_nowait(uid)
@@ -82,6 +85,10 @@ class Users(Population):
     async def come_online(self, uid: str, due: float) -> None:
         """Log a user in for the rest of the run."""
         self.phones[uid] = await self._log_in(uid)
+
+    async def retry_first_messages(self) -> None:
+        """Start the conversations whose first message has failed. Their rows would seem lost."""
+        await self.complete(partial(self.write_over_http, *pair) for pair in self._unwritten)
 
     async def keep_online(self) -> None:
         """Send the PINGs of all users, spread over time, until cancelled."""
@@ -109,7 +116,10 @@ class Users(Population):
             self._visitors.put_nowait(uid)
 
     async def _write_first(self, due: float) -> None:
-        await self._write(*next(self._new_pairs), due)
+        pair = next(self._new_pairs)
+        self._unwritten.add(pair)
+        await self._write(*pair, due)
+        self._unwritten.discard(pair)
 
     async def _write_to_contact(self, due: float) -> None:
         await self._write(*self.people.contacts(), due)
@@ -137,8 +147,11 @@ class Users(Population):
 
     async def _list_conversations(self, due: float) -> None:
         uid, contact = self.people.contacts()
-        if contact not in await self.read_list(uid):
-            raise Failure(SHORT_LIST)
+
+        async def has_contact() -> bool:
+            return contact in await self.read_list(uid)
+
+        await self.read_until_whole(has_contact, SHORT_LIST)
 
     async def read_list(self, uid: str) -> list[str]:
         """Return the channels that have a last message in the user's list."""
@@ -148,7 +161,8 @@ class Users(Population):
         return [one.channel_id for one in conversations if one.recents]
 
     async def _read_history(self, due: float) -> None:
-        await self.read_page(*self.people.contacts())
+        if not await self.read_page(*self.people.contacts()):
+            raise Failure(EMPTY_PAGE)
 
     async def read_page(self, uid: str, contact: str) -> int:
         """Read the newest page of a conversation, and return the number of its messages."""
@@ -161,8 +175,6 @@ class Users(Population):
         )
         messages = _PAGE.decode(body).messages
         self._check(messages)
-        if not messages:
-            raise Failure(EMPTY_PAGE)
         if any(one.message_seq + 1 != later.message_seq for one, later in pairwise(messages)):
             raise Failure(PAGE_WITH_GAP)
         return len(messages)

@@ -3,12 +3,10 @@ writes first. So their size does not depend on the speed of the server."""
 
 from __future__ import annotations
 
-import asyncio
 from collections.abc import Iterator
 from functools import partial
 from itertools import product
 from random import Random
-from time import perf_counter
 
 from zmqim.bench.clients import Failure
 from zmqim.bench.day.actions import PAGE_MESSAGES, Users
@@ -18,10 +16,6 @@ from zmqim.bench.pace import Action
 
 MESSAGES_PER_USER = 5
 """Number of messages that are written for such a kind, for each user of the day."""
-DERIVING_SECONDS_MAX = 10
-"""Maximum wait until the load generator's messages show in a reader's answer. When reached: the run
-ends with an error."""
-_LOOK_SECONDS = 0.1
 
 
 class LargeReads:
@@ -44,10 +38,11 @@ class LargeReads:
 
     async def wait_until_full(self, reader: str, due: float) -> None:
         """Read until the answer is complete, because a server may derive conversations later."""
-        while await self._count(reader) != self._size:
-            if perf_counter() > due + DERIVING_SECONDS_MAX:
-                raise Failure(SHORT_ANSWER)
-            await asyncio.sleep(_LOOK_SECONDS)
+
+        async def is_full() -> bool:
+            return await self._count(reader) == self._size
+
+        await self._users.read_until_whole(is_full, SHORT_ANSWER)
 
     async def read(self, due: float) -> None:
         """Read the page or list of a random reader."""

@@ -68,6 +68,7 @@ class _Run:
         self._tell(f"starting {people.contact_pairs_count:,} conversations")
         first_messages = repeat(users.actions["first"], people.contact_pairs_count)
         results["first"] = await self._at_full_load("first", first_messages)
+        await users.retry_first_messages()
 
     async def _measure_kinds(self) -> None:
         day, results = self._day, self._report.kinds
