@@ -57,6 +57,7 @@ from zmqim.gateway.budgets.addresses import address_places
 from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.pacer import Pacer
+from zmqim.gateway.budgets.prices import REQUEST_WORK
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.effects import Effect
 from zmqim.gateway.gaps.barrier import Barrier
@@ -457,6 +458,7 @@ class GatewayCore:
         )
         ready = take_wish(session, wish, offer, now + self._pusher.wall_offset_ms)
         if wish is not None and tracks and session.record is None:
+            self.budgets.charge(now, session.uid, 3 * REQUEST_WORK)
             self._resumes.begin(now, session, wish.cursor, wish.heard, ready)
         else:
             self._sessions.tell(session, ready)

@@ -17,6 +17,7 @@ from zmqim.chat.hints import EVERYTHING, PEER_READ, PROFILE, Subject
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
+from zmqim.gateway.tracking.values import ChannelName, Stale
 from zmqim.gateway.wheel import Wheel
 from zmqim.wkproto.packets import Event
 
@@ -37,20 +38,8 @@ HINT_PAUSE_MS: Final = 10_000
 _PACED_SUBJECTS: Final = 20_000
 _MS_PER_ROW: Final = 1
 _MS_PER_LIST: Final = 20
-_SCATTER: Final = 7_919
-
-
-class _Name(msgspec.Struct):
-    channel_id: str
-    channel_type: int
-
-
-class _Stale(msgspec.Struct, omit_defaults=True):
-    all: bool = False
-    expired: int = 0
-    channels: list[_Name] = msgspec.field(default_factory=list)
-    rows: list[_Name] = msgspec.field(default_factory=list)
-    uids: list[str] = msgspec.field(default_factory=list)
+_SCATTER: Final = 0.618_034
+"""The multiples of the golden ratio spread any run of numbers evenly."""
 
 
 class Tracker:
@@ -184,7 +173,7 @@ class Tracker:
 
     def tell(self, now: int, session: Session, record: Record) -> None:
         """Tell a session all its untold subjects now, also if there are none."""
-        stale = _Stale()
+        stale = Stale()
         for subject, is_whole in record.take_untold().items():
             kind, name = subject
             record.note_told(subject, session.events_out + 1)
@@ -196,11 +185,11 @@ class Tracker:
             else:
                 names = stale.channels if is_whole else stale.rows
                 shown = peer_of(name, session.uid) if kind == ChannelType.PERSON else name
-                names.append(_Name(shown, kind))
+                names.append(ChannelName(shown, kind))
         record.rests_until = now + STALE_PAUSE_MS
         data = msgspec.json.encode(stale)
         self._sessions.tell(session, Event(STALE, STALE, now + self.wall_offset_ms, data))
 
 
 def _offset(record: Record, spread_ms: int) -> int:
-    return record.number * _SCATTER % max(1, min(spread_ms, SPREAD_MS_MAX))
+    return int(record.number % 1_000_000 * _SCATTER % 1.0 * min(spread_ms, SPREAD_MS_MAX))

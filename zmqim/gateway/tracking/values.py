@@ -1,10 +1,28 @@
-"""The bodies of the two `GatewayCall`s of a resume. Their `request` is the new session's number."""
+"""The event that tells a client to read, and the bodies of the two `GatewayCall`s of a resume. The
+`request` of these calls is the new session's number."""
 
 from __future__ import annotations
 
 from typing import Final
 
 import msgspec
+
+
+class ChannelName(msgspec.Struct):
+    """A channel as its user names it."""
+
+    channel_id: str
+    channel_type: int
+
+
+class Stale(msgspec.Struct, omit_defaults=True):
+    """The data of `message_updates.stale`."""
+
+    all: bool = False
+    expired: int = 0
+    channels: list[ChannelName] = msgspec.field(default_factory=list)
+    rows: list[ChannelName] = msgspec.field(default_factory=list)
+    uids: list[str] = msgspec.field(default_factory=list)
 
 
 class Claim(msgspec.Struct, array_like=True, frozen=True):

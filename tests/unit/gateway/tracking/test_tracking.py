@@ -5,10 +5,13 @@ from contextlib import closing
 from itertools import count
 
 import pytest
-from helpers.cores.served_cluster import Device, ServedCluster
+from helpers.cores.served_cluster import PARTITIONS, Device, ServedCluster
 from msgspec.structs import replace
 
 from zmqim.bus.messages import Deliver, GatewayCall, PushReport
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.presence import reads
@@ -16,6 +19,9 @@ from zmqim.gateway.tracking import resumes, sleepers
 from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
 from zmqim.gateway.tracking.sleepers import USER_SLEEPERS_MAX
 from zmqim.gateway.tracking.tracker import HINT_BURST_MAX, STALE
+from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ring.partitions import partition_of
+from zmqim.router import credits
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.wkproto.packets import Connack, Connect, Event, Recv, Recvack
 
@@ -118,6 +124,7 @@ class Scene:
 @pytest.fixture(scope="module")
 def served():
     with closing(ServedCluster(Cores(gateway=Gateway))) as cluster:
+        cluster.wait(7_000)  # The first leaders move home, and new leaders repeat some hints.
         yield cluster
 
 
@@ -220,6 +227,34 @@ def test_a_gap_concerns_only_the_members(scene):
     assert (scene.app.told(2_000), stranger.told()) == ({scene.team, scene.bob}, set())
 
 
+def test_a_sleeper_learns_of_a_message_behind_a_dirty_mark(scene, monkeypatch):
+    place = scene.app.leave()
+    with monkeypatch.context() as patch:
+        patch.setattr(credits, "GATEWAY_CREDIT_BYTES", 1)
+        scene.write_to_ann()
+        scene.cluster.wait(50)
+    assert scene.resume(place).told(1_500) == {scene.bob}
+
+
+def test_a_frame_that_may_have_lost_a_claimed_sleeper_makes_its_client_read_everything(scene):
+    back = scene.resume(scene.app.leave(), 1)
+    scene.core.fault = lambda one: (
+        replace(one, has_newer_lists=True) if type(one) is Deliver else one
+    )
+    scene.write_to_ann()
+    assert back.told(1_000) == {"all"}
+
+
+def test_retention_makes_everybody_read(scene):
+    for node in scene.cluster.simulation.storages:
+        replica = node.core.partitions[partition_of(route_key_of_user(scene.bob), PARTITIONS)]
+        if replica.duties is not None:
+            replica.raft.propose(encode(Expire(((0, 7 << HLC_COUNTER_BITS),))), node.wall())
+    scene.done("/user/token", uid=scene.bob, token="t", device_flag=1)  # It commits both entries.
+    scene.cluster.until(lambda: scene.app.events(STALE))
+    assert scene.app.events(STALE) == [{"all": True, "expired": 7}]
+
+
 def test_a_slow_socket_is_told_when_it_takes_bytes_again(scene):
     scene.app.gateway.writable(scene.app.session, False)
     scene.react()
@@ -229,13 +264,14 @@ def test_a_slow_socket_is_told_when_it_takes_bytes_again(scene):
 
 
 def test_all_read_everything_at_different_times_if_a_router_left_out_events(scene):
-    apps = [scene.app, App(scene.cluster, scene.bob)]
+    apps = [App(scene.cluster, scene.bob, device=str(number)) for number in range(30)]
     scene.core.fault = lambda one: (
         replace(one, lacks_events=True) if type(one) is PushReport else one
     )
     scene.write_to_ann()
-    assert [one.told(6_000) for one in apps] == [{"all"}, {"all"}]
-    assert len({one.got(Event)[-1].timestamp for one in apps}) == 2
+    scene.cluster.until(lambda: all(one.events(STALE) for one in apps))
+    assert [one.told(0) for one in apps] == [{"all"}] * 30
+    assert len({one.got(Event)[-1].timestamp for one in apps}) > 10
 
 
 @pytest.mark.parametrize("is_lost", [False, True])
