@@ -1,7 +1,7 @@
 """With `hide_blocked`, the lists under /me/ leave out a blocked person's messages in groups."""
 
 import json
-from asyncio import ensure_future
+from asyncio import ensure_future, sleep
 from base64 import b64decode, b64encode
 
 import pytest
@@ -15,6 +15,7 @@ from zmqim.chat.features.conversations.blocked import HIDDEN_LOOK_MAX
 from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.gateway.plugin import Answer
+from zmqim.http_api.me import presence
 from zmqim.releases import CURRENT
 
 TEAM = {"channel_id": "team", "channel_type": 2}
@@ -162,16 +163,21 @@ def test_a_read_looks_through_the_reactions_of_the_newest_messages(scene, monkey
     assert reactions_in(scene.me("/channel/messagesync", **TEAM)) == {("old", 1, False)}
 
 
-def test_a_member_whose_partition_has_no_leader_is_only_left_out(monkeypatch):
+@pytest.mark.parametrize("is_silent", [False, True])
+def test_a_member_whose_partition_has_no_leader_is_only_left_out(monkeypatch, is_silent):
+    monkeypatch.setattr(presence, "BLOCKS_WAIT_MS", 200)
     rig = GroupRig()
     rig.done("/group/add", **rig.group, uids=["ada"])
-    ask = rig.port.ask_as
+    ask, awaited = rig.port.ask_as, []
 
     async def without_leader(uid, kind, key, body, deadline_ms):
         if body == encode(LastSeenQuery(["ada"], "owner")):
+            await sleep(is_silent * deadline_ms / 1_000)
+            awaited.append(deadline_ms)
             return Answer(OutcomeCode.UNAVAILABLE, b"")
         return await ask(uid, kind, key, body, deadline_ms)
 
     monkeypatch.setattr(rig.port, "ask_as", lambda *asked: ensure_future(without_leader(*asked)))
     answers = [rig.ask(uid, "/online", channels=[rig.group]) for uid in ("owner", "member")]
     assert [one.json()[0]["uids"] for one in answers] == [[], ["ada"]]
+    assert not is_silent or awaited[0] <= 200
