@@ -34,7 +34,7 @@ def search(short: int, long: int, stalls: tuple[int, ...] = (), most: int = 50_0
 @pytest.mark.parametrize("size", [20, 100])
 def test_a_user_has_a_chat_with_each_other_user_of_the_circle(size: int) -> None:
     users = list(users_in(People(size, Random(1))))
-    greetings = {(user.uid, other) for user in users for other in user.greeted}
+    greetings = {(user.uid, other) for user in users for other in user.greeted + user.answered}
     chats = Counter(uid for pair in set(map(frozenset, greetings)) for uid in pair)
     for user in users:
         assert chats[user.uid] + 1 == user.conversations_count == size

@@ -22,7 +22,9 @@ class User(NamedTuple):
     uid: str
     contacts: list[str]
     greeted: list[str]
-    """The set-up sends a message to each of these people. Contacts greet each other."""
+    """The user begins the chats with these people. The defaults of `[public]` allow so many."""
+    answered: list[str]
+    """The user then answers the greetings of these contacts."""
     group: str
     members: list[str]
     conversations_count: int
@@ -33,5 +35,6 @@ def users_in(circle: People) -> Iterator[User]:
     uids, side = circle.uids, CONTACTS_ON_EACH_SIDE
     for place, uid in enumerate(uids):
         others = uids[place + 1 :] + uids[:place]
-        contacts, greeted = (others[:side] + others[-back:] for back in (side, len(uids) // 2))
-        yield User(uid, contacts, greeted, *circle.groups[place // GROUP_SIZE], len(uids))
+        contacts, greeted = others[:side] + others[-side:], others[-(len(uids) // 2) :]
+        group = circle.groups[place // GROUP_SIZE]
+        yield User(uid, contacts, greeted, others[:side], *group, len(uids))

@@ -23,7 +23,7 @@ from zmqim.bench.apps.circle import CIRCLE_SIZE, User, users_in
 from zmqim.bench.apps.link import Link, Params
 from zmqim.bench.clients import GROUP, PERSON, Backend, Failure, Phone
 from zmqim.bench.messages import SHORT_LIST
-from zmqim.bench.pace import SETUP_HINT, TIMER_SECONDS, Action
+from zmqim.bench.pace import TIMER_SECONDS, Action
 from zmqim.bench.people import AWAY_EVERY, People
 from zmqim.bench.population import Population
 from zmqim.bench.target import Target
@@ -42,7 +42,6 @@ PICKS_MAX: Final = 200
 """Maximum number of random picks for an app that is online. When reached: the action fails."""
 PROGRESS_USERS: Final = 500
 _NEEDS = "Apps need a ws:// listener, and an http:// listener with me = true."
-_UNLIMITED = f"{SETUP_HINT} A table [public] refuses the many new chats of the set-up."
 _READ: Final = "read-"
 """Begins the `client_msg_no` of a message that its receivers read at once."""
 
@@ -141,8 +140,10 @@ class Crowd(Population):
         apps = [self._new_app(user.uid, user.contacts) for user in users]
         await self.complete(partial(self._register, uid) for uid in circle.uids)
         await self.complete(partial(self._create_group, *group) for group in circle.groups)
-        greetings = (partial(self._greet, user) for user in users)
-        await self.new_pacer().complete(greetings, USERS_AT_ONCE, _UNLIMITED)
+        greetings = [partial(self._greet, user.uid, user.greeted) for user in users]
+        answers = [partial(self._greet, user.uid, user.answered) for user in users]
+        for messages in (greetings, answers):
+            await self.new_pacer().complete(messages, USERS_AT_ONCE)
         starts = (partial(self._come, self._start_with_all_rows, app) for app in apps)
         await self.new_pacer().complete(starts, USERS_AT_ONCE)
         self._apps += apps
@@ -158,13 +159,13 @@ class Crowd(Population):
         await self._backend.create_group(group, members, due)
         await self._backend.send(members[0], (GROUP, group), *self._texts.message_of(members[0]))
 
-    async def _greet(self, user: User, due: float) -> None:
+    async def _greet(self, uid: str, others: list[str], due: float) -> None:
         """Send all greetings of a user at once over WKProto, which is the cheapest way."""
-        phone, text = Phone(user.uid, lambda *_: None), partial(self._texts.message_of, user.uid)
+        phone, text = Phone(uid, lambda *_: None), partial(self._texts.message_of, uid)
         await asyncio.get_running_loop().create_connection(lambda: phone, *next(self._tcp))
         try:
             await phone.log_in(self._token, WEB)
-            await asyncio.gather(*[phone.send(other, PERSON, *text()) for other in user.greeted])
+            await asyncio.gather(*[phone.send(other, PERSON, *text()) for other in others])
         finally:
             phone.transport.close()
 
