@@ -555,7 +555,7 @@ def test_history_asks_the_api_with_the_key_and_gives_messages() -> None:
     assert b"\r\ntoken: secret\r\n" in asked[0]
     assert json.loads(asked[0].partition(b"\r\n\r\n")[2]) == {
         "login_uid": "alice", "channel_id": "bob", "channel_type": 1, "start_message_seq": 3,
-        "end_message_seq": 0, "limit": 10, "pull_mode": 1,
+        "end_message_seq": 0, "limit": 10, "pull_mode": 1, "thread": 0, "roots_only": False,
     }  # fmt: skip
 
 

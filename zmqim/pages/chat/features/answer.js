@@ -38,10 +38,12 @@ export function sourcesOf({ stream }) {
   return shown.length ? element("ol", { class: "sources small", "aria-label": say("sources") }, shown) : null;
 }
 
+const WEB_ADDRESS = /^https?:\/\//i;
+
 /** Only a web address becomes a link. Its host shows, because the title can claim anything. */
 function sourceOf(item) {
   const [href, title] = [stringOf(item?.url), labelOf(item?.title)];
-  if (!/^https?:\/\//i.test(href) || !URL.canParse(href)) return title && element("li", {}, title);
+  if (!WEB_ADDRESS.test(href) || !URL.canParse(href)) return title && element("li", {}, title);
   const { host } = new URL(href);
   const link = element("a", { href, target: "_blank", rel: "noopener noreferrer", dir: "auto" }, title || host);
   return element("li", {}, link, title && element("span", { class: "muted" }, ` ${host}`));
