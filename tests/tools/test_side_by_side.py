@@ -15,7 +15,7 @@ import pytest
 from helpers.repository import ROOT
 
 from tools.bench.parts.builds import OTHER, THIS, versions_of
-from tools.bench.parts.servers import pids_of
+from tools.bench.parts.servers import on_free_ports, pids_of, topology_for
 from tools.bench.side_by_side import main, ratios_of
 from zmqim.bench.result import Result
 from zmqim.bench.sampling import usages_of
@@ -92,6 +92,12 @@ def test_a_compiled_build_beside_a_plain_build_causes_a_warning(
     assert "Warning" not in capsys.readouterr().err
 
 
+def test_only_an_earlier_build_runs_the_quickstart_without_threads(tmp_path: Path) -> None:
+    text = on_free_ports("quickstart")
+    assert tomllib.loads(topology_for(ROOT, text))["chat"] == {"threads": True}
+    assert "chat" not in tomllib.loads(topology_for(build_in(tmp_path, ""), text))
+
+
 def test_a_build_that_does_not_start_is_named(tmp_path: Path) -> None:
     with pytest.raises(ZmqimError, match="other build: `zmqim --version` failed:\nit is broken"):
         versions_of({OTHER: build_in(tmp_path, "raise SystemExit('it is broken')")})
@@ -99,12 +105,13 @@ def test_a_build_that_does_not_start_is_named(tmp_path: Path) -> None:
 
 @pytest.mark.slow
 def test_both_builds_are_measured_and_only_one_gets_an_encrypted_bus(tmp_path: Path) -> None:
-    with under_load(tmp_path, "--encrypted-bus", seconds=2) as tool:
+    with under_load(tmp_path, "--encrypted-bus", "--threads", seconds=2) as tool:
         topologies = [tomllib.loads(file.read_text()) for file in tmp_path.glob("*/topology.toml")]
         output, errors = tool.communicate(timeout=90)
     assert tool.returncode == 0, errors
-    assert sorted(one.get("encrypt_bus", False) for one in topologies) == [False, True]
-    assert "this build with an encrypted bus ÷ the other build" in output
+    chats = {one.get("encrypt_bus", False): one.get("chat") for one in topologies}
+    assert chats == {False: None, True: {"threads": True}}
+    assert "this build with an encrypted bus ÷ the other build without threads" in output
     assert output.count(" of 1 rounds") == 2
 
 

@@ -10,6 +10,8 @@ Options:
   --one-storage    Measure quickstart instead of three-storages.
   --encrypted-bus  Encrypt the bus of this build, but not the bus of the other build. If FOLDER is
                    this build too, the ratios show the cost of the encryption.
+  --threads        Switch threads on in this build, and off in the other build. If FOLDER is this
+                   build too, the ratios show their cost for a message outside a thread.
   --rounds N       Number of times that both builds are started and measured [default: 8].
   --seconds S      Measured time of each round [default: 10].
   --warmup S       Time before each measurement, which does not count [default: 3].
@@ -38,7 +40,7 @@ from tools.bench.parts.builds import OTHER, THIS, THIS_BUILD, build_of, naming, 
 from tools.bench.parts.command_line import Arguments, run_tool, say, whole
 from tools.bench.parts.output import markdown
 from tools.bench.parts.peak import measure_peaks, peak_plan_of
-from tools.bench.parts.servers import on_free_ports, running_zmqim
+from tools.bench.parts.servers import on_free_ports, running_zmqim, with_threads
 from zmqim.bench.peak.plan import Plan
 from zmqim.bench.result import Result
 from zmqim.commands.bench import target_of
@@ -56,28 +58,32 @@ def main(arguments: Arguments) -> None:
     count, plan = whole(arguments, "--rounds"), peak_plan_of(arguments)
     is_encrypted = arguments["--encrypted-bus"]
     facts = {"builds": versions_of(builds), "topology": topology, "encrypted_bus": is_encrypted}
+    facts["threads"] = arguments["--threads"]
     rounds: list[Round] = []
     try:
         for number in range(count):
             say(f"round {number + 1} of {count}")
-            rounds.append(measure(builds, topology, plan, is_encrypted=is_encrypted))
+            rounds.append(measure(builds, topology, plan, arguments))
             builds = dict(reversed(builds.items()))  # The builds take turns to start first.
     finally:
         if arguments["--json"]:
             print(json.dumps(facts | {"rounds": len(rounds), "ratios": ratios_of(rounds)}))
         elif rounds:
             bus = " with an encrypted bus" if is_encrypted else ""
-            print(f"\n{topology}: this build{bus} ÷ the other build\n\n{table_of(rounds)}")
+            other = "the other build" + (" without threads" if arguments["--threads"] else "")
+            print(f"\n{topology}: this build{bus} ÷ {other}\n\n{table_of(rounds)}")
 
 
-def measure(builds: dict[str, Path], topology: str, plan: Plan, *, is_encrypted: bool) -> Round:
+def measure(builds: dict[str, Path], topology: str, plan: Plan, arguments: Arguments) -> Round:
     """Start and measure a cluster of each build. Raise ZmqimError after any fault, because a build
     that drops work would look faster."""
     with ExitStack() as stack:
         targets = {}
         for name, build in builds.items():
             text = on_free_ports(topology)
-            if is_encrypted and name == THIS:
+            if arguments["--threads"]:
+                text = with_threads(text, on=name == THIS)
+            if arguments["--encrypted-bus"] and name == THIS:
                 text = f"encrypt_bus = true\n{text}"
             with naming(name):
                 targets[name] = target_of(stack.enter_context(running_zmqim(text, build)))

@@ -30,15 +30,25 @@ NO_SEND_LIMITS = "\n[limits]\nsends_per_second = 1_000_000\nsend_burst = 1_000_0
 
 def on_free_ports(topology: str) -> str:
     """Return the text of a shipped topology, with ports that no process uses. Search, files,
-    notifications, threads and `features` are off: WuKongIM and earlier builds lack them."""
+    notifications and the users' `features` are off: WuKongIM and earlier builds lack them."""
     text = shipped(f"{topology}.toml").read_text()
     text = re.sub(r"(?m)^\[search\].*\n(?:(?!\[).*\n)*", "", text)
-    text = re.sub(
-        r"(?m)^((features|evidence_days|remove_location|threads) = |\[files\]).*\n", "", text
-    )
+    text = re.sub(r"(?m)^((features|evidence_days|remove_location) = |\[files\]).*\n", "", text)
     text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
     return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
+
+
+def with_threads(text: str, *, on: bool) -> str:
+    """Return the text of a shipped topology with threads, or without their key."""
+    text = re.sub(r"(?m)^\[chat\]\nthreads = .*\n", "", text)
+    return f"{text}\n[chat]\nthreads = true\n" if on else text
+
+
+def topology_for(build: Path, text: str) -> str:
+    """Return a topology without threads if the build would refuse their key."""
+    has_threads = (build / "zmqim" / "chat" / "features" / "threads").is_dir()
+    return text if has_threads else with_threads(text, on=False)
 
 
 @contextmanager
@@ -57,7 +67,7 @@ def running_zmqim(
     with ExitStack() as stack:
         folder = Path(stack.enter_context(TemporaryDirectory(prefix="zmqim-bench-")))
         file, data = folder / "topology.toml", folder / "data"
-        file.write_text(text)
+        file.write_text(topology_for(build, text))
         words = [*ZMQIM, "up", str(file), "--data", str(data)]
         variables = {"PYTHONPATH": str(build), **(environment or {})}
         up = stack.enter_context(started(words, folder, "zmqim", variables))
