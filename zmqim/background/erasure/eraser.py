@@ -1,6 +1,7 @@
 """Takes an erasure through all partitions (ADR 0034).
 
 1. Each partition deletes the user's messages, and rejects those that are still on their way.
+   Before that, many replies leave their threads in several entries.
 2. The outboxes bring all earlier changes of members to the user's conversation rows.
 3. Each channel in these rows forgets the user, or reports a member who stays as a new member.
 4. Each partition looks through its channels. The user has no row for a live channel, or for one
@@ -20,8 +21,8 @@ from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.leftovers.model import DropLeftovers, ForgetLists, TracesQuery
 from zmqim.chat.features.owners.model import (
+    NOT_BEGUN,
     BeginErasure,
-    Begun,
     EndErasure,
     ForgetUser,
     LeaveAllowList,
@@ -37,6 +38,9 @@ from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
 LOOKS_AT_ONCE_MAX: Final = 8
 """Maximum number of partitions whose channels an erasure looks through at the same time. When
 reached: the others wait, so that no read waits in a storage until its deadline."""
+ERASED_REPLIES_MAX: Final = 500
+"""Maximum number of an erased user's replies that one log entry takes out of their threads. When
+reached: the gateway sends another entry."""
 
 _PERSON: Final = int(ChannelType.PERSON)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
@@ -74,7 +78,7 @@ class Eraser:
         self._forgotten: set[tuple[int, str]] = set()
         self._lists_upto = 0
         """The log index in the user's partition at which the lists were empty, or 0."""
-        self._begun = [Begun(0, 0)] * asker.partition_count
+        self._begun = [NOT_BEGUN] * asker.partition_count
         self._last_index = [0] * asker.partition_count
         """The log index of this erasure's last step in each partition."""
 
@@ -105,11 +109,12 @@ class Eraser:
         await self._together(self._begin(partition, number) for partition in partitions)
 
     async def _begin(self, partition: int, number: int) -> None:
-        begin = BeginErasure(
-            self._uid, number, request_id(), self._clears, self._is_own, self._evidence_days
-        )
-        self._begun[partition] = await self._asker.write(begin.at(partition))
-        self._last_index[partition] = self._begun[partition].log_index
+        terms = self._clears, self._is_own, self._evidence_days, ERASED_REPLIES_MAX
+        begun = NOT_BEGUN
+        while begun == NOT_BEGUN:
+            begin = BeginErasure(self._uid, number, request_id(), *terms)
+            begun = await self._asker.write(begin.at(partition))
+        self._begun[partition], self._last_index[partition] = begun, begun.log_index
 
     async def _empty_list(self, which: int) -> None:
         uid, after = self._uid, ""

@@ -10,6 +10,7 @@ from zmqim.chat.features.controls.removal import RECALLED_REACTIONS_MAX
 from zmqim.chat.features.deletions.model import DeleteMessages, Expire
 from zmqim.chat.features.members.model import AddMembers
 from zmqim.chat.features.messages.model import MessagesQuery, SendMessage, decode_send
+from zmqim.chat.features.owners.model import NOT_BEGUN, BeginErasure
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.threads.model import (
     REPLY,
@@ -142,3 +143,14 @@ def test_the_rows_of_cleared_and_old_replies_go():
     assert not any(rows.scan(kind, (), None) for kind in (THREAD, REPLY, ROOT_OF))
     reply = group.say(group.say().sequence)
     assert [key[1] for key, _ in rows.scan(REPLY_RUN, (), None)] == [reply.sequence]
+
+
+def test_a_step_of_an_erasure_costs_the_same_with_ten_times_the_replies():
+    def cost_with(replies):
+        group, step = Group(), BeginErasure("bob", 1, replies_max=5)
+        for _ in range(replies):
+            group.say(1)
+        assert group.apply(step) == NOT_BEGUN
+        return group.cost_of(lambda: group.apply(step))
+
+    assert cost_with(200) == cost_with(20)

@@ -11,12 +11,15 @@ import pytest
 from helpers.clients.me_rig import MeRig
 from helpers.clients.thread_rig import ThreadRig
 
+from zmqim.background.erasure import eraser
 from zmqim.background.webhooks.events import message_of
 from zmqim.background.webhooks.recipients import offline_of
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.messages.model import MessagesQuery, decode_send
+from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.threads.model import FEATURE, FOLLOWED_THREADS_MAX
 from zmqim.chat.notices import EventNotice, MessageNotice, decode_pushed
+from zmqim.chat.operations import decode_logged
 from zmqim.errors import ZmqimError
 from zmqim.gateway.outbound.pusher import Message
 from zmqim.jsonrpc.texts import received
@@ -325,3 +328,16 @@ def test_the_export_has_threads_and_an_erasure_leaves_nothing_of_the_user(rig):
     rig.done("/user/erase", uid="member")
     rows = repr([rig.partition.state.rows.scan(kind, (), None) for kind in FEATURE.rows])
     assert ("admin" in rows, "member" in rows) == (True, False)
+
+
+@pytest.mark.plain_source
+def test_an_erasure_of_many_replies_takes_several_entries(rig, monkeypatch):
+    monkeypatch.setattr(eraser, "ERASED_REPLIES_MAX", 2)
+    for user in ("admin", *["member"] * 5):
+        rig.write(user, 1)
+    rig.done("/user/erase", uid="member")
+    steps = [decode_logged(body) for _, body in rig.partition.log]
+    count = sum(isinstance(one, BeginErasure) for one in steps)
+    assert count == rig.port.context.topology.partitions + 2
+    assert (rig.summary(), rig.unread("admin")) == ((1, 2), {1: 0})
+    assert [at for at, one in rig.page().items() if "is_deleted" not in one] == [1, 2]

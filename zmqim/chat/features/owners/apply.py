@@ -24,6 +24,7 @@ from zmqim.chat.features.owners.allow_lists import leave_allow_list
 from zmqim.chat.features.owners.measures import blank_reservations, keeps_measures, restore_bans
 from zmqim.chat.features.owners.model import (
     FORMER_MEMBER,
+    NOT_BEGUN,
     OWNER,
     BeginErasure,
     Begun,
@@ -49,6 +50,8 @@ def _prepare(state: Tables, operation: PrepareErasure) -> None:
 
 def _begin(state: Tables, operation: BeginErasure) -> Begun:
     uid = operation.uid
+    if not state.threads.remove_erased(uid, operation.replies_max):
+        return NOT_BEGUN
     erase_messages(state, uid, keeps_measures(state, operation))
     if operation.number > state.owners.fence(uid):
         state.owners.set_fence(uid, operation.number)

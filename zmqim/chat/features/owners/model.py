@@ -71,6 +71,9 @@ class BeginErasure(Operation["Begun"], tag=86, frozen=True):
     """True if the user has made the call, which then ends no measure against the uid."""
     evidence_days: int = 0
     """Time for which open reports about the user keep their evidence after an own erasure."""
+    replies_max: int = 0
+    """If the user has more replies here, only take so many out of their threads, and answer
+    `NOT_BEGUN`. The gateway then sends another entry. 0 stands for no bound."""
 
 
 class ForgetUser(Operation[Done], tag=87, frozen=True):
@@ -124,6 +127,9 @@ class Begun(Result, tag=86, frozen=True):
 
     log_index: int
     hlc: int
+
+
+NOT_BEGUN: Final = Begun(0, 0)
 
 
 def _check_channel(operation: ForgetUser | LeaveAllowList) -> None:

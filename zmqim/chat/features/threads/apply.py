@@ -9,13 +9,11 @@ from zmqim.chat.features.deletions.model import USER_INDEX, DeleteMessages, Eras
 from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.overview.mentions import is_member
-from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, with_streams
 from zmqim.chat.features.threads.model import (
     PARTICIPANT,
-    ROOT_OF,
     THREAD_UPDATED,
     Following,
     FollowThread,
@@ -38,7 +36,6 @@ from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 
 _PAGE_ROWS: Final = 100
-_ALL_ROWS: Final = 1 << 30
 
 
 def _root_of(state: Tables, follow: FollowThread) -> MessageRow | None:
@@ -87,10 +84,8 @@ def _remove_deleted(state: Tables, deletion: DeleteMessages) -> None:
     state.threads.remove_messages(channel.chan16, sequences, state.applied.hlc)
 
 
-def _remove_of_user(state: Tables, erasure: BeginErasure | EraseUser) -> None:
-    """Note no change of the roots, because an erasure resets the feeds of the user's channels."""
-    keys = state.rows.keys_naming(erasure.uid, ROOT_OF, (), _ALL_ROWS)
-    state.threads.remove([tuple(key) for key in keys])
+def _remove_of_user(state: Tables, erasure: EraseUser) -> None:
+    state.threads.remove_erased(erasure.uid, 0)
 
 
 def _remove_gone(state: Tables, erased: Erased) -> None:
@@ -157,7 +152,6 @@ RULES: Final[Rules] = Rules(
     },
     before={
         DeleteMessages: _remove_deleted,
-        BeginErasure: _remove_of_user,
         EraseUser: _remove_of_user,
         Erased: _remove_gone,
     },

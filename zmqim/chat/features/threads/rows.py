@@ -38,6 +38,7 @@ RUN_THREADS_MAX: Final = 256
 page of roots one more row."""
 _FIRST_SCAN_ROWS: Final = 4
 _SCAN_ROWS: Final = 64
+_ALL_ROWS: Final = 1 << 30
 
 decode_participant: Final = msgspec.msgpack.Decoder(Participant).decode
 _decode_thread: Final = msgspec.msgpack.Decoder(ThreadRow).decode
@@ -155,8 +156,8 @@ class Threads:
         for key in replies:
             chan16, root = key[0], int.from_bytes(rows.get(ROOT_OF, key) or b"", "big")
             assert isinstance(chan16, bytes)
+            rows.delete_one(ROOT_OF, key)
             if self.get(chan16, root) is not None:
-                rows.delete_one(ROOT_OF, key)
                 rows.delete_one(REPLY, (chan16, root, key[1]))
                 counts[chan16, root] = counts.get((chan16, root), 0) + 1
         for place, count in counts.items():
@@ -181,6 +182,14 @@ class Threads:
         for _, root in self.remove([tuple(key) for key in keys]):
             self.note_changed(chan16, root, hlc)
         return len(keys)
+
+    def remove_erased(self, uid: str, limit: int) -> bool:
+        """Take `limit` replies of `uid` out of their threads, or with 0 all. Return True if none is
+        left. Note no change of the roots, because the erasure resets the feeds."""
+        limit = limit if 0 < limit < _ALL_ROWS else _ALL_ROWS
+        keys = self._rows.keys_naming(uid, ROOT_OF, (), limit + 1)
+        self.remove([tuple(key) for key in keys[:limit]])
+        return len(keys) <= limit
 
     def keys_at(self, chan16: bytes, sequence: int) -> list[KeyValues]:
         """Return the key of a reply for `remove`, or no key for any other message."""
