@@ -50,7 +50,7 @@ class ThreadFollowRequest(ThreadListRequest):
 class ThreadReadRequest(ThreadListRequest):
     """Body of /thread/read."""
 
-    thread: Annotated[SequenceNumber, about("Sequence of the root. 0: all threads.")] = 0
+    thread: Annotated[int, Meta(ge=0, le=2**63 - 1, description="The root. 0: all threads.")] = 0
     message_seq: Annotated[SequenceNumber, about("The last read reply. 0: the newest.")] = 0
 
 

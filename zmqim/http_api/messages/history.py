@@ -225,7 +225,7 @@ class _BatchReader:
         if page.is_incomplete:
             answer.error = "the call stopped among very many expired messages: repeat it"
         answer.more = int(page.more or page.is_incomplete)
-        answer.messages = messages
+        answer.messages, answer.covered = messages, covered_by(page, item) or msgspec.UNSET
         return answer
 
 

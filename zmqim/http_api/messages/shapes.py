@@ -124,7 +124,7 @@ class SyncItem(JsonObject):
     limit: Annotated[int, Meta(ge=0, le=PULL_MESSAGES_MAX, extra=AMOUNT)] = 50
     pull_mode: Annotated[int, Meta(ge=0, le=1)] = 0
     event_summary_mode: OptionalText = ""
-    thread: Annotated[SequenceNumber, about("Only the replies to the root with this sequence.")] = 0
+    thread: Annotated[int, Meta(ge=0, le=2**63 - 1, description="Only replies to this root.")] = 0
     roots_only: RootsOnly = False
 
 
@@ -218,6 +218,7 @@ class SyncBatchPage(Struct):
     more: int = 0
     messages: list[StoredMessage] = []
     error: str = ""
+    covered: Annotated[list[int] | UnsetType, about("As in /channel/messagesync.")] = UNSET
 
 
 class SyncBatchAnswer(Struct):

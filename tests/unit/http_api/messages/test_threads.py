@@ -17,7 +17,7 @@ from zmqim.background.webhooks.recipients import offline_of
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.messages.model import MessagesQuery, decode_send
 from zmqim.chat.features.owners.model import BeginErasure
-from zmqim.chat.features.threads.model import FEATURE, FOLLOWED_THREADS_MAX
+from zmqim.chat.features.threads.model import ADDED_THREADS_MAX, FEATURE, FOLLOWED_THREADS_MAX
 from zmqim.chat.notices import EventNotice, MessageNotice, decode_pushed
 from zmqim.chat.operations import decode_logged
 from zmqim.errors import ZmqimError
@@ -39,6 +39,14 @@ def rig():
 
 def stored(rig):
     return rig.partition.query(MessagesQuery(2, rig.group["channel_id"])).messages
+
+
+def take_events(rig):
+    """Return the only receiver and the body of each event of threads since the last call."""
+    notices = [one for _, one in rig.partition.notices if isinstance(one, EventNotice)]
+    rig.partition.notices.clear()
+    events = [decode_pushed(one.body) for one in notices]
+    return [(one.only, json.loads(one.body)) for one in events if one.name == "thread.updated"]
 
 
 def recall(rig, user, sequence):
@@ -72,6 +80,9 @@ def test_a_page_names_the_range_that_it_covers(rig):
     assert covered(roots_only=True, start_message_seq=2) == [1, 2]
     assert covered(thread=1, pull_mode=1, start_message_seq=3, limit=1) == [3, 4]
     assert covered(roots_only=True, pull_mode=1, start_message_seq=4) == [4, 5]
+    items = [rig.group, {**rig.group, "thread": 1}]
+    pages = rig.done("/channel/messagesyncbatch", login_uid="admin", items=items)["items"]
+    assert ("covered" in pages[0], pages[1]["covered"]) == (False, [1, 5])
 
 
 def test_a_reply_to_an_unknown_or_deleted_root_is_refused(rig):
@@ -141,6 +152,37 @@ def test_a_user_follows_a_bounded_number_of_threads(rig):
     for root in roots:
         rig.write("member", root)
     assert rig.rows("member")["Team"]["threads"]["followed"] == roots[1:]
+    assert take_events(rig)[-1] == ("member", {"kind": "follow", "thread_seq": 2, "on": False})
+    for _ in range(ADDED_THREADS_MAX):
+        rig.write("admin", rig.write("admin"), mention="member")
+        rig.write("admin", rig.write("member"))
+    followed = rig.rows("member")["Team"]["threads"]["followed"]
+    assert followed[:-ADDED_THREADS_MAX] == roots[1 + ADDED_THREADS_MAX :]
+
+
+REASONS_TO_FOLLOW = {
+    "call": lambda rig: rig.do("admin", "/thread/follow", thread=1),
+    "reply": lambda rig: rig.write("admin", 1),
+    "mention": lambda rig: rig.write("owner", 1, mention="admin"),
+    "unblock": lambda rig: rig.do("admin", "/user/block", uids=["member"], on=False),
+}
+
+
+@pytest.mark.parametrize("reason", REASONS_TO_FOLLOW)
+def test_the_mention_of_a_blocked_person_neither_adds_nor_removes_a_follower(rig, reason):
+    for user in ("owner", "admin"):
+        rig.do(user, "/user/block", uids=["member"])
+    rig.write("member", 1, mention="admin")
+    assert rig.unread("owner") == {1: 0}
+    rig.do("admin", "/thread/read")
+    rig.write("owner", 1)
+    recall(rig, "member", 2)
+    assert rig.unread("admin") == {}
+    assert "threads" not in rig.rows("admin")["Team"]
+    REASONS_TO_FOLLOW[reason](rig)
+    for _ in range(5):
+        rig.write("member", 1, mention="admin")
+    assert list(rig.unread("admin")) == [1]
 
 
 def test_the_channel_and_each_thread_have_their_own_read_marks(rig):
@@ -276,22 +318,35 @@ def test_a_thread_expires_as_a_whole(rig):
 def test_a_former_member_learns_nothing_of_later_replies(rig):
     rig.write("owner")
     rig.write("member", 1)
+    rig.write("owner")
     rig.do("member", "/group/leave")
     for thread in (1, 2):
         rig.write("admin", thread, mention="member")
     assert (rig.summary(1, "member"), rig.summary(2, "member")) == ((1, 3), None)
     assert (list(rig.page("member", thread=1)), rig.unread("member")) == ([3], {})
+    take_events(rig)
+    rig.do("member", "/thread/read")
+    assert take_events(rig) == []
+
+
+def test_no_event_counts_the_replies_that_are_hidden_from_a_member(rig):
+    rig.write("owner")
+    rig.write("owner", 1)
+    rejoin_without_history(rig)
+    take_events(rig)
+    for thread in (1, 2):
+        rig.write("owner", thread)
+    (_, old), (_, new) = take_events(rig)
+    assert old == {"kind": "reply", "thread_seq": 1, "change_seq": 2}
+    assert (new["thread"]["count"], rig.summary(1, "member")) == (1, (2, 4))
 
 
 def test_each_change_has_an_event_and_a_new_tag(rig):
     tags = [rig.rows("owner", since=0)["Team"]["tag"]]
 
     def heard():
-        notices = [one for _, one in rig.partition.notices if isinstance(one, EventNotice)]
-        rig.partition.notices.clear()
         tags.append(rig.rows("owner", since=0)["Team"]["tag"])
-        events = [decode_pushed(one.body) for one in notices]
-        return [(one.only, json.loads(one.body)) for one in events if one.name == "thread.updated"]
+        return take_events(rig)
 
     rig.write("member", 1)
     assert heard() == [
@@ -341,3 +396,8 @@ def test_an_erasure_of_many_replies_takes_several_entries(rig, monkeypatch):
     assert count == rig.port.context.topology.partitions + 2
     assert (rig.summary(), rig.unread("admin")) == ((1, 2), {1: 0})
     assert [at for at, one in rig.page().items() if "is_deleted" not in one] == [1, 2]
+
+
+@pytest.mark.parametrize("path", ["/thread/read", "/thread/follow", "/channel/messagesync"])
+def test_a_number_that_is_no_sequence_names_no_thread(rig, path):
+    assert {rig.tries("owner", path, thread=one) for one in (-1, 2**64)} == {"bad_request"}

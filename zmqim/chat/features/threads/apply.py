@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.features.conversations.blocked import blocks_in, without_blocked_reactions
 from zmqim.chat.features.deletions.model import USER_INDEX, DeleteMessages, Erased, EraseUser
 from zmqim.chat.features.members.model import HEAD, decode_head_row
@@ -28,7 +30,7 @@ from zmqim.chat.features.threads.model import (
     ThreadView,
 )
 from zmqim.chat.features.threads.reading import FollowedThreads, first_shown, last_reply
-from zmqim.chat.features.threads.replies import root_for
+from zmqim.chat.features.threads.replies import root_for, set_following
 from zmqim.chat.features.threads.rows import decode_participant
 from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.rows.keys import CHAN_BYTES
@@ -49,26 +51,30 @@ def _follow(state: Tables, follow: FollowThread) -> Change | Decision | None:
         return Decision("channel_not_accessible", "only members follow threads")
     message = _root_of(state, follow)
     root = follow.root if message is None else message.sequence
-    if follow.on == (root in state.threads.participant(channel, uid).follows):
+    old = state.threads.participant(channel, uid).follows.get(root)
+    is_chosen = old is not None and not old.added_by
+    if is_chosen if follow.on else old is None:
         return None
-    if follow.on and message is None:
+    if message is None and old is None:
         return Decision("message_not_found", f"the channel has no message {root}")
-    following = Following(channel.head.last_sequence) if follow.on else None
-    state.threads.follow(channel, uid, {root: following})
+    new = Following(channel.head.last_sequence) if old is None else replace(old, added_by=())
+    events = set_following(state, channel, uid, root, new if follow.on else None)
     body = {"kind": "follow", "thread_seq": root, "on": follow.on}
-    return Change(state.event(channel, THREAD_UPDATED, body, uid))
+    return Change(state.event(channel, THREAD_UPDATED, body, uid), events)
 
 
 def _read(state: Tables, mark: ReadThread) -> Change | None:
     channel = state.heads.find(mark.channel_type, mark.channel_id)
-    upto = min(mark.upto, state.visible_to(mark.uid, channel))
+    if not is_member(state, channel, mark.uid):
+        return None  # The event would tell a former member which threads have later replies.
+    upto = min(mark.upto, channel.head.last_sequence)
     moved: dict[int, Following | None] = {}
     finished: list[int] = []
     for root, old in state.threads.participant(channel, mark.uid).follows.items():
         last = last_reply(state, channel, root, 0) if mark.root in (0, root) else 0
         if old.read < min(upto, last):
             mentions = [one for one in old.mentions if one > upto]
-            moved[root] = Following(min(upto, last), tuple(mentions))
+            moved[root] = Following(min(upto, last), tuple(mentions), old.added_by)
             if last <= upto:
                 finished.append(root)
     if not moved:

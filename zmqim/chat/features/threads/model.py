@@ -20,6 +20,9 @@ ROOT_SHIFT: Final = 8
 FOLLOWED_THREADS_MAX: Final = 100
 """Maximum number of threads that a user follows in one channel. When reached: the user leaves the
 thread that the user has not read or written for the longest time."""
+ADDED_THREADS_MAX: Final = 20
+"""Maximum number of a user's followed threads that the replies of one other person replace. When
+reached: a further thread replaces one that the same person has added."""
 COUNTED_REPLIES_MAX: Final = 100
 """Maximum number of a thread's newest replies that a count reads. When reached: older replies do
 not count as unread."""
@@ -87,6 +90,9 @@ class Following(Value, frozen=True):
 
     read: int
     mentions: tuple[int, ...] = ()
+    added_by: tuple[bytes, ...] = ()
+    """The people whose messages have made the user follow, each as `packed_blocks` gives it. Empty
+    after an own reply or call. While the user blocks them all, readers leave the thread out."""
 
 
 class Participant(Value, frozen=True):

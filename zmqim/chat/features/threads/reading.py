@@ -93,7 +93,11 @@ class FollowedThreads:
     def __init__(
         self, state: Tables, channel: Channel, uid: str, deleted: int, blocked: bytes, hlc: int
     ) -> None:
-        self.follows: dict[int, Following] = state.threads.participant(channel, uid).follows
+        self.follows: dict[int, Following] = {
+            root: one
+            for root, one in state.threads.participant(channel, uid).follows.items()
+            if not one.added_by or any(not by or by not in blocked for by in one.added_by)
+        }
         self._state = state
         self._channel = channel
         self._first = max(first_shown(state, channel, uid), deleted + 1) if self.follows else 1

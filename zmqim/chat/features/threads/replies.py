@@ -15,6 +15,8 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import REPLY_SETTING, ChannelType, MessageFlag, Reason
 from zmqim.chat.features.announcements.model import announcement
 from zmqim.chat.features.changes.feed import is_deleted, message_at
+from zmqim.chat.features.controls.rows import controls_of
+from zmqim.chat.features.conversations.blocked import packed_blocks
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
 from zmqim.chat.features.messages.rows import RED_DOT
 from zmqim.chat.features.overview.mentions import MENTION_MARK, MENTIONED_MAX, is_member, mention_in
@@ -108,11 +110,12 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
     events: list[Derived] = []
     author = decode_send(message.operation).from_uid
     if threads.get(chan16, root) is None and author != sender and is_member(state, channel, author):
-        threads.follow(channel, author, {root: Following(root)})
+        added_by = packed_blocks([sender]), packed_blocks([author])
+        events += set_following(state, channel, author, root, Following(root, (), added_by))
         events.append(_event(channel, author, {"kind": "follow", "thread_seq": root, "on": True}))
-    _follow_mentioned(state, channel, root, send.payload)
+    events += _follow_mentioned(state, channel, send)
     if is_member(state, channel, sender):
-        threads.follow(channel, sender, {root: Following(sequence)})
+        events += set_following(state, channel, sender, root, Following(sequence))
     threads.note_reply(channel, sender)
     threads.add(chan16, root, Reply(sequence, sender, hlc), _end_of(message))
     threads.note_changed(chan16, root, hlc)
@@ -121,22 +124,41 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
     body: dict[str, object] = {
         "kind": "reply",
         "thread_seq": root,
-        "thread": threads.summary(chan16, root, sequence),
         "change_seq": state.changes.counter(chan16).change,
     }
+    hidden = threads.replies(chan16, root, root + 1, controls_of(channel).hidden_upto, False)
+    if next(hidden, None) is None:  # All members get the same event.
+        body["thread"] = threads.summary(chan16, root, sequence)
     return [_event(channel, "", body), *events]
 
 
-def _follow_mentioned(state: Tables, channel: Channel, root: int, payload: bytes) -> None:
-    mention = mention_in(payload) if MENTION_MARK in payload else None
+def _follow_mentioned(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
+    mention = mention_in(send.payload) if MENTION_MARK in send.payload else None
     if mention is None:
-        return
-    sequence = channel.head.last_sequence
+        return []
+    sequence, root = channel.head.last_sequence, root_in(send.setting)
+    sender = packed_blocks([send.from_uid])
+    events: list[Derived] = []
     for uid in dict.fromkeys((mention.uids or [])[:MENTIONED_MAX]):
         if is_member(state, channel, uid):
-            old = state.threads.participant(channel, uid).follows.get(root, Following(sequence - 1))
-            new = Following(old.read, tuple([sequence, *old.mentions][:_MENTIONS_KEPT]))
-            state.threads.follow(channel, uid, {root: new})
+            follows = state.threads.participant(channel, uid).follows
+            old = follows.get(root, Following(sequence - 1, (), (sender,)))
+            added_by = list(old.added_by)
+            if added_by and sender not in added_by:
+                added_by = [*added_by[: _MENTIONS_KEPT - 1], sender]
+            mentions = [sequence, *old.mentions][:_MENTIONS_KEPT]
+            new = Following(old.read, tuple(mentions), tuple(added_by))
+            events += set_following(state, channel, uid, root, new)
+    return events
+
+
+def set_following(
+    state: Tables, channel: Channel, uid: str, root: int, new: Following | None
+) -> list[Derived]:
+    """Store a user's state in a thread. Return an event if the thread replaces another one."""
+    replaced = state.threads.follow(channel, uid, {root: new})
+    body: dict[str, object] = {"kind": "follow", "thread_seq": replaced, "on": False}
+    return [_event(channel, uid, body)] if replaced else []
 
 
 def _event(channel: Channel, only: str, body: dict[str, object]) -> Derived:

@@ -15,6 +15,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.rows import Changes, body_of_number
 from zmqim.chat.features.conversations.unread import Senders
 from zmqim.chat.features.threads.model import (
+    ADDED_THREADS_MAX,
     COUNTED_REPLIES_MAX,
     FOLLOWED_THREADS_MAX,
     PARTICIPANT,
@@ -212,12 +213,20 @@ class Threads:
         body = self._rows.get(PARTICIPANT, (channel.chan16, uid)) if is_possible else None
         return Participant() if body is None else decode_participant(body)
 
-    def follow(self, channel: Channel, uid: str, changes: dict[int, Following | None]) -> None:
-        """Store the user's new state in some threads, by root. With None the user leaves."""
+    def follow(self, channel: Channel, uid: str, changes: dict[int, Following | None]) -> int:
+        """Store the user's new state in some threads, by root. With None the user leaves. At most
+        one thread is new. Return the root of the thread that it replaces, or 0."""
         row = self.participant(channel, uid)
         follows = [(root, one) for root, one in row.follows.items() if root not in changes]
         follows += [(root, new) for root, new in changes.items() if new is not None]
-        self._put_user(channel, uid, replace(row, follows=dict(follows[-FOLLOWED_THREADS_MAX:])))
+        kept, replaced = dict(follows), 0
+        if len(kept) > FOLLOWED_THREADS_MAX:
+            adder = follows[-1][1].added_by[:1]
+            added = [root for root, one in follows if adder and one.added_by[:1] == adder]
+            replaced = added[0] if len(added) > ADDED_THREADS_MAX else follows[0][0]
+            del kept[replaced]
+        self._put_user(channel, uid, replace(row, follows=kept))
+        return replaced
 
     def note_reply(self, channel: Channel, uid: str) -> None:
         """Note that the channel's last message is a reply of `uid`, before `Senders` notes it."""
