@@ -38,6 +38,7 @@ from zmqim.chat.features.partition.model import APPLIED, OUTBOX, VERSION, Outbox
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import name_of
 from zmqim.chat.features.streams.rows import StreamRows
+from zmqim.chat.features.threads.rows import remove_restored
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.keys import CHAN_BYTES, Keys, channel_digest, probes
 from zmqim.chat.operations import DeriveConversations, decode_operation
@@ -265,10 +266,12 @@ class Distribution:
         partition, chan16 = self._place(source, old16)
         if self._deletions.count:
             # Only a marker is left of a message that was deleted for everybody.
-            body = self._deletions.applied(old16, int.from_bytes(sequence, "big"), body)
+            number = int.from_bytes(sequence, "big")
+            body = self._deletions.applied(old16, number, body)
             # The backup can have the marker and still the rows that storages delete later.
             if is_marker(body):
                 StreamRows(partition.keys, partition.view).erase(chan16 + sequence)
+                remove_restored(partition.keys, partition.view, chan16, number)
                 DeclaredRows(partition.keys, partition.view).delete_of_message(chan16 + sequence)
         keys, view = partition.keys, partition.view
         view.put(keys.message_tag + chan16 + sequence, without_hash(body))

@@ -31,8 +31,10 @@ from zmqim.chat.features.threads.model import (
 )
 from zmqim.chat.machine.rows.declared import DeclaredRows, KeyValues
 from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.schema.row_kinds import RowKind
 from zmqim.ids import seconds_of
+from zmqim.replicated.view import RowView
 
 RUN_THREADS_MAX: Final = 256
 """Maximum number of threads in a run of replies. When reached: another run begins, which costs a
@@ -244,3 +246,10 @@ class Threads:
     def _put_user(self, channel: Channel, uid: str, row: Participant) -> None:
         self.are_used = True
         self._rows.put(PARTICIPANT, (channel.chan16, uid), encode(row))
+
+
+def remove_restored(keys: Keys, view: RowView, chan16: bytes, sequence: int) -> None:
+    """Take a deleted message out of its thread, if a backup still has it there."""
+    rows = DeclaredRows(keys, view)
+    for key, _ in rows.scan(ROOT_OF, (chan16, sequence), 1):
+        Threads(rows, Changes(rows, 1), Senders(keys, view), 1).remove([tuple(key)])
