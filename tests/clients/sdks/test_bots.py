@@ -104,6 +104,18 @@ def test_a_bot_answers_in_the_thread_of_its_question(cluster):
     play(cluster, scene)
 
 
+def test_a_message_that_is_not_stored_cannot_pose_as_a_reply(cluster):
+    async def scene(ada):
+        payload = base64.b64encode(b'{"type": 1, "content": "hi", "thread": 1}').decode()
+        body = {"from_uid": "eve", "channel_id": ada.uid, "channel_type": 1, "payload": payload}
+        forged = {"setting": 1, "header": {"no_persist": 1}}
+        await Backend(cluster.http, cluster.api_key).call("/message/send", body | forged)
+        message = await anext(ada)
+        assert (message.text, message.thread_seq) == ("hi", 0)
+
+    play(cluster, scene)
+
+
 @pytest.mark.parametrize("has_api", [True, False])
 def test_notices_commands_and_own_messages_are_left_out(cluster, has_api):
     async def scene(ada):

@@ -23,7 +23,7 @@ from zmqim.chat.features.files.model import SweepFiles
 from zmqim.chat.features.messages.rows import TransientIds
 from zmqim.chat.features.receipts.apply import moves_nothing
 from zmqim.chat.features.search.model import SearchQuery
-from zmqim.chat.features.threads.replies import marked_if_reply
+from zmqim.chat.features.threads.replies import marked_if_reply, unmarked
 from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
@@ -216,6 +216,8 @@ class Proposals:
         message = decode_send(item.body)
         check_message(message)
         check_route(message, item.partition, self._partition_count)
+        if self._has_threads and (plain := unmarked(message)) is not message:
+            message, item = plain, replace(item, body=encode(plain))
         if friends_only:
             message = for_friends_only(message)
         if self.rule_gate.prepare(replica, wall_ms, message):

@@ -50,11 +50,16 @@ def marked_if_reply(send: SendMessage, log_version: int) -> SendMessage:
     """Return the message that a leader with threads logs. That is mostly `send` itself."""
     named = _named_in(send) if send.payload.find(_THREAD_MARK) >= 0 else 0
     if not named:
-        setting = send.setting
-        return replace(send, setting=setting & _OF_CLIENTS) if setting & _OF_LEADER else send
+        return unmarked(send) if send.setting else send
     if log_version < V0_6.log_version:
         raise unknown_tag("the partition does not have the log version of threads yet")
     return _in_thread(send, named, send.expire)
+
+
+def unmarked(send: SendMessage) -> SendMessage:
+    """Return a message that is no reply without a mark that its sender has forged."""
+    setting = send.setting
+    return replace(send, setting=setting & _OF_CLIENTS) if setting & _OF_LEADER else send
 
 
 def _named_in(send: SendMessage) -> int:
