@@ -35,13 +35,18 @@ SPANS_AHEAD_MAX = 32
 becomes a part of the gap."""
 _GAP_WAIT_MS: Final = limits.PUSH_REPORT_MS + 100
 """Time in which the report of another router may still fill a gap."""
+EAGER_ASKS = 40
+"""Number of answers without hints after which a gateway asks a leader only every POSITION_STILL_MS.
+A new cluster has hints within seconds, but an upgrade can take days."""
 _UNKNOWN: Final = -1
 
 
 class _Position:
     __slots__ = (
         "ahead",
+        "answers",
         "ask_at",
+        "ask_for_hints_at",
         "began_at",
         "index",
         "is_busy",
@@ -62,6 +67,8 @@ class _Position:
         self.rest: GapQuery | None = None
         """The rest of a gap whose read was interrupted."""
         self.ask_at = 0
+        self.ask_for_hints_at = 0
+        self.answers = 0
         self.is_busy = False
 
     def move(self, index: int, message_id: int) -> None:
@@ -150,7 +157,8 @@ class Positions:
         for _step in range(min(PROGRESS_QUERIES_MAX, len(self._round))):
             position = self._round[0]
             self._round.rotate(-1)
-            is_due = position.ask_at <= now or position.partition in self.without_hints
+            lacks_hints = position.partition in self.without_hints
+            is_due = position.ask_at <= now or (lacks_hints and position.ask_for_hints_at <= now)
             if is_due and not position.is_busy:
                 self._ask(now, position)
         self._readable.update({n: one for n, one in self._positions.items() if one.ahead})
@@ -182,6 +190,9 @@ class Positions:
         if isinstance(result, Progress):
             if position.index == _UNKNOWN and not self._begin(now, position, query, result):
                 return
+            position.answers += 1
+            if position.answers >= EAGER_ASKS:
+                position.ask_for_hints_at = now + POSITION_STILL_MS
             if result.log_version >= V0_6.log_version:
                 self.without_hints.discard(position.partition)
             self.cover(now, Span(position.partition, result.passed, result.quiet_upto, 0, 0))

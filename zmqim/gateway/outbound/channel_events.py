@@ -109,7 +109,8 @@ class ChannelEvents:
         bounded rate. In a large channel the event names its receiver, and the others get none."""
         channel, listeners = (event.channel_type, event.channel_id), self.read_listeners
         has_others = False
-        for sleeper in self._tracker.sleepers_in(audience):
+        # Only a logged event knows which authors still lack their ticks.
+        for sleeper in self._tracker.sleepers_in(audience if read.details.is_logged else ()):
             if sleeper.uid in read.details.authors or read.details.earlier:
                 sleeper.miss(channel)
         for session in self._open_sessions(audience):
@@ -145,8 +146,9 @@ class ChannelEvents:
             self._rates.offer(now, subject, event, audience, {})
 
     def _note_for_sleepers(self, event: ChannelEvent, audience: Collection[int]) -> None:
+        only = _decode_mark(event.body).uid if event.name == READ_EVENT else event.only
         for sleeper in self._tracker.sleepers_in(audience):
-            if event.only in ("", sleeper.uid):
+            if only in ("", sleeper.uid):
                 sleeper.miss(_subject_of(event))
 
     def _open_sessions(self, audience: Collection[int]) -> list[Session]:

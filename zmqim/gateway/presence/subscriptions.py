@@ -217,7 +217,8 @@ class Subscriptions:
             self.reads.forget(now)
             self._forgets_at = now + FORGET_MS if self._by_session else 0
         if self._forgets_at and not self._sessions.draining:
-            self.reads.follow(now, self._positions.index_of)
+            if self._by_session:  # Otherwise the next check brings the report.
+                self.reads.follow(now, self._positions.index_of)
             self._wheel.add(now + FOLLOW_MS, self._follow, None)
 
     def _rights_changed(self, now: int, subjects: list[Channel] | None) -> None:

@@ -38,6 +38,8 @@ class Record:
         """The time at which the client is told, or 0."""
         self.rests_until = 0
         self.read_all_at = 0
+        self.all_due_at = 0
+        """The client's turn to read everything, or 0. Other subjects do not bring it forward."""
         self.marks: dict[Subject, int] = {}
         """The user's last read positions that the client knows."""
         self.awaited_marks: dict[Subject, int] = {}

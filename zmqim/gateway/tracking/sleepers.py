@@ -10,6 +10,7 @@ from collections.abc import Callable
 from typing import Final
 
 from zmqim.bus.messages import UserChanged
+from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.sessions.presence import Presence
 from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.wheel import Wheel
@@ -40,6 +41,8 @@ class Sleepers:
         record, sessions = session.record, self._sessions
         if record is None or sessions.draining or not self._presence.has(session.number):
             return
+        if record.all_due_at:
+            record.miss(EVERYTHING)
         for unacked in session.outbound.window.values():
             record.note_unacknowledged(unacked.recv, session.events_out)
         for kind, name, is_command in session.outbound.behind:

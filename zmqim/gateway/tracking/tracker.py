@@ -27,6 +27,9 @@ STALE_PAUSE_MS: Final = 250
 SPREAD_MS_MAX: Final = 60_000
 """Maximum time over which a gateway spreads the reads of its sessions. When reached: more sessions
 read in each second."""
+RETENTION_SPREAD_MS_MAX: Final = 1_800_000
+"""Maximum time over which a gateway spreads the reads after a partition's daily retention. When
+reached: more sessions read in each second."""
 READ_ALL_PAUSE_MS: Final = 5_000
 """Time that a session rests, beyond the spread, between two orders to read everything."""
 MARK_WAIT_MS: Final = 2_500
@@ -38,6 +41,7 @@ HINT_PAUSE_MS: Final = 10_000
 _PACED_SUBJECTS: Final = 20_000
 _MS_PER_ROW: Final = 1
 _MS_PER_LIST: Final = 20
+_MS_PER_RETENTION: Final = 250
 _SCATTER: Final = 0.618_034
 """The multiples of the golden ratio spread any run of numbers evenly."""
 
@@ -54,7 +58,7 @@ class Tracker:
         self._counters = counters
         self._urgent: dict[int, Record] = {}
         self._expired_ms = 0
-        self._free_at: LRU[tuple[int, str, int], int] = LRU(_PACED_SUBJECTS)
+        self._free_at: LRU[tuple[int, str, str], int] = LRU(_PACED_SUBJECTS)
 
     # ---- pushes ------------------------------------------------------------------------------
 
@@ -81,7 +85,7 @@ class Tracker:
         if not audience:
             self.miss_everything(now, upto)
             return
-        due = now if upto else self._paced(now, subject, audience[0])
+        due, spread = 0, min(len(audience) * _MS_PER_ROW, SPREAD_MS_MAX)
         for number in audience:
             record = self._sessions.record_of(number)
             if record is None:
@@ -91,7 +95,8 @@ class Tracker:
             else:
                 record.marks.pop(subject, None)  # A "mark as unread" makes the same mark news.
                 record.miss(subject, False)
-                self._plan(now, record, due + _offset(record, len(audience) * _MS_PER_ROW))
+                due = due or self._paced(now, subject, record.uid)
+                self._plan(now, record, due + _offset(record, spread))
 
     def take_gap(self, now: int, record: Record, subject: Subject, upto: int = 0) -> None:
         """Note a change that the gateway has found in a gap."""
@@ -102,7 +107,8 @@ class Tracker:
             return
         record.marks.pop(subject, None)
         record.miss(subject)
-        self._plan(now, record, now + _offset(record, len(self._sessions.by_number) * _MS_PER_ROW))
+        spread = min(len(self._sessions.by_number) * _MS_PER_ROW, SPREAD_MS_MAX)
+        self._plan(now, record, now + _offset(record, spread))
 
     def miss_everything(self, now: int, expired_ms: int = 0) -> None:
         """Let all clients read everything, because nobody knows whom a change concerns."""
@@ -112,16 +118,26 @@ class Tracker:
         for sleeper in self._sessions.sleepers.values():
             sleeper.miss(EVERYTHING)
         spread = min(len(self._sessions.by_number) * _MS_PER_LIST, SPREAD_MS_MAX)
+        if expired_ms:
+            spread = min(len(self._sessions.by_number) * _MS_PER_RETENTION, RETENTION_SPREAD_MS_MAX)
         for session in self._sessions.by_number.values():
             record = session.record
             if record is not None and EVERYTHING not in record.untold:
-                record.miss(EVERYTHING)
-                rested_at = record.read_all_at + spread + READ_ALL_PAUSE_MS
-                self._plan(now, record, max(now + _offset(record, spread), rested_at))
+                due = now + _offset(record, spread)
+                if record.read_all_at:
+                    due = max(due, record.read_all_at + spread + READ_ALL_PAUSE_MS)
+                if not 0 < record.all_due_at <= due:
+                    record.all_due_at = due
+                    self._wheel.add(due, self._miss_all_if_due, record.number)
 
-    def _paced(self, now: int, subject: Subject, first: int) -> int:
+    def _miss_all_if_due(self, now: int, number: int) -> None:
+        record = self._sessions.record_of(number)
+        if record is not None and 0 < record.all_due_at <= now:
+            self.missed(record, EVERYTHING)
+
+    def _paced(self, now: int, subject: Subject, first_uid: str) -> int:
         """Return when a hint may go out. Otherwise one user's calls could keep many apps busy."""
-        key = subject[0], subject[1], first  # Each user's own changes have their own pace.
+        key = subject[0], subject[1], first_uid  # Each user's own changes have their own pace.
         earliest = now - (HINT_BURST_MAX - 1) * HINT_PAUSE_MS
         free_at = max(self._free_at.get(key, earliest), earliest)
         if free_at <= now:
@@ -179,6 +195,7 @@ class Tracker:
             record.note_told(subject, session.events_out + 1)
             if subject == EVERYTHING:
                 stale.all, stale.expired, record.read_all_at = True, self._expired_ms, now
+                record.all_due_at = 0
                 self._counters.count("stale_lists")
             elif kind == PROFILE:
                 stale.uids.append(name)
@@ -192,4 +209,4 @@ class Tracker:
 
 
 def _offset(record: Record, spread_ms: int) -> int:
-    return int(record.number % 1_000_000 * _SCATTER % 1.0 * min(spread_ms, SPREAD_MS_MAX))
+    return int(record.number % 1_000_000 * _SCATTER % 1.0 * spread_ms)

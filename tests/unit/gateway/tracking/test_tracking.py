@@ -3,6 +3,7 @@
 import json
 from contextlib import closing
 from itertools import count
+from types import SimpleNamespace
 
 import pytest
 from helpers.cores.served_cluster import PARTITIONS, Device, ServedCluster
@@ -14,8 +15,9 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.core import GatewayCore
+from zmqim.gateway.gaps import positions
 from zmqim.gateway.presence import reads
-from zmqim.gateway.tracking import resumes, sleepers
+from zmqim.gateway.tracking import resumes, sleepers, tracker
 from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
 from zmqim.gateway.tracking.sleepers import USER_SLEEPERS_MAX
 from zmqim.gateway.tracking.tracker import HINT_BURST_MAX, STALE
@@ -253,6 +255,47 @@ def test_retention_makes_everybody_read(scene):
     scene.done("/user/token", uid=scene.bob, token="t", device_flag=1)  # It commits both entries.
     scene.cluster.until(lambda: scene.app.events(STALE))
     assert scene.app.events(STALE) == [{"all": True, "expired": 7}]
+
+
+def test_a_hint_does_not_hurry_the_read_after_retention_and_a_sleep_keeps_it(scene, monkeypatch):
+    monkeypatch.setattr(tracker, "_MS_PER_RETENTION", tracker.RETENTION_SPREAD_MS_MAX)
+    scene.core.tracker.miss_everything(scene.app.gateway.now(), 7)
+    scene.done("/user/profile_set", uid=scene.bob, name="Bob")
+    assert scene.app.told() == {scene.bob}
+    assert scene.resume(scene.app.leave()).told() == {"all"}
+
+
+def test_a_new_connection_gives_no_new_burst_of_hints(scene):
+    rude = App(scene.cluster, scene.bob)
+    for number in range(HINT_BURST_MAX):
+        scene.done("/user/profile_set", uid=scene.bob, name=str(number))
+    App(scene.cluster, scene.bob, **rude.leave())
+    assert scene.app.told() == {scene.bob}
+    scene.done("/user/profile_set", uid=scene.bob, name="last")
+    assert scene.app.told() == set()
+
+
+def test_a_sleeper_reads_nothing_for_a_mark_that_gives_no_tick(scene):
+    scene.done("/channel/subscriber_add", **scene.group, subscribers=["cy"])
+    scene.done("/conversations/clearUnread", **scene.group, uid=scene.bob)
+    App(scene.cluster, scene.bob, details=False, track=False)
+    scene.app.told(1_000)
+    place = scene.app.leave()
+    scene.done("/conversations/clearUnread", **scene.group, uid="cy")
+    scene.cluster.wait(200)
+    assert scene.resume(place).told() == set()
+
+
+def test_a_gateway_seldom_asks_for_hints_during_a_long_upgrade(scene, monkeypatch):
+    known = scene.core._positions
+    position = known._positions[0]
+    before = position.answers = positions.EAGER_ASKS
+    with monkeypatch.context() as patch:
+        patch.setattr(positions, "V0_6", SimpleNamespace(log_version=7))
+        known.without_hints.add(0)
+        scene.cluster.wait(3_000)
+    assert (position.answers - before, scene.core.offers_tracking) == (1, False)
+    scene.cluster.until(lambda: scene.core.offers_tracking)
 
 
 def test_a_slow_socket_is_told_when_it_takes_bytes_again(scene):
