@@ -133,6 +133,7 @@ class App:
             **_fields_of(channel),
             update_cursor="",
             limit=PAGE_MESSAGES,
+            exact_read_seq=False,
             with_members=is_group and self._has_members,
         )
         await self._watch([channel, *self._people] if is_group else self._people)

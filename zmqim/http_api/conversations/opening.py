@@ -51,6 +51,7 @@ class OpenRequest(PinsRequest):
     limit: Annotated[int, Meta(ge=1, le=100, description="Maximum number of messages.")] = 40
     with_members: Annotated[Flag, about("True adds the first page of the members.")] = False
     roots_only: RootsOnly = False
+    exact_read_seq: Annotated[Flag, about("False saves reads, if you use `tick_seq`.")] = True
 
 
 class OpenAnswer(Struct, omit_defaults=True):
@@ -70,7 +71,10 @@ class OpenAnswer(Struct, omit_defaults=True):
     ]
     read_seq: Annotated[
         int | None,
-        about("`tick_seq` if `messages` has a message of the user, or else 0."),
+        about(
+            "As in /message/receipts for the user's last message here, or 0. Null: unknown. Above "
+            "100 members, or without `exact_read_seq`, it counts the readers of `tick_seq`."
+        ),
     ]
     tick_seq: Annotated[
         int | None,
@@ -139,7 +143,7 @@ async def open_channel(
     updates = UpdatesRequest(data.channel_id, kind, uid, data.update_cursor)
     newest = SyncItem(data.channel_id, kind, 0, 0, data.limit, 0, roots_only=data.roots_only)
     of_feed, of_history = changes_query(updates), history_query(uid, newest).packed()
-    with closing(_Ticks(caller, channel, uid)) as ticks:
+    with closing(_Ticks(caller, channel, uid, exact=bool(data.exact_read_seq))) as ticks:
         # The feed comes first, so that its cursor covers each change that the history lacks.
         feed, first = await caller.read(of_feed, of_history)
         if feed.cursor is None and not feed.is_removed:
@@ -155,7 +159,7 @@ async def open_channel(
         read = asyncio.create_task(ticks.read(max(own, default=0), is_member=is_member))
         members = asyncio.create_task(_members(caller, data, is_member=is_member))
         try:
-            pinned_rows, quoted_rows, tick, people = await asyncio.gather(
+            pinned_rows, quoted_rows, (read_seq, tick), people = await asyncio.gather(
                 pinned, quoted, read, members
             )
         finally:
@@ -167,7 +171,7 @@ async def open_channel(
         changes,
         pinned_rows,
         quoted_rows,
-        tick if own else 0,
+        read_seq if own else 0,
         tick,
         people,
         covered_by(page, newest),
@@ -178,17 +182,18 @@ class _Ticks:
     """Reads how far the others have read. This begins before the history is known, so that the
     reads share their trip."""
 
-    def __init__(self, caller: Caller, channel: Channel, uid: str) -> None:
-        self._rest = partial(read_by_others, caller, channel, uid)
+    def __init__(self, caller: Caller, channel: Channel, uid: str, *, exact: bool) -> None:
+        self._rest = partial(read_by_others, caller, channel, uid, exact=exact)
         look = partial(first_look, caller, channel, uid)
         self._look = asyncio.create_task(_in_time(look)) if uid else None
 
-    async def read(self, own: int, *, is_member: bool) -> int | None:
-        """Return `OpenAnswer.tick_seq`. `own` is the user's last message on the page, or 0."""
+    async def read(self, own: int, *, is_member: bool) -> tuple[int | None, int | None]:
+        """Return `read_seq` and `tick_seq`. `own` is the user's last message on the page, or 0."""
         if self._look is None or not is_member:
-            return 0
+            return 0, 0
         found = await self._look
-        return None if found is None else await _in_time(partial(self._rest, found, own))
+        both = None if found is None else await _in_time(partial(self._rest, found, own))
+        return both or (None, None)
 
     def close(self) -> None:
         """End a read that nobody needs."""

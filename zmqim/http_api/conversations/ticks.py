@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.receipts.model import NoteRead, Tick, TickQuery
@@ -9,6 +11,10 @@ from zmqim.gateway.partitions.refusals import StorageTooOld
 from zmqim.http_api.conversations.positions import position_of_peer, positions_of_members
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.ids import Channel
+
+EXACT_READ_MEMBERS_MAX: Final = 100
+"""Maximum number of members whose positions /channel/open reads for `read_seq`. When exceeded:
+`read_seq` is the tick, which also counts a reader who has left."""
 
 
 async def first_look(caller: Caller, channel: Channel, uid: str) -> Tick | tuple[int, int]:
@@ -24,23 +30,34 @@ async def first_look(caller: Caller, channel: Channel, uid: str) -> Tick | tuple
 
 
 async def read_by_others(
-    caller: Caller, channel: Channel, uid: str, found: Tick | tuple[int, int], own: int
-) -> int | None:
-    """Return the highest sequence that somebody else has read, or None if it is unknown. `found`
-    is the `first_look`, and `own` is the user's last message on the newest page, or 0."""
+    caller: Caller,
+    channel: Channel,
+    uid: str,
+    found: Tick | tuple[int, int],
+    own: int,
+    *,
+    exact: bool,
+) -> tuple[int, int | None]:
+    """Return `read_seq` and `tick_seq` of /channel/open. `found` is the `first_look`, and `own` is
+    the user's last message on the newest page, or 0."""
     if not isinstance(found, Tick):
         read, erased = found
-        return read if erased < (own or read) else 0
+        return (read, read) if erased < (own or read) else (0, 0)
     written = max(own, found.written)
     if not written:
-        return 0 if found.is_kept else None
-    if found.is_complete or found.sequence >= written:
-        return found.sequence
+        return 0, 0 if found.is_kept else None
+    is_exact = exact and own > 0 and found.member_count <= EXACT_READ_MEMBERS_MAX
     # The marks from before an upgrade or a restore are only in the partitions of the members.
-    positions = await positions_of_members(caller, channel, written)
+    is_known = found.is_complete or found.sequence >= written
+    if is_known and not is_exact:
+        return found.sequence, found.sequence
+    positions = await positions_of_members(caller, channel, own if is_exact else written)
     furthest = sorted([(one.read, reader) for reader, one in positions.items()])[-2:]
-    for place, (sequence, reader) in enumerate(furthest if found.is_kept else [], 1):
+    for place, (sequence, reader) in enumerate(
+        furthest if found.is_kept and not is_known else [], 1
+    ):
         note = NoteRead(*channel, reader, sequence, completes=place == len(furthest))
         if await caller.try_write(note) is None:
             break
-    return max([found.sequence, *[sequence for sequence, reader in furthest if reader != uid]])
+    read = max([sequence for sequence, reader in furthest if reader != uid], default=0)
+    return read, max(read, found.sequence)

@@ -9,8 +9,10 @@ from helpers.clients.me_rig import ALL_FEATURES, MeRig
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.features.partition.model import Answers, RaiseVersion, Together
-from zmqim.chat.features.receipts.model import TICKS
+from zmqim.chat.features.receipts.model import TICKS, TickQuery
 from zmqim.chat.queries import decode_query
+from zmqim.chat.refusal_codes import UNKNOWN_TAG
+from zmqim.errors import WireError
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 FUTURE_MS = 1 << 50
@@ -130,6 +132,41 @@ def test_a_tick_needs_another_reader_and_the_members_are_asked_at_most_once(rig,
     found = [opened_with_rows(rig, uid, limit=1) for uid in ("ann", "ann", "bob", "m1")]
     assert [tick for tick, _ in found] == [2, 2, 3, 0]
     assert max(rows for _, rows in found[1:]) < 30
+
+
+def sequences_of(rig, **fields):
+    opened = rig.call(rig.log_in("ann"), "/channel/open", **GROUP, **fields).json()
+    return opened["read_seq"], opened["tick_seq"]
+
+
+def test_read_seq_has_each_stored_mark_of_the_present_members(rig):
+    rig.port.partition.apply(RaiseVersion(6))
+    rig.sent("ann", "g", "hello")
+    assert sequences_of(rig) == (0, 0)
+    rig.port.is_outbox_late = True
+    rig.done("/conversations/clearUnread", **GROUP, uid="bob")
+    assert (sequences_of(rig), sequences_of(rig, exact_read_seq=False)) == ((1, 1), (0, 0))
+    rig.port.settle()
+    rig.done("/channel/subscriber_remove", **GROUP, subscribers=["bob"])
+    assert sequences_of(rig) == (0, 1)
+
+
+@pytest.mark.parametrize("knows_ticks", [False, True], ids=["leader of 0.5", "follower of 0.5"])
+def test_the_members_give_the_tick_during_an_upgrade(rig, knows_ticks):
+    query = rig.port.partition.query
+
+    def answer(asked):
+        if isinstance(asked, TickQuery) and not knows_ticks:
+            raise WireError(f"{UNKNOWN_TAG}: 172")
+        return query(asked)
+
+    rig.port.partition.query = answer
+    rig.sent("ann", "g", "hello")
+    rig.done("/conversations/clearUnread", **GROUP, uid="bob")
+    rig.sent("bob", "g", "hi")
+    assert sequences_of(rig) == sequences_of(rig, exact_read_seq=False) == (1, 1)
+    assert sequences_of(rig, limit=1) == (0, 1 if knows_ticks else None)
+    assert rig.port.partition.state.version.number < 6
 
 
 def test_the_members_need_their_feature():

@@ -66,6 +66,7 @@ class Tick(Result, tag=172, frozen=True):
     is_complete: bool
     is_kept: bool
     """True if the partition takes a `NoteRead` for this channel."""
+    member_count: int = 0
 
 
 class ReadMark(Value, frozen=True):

@@ -84,7 +84,10 @@ def tick_of(state: Tables, query: TickQuery, hlc: int) -> Tick:
     channel = state.heads.find(query.channel_type, query.channel_id)
     row, written = _row(state, channel), state.senders.last(channel, query.uid)
     is_kept = _keeps_ticks(state, query.channel_type)
-    return Tick(_read_by_others(row, channel, query.uid), written, row.is_complete, is_kept)
+    count = state.heads.find(
+        *members_channel(query.channel_type, query.channel_id)
+    ).head.member_count
+    return Tick(_read_by_others(row, channel, query.uid), written, row.is_complete, is_kept, count)
 
 
 def _keeps_ticks(state: Tables, channel_type: int) -> bool:

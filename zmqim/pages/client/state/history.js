@@ -140,7 +140,12 @@ export class History {
     const takeMembers = this.#room.isOpen ? this.#room.members.delegate() : null;
     this.#needsPage = this.#needsChanges = false;
     this.#awaited = 0;
-    const body = { update_cursor: this.cursor, limit: PAGE_SIZE, with_members: !!takeMembers };
+    const body = {
+      update_cursor: this.cursor,
+      limit: PAGE_SIZE,
+      with_members: !!takeMembers,
+      exact_read_seq: false,
+    };
     const found = await this.#read("/channel/open", body).catch((error) => {
       takeMembers?.();
       throw error;
