@@ -127,6 +127,17 @@ class Inbox:
         """Leave the further messages of a channel on the server."""
         self._paused.add(channel)
 
+    def put_back(self, message: Message) -> None:
+        """Pause the channel of a yielded message. After `resume`, the message comes again."""
+        channel = _channel_of(message)
+        self.pause(channel)
+        for one in [message, *self._ready]:
+            if _channel_of(one) == channel:
+                self._seen.pop(one.message_id, None)
+        self._ready = deque(one for one in self._ready if _channel_of(one) != channel)
+        before = message.message_seq - 1
+        self._positions[channel] = min(before, self._positions.get(channel, before))
+
     def resume(self, channel: Channel) -> None:
         """Read the messages that a pause has left on the server."""
         if channel in self._paused:
@@ -262,7 +273,8 @@ class Inbox:
 
     async def _read_history(self) -> None:
         channel = self._behind[0]
-        if channel in self._paused:
+        # After a long pause the position can be forgotten. A push or a list then finds it again.
+        if channel in self._paused or channel not in self._positions:
             self._behind.popleft()
             return
         page = await self._call(

@@ -1,14 +1,14 @@
 """The work of `Client.serve`: one task for each conversation that has messages to answer.
 
 One user must not hold up the others. So a sender gets only a few of the places for answers, and a
-long backlog of one conversation stays on the server.
+long backlog of one conversation or of one sender stays on the server.
 """
 
 from __future__ import annotations
 
 import asyncio
 import logging
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Awaitable, Callable
 from weakref import WeakValueDictionary
 
@@ -24,8 +24,13 @@ ANSWER_SECONDS_MAX = 600
 CONVERSATION_BACKLOG_MAX = 16
 """Maximum number of messages that wait in `serve` per conversation, beside a page that it has read
 already. When reached: further messages stay on the server until these are answered."""
+SENDER_BACKLOG_MAX = 64
+"""Maximum number of messages of one sender that wait in `serve`. When reached: the sender's further
+messages stay on the server until half of these are answered."""
 SERVED_MESSAGES_MAX = 4_096
 """Maximum number of messages that wait in `serve`. When reached: it takes no further message."""
+_RETURN_SECONDS = 0.2
+"""The pause between two postponed conversations. Each costs a call, which other users need too."""
 
 Answerer = Callable[[Message], Awaitable[object]]
 _logger = logging.getLogger("zmqim.client")
@@ -45,20 +50,32 @@ class Conversations:
         self._room = asyncio.Semaphore(SERVED_MESSAGES_MAX)
         self._backlogs: dict[Channel, deque[Message]] = {}
         self._tasks: dict[Channel, asyncio.Task[None]] = {}
+        self._counts: Counter[str] = Counter()
+        """The number of each sender's messages that wait here or are being answered."""
+        self._postponed: dict[Channel, str] = {}
+        """The conversations whose next message stays on the server, each with its sender."""
 
     async def run(self) -> None:
         """Serve until the inbox ends. Then cancel the answers, which ends their streams."""
+        returning = asyncio.create_task(self._return_to_postponed())
         try:
             async for message in self._inbox:
                 await self._room.acquire()
                 self._queue(message)
         finally:
-            for task in self._tasks.values():
+            tasks = [returning, *self._tasks.values()]
+            for task in tasks:
                 task.cancel()
-            await asyncio.gather(*self._tasks.values(), return_exceptions=True)
+            await asyncio.gather(*tasks, return_exceptions=True)
 
     def _queue(self, message: Message) -> None:
         channel = message.channel_id, message.channel_type
+        if channel in self._postponed or self._counts[message.from_uid] >= SENDER_BACKLOG_MAX:
+            self._postponed.setdefault(channel, message.from_uid)
+            self._inbox.put_back(message)
+            self._room.release()
+            return
+        self._counts[message.from_uid] += 1
         backlog = self._backlogs.setdefault(channel, deque())
         backlog.append(message)
         if len(backlog) >= CONVERSATION_BACKLOG_MAX:
@@ -79,8 +96,21 @@ class Conversations:
                     _logger.error(what, message.message_seq, channel[0], exc_info=error)
                 await self._inbox.end(message)
             self._room.release()
+            self._counts[message.from_uid] -= 1
+            if not self._counts[message.from_uid]:
+                del self._counts[message.from_uid]
         del self._backlogs[channel], self._tasks[channel]
-        self._inbox.resume(channel)
+        if channel not in self._postponed:
+            self._inbox.resume(channel)
+
+    async def _return_to_postponed(self) -> None:
+        while True:
+            await asyncio.sleep(_RETURN_SECONDS)
+            for channel, uid in self._postponed.items():
+                if self._counts[uid] <= SENDER_BACKLOG_MAX // 2 and channel not in self._tasks:
+                    del self._postponed[channel]
+                    self._inbox.resume(channel)
+                    break
 
     async def _in_time(self, message: Message) -> None:
         async with asyncio.timeout(self._seconds_max):

@@ -119,7 +119,9 @@ class StreamWriter:
         try:
             await prepare()
             await self._follow(reading)
-        except _Ended:
+        except _Ended as ended:
+            if ended.__cause__ is not None:
+                _logger.warning("Stream %d has ended early: %s", self.message_id, ended.__cause__)
             self._end_reading()
             with suppress(ZmqimError, TimeoutError):
                 await asyncio.wait_for(self._stop(), _ABORT_SECONDS["error"])

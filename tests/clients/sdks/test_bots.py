@@ -422,7 +422,7 @@ def test_a_stop_ends_a_slow_model_and_keeps_the_text_but_a_closed_connection_doe
 
 
 @pytest.mark.parametrize("act", ["recall", "remove", "mute", "disband"])
-def test_a_stream_that_loses_its_place_ends_without_an_error(cluster, act):
+def test_a_stream_that_loses_its_place_ends_without_an_error(cluster, act, caplog):
     group, backend = fresh("group"), Backend(cluster.http, cluster.api_key)
 
     async def scene(ada):
@@ -437,6 +437,7 @@ def test_a_stream_that_loses_its_place_ends_without_an_error(cluster, act):
                 "disband": lambda: backend.disband_group(group),
             }[act]()
             assert (await sending).was_stopped
+            assert "has ended early" in caplog.text
         assert not (await backend.message(ada.uid, group, 1, 2)).is_streaming
 
     play(cluster, scene)
@@ -502,6 +503,34 @@ def test_a_user_with_many_groups_leaves_places_for_others(cluster, monkeypatch):
                 await ada.send(group, "mine", 2)
             await backend.send("bob", bot.uid, "other")
             assert {await got.get(), await got.get()} == {ada.uid, "bob"}
+
+    play(cluster, scene)
+
+
+def test_a_flood_in_many_groups_waits_on_the_server_and_comes_once_in_order(cluster, monkeypatch):
+    monkeypatch.setattr(serving, "SENDER_BACKLOG_MAX", 2)
+    monkeypatch.setattr(serving, "SERVED_MESSAGES_MAX", 4)
+    backend, groups = Backend(cluster.http, cluster.api_key), [fresh("group") for _ in range(3)]
+    got, gate = asyncio.Queue(), asyncio.Event()
+
+    async def answer(message):
+        if message.from_uid != "bob":
+            await gate.wait()
+        await message.reply("done")
+        got.put_nowait(message)
+
+    async def scene(ada):
+        async with served(cluster, fresh("bot"), answer) as bot:
+            for group in groups:
+                await backend.create_group(group, [ada.uid, bot.uid])
+                for text in "abcd":
+                    await ada.send(group, text, 2)
+            await backend.send("bob", bot.uid, "other")
+            assert (await got.get()).text == "other"
+            gate.set()
+            flood = [await got.get() for _ in range(12)]
+            for group in groups:
+                assert [one.text for one in flood if one.channel_id == group] == list("abcd")
 
     play(cluster, scene)
 
