@@ -154,7 +154,7 @@ V0_6: Final = Release(
     backup_format=4,
     topology_keys={
         "chat": "threads",
-        "files": "credentials credentials_url token_file role_arn",
+        "files": "credentials credentials_url token_file role_arn strict_videos",
         "me": "evidence_days trusted_stream_uids",
         "public": "known_uids_only",
     },

@@ -54,6 +54,8 @@ class FileSettings:
     public_url: str = ""
     private: bool = False
     remove_location: bool = False
+    strict_videos: bool = False
+    """True if `remove_location` refuses a video that it cannot clean."""
     link_seconds: int = 600
     unsent_seconds: int = _DAY_SECONDS
     upload_idle_seconds: int = 30
@@ -112,12 +114,15 @@ def read_files(table: Table, hosts: int, read_url: Callable[[Table, str], str]) 
     def seconds(key: str, most: int) -> int:
         return table.integer(key, getattr(usual, key), 1, most)
 
+    if table.flag("strict_videos", False) and not table.flag("remove_location", False):
+        table.fault("strict_videos", "needs remove_location = true")
     settings = FileSettings(
         file_bytes_max=table.integer("file_bytes_max", usual.file_bytes_max, 1, FILE_BYTES_MOST),
         user_bytes_max=table.integer("user_bytes_max", usual.user_bytes_max, 0, 1 << 50),
         public_url=url("public_url"),
         private=table.flag("private", False),
         remove_location=table.flag("remove_location", False),
+        strict_videos=table.flag("strict_videos", False),
         link_seconds=seconds("link_seconds", 7 * _DAY_SECONDS),
         unsent_seconds=seconds("unsent_seconds", 30 * _DAY_SECONDS),
         upload_idle_seconds=seconds("upload_idle_seconds", _IDLE_SECONDS_MOST),

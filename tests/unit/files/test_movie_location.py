@@ -88,13 +88,15 @@ def test_music_subtitles_and_the_orientation_stay():
 
 def test_a_video_that_would_keep_its_location_or_lose_its_frames_is_refused():
     for content in (
-        movie(box(b"cmov")),
+        LOCATED["action camera"] + box(b"moov", box(b"cmov")),
         LOCATED["action camera"] + box(b"moof"),
         movie().replace(b"mdat", b"data"),
         BRAND + b"\0\0\0\2" + movie(ANDROID),
     ):
+        file = io.BytesIO(content)
         with pytest.raises(Uncleanable):
-            cleaned(content)
+            clean_movie(file, Budget())
+        assert file.getvalue() == content
 
 
 def test_a_damaged_video_keeps_its_size_or_is_refused():

@@ -21,7 +21,8 @@ from zmqim.limits import KB, MB
 CLEANED_BYTES_MAX: Final = 200 * MB
 """Maximum size of a picture under `remove_location`. When reached: status 400."""
 CLEANED_VIDEO_BYTES_MAX: Final = 2_048 * MB
-"""Maximum size of a video under `remove_location`. When reached: status 400."""
+"""Maximum size of a video under `remove_location`. When reached: the video stays as it is, or gets
+status 400 with `strict_videos`."""
 
 _BLOCK_BYTES: Final = 64 * KB
 _CLEANERS: Final = {

@@ -72,8 +72,8 @@ async def upload_file(
 ) -> StoredFile:
     """Store a file for a message. Then send the message with the same sender, channel and
     `client_msg_no`, and put `url` into its payload. A GET of `url` returns the file for as long as
-    the message exists. With `remove_location` in [files], a picture or video loses its location, or
-    gets the refusal `location_not_removed`."""
+    the message exists. With `remove_location` in [files], a picture or video loses its location.
+    If that fails, a picture gets `location_not_removed`, and with `strict_videos` a video too."""
     to = _attachment_of(channel_type, channel_id, from_uid, client_msg_no)
     return await Receiver(caller, port, uploads, to).store(incoming, name)
 

@@ -60,6 +60,13 @@ def test_a_video_without_a_label_plays_and_has_no_location(rig):
     assert row.info.sha256 == hashlib.sha256(response.content).digest()
 
 
+def test_only_strict_videos_refuses_a_video_that_cannot_be_cleaned(rig, file_place):
+    video = made.VIDEO + made.box(b"moov", made.box(b"cmov"))
+    assert rig.client.get(rig.stored(video)["url"]).content == video
+    with FileRig(file_place, remove_location=True, strict_videos=True) as strict:
+        assert outcome(strict.upload(video)) == (400, "location_not_removed")
+
+
 def test_a_bmp_is_a_picture(rig):
     stored = rig.stored(made.saved("bmp"))
     assert rig.client.get(stored["url"]).headers["content-type"] == "image/bmp"

@@ -33,7 +33,7 @@ _POSITION: Final = re.compile(rb"\xa9xyz|loci\0|\.location|GPS[A-Z][a-z]")
 
 
 def clean_movie(file: BinaryIO, budget: Budget) -> None:
-    """Clean a file, whose size stays the same. Raise `Uncleanable`."""
+    """Clean a file, whose size stays the same. After `Uncleanable`, the file is unchanged."""
     try:
         _Cleaner(file, budget).clean()
     except struct.error:
@@ -47,6 +47,8 @@ class _Cleaner:
         self._root = Box(b"", 0, 0, file.seek(0, os.SEEK_END))
         self._top = self._children(self._root)
         self._erased_size = 0
+        self._erased: list[tuple[int, int]] = []
+        self._freed: list[Box] = []
 
     def clean(self) -> None:
         movies = [one for one in self._top if one.kind == b"moov"]
@@ -66,6 +68,7 @@ class _Cleaner:
                 for table in self._find(track, b"mdia", b"minf", b"stbl"):
                     self._clean_samples(handler, table)
         self._clean_children(self._root, is_sound=handlers.isdisjoint(_PICTURES))
+        self._write()
 
     def _clean_samples(self, handler: bytes, table: Box) -> None:
         if handler in _PLAYED_TRACKS:
@@ -118,8 +121,7 @@ class _Cleaner:
                 if box.kind in _PLAYED:
                     self._clean_children(box, is_sound=is_sound)
             elif not self._may_stay(box, is_sound=is_sound):
-                self._file.seek(box.start + 4)
-                self._file.write(b"free")
+                self._freed.append(box)
                 self._erase(box.body, box.end)
         self._erase(end, parent.end)
 
@@ -156,9 +158,16 @@ class _Cleaner:
         self._erased_size += end - start
         if self._erased_size > self._root.end:  # The parts overlap.
             raise Uncleanable
-        self._file.seek(start)
-        for offset in range(start, end, MB):
-            self._file.write(bytes(min(MB, end - offset)))
+        self._erased.append((start, end))
+
+    def _write(self) -> None:
+        for box in self._freed:
+            self._file.seek(box.start + 4)
+            self._file.write(b"free")
+        for start, end in self._erased:
+            self._file.seek(start)
+            for offset in range(start, end, MB):
+                self._file.write(bytes(min(MB, end - offset)))
 
 
 def _is_harmless(description: bytes) -> bool:

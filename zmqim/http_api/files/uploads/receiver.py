@@ -11,6 +11,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, Attachment, FileInfo, FileRow
 from zmqim.files.objects import thumbnail_key
+from zmqim.files.picture import is_movie
 from zmqim.files.spool import Spool
 from zmqim.formats.names import plain_file_name
 from zmqim.gateway.budgets.allowances import FILE_BYTES
@@ -152,11 +153,11 @@ class Receiver:
         await spool.finish()
 
     async def _remove_location(self, spool: Spool) -> None:
-        """Refuse a file that may keep its location, because its sender relies on the removal."""
+        """Refuse a picture that may keep its location, and with `strict_videos` such a video."""
         cleaned = await self._port.locations.clean(spool, self._to.uid)
         if cleaned is None:
             raise too_many("pictures to clean")
-        if cleaned.fault:
+        if cleaned.fault and (self._settings.strict_videos or not is_movie(spool.head)):
             msg = f"the location cannot be removed from this file: {cleaned.fault}"
             hint = "save the file again as a JPEG, PNG or MP4, or send it in a ZIP file"
             raise Problem(400, "location_not_removed", msg, hint=hint)
