@@ -111,6 +111,16 @@ def test_without_the_feature_a_bot_stops_only_its_own_messages():
         assert rig.stop("bot") == FORBIDDEN
 
 
+@pytest.mark.parametrize(("listed", "is_limited"), [("ann", False), ("*", True)])
+def test_only_a_named_bot_stops_beyond_the_public_limits(listed, is_limited):
+    with MeRig(f'me.stream_uids = ["{listed}"]\npublic.bytes_per_day = 1_000\n') as rig:
+        rig.gateway.core.limit_users(rig.port.context.topology)
+        sent = rig.done("/message/send", **PAIR, from_uid="ann", payload="e30=", setting=2)
+        token, target = rig.log_in("ann"), {**PAIR, "message_id": str(sent["data"]["message_id"])}
+        outcomes = [outcome(rig.call(token, "/message/stop", **target)) for _ in range(12)]
+        assert (outcomes[0], (429, "limit_reached") in outcomes) == (200, is_limited)
+
+
 def test_of_removed_members_only_the_sender_may_stop():
     with Answers() as rig:
         rig.done("/channel/subscriber_remove", **GROUP, subscribers=["ann", "bot"])

@@ -65,8 +65,8 @@ async def stop_stream(data: StopRequest, caller: GivenCaller) -> Ok:
 
 
 async def _of_user(caller: Caller, stop: StopStream) -> StopStream:
-    # A bot that has reached a limit must still be able to end its answers.
-    if caller.public is not None and not caller.topology.me.may_stream(caller.uid):
+    # A bot that has reached a limit must still be able to end its answers. "*" names no bot.
+    if caller.public is not None and caller.uid not in caller.topology.me.stream_uids:
         caller.public.begin(Cost.BYTES)
     if not caller.has(UserFeature.STOP):
         return stop
