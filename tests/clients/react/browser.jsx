@@ -90,6 +90,24 @@ window.checkHooks = async (address, tokens) => {
   check(state === "sending" && seen.one.messages.at(-1).key === key, "the key stays");
   check(seen.one.messages.at(-1).quoted.text === "old 0", "a reply has its quote");
 
+  // Each event of a lane gives a new snapshot, and so does a stop.
+  window.wantsAnswer = true;
+  const stream = () => seen.one.messages.at(-1).stream;
+  function add(lane, delta) {
+    const event = { event_id: delta, event_type: "stream.delta", event_key: lane, payload: { kind: "text", delta } };
+    return ben.call("/message/event", { channel_id: ANN, channel_type: 1, client_msg_no: "answer", ...event });
+  }
+  await until(stream);
+  await add("main", "Half");
+  await add("status", "Search");
+  await until(() => stream()?.lanes.status?.snapshot.text === "Search");
+  const early = stream();
+  await add("status", "ing");
+  await until(() => stream().lanes.status.snapshot.text === "Searching");
+  await seen.one.live.stop(seen.one.messages.at(-1).live);
+  await until(() => stream().stoppedBy === ANN && stream().lanes.status.status === "cancelled" && textOf("#one").endsWith("Half"));
+  check(early.isOpen && early.lanes.status.snapshot.text === "Search", "the old lanes stay");
+
   // The list has a conversation without messages only while that conversation is open.
   show({ one: toNobody, two: toNobody });
   await until(() => seen.two.isLoaded && textOf("nav").includes(toNobody.id));

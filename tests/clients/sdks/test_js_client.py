@@ -72,7 +72,8 @@ def topology(folder, features, tables="", **shape):
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     folder = tmp_path_factory.mktemp("cluster")
-    running = RunningCluster(folder, topology(folder, UserFeature, FILES))
+    text = topology(folder, UserFeature, FILES)
+    running = RunningCluster(folder, text.replace("[me]\n", '[me]\nstream_uids = ["react-ben"]\n'))
     try:
         yield running.up()
     finally:
@@ -304,6 +305,9 @@ def test_the_hooks_work_in_strict_mode_after_hydration(react_project, react_site
         f"void checkHooks({server.http!r}, {json.dumps(tokens)})"
         ".catch((error) => [error.stack]).then((complaints) => window.outcome = { complaints })"
     )
+    page.wait("window.wantsAnswer || window.outcome", 120)
+    api = Api(server.http, server.api_key)
+    api.sent("react-ben", "react-ann", "{}", client_msg_no="answer", setting=2)
     assert page.wait("window.outcome", 120) == {"complaints": []}
     page.close()
     assert [one for one in page.errors if "/me/channel/open" not in one] == []

@@ -289,6 +289,8 @@ export class Session {
     if (room && isStored) {
       const message = room.take(pushed, header.redDot);
       if (message) this.emit("message", { conversation: room.conversation, message });
+      // Apps for 0.5 take the system's notices from this event.
+      if (!id) this.emit("command", { conversation: null, message: pushed });
     } else if (pushed.payload.cmd !== "typing") {
       if (room?.hides(pushed.sender)) return;
       this.emit("command", { conversation: room?.conversation ?? null, message: pushed });

@@ -78,6 +78,42 @@ const CASES = {
     after.close();
   },
 
+  async unseen_failure(uid) {
+    const { store, network, start } = await offlineDevice(uid);
+    const failed = [];
+    async function restart() {
+      network.set(false);
+      const chat = await start();
+      chat.on("failed", ({ message }) => failed.push(message.text));
+      network.set(true);
+      return [chat, chat.group(uid)];
+    }
+    const group = { channel_id: uid, channel_type: 2 };
+    await backend("/channel", { ...group, subscribers: ["pal"] });
+    let [chat, place] = await restart();
+    const [, dropped] = [place.send("refused"), place.send("dropped")];
+    await has(store, `failed ${dropped.number}`);
+    place.discard(dropped);
+    await has(store, "dropped", false);
+    const [refused] = shown(place);
+    for (let count = 0; count < 2; count++) {
+      chat.close();
+      [chat, place] = await restart();
+      await becomes(() => [shown(place), failed], [[refused], ["refused", "dropped", "refused"]]);
+      await has(store, "isTold");
+    }
+    await backend("/channel/subscriber_add", { ...group, subscribers: [uid] });
+    await receive(uid, "welcome", group);
+    await eventually(() => place.open());
+    await becomes(() => shown(place), ["welcome sent", refused]);
+    await has(store, " failed ", false);
+    await eventually(() => {
+      place.retry(place.messages[1]);
+      assert.deepEqual(shown(place), ["welcome sent", "refused sent"]);
+    });
+    chat.close();
+  },
+
   async closed_tab(uid) {
     const { store, network, start } = await offlineDevice(uid);
     network.set(true);
@@ -157,8 +193,11 @@ const CASES = {
 
   async system_notice(uid) {
     const chat = await online(uid, { systemName: "Shop" });
+    const commands = [];
+    chat.on("command", ({ conversation, message }) => commands.push([conversation, message.text]));
     await receive(uid, "shipped", { from_uid: "" });
     await becomes(() => chat.conversations.map((one) => [one.id, one.title, one.unread]), [[SYSTEM_UID, "Shop", 1]]);
+    await becomes(() => commands, [[null, "shipped"]]);
     const [notices] = chat.conversations;
     await notices.open();
     notices.markRead();

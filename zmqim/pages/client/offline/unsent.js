@@ -8,6 +8,7 @@ import { newMessage } from "../message.js";
 import { STORE_MS_MAX } from "../network/outbox.js";
 import { isReactNative } from "../network/platform.js";
 import { inTurns, within } from "../tasks.js";
+import { Failures } from "./failures.js";
 import { messageKeyOf, readFile, removeFile, writeFile } from "./file_bytes.js";
 import { areLocksShared, tryLock } from "./locks.js";
 import { isChannel, isMessage, parsed } from "./records.js";
@@ -36,11 +37,18 @@ function textOf({ room, message, quoted, job }, place) {
   return JSON.stringify({ row, job: { given: job.given, file: job.file && { uri, size, type } } });
 }
 
+/** @param {string | null} text The result of `textOf`, or a damaged record. */
+function rowIn(text) {
+  const found = parsed(text);
+  return { ...(found?.row ?? found), job: found?.job };
+}
+
 export class Unsent {
   #session;
   #store;
   #fileBytesMax;
   #report;
+  #failures;
   /** @type {Map<string, {entry: Entry, place: number, text: string}>} This client's outbox. */
   #items = new Map();
   #lastPlace = 0;
@@ -72,6 +80,7 @@ export class Unsent {
     this.#store = store;
     this.#fileBytesMax = fileBytesMax;
     this.#report = report;
+    this.#failures = new Failures(session, store, report);
   }
 
   get #hasEnded() {
@@ -150,8 +159,7 @@ export class Unsent {
    */
   async #read(key) {
     const text = await this.#store.get(key);
-    const found = parsed(text);
-    const row = { ...(found?.row ?? found), job: found?.job };
+    const row = rowIn(text);
     if (isChannel(row.channel) && isMessage(row.message) && key === keyOf(row)) return row;
     if (text !== null) await this.#store.remove(key);
     return null;
@@ -224,8 +232,9 @@ export class Unsent {
       this.#open.set(key, this.#writeNow(key, text));
       this.#needsLook = true;
     }
-    for (const key of before.keys()) {
+    for (const [key, { entry, text }] of before) {
       if (this.#items.has(key)) continue;
+      this.#failures.keep(entry, rowIn(text));
       this.#ended.add(key);
       if (!this.#open.has(key)) this.#open.set(key, Promise.resolve(true));
     }

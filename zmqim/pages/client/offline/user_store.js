@@ -15,9 +15,10 @@
 const PREFIX = "zmqim copy ";
 const OWNER = `${PREFIX}owner`;
 export const UNSENT = "unsent ";
+export const FAILED = "failed ";
 
-/** @param {string} key */
-export const isUnsentKey = (key) => key.startsWith(UNSENT);
+/** @param {string} key Return true for a message that waits or has failed, and for its file. */
+export const isUnsentKey = (key) => key.startsWith(UNSENT) || key.startsWith(FAILED);
 
 /**
  * @param {Store} store
@@ -117,7 +118,7 @@ export class UserStore {
   }
 
   async unsentKeys() {
-    return (await this.keys()).filter(isUnsentKey);
+    return (await this.keys()).filter((key) => key.startsWith(UNSENT));
   }
 
   get takesBytes() {
