@@ -1,9 +1,11 @@
 // Hydrates the page under StrictMode, and checks the hooks against a cluster.
-import { Component, lazy } from "react";
+import { Component, lazy, StrictMode } from "react";
 import { flushSync } from "react-dom";
 import { hydrateRoot } from "react-dom/client";
 import { Chat } from "zmqim";
 import { offlineCopy } from "zmqim/offline";
+import { ChatProvider, useThread } from "zmqim/react";
+import { threads } from "zmqim/threads";
 import { Page, seen, Status } from "./page.jsx";
 
 const [ANN, BEN] = ["react-ann", "react-ben"];
@@ -26,6 +28,11 @@ class Boundary extends Component {
   state = {};
   static getDerivedStateFromError = (error) => ({ error });
   render = () => this.state.error?.message ?? this.props.children;
+}
+
+function Replies() {
+  seen.thread = useThread(toBen, 1, { markRead: true });
+  return [seen.thread?.root, ...(seen.thread?.messages ?? [])].map((one) => one?.text).join();
 }
 
 window.checkHooks = async (address, tokens) => {
@@ -139,6 +146,14 @@ window.checkHooks = async (address, tokens) => {
   const token = () => Promise.reject(new Error("no network"));
   show({ one: toBen }, { key: "restart", login: { ...loginOf(ANN), token, offline: offlineCopy(store) } });
   await until(() => seen.chat.isFromCopy && !seen.one?.isLoaded && textOf("#one").includes("edited"));
+
+  // A thread reads its old root, and marks its replies as read.
+  root.render(<StrictMode><ChatProvider {...loginOf(ANN)} threads={threads}><Replies /></ChatProvider></StrictMode>);
+  await until(() => seen.thread?.isLoaded);
+  seen.thread.live.send("why?");
+  await until(() => seen.thread.isFollowed);
+  ben.person(ANN).send({ type: 1, content: "because", thread: 1 });
+  await until(() => textOf("#app") === "old 0,why?,because" && seen.thread.root.thread?.count === 2 && !seen.thread.isUnread);
 
   // The provider closes its own chat, but not the chat of the app.
   show({ one: { type: 1, id: ANN } }, { login: { chat: ben } });

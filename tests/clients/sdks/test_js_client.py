@@ -35,6 +35,7 @@ PACKAGE = ROOT / "javascript"
 TOOLS = PACKAGE / "node_modules" / ".bin"
 SECRET = "a secret of more than thirty-two bytes"
 FILES = "[files]\nprivate = true\nfile_bytes_max = 8_000_000\nuser_bytes_max = 12_000_000\n"
+THREADS = "chat.threads = true"
 AS_REACT_NATIVE = ("--import", "./react_native.mjs")
 SEEDS = os.environ.get("CLIENT_SEEDS", "1").split()
 
@@ -72,7 +73,7 @@ def topology(folder, features, tables="", **shape):
 @pytest.fixture(scope="module")
 def server(tmp_path_factory):
     folder = tmp_path_factory.mktemp("cluster")
-    text = topology(folder, UserFeature, FILES)
+    text = topology(folder, UserFeature, FILES, extra=THREADS)
     running = RunningCluster(folder, text.replace("[me]\n", '[me]\nstream_uids = ["react-ben"]\n'))
     try:
         yield running.up()
@@ -92,7 +93,7 @@ def test_the_package_is_small_and_has_the_version_of_the_server():
 def test_a_bundler_that_ignores_exports_finds_the_modules_for_phones(project):
     package = project / "node_modules/zmqim"
     exports = json.loads((package / "package.json").read_text())["exports"]
-    for name in (".", "./offline", "./phone", "./react"):
+    for name in (".", "./offline", "./phone", "./react", "./threads"):
         fields = json.loads((package / name / "package.json").read_text())
         assert (package / name / fields["main"]).samefile(package / exports[name]["default"])
         assert (package / name / fields["types"]).samefile(package / exports[name]["types"])
@@ -114,6 +115,11 @@ def test_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
     server = new_cluster(text.replace("[me]\n", "[me]\nhide_blocked = true\n")).up()
     run(project, "node", "blocks.mjs", env=environment(server))
     run(project, "node", *AS_REACT_NATIVE, "offline.mjs", env=environment(server))
+
+
+@pytest.mark.promise("P30")
+def test_threads(project, server):
+    run(project, "node", "threads.mjs", env=environment(server))
 
 
 def test_the_outbox_read_marks_notices_and_deletions(project, server):

@@ -84,6 +84,7 @@ class OpenAnswer(Struct, omit_defaults=True):
         ChannelMembers | None, about("The answer of /channel/members, if it is available.")
     ]
     covered: Covered = None
+    first_message_seq: Annotated[int, about("With `roots_only`: as in /channel/messagesync.")] = 0
 
 
 class _Seen(Struct):
@@ -175,6 +176,7 @@ async def open_channel(
         tick,
         people,
         covered_by(page, newest),
+        page.first_sequence if data.roots_only and page.first_sequence > 1 else 0,
     )
 
 

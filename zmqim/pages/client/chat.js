@@ -18,6 +18,7 @@ import { Session } from "./session.js";
  *   and the device id of a phone.
  * @property {import("./session.js").Offline} [offline] The result of `offlineCopy`.
  * @property {import("./session.js").Lifecycle} [lifecycle] Tells when the app is in the background.
+ * @property {import("./session.js").NewRoom} [threads] From "zmqim/threads".
  * @property {string} [systemName] The title of the conversation with the system account.
  * @property {boolean} [allReadEvents] Listeners of `event` get the `message_read` of each member.
  * @property {new (address: string) => unknown} [WebSocket] For Node.js before version 22.
@@ -85,6 +86,11 @@ export class Chat {
     return this.#session.api.features;
   }
 
+  /** True if the server takes replies in threads. */
+  get hasThreads() {
+    return this.#session.hasThreads;
+  }
+
   /** For how many seconds the user can edit and recall an own message. */
   get timeLimits() {
     return this.#session.api.timeLimits;
@@ -128,9 +134,12 @@ export class Chat {
     return this.#session.rooms.listed.map((room) => room.conversation);
   }
 
-  /** The number of unread messages, without those of quiet conversations. */
+  /** The number of unread messages and threads, without those of quiet conversations. */
   get unread() {
-    return this.conversations.reduce((sum, one) => sum + (one.isQuiet ? 0 : one.unread), 0);
+    return this.conversations.reduce(
+      (sum, one) => sum + (one.isQuiet ? 0 : one.unread) + (one.threads?.badge ?? 0),
+      0,
+    );
   }
 
   /** @param {import("./message.js").Channel} channel A channel always gives the same object. */

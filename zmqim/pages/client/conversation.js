@@ -94,7 +94,8 @@ export class Conversation {
 
   /** @param {Message} message A message that has just arrived. */
   isUnread(message) {
-    return !message.isDeleted && this.#room.unread.has(message.sequence);
+    const thread = message.threadRoot ? this.threads?.of(message) : null;
+    return !message.isDeleted && (thread?.isUnread ?? this.#room.unread.has(message.sequence));
   }
 
   /** True if an unread message mentions the user. */
@@ -195,8 +196,22 @@ export class Conversation {
   get messages() {
     const hidden = this.#room.row.deleted_to_seq ?? 0;
     return this.#room.timeline.shown.filter(
-      ({ sequence, sender }) => (!sequence || sequence > hidden) && !this.#room.hides(sender),
+      (one) =>
+        (!one.sequence || one.sequence > hidden) &&
+        !this.#room.hides(one.sender) &&
+        !this.#room.threaded?.folds(one),
     );
+  }
+
+  /** The followed and the unread threads. Undefined without the option `threads`. */
+  get threads() {
+    return this.#room.threaded?.threadList;
+  }
+
+  /** @param {Message | number} message A root, its sequence, or a reply. */
+  thread(message) {
+    if (!this.threads) throw new TypeError('give the option threads, from "zmqim/threads"');
+    return this.threads.of(message);
   }
 
   get pins() {
@@ -262,7 +277,9 @@ export class Conversation {
       // An own message ends the count and moves `read_seq`, but gives the earlier senders no tick.
       const isOwn = (/** @type {Message | undefined} */ one) => one?.sender === api.uid;
       const marked = row.marked_seq || (isOwn(timeline.find(row.read_seq)) ? 0 : row.read_seq);
-      const seen = timeline.messages.findLast((one) => !isOwn(one) && one.sequence <= sequence);
+      const seen = timeline.messages.findLast(
+        (one) => !isOwn(one) && one.sequence <= sequence && !this.#room.threaded?.folds(one),
+      );
       sequence = seen?.sequence ?? 0;
       if (sequence <= Math.max(marks.sequence, marked ?? 0)) return marks.repeat();
     }
@@ -312,7 +329,9 @@ export class Conversation {
     if (!original.id || original.isDeleted)
       throw new ChatError("not_sent", "only a stored message can be forwarded");
     if (original.stream) return this.send(original.text);
+    /** @type {Payload} */
     const payload = { ...original.payload, reply: undefined, mention: undefined };
+    if (this.#session.hasThreads) delete payload.thread;
     return this.#add(payload, fileFieldsIn(payload).length ? {} : null);
   }
 
@@ -327,8 +346,17 @@ export class Conversation {
     if (!sender) throw new ChatError("not_ready", "await chat.ready before the first message");
     // The app can change its objects while the message waits.
     const payload = JSON.parse(JSON.stringify({ ...given, ...replyFields(replyTo) }));
-    this.showNewest();
-    const message = newMessage({ number: randomDigits(), sender, time: Date.now(), payload });
+    const isReply =
+      this.#session.hasThreads && Number.isInteger(payload.thread) && payload.thread > 0;
+    const threadRoot = isReply ? this.find(payload.thread)?.threadRoot || payload.thread : 0;
+    if (!isReply) this.showNewest();
+    const message = newMessage({
+      number: randomDigits(),
+      sender,
+      time: Date.now(),
+      payload,
+      threadRoot,
+    });
     const quoted = replyTo?.id ? "" : replyTo?.number;
     this.#session.outbox.add({ room: this.#room, message, quoted, job });
     return message;

@@ -17,6 +17,7 @@ import { decoded } from "./payloads.js";
  * @property {string} stoppedBy The uid that has stopped the stream, or "".
  * @property {Record<string, Lane | undefined>} lanes The lanes beside the text, by their names.
  */
+/** @typedef {{count: number, lastSequence: number, lastSender: string, lastTime: number}} Summary */
 /** @typedef {Record<string, any>} Json An object as the server sends it. */
 
 export const PERSON = 1;
@@ -59,6 +60,10 @@ export class Message {
   isPinned = false;
   /** @type {Stream | null} */
   stream = null;
+  /** The sequence of the root if the message is a reply in a thread, or 0. */
+  threadRoot = 0;
+  /** @type {Summary | null} The replies of a root, as the server has counted them. */
+  thread = null;
 
   /** The words of a text or a stream. Empty for other messages. */
   get text() {
@@ -158,6 +163,14 @@ function streamOf({ event_meta: meta, setting }) {
   };
 }
 
+/** @type {(thread: Json) => Summary} */
+const summaryOf = (thread) => ({
+  count: thread.count,
+  lastSequence: thread.last_message_seq,
+  lastSender: thread.last_from_uid,
+  lastTime: 1000 * thread.last_timestamp,
+});
+
 /** @param {Json} row A message in an answer of the HTTP API. */
 export const storedMessage = (row) =>
   newMessage({
@@ -174,6 +187,8 @@ export const storedMessage = (row) =>
     reactions: row.reactions ?? [],
     isPinned: Boolean(row.is_pinned),
     stream: row.is_deleted ? null : streamOf(row),
+    threadRoot: row.thread_seq ?? 0,
+    thread: row.thread ? summaryOf(row.thread) : null,
   });
 
 /** @param {Json} params A message that the server has pushed. */
@@ -186,6 +201,7 @@ export const pushedMessage = (params) =>
     ...timesOf(params),
     payload: payloadOf(params.payload),
     stream: params.setting?.stream ? newStream() : null,
+    threadRoot: params.threadSeq ?? 0,
   });
 
 /**
@@ -211,9 +227,10 @@ const plainEmoji = (emoji) => emoji.replace(/[\ufe0e\ufe0f]/g, "");
  * @param {string} uid The user of this client.
  */
 export function applyChange(message, { kind, change, change_seq: number, ...event }, uid) {
-  if (message.isDeleted || message.change >= number) return;
+  if ((message.isDeleted && kind !== "reply") || message.change >= number) return;
   message.change = number;
-  message.version = Number(event.version);
+  if (kind === "reply") message.thread = summaryOf(change);
+  else message.version = Number(event.version);
   if (kind === "edit") message.payload = payloadOf(change.payload);
   if (kind === "pin") message.isPinned = change.on;
   if (kind === "recall") {

@@ -9,13 +9,15 @@ import { inTurns, sleep, within } from "./tasks.js";
 /** @typedef {import("./conversation.js").Conversation} Conversation */
 /**
  * @typedef {object} Options
- * @property {(conversation: Conversation) => void} [open] The user has clicked a notification.
+ * @property {(conversation: Conversation, sequence: number) => void} [open] The user has clicked
+ *   the notification of a message.
  * @property {string | URL} [worker] The address of worker.js in the page's own origin.
  * @property {string} [page] A click opens this address if no tab is open. By default this page.
  * @property {string} [icon] The address of the notifications' picture.
  */
 
 const LINK = "zmqim-open";
+const MESSAGE_LINK = "zmqim-message";
 const SUBSCRIBE_MS_MAX = 30_000;
 /** In this time the client learns the names, and hears of a read on another device. */
 const HIDDEN_PAUSE_MS = 1_000;
@@ -250,14 +252,16 @@ export class Notifications {
     const address = new URL(location.href);
     const [, type, id] = /^(\d{1,3}):(.+)$/s.exec(address.searchParams.get(LINK) ?? "") ?? [];
     if (!id) return;
+    const sequence = Number(address.searchParams.get(MESSAGE_LINK));
     address.searchParams.delete(LINK);
+    address.searchParams.delete(MESSAGE_LINK);
     history.replaceState(history.state, "", address);
-    this.#open({ type: Number(type), id });
+    this.#open({ type: Number(type), id, sequence });
   }
 
-  /** @param {import("./message.js").Channel} channel */
-  #open(channel) {
-    queueMicrotask(() => this.#options.open?.(this.#chat.conversation(channel)));
+  /** @param {import("./message.js").Channel & {sequence?: number}} clicked */
+  #open({ sequence, ...channel }) {
+    queueMicrotask(() => this.#options.open?.(this.#chat.conversation(channel), sequence || 0));
   }
 
   /**
@@ -270,7 +274,9 @@ export class Notifications {
     chat.profile(message.sender);
     await sleep(HIDDEN_PAUSE_MS);
     const { notify, type, title } = conversation;
-    const isWanted = notify === "all" || (notify === "mentions" && message.mentions(chat.uid));
+    const thread = message.threadRoot ? conversation.threads?.of(message) : null;
+    const isMention = message.mentions(chat.uid) && (thread?.isMentioned ?? true);
+    const isWanted = notify === "all" || (notify === "mentions" && isMention);
     if (!isWanted || !conversation.isUnread(message)) return;
     const { text, file } = this.#server.content ? message : { text: "", file: null };
     const word = WORDS[file?.kind ?? "other"][Number(language().startsWith("zh"))];
@@ -294,9 +300,10 @@ export class Notifications {
     navigator.setAppBadge?.(chat.unread).catch(() => {});
     for (const shown of await registration.getNotifications()) {
       if (!shown.data.id) continue;
-      const { last, unread } = chat.conversation(shown.data);
+      const { last, unread, threads } = chat.conversation(shown.data);
+      const isRead = !unread && !threads?.unread.length;
       const isKnown = last && last.sequence >= shown.data.sequence;
-      if (isKnown && (!unread || (last.isDeleted && last.sequence === shown.data.sequence))) {
+      if (isKnown && (isRead || (last.isDeleted && last.sequence === shown.data.sequence))) {
         shown.close();
         if (Date.now() - shown.data.time < CLOSABLE_AFTER_MS)
           setTimeout(() => this.#tidy().catch(() => {}), CLOSABLE_AFTER_MS);

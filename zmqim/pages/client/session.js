@@ -30,6 +30,8 @@ import { within } from "./tasks.js";
  * @property {() => Promise<void>} clear
  */
 /** @typedef {(session: Session) => Copy} Offline */
+/** @typedef {import("./state/room.js").Room} Room */
+/** @typedef {(session: Session, channel: import("./message.js").Channel) => Room} NewRoom */
 
 const CHECK_SECONDS = 3_600;
 /** Without a cursor, nobody tells the client of lost events. */
@@ -55,6 +57,7 @@ const isAboutRow = (type, { channel_id: id, kind }) =>
 
 export class Session {
   revision = 0;
+  hasThreads = false;
   /** @type {Record<string, boolean | undefined>} The WISHES that the last gateway has granted. */
   granted = {};
   /** @type {Set<{name: keyof Events, listener: (value: any) => void}>} */
@@ -91,6 +94,8 @@ export class Session {
       throw new TypeError('give the option lifecycle, from "zmqim/phone"');
     }
     this.#lifecycle = lifecycle;
+    /** @type {NewRoom | undefined} */
+    this.newRoom = options.threads;
     this.systemName = options.systemName ?? "System";
     // With `details`, the gateway sends only the read marks that move a tick.
     this.wishes = { ...WISHES, details: !options.allReadEvents };

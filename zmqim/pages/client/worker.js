@@ -166,14 +166,15 @@ async function renew({ oldSubscription: old, newSubscription }) {
 }
 
 /** @param {Partial<ShownMessage>} shown */
-async function openConversation({ type, id }) {
+async function openConversation({ type, id, sequence }) {
   const [tab] = await tabs();
   if (tab) {
-    if (id) tab.postMessage({ zmqim: uid, type, id });
+    if (id) tab.postMessage({ zmqim: uid, type, id, sequence });
     if (await tab.focus().catch(() => null)) return; // The tab may have closed meanwhile.
   }
   const address = new URL(page);
   if (id) address.searchParams.set("zmqim-open", `${type}:${id}`);
+  if (id && sequence) address.searchParams.set("zmqim-message", String(sequence));
   await worker.clients.openWindow(address);
 }
 

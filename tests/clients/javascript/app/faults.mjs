@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import { ChatError, GROUP } from "zmqim";
 import { offlineCopy } from "zmqim/offline";
+import { threads } from "zmqim/threads";
 import { newTraveller } from "./traveller.mjs";
 import { asyncStore, backend, chatOf, eventually, noNetwork, online } from "./users.mjs";
 
@@ -18,7 +19,9 @@ const pick = (list) => list[below(list.length)];
 const uids = ["ann", "ben", "cy"].map((name) => `${name}-${seed}`);
 const stores = new Map(uids.map((uid) => [uid, asyncStore()]));
 const copyOf = (uid) => globalThis.phone && { uid, offline: offlineCopy(stores.get(uid)) };
-const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { sleeps: true, ...copyOf(uid) })));
+// The second user's app knows no threads, and shows a flat history.
+const threadsOf = (uid) => uid !== uids[1] && { threads };
+const chats = await Promise.all([...uids, uids[0]].map((uid) => online(uid, { sleeps: true, ...copyOf(uid), ...threadsOf(uid) })));
 // The guest only comes and goes.
 const guest = await online(`dan-${seed}`);
 for (const uid of uids) guest.person(uid).send("hello");
@@ -32,7 +35,11 @@ await Promise.all(chats.slice(0, 3).flatMap(placesOf).map((place) => place.open(
 
 const sent = [];
 const send = ({ place, text, uid }) => sent.push([place, place.send(text, { mention: [uid] })]);
+const reply = ({ place, thread, text, uid, on }) => thread && sent.push([place, thread.send(text, { mention: on ? [] : [uid] })]);
 const ACTIONS = [
+  ...Array(4).fill(reply),
+  ({ thread, on }) => (on ? thread?.open() : thread?.close()),
+  ({ thread, on }) => (on ? thread?.markRead() : thread?.follow(!thread.isFollowed)),
   ...Array(7).fill(send),
   ({ place, own, text }) => own && place.edit(own, text),
   ({ place, own }) => own && place.recall(own),
@@ -63,11 +70,14 @@ const ACTIONS = [
 async function act(step) {
   const chat = pick(chats);
   const place = pick(placesOf(chat));
-  const any = pick(place.messages);
-  const own = pick(place.messages.filter(({ sender }) => sender === chat.uid));
+  const root = pick(place.messages.slice(0, 2));
+  const thread = chat.hasThreads && root?.id ? place.threads?.of(root) : null;
+  const messages = [...place.messages, ...(thread?.messages ?? [])];
+  const any = pick(messages);
+  const own = pick(messages.filter(({ sender }) => sender === chat.uid));
   const group = chat.group(pick(groupIds));
   try {
-    await pick(ACTIONS)({ chat, place, group, any, own, uid: pick(uids), on: below(3) > 0, text: `step ${step}` });
+    await pick(ACTIONS)({ chat, place, thread, group, any, own, uid: pick(uids), on: below(3) > 0, text: `step ${step}` });
   } catch (error) {
     if (!(error instanceof ChatError)) throw error;
   }
@@ -90,7 +100,19 @@ await Promise.all([...running, traveller.check()]);
 
 const textOf = (row) => (row && !row.is_deleted ? JSON.parse(atob(row.payload)).content : "");
 const named = (uid, { id, type }) => ({ login_uid: uid, channel_id: id, channel_type: type });
-const historyOf = async (uid, place) => (await backend("/channel/messagesync", { ...named(uid, place), limit: STEPS })).messages;
+const historyOf = async (uid, place, part) => (await backend("/channel/messagesync", { ...named(uid, place), limit: STEPS, ...part })).messages;
+
+function badgesOf({ followed, unread }) {
+  const roots = (list) => list.map((one) => one.sequence);
+  return { followed: roots(followed), unread: roots(unread), mentioned: roots(unread.filter((one) => one.isMentioned)) };
+}
+
+function compareRows({ messages }, rows) {
+  assert.deepEqual(
+    messages.filter((one) => one.state !== "failed").map((one) => [one.id, one.sender, one.text, one.reactions, one.thread?.count]),
+    rows.map((row) => [row.message_idstr, row.from_uid, textOf(row), row.reactions ?? [], row.thread?.count]),
+  );
+}
 
 async function compareList(chat) {
   const { conversations: rows, unresolved } = await backend("/conversation/overview", { uid: chat.uid });
@@ -102,15 +124,20 @@ async function compareList(chat) {
     row.channel_id, row.title, row.unread, row.mentioned, row.notify, row.pinned, row.role, textOf(row.last_message),
   ]);
   assert.deepEqual(shown.sort(), stored.sort());
+  for (const row of rows) {
+    const list = chat.conversation({ type: row.channel_type, id: row.channel_id }).threads;
+    if (list) assert.deepEqual(badgesOf(list), row.threads ?? { followed: [], unread: [], mentioned: [] });
+  }
 }
 
 async function compareMessages(uid, place) {
   await place.loadOlder();
   const rows = await historyOf(uid, place);
-  assert.deepEqual(
-    place.messages.filter((one) => one.state !== "failed").map((one) => [one.id, one.sender, one.text, one.reactions]),
-    rows.map((row) => [row.message_idstr, row.from_uid, textOf(row), row.reactions ?? []]),
-  );
+  compareRows(place, place.threads ? await historyOf(uid, place, { roots_only: true }) : rows);
+  for (const root of new Set(place.threads && rows.flatMap((row) => row.thread_seq ?? []))) {
+    await place.thread(root).open();
+    compareRows(place.thread(root), await historyOf(uid, place, { thread: root }));
+  }
   assert.deepEqual(place.pins.map((one) => one.id), rows.filter((row) => row.is_pinned).map((row) => row.message_idstr));
   const numbers = rows.map((row) => row.client_msg_no).filter(Boolean);
   assert.equal(new Set(numbers).size, numbers.length);
@@ -136,9 +163,9 @@ async function comparePresence(chat) {
 /** A start without a network must show what the client shows. */
 async function compareCopy(chat) {
   const offline = offlineCopy(asyncStore(new Map(stores.get(chat.uid).items)));
-  const later = chatOf(chat.uid, { uid: chat.uid, offline, token: noNetwork });
+  const later = chatOf(chat.uid, { uid: chat.uid, offline, token: noNetwork, ...threadsOf(chat.uid) });
   const newest = ({ messages }) => messages.filter((one) => one.id).slice(-10).map((one) => [one.id, one.text, one.reactions, one.isPinned]);
-  const factsOf = (place) => [place.id, place.title, place.unread, place.last?.text, newest(place)];
+  const factsOf = (place) => [place.id, place.title, place.unread, place.last?.text, newest(place), place.threads && badgesOf(place.threads)];
   const shownBy = ({ conversations }) => conversations.filter((one) => one.time).map(factsOf).sort();
   try {
     await eventually(() => assert.ok(later.isFromCopy));
@@ -155,7 +182,7 @@ for (const chat of chats) {
     await place.open();
     await eventually(() => compareMessages(chat.uid, place));
     await eventually(() => compareReadMarks(chat.uid, place));
-    const own = sent.filter(([where, one]) => where === place && one.state === "sent").map(([, one]) => one.id);
+    const own = sent.filter(([where, one]) => where === place && one.state === "sent" && !one.threadRoot).map(([, one]) => one.id);
     assert.deepEqual(place.messages.map((one) => one.id).filter((id) => own.includes(id)), own);
   }
   await eventually(() => comparePresence(chat), 60);

@@ -9,6 +9,12 @@ const PREFIX = "read ";
 /** @param {string} key */
 export const isMarkKey = (key) => key.startsWith(PREFIX);
 
+/** @param {import("../state/room.js").Room} room Return its marks that the server lacks. */
+const dueIn = ({ marks: { isDue, sequence }, threaded }) => [
+  ...(isDue && sequence ? [{ sequence }] : []),
+  ...(threaded?.threadMarks.due.values() ?? []),
+];
+
 export class ReadMarks {
   #session;
   #store;
@@ -29,9 +35,13 @@ export class ReadMarks {
     const { api, rooms } = this.#session;
     this.#keys = keys.filter(isMarkKey);
     for (const key of this.#keys) {
-      const { epoch, channel, sequence } = parsed(key.slice(PREFIX.length)) ?? {};
+      const { epoch, channel, sequence, thread, seenTo } = parsed(key.slice(PREFIX.length)) ?? {};
       if (epoch !== api.epoch || !isChannel(channel) || !Number.isInteger(sequence)) continue;
-      const { marks, unread } = rooms.at(channel);
+      const { marks, unread, threaded } = rooms.at(channel);
+      if (Number.isInteger(thread)) {
+        threaded?.threadMarks.add({ thread, sequence, seenTo: Number(seenTo) || 0 });
+        continue;
+      }
       marks.sequence = Math.max(marks.sequence, sequence);
       marks.isDue = true;
       unread.readUpTo(sequence);
@@ -42,8 +52,9 @@ export class ReadMarks {
   keep = inTurns(async () => {
     const { api, rooms } = this.#session;
     const wanted = rooms.all
-      .filter(({ marks }) => marks.isDue && marks.sequence)
-      .map(({ channel, marks }) => ({ epoch: api.epoch, channel, sequence: marks.sequence }))
+      .flatMap((room) =>
+        dueIn(room).map((mark) => ({ epoch: api.epoch, channel: room.channel, ...mark })),
+      )
       .map((mark) => PREFIX + JSON.stringify(mark));
     const before = this.#keys;
     if (`${wanted}` === `${before}`) return;

@@ -16,7 +16,7 @@ import { channelIn, newMessage, PERSON } from "../message.js";
  * @property {number} bytesMax The size of the copy, without the unsent messages.
  */
 
-/** Raise it with each change of a record. The client drops the records of other versions. */
+/** Raise it if a client could misread a record. It drops the records of other versions. */
 const VERSION = 1;
 export const LIST_KEY = `v${VERSION} list`;
 
@@ -58,9 +58,17 @@ export const isChannel = (value) => Number.isInteger(value?.type) && isText(valu
 /** @type {(value: any) => boolean} */
 export const isMessage = (value) =>
   Number.isInteger(value?.sequence) && isText(value.sender) && isObject(value.payload);
+/** @type {(value: any) => boolean} */
+const isBadges = ({ followed, unread, mentioned }) =>
+  [followed, unread, mentioned].every((roots) =>
+    isListOf(roots, (one) => Number.isInteger(one) && one > 0),
+  );
 /** @type {(row: any) => boolean} */
 const isRow = (row) =>
-  isObject(row) && isChannel(channelIn(row)) && (!row.preview || isMessage(row.preview));
+  isObject(row) &&
+  isChannel(channelIn(row)) &&
+  (!row.threads || isBadges(row.threads)) &&
+  (!row.preview || isMessage(row.preview));
 
 /** @param {Json} message */
 const isAlive = ({ expiresAt }) => !expiresAt || expiresAt > Date.now();
@@ -78,7 +86,7 @@ function sendersOf({ people }, messages) {
 // ---- the list ----
 
 /** @param {Room} room Return the server's last row, with what the events have told since. */
-export function rowOf({ row, preview, unread, changes }) {
+export function rowOf({ row, preview, unread, changes, threaded }) {
   const last = Math.max(row.last_msg_seq, preview?.sequence ?? 0);
   return {
     ...row,
@@ -87,6 +95,7 @@ export function rowOf({ row, preview, unread, changes }) {
     last_msg_seq: last,
     change_seq: Math.max(row.change_seq, changes.last),
     unread: unread.count,
+    threads: threaded?.badges.row,
     mention_seq: unread.isMentioned ? last : 0,
     preview: preview && isAlive(preview) ? preview : null,
   };
@@ -107,6 +116,7 @@ export function listRecord(session, rooms, bytesMax) {
       features: api.features,
       timeLimits: api.timeLimits,
       files: api.files,
+      hasThreads: session.hasThreads,
       hidden: people.hidden && [...people.hidden],
       people: [...sendersOf(session, previews), people.known(api.uid)],
       rows: kept.map(rowOf),
@@ -128,7 +138,9 @@ export const isListRecord = (list) =>
  * @param {Session} session
  * @param {Json} list
  */
-export function restoreList({ api, people, rooms }, list) {
+export function restoreList(session, list) {
+  const { api, people, rooms } = session;
+  session.hasThreads ||= Boolean(list.hasThreads);
   api.epoch ??= list.epoch;
   if (!api.features.length) {
     // JSON has no Infinity.
@@ -168,24 +180,31 @@ export function completeUpTo({ history, timeline }) {
  * @param {number} bytesMax
  */
 export function messagesRecord(session, room, countMax, bytesMax) {
-  const { timeline, history, row } = room;
+  const { timeline, history, row, threaded } = room;
   const end = completeUpTo(room);
   /** @param {Message} one */
   const isKept = (one) => one.sequence > row.deleted_to_seq && one.sequence <= end && isAlive(one);
-  const all = timeline.messages.filter(isKept);
-  for (let count = Math.min(countMax, all.length); count; count >>= 1) {
+  const all = timeline.messages.filter((one) => isKept(one) && !threaded?.folds(one));
+  const folded = timeline.known
+    .filter((one) => isKept(one) && threaded?.folds(one) && !one.isDeleted)
+    .sort((one, other) => one.sequence - other.sequence);
+  for (let count = Math.min(countMax, all.length + folded.length); count; count >>= 1) {
     const messages = all.slice(-count);
-    const quoted = new Set(messages.map((one) => one.replyTo));
-    const first = messages[0].sequence;
+    const replies = folded.slice(-count);
+    const kept = new Set([...messages, ...replies]);
+    const quoted = new Set([...kept].flatMap((one) => [one.replyTo, one.threadRoot]));
     const older = [...new Set([...timeline.notedWith(isKept), ...all])]
-      .filter((one) => one.sequence < first && (one.isPinned || quoted.has(one.sequence)))
-      .slice(-count);
+      .filter((one) => !kept.has(one) && (one.isPinned || quoted.has(one.sequence)))
+      .slice(-count)
+      .concat(replies);
     const text = JSON.stringify({
       messages,
       older,
       people: sendersOf(session, [...older, ...messages]),
       hasOlder: timeline.hasOlder || count < all.length,
       readSequence: history.readSequence,
+      coveredTo: threaded && end,
+      firstRoot: threaded?.firstRoot,
     });
     if (sizeOf(text) <= bytesMax) return text;
   }
@@ -205,7 +224,7 @@ export const isMessagesRecord = (record) =>
  * @param {Room} room
  * @param {Json} record
  */
-export function restoreMessages({ people }, { timeline, history }, record) {
+export function restoreMessages({ people }, { timeline, history, threaded }, record) {
   for (const profile of record.people) people.put(profile);
   for (const one of record.older.filter(isAlive)) timeline.note(newMessage(one));
   for (const one of record.messages.filter(isAlive)) {
@@ -213,6 +232,10 @@ export function restoreMessages({ people }, { timeline, history }, record) {
     if (kept.isPinned) timeline.note(kept);
   }
   timeline.hasOlder = record.hasOlder;
+  if (threaded) {
+    timeline.coveredTo = Number(record.coveredTo) || 0;
+    threaded.firstRoot = Number(record.firstRoot) || 0;
+  }
   history.pageEnd = timeline.lastSequence;
   history.readSequence = record.readSequence;
 }

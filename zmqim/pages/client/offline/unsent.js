@@ -28,8 +28,8 @@ const keyOf = ({ message }) => UNSENT + message.number;
  * @param {number} place
  */
 function textOf({ room, message, quoted, job }, place) {
-  const { number, sender, time, payload } = message;
-  const plain = { number, sender, time, payload, sequence: 0 };
+  const { number, sender, time, payload, threadRoot } = message;
+  const plain = { number, sender, time, payload, threadRoot, sequence: 0 };
   const row = { channel: room.channel, message: plain, quoted, place };
   if (!job) return JSON.stringify(row);
   const { uri, size, type } = Object(job.file);

@@ -11,7 +11,14 @@ import {
   useSyncExternalStore,
 } from "react";
 import { Holder, retain } from "./holder.js";
-import { chatSnapshot, conversationSnapshot, lineSnapshot, NO_CHAT, stable } from "./snapshots.js";
+import {
+  chatSnapshot,
+  conversationSnapshot,
+  lineSnapshot,
+  NO_CHAT,
+  stable,
+  threadSnapshot,
+} from "./snapshots.js";
 
 /** @typedef {import("../index.js").Chat} Chat */
 /** @typedef {import("../index.js").ChatError} ChatError */
@@ -23,6 +30,10 @@ import { chatSnapshot, conversationSnapshot, lineSnapshot, NO_CHAT, stable } fro
 /**
  * @typedef {import("./snapshots.js").HistorySnapshot & {readonly problem: ChatError | null}} ConversationSnapshot
  */
+/**
+ * @typedef {import("./snapshots.js").RepliesSnapshot & {readonly problem: ChatError | null}} ThreadSnapshot
+ */
+/** @typedef {Conversation | import("../threads.js").Thread} Place */
 
 /** The value stays the same while the chat starts. A new value would disturb a hydration. */
 const Context = createContext(/** @type {Holder | null} */ (null));
@@ -82,7 +93,38 @@ export function useConversation(channel, { markRead = false } = {}) {
       id && holder.isReady ? conversationSnapshot(chat, chat.conversation({ type, id })) : null,
     [holder, type, id],
   );
+  return useShown(useChatValue(select, null), markRead);
+}
+
+/**
+ * Keep a thread and its conversation open while the component shows the thread.
+ * @param {import("../index.js").Channel | null | undefined} channel
+ * @param {number | null | undefined} root The sequence of the root.
+ * @param {{markRead?: boolean}} [options] `markRead` marks replies while the user can see them.
+ * @returns {ThreadSnapshot | null}
+ */
+export function useThread(channel, root, { markRead = false } = {}) {
+  const holder = useHolder();
+  const { type = 0, id = "" } = channel ?? {};
+  const select = useMemo(
+    () => (/** @type {Chat} */ chat) =>
+      id && root && holder.isReady
+        ? threadSnapshot(chat, chat.conversation({ type, id }).thread(root))
+        : null,
+    [holder, type, id, root],
+  );
   const shown = useChatValue(select, null);
+  useOpening(shown?.live.conversation);
+  return useShown(shown, markRead);
+}
+
+/**
+ * Open a conversation or a thread, and return its snapshot with `problem`.
+ * @template {import("./snapshots.js").HistorySnapshot | import("./snapshots.js").RepliesSnapshot} Shown
+ * @param {Shown | null} shown
+ * @param {boolean} markRead
+ */
+function useShown(shown, markRead) {
   const failure = useOpening(shown?.live);
   const problem = shown?.isLoaded ? null : failure;
   const isDrawn = shown && !problem && (shown.isLoaded || shown.messages.length > 0);
@@ -132,12 +174,12 @@ function useHolder() {
 }
 
 /**
- * Open a conversation. Return the error if that fails.
- * @param {Conversation | undefined} live
+ * Open a conversation or a thread. Return the error if that fails.
+ * @param {Place | undefined} live
  */
 function useOpening(live) {
   const [failed, setFailed] = useState(
-    /** @type {{live: Conversation, error: ChatError} | null} */ (null),
+    /** @type {{live: Place, error: ChatError} | null} */ (null),
   );
   useEffect(() => {
     if (!live) return;
@@ -153,7 +195,7 @@ function useOpening(live) {
   return failed && failed.live === live ? failed.error : null;
 }
 
-/** @param {{live: Conversation} | null} shown A conversation whose newest messages are drawn. */
+/** @param {{live: Place} | null} shown A place whose newest messages are drawn. */
 function useReadMarks(shown) {
   const isAsleep = useChatValue((chat) => chat.state === "asleep", false);
   useEffect(() => {

@@ -17,17 +17,28 @@
  */
 /**
  * @typedef {Copy<Conversation, (typeof LINE)[number]>
- *   & Readonly<{key: string, last: MessageCopy | null}>} LineSnapshot
+ *   & Readonly<{key: string, last: MessageCopy | null, unreadThreads: readonly number[]}>} LineSnapshot
  */
 /**
  * @typedef {LineSnapshot & Copy<Conversation, (typeof HISTORY)[number]>
  *   & Readonly<Record<"messages" | "pins", readonly MessageSnapshot[]>>} HistorySnapshot
  */
+/**
+ * @typedef {Copy<import("../threads.js").Thread, (typeof THREAD)[number]>
+ *   & Readonly<{root: MessageSnapshot | null, messages: readonly MessageSnapshot[]}>} RepliesSnapshot
+ */
 
 /** Maximum depth of a comparison, because a payload can have any depth. Deeper values count as new. */
 const DEPTH_MAX = 16;
 
-const CHAT = /** @type {const} */ (["uid", "state", "problem", "unread", "isFromCopy"]);
+const CHAT = /** @type {const} */ ([
+  "uid",
+  "state",
+  "problem",
+  "unread",
+  "isFromCopy",
+  "hasThreads",
+]);
 // prettier-ignore
 const LINE = /** @type {const} */ ([
   "type", "id", "title", "avatar", "extra", "time", "unread", "isMentioned", "notify", "isQuiet",
@@ -38,10 +49,14 @@ const HISTORY = /** @type {const} */ ([
   "isLoaded", "hasOlder", "hasNewer", "readSequence", "members", "hasMoreMembers",
 ]);
 // prettier-ignore
+const THREAD = /** @type {const} */ ([
+  "sequence", "isLoaded", "hasOlder", "hasNewer", "isFollowed", "isUnread", "isMentioned",
+]);
+// prettier-ignore
 const MESSAGE = /** @type {const} */ ([
   "id", "number", "sequence", "sender", "time", "text", "payload", "file", "progress", "state",
   "problem", "replyTo", "version", "reactions", "isPinned", "isDeleted", "revoker", "stream",
-  "expiresAt",
+  "expiresAt", "threadRoot", "thread",
 ]);
 
 /** @type {WeakMap<Message, string>} A key must not change when the message gets its id. */
@@ -55,6 +70,7 @@ export const NO_CHAT = {
   problem: null,
   unread: 0,
   isFromCopy: false,
+  hasThreads: false,
   live: null,
 };
 
@@ -66,8 +82,13 @@ export const chatSnapshot = (chat) => copy(chat, CHAT);
  * @returns {LineSnapshot}
  */
 export function lineSnapshot(conversation) {
-  const { type, id, last } = conversation;
-  return { ...copy(conversation, LINE), key: `${type} ${id}`, last: last && copy(last, MESSAGE) };
+  const { type, id, last, threads } = conversation;
+  return {
+    ...copy(conversation, LINE),
+    key: `${type} ${id}`,
+    last: last && copy(last, MESSAGE),
+    unreadThreads: threads?.unread.map((one) => one.sequence) ?? [],
+  };
 }
 
 /**
@@ -76,21 +97,37 @@ export function lineSnapshot(conversation) {
  * @returns {HistorySnapshot}
  */
 export function conversationSnapshot(chat, conversation) {
-  /** @param {Message} message */
-  function named(message) {
-    return { ...copy(message, MESSAGE), senderName: chat.nameOf(message.sender) };
-  }
-  /** @param {Message} message */
-  function shown(message) {
-    const quoted = message.replyTo ? conversation.find(message.replyTo) : null;
-    return { ...named(message), key: keyOf(message), quoted: quoted ? named(quoted) : null };
-  }
+  const shown = (/** @type {Message} */ one) => messageSnapshot(chat, conversation, one);
   return {
     ...lineSnapshot(conversation),
     ...copy(conversation, HISTORY),
     messages: conversation.messages.map(shown),
     pins: conversation.pins.map(shown),
   };
+}
+
+/**
+ * @param {Chat} chat
+ * @param {import("../threads.js").Thread} thread
+ * @returns {RepliesSnapshot}
+ */
+export function threadSnapshot(chat, thread) {
+  const { conversation, root, messages } = thread;
+  const shown = (/** @type {Message} */ one) => messageSnapshot(chat, conversation, one);
+  return { ...copy(thread, THREAD), root: root && shown(root), messages: messages.map(shown) };
+}
+
+/**
+ * @param {Chat} chat
+ * @param {Conversation} conversation
+ * @param {Message} message
+ * @returns {MessageSnapshot}
+ */
+function messageSnapshot(chat, conversation, message) {
+  /** @param {Message} one */
+  const named = (one) => ({ ...copy(one, MESSAGE), senderName: chat.nameOf(one.sender) });
+  const quoted = message.replyTo ? conversation.find(message.replyTo) : null;
+  return { ...named(message), key: keyOf(message), quoted: quoted ? named(quoted) : null };
 }
 
 /**

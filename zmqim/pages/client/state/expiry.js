@@ -36,6 +36,7 @@ export class Expiry {
       return false;
     };
     for (const room of rooms.all) {
+      room.threaded?.badges.checkExpiry();
       room.timeline.forget(isOver);
       if (!room.preview || !isOver(room.preview)) continue;
       room.row = { ...room.row, active_at: room.preview.time };

@@ -98,14 +98,19 @@ export class History {
       const known = timeline.find(sequence);
       if (known) applyChange(known, event, this.#session.api.uid);
       if (!this.isLoaded) continue; // The next catch-up reads the feed.
+      const isMissing = sequence >= timeline.firstSequence && sequence > timeline.coveredTo;
       if (known) timeline.note(known);
-      else if (event.kind === "pin" || sequence >= timeline.firstSequence) this.#room.pull();
+      else if (event.kind === "pin" || isMissing) this.#room.pull();
     }
     this.#session.changed();
   }
 
-  /** @param {Promise<void>} read */
-  #whileReading(read) {
+  /**
+   * Hold the changes back until a read of messages has ended.
+   * @template T
+   * @param {Promise<T>} read
+   */
+  whileReading(read) {
     this.#reads += 1;
     return read.finally(() => {
       this.#reads -= 1;
@@ -115,7 +120,7 @@ export class History {
 
   /** Read all that may be missing. */
   catchUp = inTurns(() =>
-    this.#whileReading(this.#catchUp()).catch((error) => {
+    this.whileReading(this.#catchUp()).catch((error) => {
       this.markOld();
       throw error;
     }),
@@ -140,13 +145,8 @@ export class History {
     const takeMembers = this.#room.isOpen ? this.#room.members.delegate() : null;
     this.#needsPage = this.#needsChanges = false;
     this.#awaited = 0;
-    const body = {
-      update_cursor: this.cursor,
-      limit: PAGE_SIZE,
-      with_members: !!takeMembers,
-      exact_read_seq: false,
-    };
-    const found = await this.#read("/channel/open", body).catch((error) => {
+    const body = { update_cursor: this.cursor, with_members: !!takeMembers, exact_read_seq: false };
+    const found = await this.#readPage("/channel/open", body).catch((error) => {
       takeMembers?.();
       throw error;
     });
@@ -155,12 +155,12 @@ export class History {
     const { changes } = found;
     if (changes?.reset_required || !this.cursor) {
       // A message that was pushed during the call can be newer than the page.
-      this.#restartAt("", Math.max(known, page.at(-1)?.sequence ?? 0));
+      this.#restartAt("", Math.max(known, found.covered?.[1] ?? page.at(-1)?.sequence ?? 0));
     }
     this.cursor = changes?.next_update_cursor ?? this.cursor;
     this.#needsChanges ||= Boolean(changes?.more);
     this.#needsPins &&= !found.pins;
-    this.#takeNewest(page, found.has_older);
+    this.#takeNewest(page, found.has_older, found);
     this.#note([...(changes?.updates ?? []), ...(found.pins ?? []), ...found.quoted]);
     for (const { replyTo } of page) this.#requested.add(replyTo);
     this.readSequence = Math.max(this.readSequence, found.tick_seq ?? found.read_seq ?? 0);
@@ -180,23 +180,26 @@ export class History {
     this.#view += 1;
     this.#needsPins = true;
     this.#requested.clear();
+    this.#room.threaded?.takeRestart();
     this.#timeline.restart(last);
-    if (excerpt) this.#session.start(this.#whileReading(this.#readAround(this.#target)));
+    if (excerpt) this.#session.start(this.whileReading(this.#readAround(this.#target)));
   }
 
   async #readNewest() {
     this.#needsPage = false;
-    const { page, hasOlder } = await this.#pageUpTo(0);
-    this.#takeNewest(page, hasOlder);
+    const { page, hasOlder, found } = await this.#pageUpTo(0);
+    this.#takeNewest(page, hasOlder, found);
   }
 
   /**
    * @param {Message[]} page
    * @param {boolean} hasOlder
+   * @param {Json} found The whole answer.
    */
-  #takeNewest(page, hasOlder) {
-    this.#timeline.putNewest(page, hasOlder);
-    this.pageEnd = page.at(-1)?.sequence ?? 0;
+  #takeNewest(page, hasOlder, found) {
+    this.#timeline.putNewest(page, hasOlder, found.covered?.[1]);
+    this.#room.threaded?.takePage(found, true);
+    this.pageEnd = found.covered?.[1] ?? page.at(-1)?.sequence ?? 0;
     if (this.pageEnd < this.#awaited) this.markOld();
     this.#awaited = 0;
     this.isLoaded = !this.#needsPage;
@@ -239,9 +242,9 @@ export class History {
     this.#session.changed();
   }
 
-  /** Read the messages that the shown replies quote. */
-  async readQuoted() {
-    const quoted = new Set(this.#timeline.shown.map((one) => one.replyTo));
+  /** @param {Message[]} shown Read the messages that these messages quote. */
+  async readQuoted(shown = this.#room.conversation.messages) {
+    const quoted = new Set(shown.map((one) => one.replyTo));
     const missing = [...quoted].filter(
       (one) => one && !this.#requested.has(one) && !this.#timeline.find(one),
     );
@@ -254,7 +257,9 @@ export class History {
 
   /** @param {number} end */
   #readStreamsBefore(end) {
-    const open = this.#timeline.messages.filter((one) => one.stream?.isOpen && one.sequence < end);
+    const open = this.#timeline.known.filter(
+      (one) => one.stream?.isOpen && (one.sequence < end || one.threadRoot),
+    );
     return this.#readAt(open.map((one) => one.sequence));
   }
 
@@ -262,7 +267,7 @@ export class History {
   async #readAt(sequences) {
     while (sequences.length) {
       const body = { message_seqs: sequences.splice(0, PAGE_SIZE) };
-      await this.#whileReading(
+      await this.whileReading(
         this.#read("/messages", body).then((found) => this.#note(found.messages)),
       );
     }
@@ -274,7 +279,7 @@ export class History {
    */
   extend(end) {
     const reads = this.#extending;
-    return (reads[end] ??= this.#whileReading(this.#extend(end)).finally(() => delete reads[end]));
+    return (reads[end] ??= this.whileReading(this.#extend(end)).finally(() => delete reads[end]));
   }
 
   /** @param {"older" | "newer"} end */
@@ -283,7 +288,9 @@ export class History {
     const { excerpt, firstSequence } = timeline;
     const view = this.#view;
     const last =
-      excerpt && end === "newer" ? excerpt.last + PAGE_SIZE : (excerpt?.first ?? firstSequence) - 1;
+      excerpt && end === "newer"
+        ? (await this.#room.threaded?.endOfRootsAfter(excerpt.last)) || excerpt.last + PAGE_SIZE
+        : (excerpt?.first ?? firstSequence) - 1;
     const { page, hasOlder } = await this.#pageUpTo(last);
     if (view !== this.#view) return;
     // Meanwhile a newer page may have joined the excerpt to the newest messages.
@@ -301,7 +308,7 @@ export class History {
     // Only the newest page tells whether the jump needs an excerpt.
     const isOffline = this.#session.connection.state !== "online";
     if (!this.isLoaded && !(isOffline && this.#shows(sequence))) await this.catchUp();
-    await this.#whileReading(this.#readAround(sequence));
+    await this.whileReading(this.#readAround(sequence));
   }
 
   /** End the jump, also one that is still on its way. */
@@ -340,12 +347,21 @@ export class History {
 
   /**
    * @param {number} last 0 stands for the newest message.
-   * @returns {Promise<{page: Message[], hasOlder: boolean}>}
+   * @returns {Promise<{page: Message[], hasOlder: boolean, found: Json}>}
    */
   async #pageUpTo(last) {
-    const body = { start_message_seq: last, limit: PAGE_SIZE, pull_mode: 0 };
-    const found = await this.#read("/channel/messagesync", body);
-    return { page: found.messages.map(storedMessage), hasOlder: found.more === 1 };
+    const body = { start_message_seq: last, pull_mode: 0 };
+    const found = await this.#readPage("/channel/messagesync", body);
+    this.#room.threaded?.takePage(found);
+    return { page: found.messages.map(storedMessage), hasOlder: found.more === 1, found };
+  }
+
+  /**
+   * @param {string} path
+   * @param {object} body
+   */
+  #readPage(path, body) {
+    return this.#read(path, { ...body, limit: PAGE_SIZE, roots_only: this.#room.threaded && true });
   }
 
   /**

@@ -32,6 +32,8 @@ export class Room {
   preview = null;
   isOpen = false;
   isGone = false;
+  /** @type {import("../threads/threaded_room.js").ThreadedRoom | undefined} With `threads`. */
+  threaded;
   /** @type {Map<string, number>} The timer of each user who types. */
   typing = new Map();
   #session;
@@ -123,7 +125,7 @@ export class Room {
     const isHidden = this.hides(sender);
     if (isHidden) this.#lastHidden = sequence;
     else if (sequence > (this.preview?.sequence ?? 0)) this.preview = newMessage(kept);
-    if (sender === uid) this.unread.readUpTo(sequence);
+    if (sender === uid && !kept.threadRoot) this.unread.readUpTo(sequence);
     else if (hasRedDot && !kept.isDeleted && !isHidden)
       this.unread.add(sequence, kept.mentions(uid));
     this.#endTyping(sender);
@@ -213,7 +215,10 @@ export class Room {
     const { api, rooms } = this.#session;
     if (type.startsWith("stream.")) this.#takeStreamEvent(type, event);
     else if (type === "message_updated") this.changes.takeEvent(event);
-    else if (type !== "message_read") rooms.readSoon(this);
+    else if (type === "thread.updated") {
+      const { thread_seq: root, thread: change } = event;
+      if (event.kind === "reply") this.changes.takeEvent({ ...event, message_seq: root, change });
+    } else if (type !== "message_read") rooms.readSoon(this);
     else if (event.uid === api.uid) {
       this.unread.readUpTo(event.read_seq);
       if (this.unread.count) rooms.readSoon(this);
@@ -225,7 +230,7 @@ export class Room {
    * @param {Json} event
    */
   #takeStreamEvent(type, event) {
-    const copies = [this.preview, ...this.timeline.messages].filter(
+    const copies = [this.preview, ...this.timeline.known].filter(
       (one) => one?.id === event.message_idstr,
     );
     const results = copies.map((one) => one && applyEvent(one, type, event));

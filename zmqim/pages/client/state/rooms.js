@@ -41,7 +41,10 @@ export class Rooms {
   /** @param {import("../message.js").Channel} channel */
   at({ type, id }) {
     const key = `${type} ${id}`;
-    const room = this.#all.get(key) ?? new Room(this.#session, { type, id });
+    const room =
+      this.#all.get(key) ??
+      this.#session.newRoom?.(this.#session, { type, id }) ??
+      new Room(this.#session, { type, id });
     this.#all.set(key, room);
     return room;
   }
@@ -124,6 +127,7 @@ export class Rooms {
     const previews = new Map(expected.map((room) => [room, room.preview]));
     const absent = new Set(expected);
     for await (const page of this.#session.api.pages("/conversation/overview", body, Infinity)) {
+      this.#session.hasThreads = Boolean(page.has_threads);
       readAt = Math.min(readAt, page.read_at ?? 0);
       if (!body.channels) this.#takeBlocked(page.blocked);
       for (const given of [...page.conversations, ...(page.unchanged ?? [])]) {

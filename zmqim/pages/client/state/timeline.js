@@ -8,6 +8,8 @@ export class Timeline {
   /** @type {Message[]} The newest messages. */
   messages = [];
   hasOlder = true;
+  /** `messages` lacks only replies in threads up to this sequence. 0 for a flat history. */
+  coveredTo = 0;
   /** @type {{first: number, last: number, hasOlder: boolean} | null} An old part of the history. */
   excerpt = null;
   /** @type {Map<number, Message>} Changed, pinned and quoted messages, and those of excerpts. */
@@ -29,7 +31,12 @@ export class Timeline {
   }
 
   get lastSequence() {
-    return this.messages.findLast((one) => one.sequence)?.sequence ?? 0;
+    return Math.max(this.coveredTo, this.messages.findLast((one) => one.sequence)?.sequence ?? 0);
+  }
+
+  /** All messages, in no order. */
+  get known() {
+    return [...new Set([...this.messages, ...this.#noted.values()])];
   }
 
   /** The excerpt, or else the newest messages. */
@@ -110,6 +117,7 @@ export class Timeline {
   /** Distrust the stored messages up to a sequence. The next `putNewest` replaces them. */
   restart(last = Infinity) {
     this.excerpt = null;
+    this.coveredTo = 0;
     this.#noted.clear();
     this.#stale = new WeakSet(this.messages.filter((one) => one.sequence && one.sequence <= last));
   }
@@ -119,12 +127,14 @@ export class Timeline {
    * @param {Message[]} page
    * @param {boolean} hasOlder
    */
-  putNewest(page, hasOlder) {
+  putNewest(page, hasOlder, coveredTo = 0) {
     for (const message of page) this.put(message);
     this.remove((one) => this.#stale.has(one));
     const known = new Set(this.messages.map((one) => one.sequence));
     let first = page[0]?.sequence ?? 0;
     while (hasOlder && first > 1 && known.has(first - 1)) first -= 1;
+    if (hasOlder && first <= this.coveredTo) first = this.firstSequence;
+    this.coveredTo = coveredTo;
     this.remove(({ sequence }) => sequence > 0 && sequence < first);
     this.hasOlder = hasOlder && first > 1;
   }
@@ -152,8 +162,8 @@ export class Timeline {
    * @param {number} count
    */
   trim(count) {
-    const end = this.lastSequence - count;
-    if (this.firstSequence > end) return;
+    const end = this.messages.filter((one) => one.sequence).at(-count - 1)?.sequence;
+    if (!end) return;
     this.remove(({ sequence }) => sequence > 0 && sequence <= end);
     this.hasOlder = true;
   }

@@ -1,0 +1,137 @@
+// Which threads of a conversation the user follows, and which of them are unread.
+//
+// The row of the overview is true up to its last sequence. Later replies count by their sequences,
+// so rows, pushes and the answers to sends can arrive in any order.
+
+/** @typedef {import("../message.js").Json} Json */
+/**
+ * @typedef {object} News What the socket has told about one thread. Each number is a sequence.
+ * @property {number} other The last reply of somebody else.
+ * @property {number} mention The last reply that mentions the user.
+ * @property {number} joined The last reply that makes the user a follower.
+ * @property {number} read
+ * @property {boolean} isFinished True if `read` has covered all replies since the last row.
+ */
+
+/** @type {News} */
+const NO_NEWS = { other: 0, mention: 0, joined: 0, read: 0, isFinished: false };
+/** Maximum number of threads with news. When reached: the client reads the row. */
+const NEWS_MAX = 1_000;
+
+export class Badges {
+  #session;
+  #room;
+  /** @type {Map<number, News>} */
+  #news = new Map();
+  /** @type {Map<number, number>} The time at which an unread thread expires, by its root. */
+  #ends = new Map();
+
+  /**
+   * @param {import("../session.js").Session} session
+   * @param {import("../state/room.js").Room} room
+   */
+  constructor(session, room) {
+    this.#session = session;
+    this.#room = room;
+  }
+
+  /** @returns {number[]} The roots, ascending. */
+  get followed() {
+    const { row, hasRow } = this.#room;
+    if (!hasRow) return [];
+    const roots = new Set(row.threads?.followed);
+    for (const [root, { joined }] of this.#news) if (joined > row.last_msg_seq) roots.add(root);
+    return [...roots].sort((one, other) => one - other);
+  }
+
+  /** The field `threads` of a row that the server would send now. */
+  get row() {
+    const { followed } = this;
+    const unread = followed.filter((root) => this.has("unread", root));
+    return { followed, unread, mentioned: unread.filter((root) => this.has("mentioned", root)) };
+  }
+
+  /**
+   * @param {"unread" | "mentioned"} badge
+   * @param {number} root
+   * @param {number} seenTo A read mark that the server may still lack.
+   * @returns {boolean}
+   */
+  has(badge, root, seenTo = 0) {
+    const { threads, last_msg_seq: rowEnd } = this.#room.row;
+    const news = this.#news.get(root) ?? NO_NEWS;
+    const isFollowed = news.joined > rowEnd || threads?.followed.includes(root);
+    if (!this.#room.hasRow || !isFollowed) return false;
+    const last = badge === "unread" ? news.other : news.mention;
+    const read = Math.max(news.read, seenTo);
+    if (last > Math.max(rowEnd, read)) return true;
+    const isRead = read >= rowEnd || (news.isFinished && last <= read);
+    return !isRead && Boolean(threads?.[badge].includes(root));
+  }
+
+  /** @param {import("../message.js").Message} reply */
+  takeReply({ threadRoot: root, sequence, sender, payload, expiresAt }) {
+    if (this.#room.hides(sender)) return;
+    const { uid } = this.#session.api;
+    const { uids } = Object(payload.mention);
+    const isMention = Array.isArray(uids) && uids.includes(uid);
+    const news = this.#newsOf(root);
+    if (sender === uid || isMention) news.joined = Math.max(news.joined, sequence);
+    if (sender === uid) news.read = Math.max(news.read, sequence);
+    else {
+      news.other = Math.max(news.other, sequence);
+      if (isMention) news.mention = Math.max(news.mention, sequence);
+    }
+    if (expiresAt && this.has("unread", root)) this.#ends.set(root, expiresAt);
+    if (this.#news.size > NEWS_MAX) this.#readRow();
+  }
+
+  /** @param {Json} event A `thread.updated`. */
+  takeEvent({ kind, thread_seq: root, read_seq: read, finished }) {
+    if (kind === "follow") this.#readRow();
+    if (kind !== "read") return;
+    for (const one of finished) {
+      const news = this.#newsOf(one);
+      Object.assign(news, { read: Math.max(news.read, read), isFinished: true });
+    }
+    // The replies behind the mark can be those of blocked people, or lack the mention.
+    if (!finished.includes(root)) this.#readRow();
+  }
+
+  /** Drop the news that the room's new row has. */
+  takeRow() {
+    const { threads, last_msg_seq: rowEnd } = this.#room.row;
+    for (const [root, news] of this.#news) {
+      // The row can be older than the read mark.
+      if (news.isFinished && threads?.unread.includes(root)) this.#readRow();
+      news.isFinished = false;
+      if (Math.max(news.other, news.joined, news.read) <= rowEnd) this.#news.delete(root);
+    }
+  }
+
+  /** Read the row if an unread thread has expired. Call this before the messages go. */
+  checkExpiry() {
+    const { connection, rooms } = this.#session;
+    const { timeline, preview } = this.#room;
+    for (const message of [...timeline.known, preview]) {
+      if (!message?.expiresAt) continue;
+      const root = message.threadRoot || message.sequence;
+      if (this.has("unread", root)) this.#ends.set(root, message.expiresAt);
+    }
+    for (const [root, time] of this.#ends) {
+      // The client's times have whole seconds, so the server can be a second later.
+      if (time <= connection.now && this.#ends.delete(root)) rooms.readLater(this.#room);
+    }
+  }
+
+  /** @param {number} root */
+  #newsOf(root) {
+    const news = this.#news.get(root) ?? { ...NO_NEWS };
+    this.#news.set(root, news);
+    return news;
+  }
+
+  #readRow() {
+    this.#session.rooms.readSoon(this.#room);
+  }
+}

@@ -1,0 +1,188 @@
+// Reads the replies of one thread into the room's timeline, and knows which range has no gap.
+
+import { nullIfRefused } from "../errors.js";
+import { Thread } from "./thread.js";
+
+/** @typedef {import("../message.js").Message} Message */
+/** @typedef {{first: number, last: number}} Range `first` is 0 if no older reply exists. */
+
+const PAGE_SIZE = 40;
+
+export class Replies {
+  isOpen = false;
+  /** @type {Range} */
+  newest = { first: 0, last: Infinity };
+  /** @type {Range | null} An old part of the thread, after a jump. */
+  excerpt = null;
+  /** No reply is missing from `newest.first` up to this sequence. */
+  completeTo = 0;
+  #session;
+  #room;
+  #root;
+  #isFresh = false;
+  /** Rises whenever replies may be missing. */
+  #age = 0;
+  #jumps = 0;
+  /** @type {Message[]} An open thread shows these from a restart until its next page. */
+  #held = [];
+  #reading = Promise.resolve();
+
+  /**
+   * @param {import("../session.js").Session} session
+   * @param {import("./threaded_room.js").ThreadedRoom} room
+   * @param {number} root
+   */
+  constructor(session, room, root) {
+    this.#session = session;
+    this.#room = room;
+    this.#root = root;
+    /** @type {Thread} */
+    this.thread = new Thread(session, room, this, root);
+  }
+
+  get isLoaded() {
+    return this.#isFresh && this.#room.history.isLoaded;
+  }
+
+  get root() {
+    const root = this.#root;
+    return this.#room.timeline.find(root) ?? this.#held.find((one) => one.sequence === root);
+  }
+
+  /** The stored replies in the shown range, oldest first. */
+  get stored() {
+    const { first, last } = this.excerpt ?? this.newest;
+    const all = [...this.#held, ...this.#room.timeline.known];
+    const own = all.filter((one) => one.threadRoot === this.#root && one.sequence);
+    return [...new Map(own.map((one) => [one.sequence, one])).values()]
+      .filter(({ sequence, isDeleted }) => !isDeleted && first <= sequence && sequence <= last)
+      .sort((one, other) => one.sequence - other.sequence);
+  }
+
+  /** @param {Message} reply A reply that was pushed or acknowledged. */
+  take(reply) {
+    if (!this.isOpen) return this.markOld();
+    const { timeline, history } = this.#room;
+    timeline.note(reply);
+    if (this.isLoaded) this.completeTo = timeline.lastSequence;
+    this.#session.start(history.readQuoted([reply]));
+  }
+
+  /** Note that replies may be missing. An open thread reads them at once. */
+  markOld() {
+    this.#isFresh = false;
+    this.#age += 1;
+    if (this.isOpen) this.#session.start(this.catchUp());
+  }
+
+  restart() {
+    this.#held = this.isOpen ? this.stored.concat(this.root ?? []) : [];
+    this.newest = { first: 0, last: Infinity };
+    this.excerpt = null;
+    this.completeTo = 0;
+    this.#isFresh = false;
+    this.#age += 1;
+  }
+
+  /** Stop showing the messages from before a restart. */
+  release() {
+    this.#held = [];
+  }
+
+  showNewest() {
+    this.#jumps += 1;
+    this.excerpt = null;
+    this.#session.changed();
+  }
+
+  catchUp() {
+    return this.#inTurn(() => this.#readNewest());
+  }
+
+  async #readNewest() {
+    while (this.isOpen && !this.#isFresh) {
+      const age = this.#age;
+      const reads = Promise.all([this.#page(0, "older"), this.#readRoot()]);
+      const [{ first, last }] = await reads.finally(() => this.release());
+      if (age !== this.#age) continue;
+      const isJoined = first <= this.completeTo + 1;
+      this.newest.first = isJoined ? Math.min(first, this.newest.first) : first;
+      this.completeTo = last;
+      this.#isFresh = true;
+    }
+  }
+
+  async #readRoot() {
+    const room = this.#room;
+    const known = room.timeline.find(this.#root);
+    if (known) room.timeline.note(known);
+    else await room.readMessages("/messages", { message_seqs: [this.#root] }).catch(nullIfRefused);
+  }
+
+  /** @param {"older" | "newer"} end Add one page. Calls during the read share that page. */
+  extend(end) {
+    const range = this.excerpt ?? this.newest;
+    const { first, last } = range;
+    return this.#inTurn(async () => {
+      if (end === "older" && first === range.first) {
+        range.first = (await this.#page(first - 1, end)).first;
+      } else if (end === "newer" && last === range.last) {
+        range.last = (await this.#page(last + 1, end)).last;
+        this.#join();
+      }
+    });
+  }
+
+  /** @param {number} sequence */
+  jumpTo(sequence) {
+    const jump = ++this.#jumps;
+    const isShown = () => this.stored.some((one) => one.sequence === sequence);
+    if (this.#session.connection.state !== "online" && isShown()) return Promise.resolve();
+    return this.#inTurn(async () => {
+      await this.#readNewest();
+      while (jump === this.#jumps && !isShown()) {
+        const age = this.#age;
+        const pages = [this.#page(sequence, "older"), this.#page(sequence + 1, "newer")];
+        const [{ first }, { last }] = await Promise.all(pages);
+        if (jump !== this.#jumps || age !== this.#age) continue;
+        this.excerpt = { first, last };
+        return this.#join();
+      }
+    });
+  }
+
+  /** End an excerpt that reaches the newest replies. */
+  #join() {
+    const { excerpt, newest } = this;
+    if (!excerpt || excerpt.last + 1 < newest.first || !this.completeTo) return;
+    newest.first = Math.min(newest.first, excerpt.first);
+    this.excerpt = null;
+  }
+
+  /**
+   * @param {number} start 0 stands for the newest reply.
+   * @param {"older" | "newer"} end
+   * @returns {Promise<Range>}
+   */
+  async #page(start, end) {
+    const { covered, more } = await this.#room.readMessages("/channel/messagesync", {
+      thread: this.#root,
+      start_message_seq: start,
+      limit: PAGE_SIZE,
+      pull_mode: Number(end === "newer"),
+    });
+    // Fallback for 0.5: it has no replies, and no `covered`.
+    const [first, last] = covered ?? [0, 0];
+    return { first: more ? first : 0, last };
+  }
+
+  /** @param {() => Promise<void>} read The ranges change by one read at a time. */
+  #inTurn(read) {
+    const work = async () => {
+      await read();
+      this.#session.changed();
+      this.#session.start(this.#room.history.readQuoted(this.stored.concat(this.root ?? [])));
+    };
+    return (this.#reading = this.#reading.then(work, work));
+  }
+}
