@@ -54,6 +54,7 @@ from zmqim.sim.checks.linearizable import Call
 from zmqim.sim.checks.promises import CHECKS, check
 from zmqim.sim.checks.read_marks import StoredMark
 from zmqim.sim.checks.reports import Incident
+from zmqim.sim.checks.threads import Discussion, Post, ThreadsSeen
 from zmqim.sim.world import SECOND
 
 GROUP = (2, "g", False)
@@ -596,6 +597,16 @@ def miss_an_edit(history: History) -> None:
     history.caught_up.append(CaughtUp("g", "bob", shown, 1, [{1: Intended(b"new", 1)}]))
 
 
+def leave_an_app_behind(history: History) -> None:
+    history.stale_facts.append("app1 shows chat-0 as [1], not as [1, 2]")
+
+
+def restore_a_recalled_reply(history: History) -> None:
+    before = Discussion(posts={1: Post("tia"), 2: Post("tom", 1)})
+    history.discussions += [before, Discussion(SECOND, before.posts, frozenset({2}))]
+    history.threads_seen.append(ThreadsSeen("a backup", 2 * SECOND, 1, 2, before.view(1)))
+
+
 def lose_a_read_mark(history: History) -> None:
     history.stored_marks.append(StoredMark("bob", found=1, least=2, most=2))
 
@@ -770,6 +781,8 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-53", lift_the_ban_of_a_purge),
     ("I-34", miss_an_edit),
     ("I-75", lose_a_read_mark),
+    ("I-80", leave_an_app_behind),
+    ("I-81", restore_a_recalled_reply),
     ("I-60", notify_of_a_muted_message),
     ("I-60", miss_a_notification),
     ("I-60", leave_a_badge_stuck),

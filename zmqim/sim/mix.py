@@ -224,6 +224,10 @@ def _long_lists(plan: Plan, _: Random) -> Plan:
     return replace(plan, long_lists=True, sizes=sizes)
 
 
+def _threads(plan: Plan, _: Random) -> Plan:
+    return replace(plan, threads=True, sizes=plan.sizes._replace(threads=True))
+
+
 FEATURES: Final = {
     "large": Feature(0.0, _large),
     "busy": Feature(0.08, _busy),
@@ -269,6 +273,8 @@ FEATURES: Final = {
     "notifications": Feature(0.15, _setting(phones=6)),
     "logins": Feature(0.15, _setting(phone_changers=20)),
     "presence": Feature(0.15, _setting(onlookers=10)),
+    "resumes": Feature(0.25, _setting(tracked_apps=True)),
+    "threads": Feature(0.25, _threads),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 

@@ -147,6 +147,10 @@ class Plan:
     """Number of groups whose members send read marks as EVENTs."""
     editors: int = 0
     """Number of groups whose messages change while devices are away."""
+    tracked_apps: bool = False
+    """True if the apps of one user sleep and resume, and read only when they are told to."""
+    threads: bool = False
+    """True if the members of one group write in threads. This needs `sizes.threads`."""
     narrow_link: tuple[int, int] | None = None
     """The bytes per millisecond and the round trip in milliseconds of the link to one host."""
     rush_us: tuple[int, int] | None = None

@@ -64,6 +64,7 @@ from zmqim.sim.users.applications.reporting import Reporters
 from zmqim.sim.users.applications.rival_admins import RivalAdmins
 from zmqim.sim.users.applications.rival_backends import RivalBackends
 from zmqim.sim.users.applications.rival_joiners import RivalJoiners
+from zmqim.sim.users.applications.threads import Discussers
 from zmqim.sim.users.applications.uploading import Uploaders
 from zmqim.sim.users.applications.webhook import Webhook
 from zmqim.sim.users.audience import Audience
@@ -75,6 +76,7 @@ from zmqim.sim.users.people.markers import Markers
 from zmqim.sim.users.people.onlookers import Onlookers
 from zmqim.sim.users.people.phone_changers import PhoneChanger
 from zmqim.sim.users.people.subscriber import UIDS, Subscriber
+from zmqim.sim.users.people.tracked_apps import TrackedApps, offer_tracking
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.system.checked_clock import STEP_MS
 from zmqim.topology import parse
@@ -95,6 +97,9 @@ PRESENCE_US_MAX = 15 * SECOND
 """P12: maximum time from the end of a fault until presence is right."""
 WATCHERS_US_MAX = 60 * SECOND
 """P12: maximum time from the end of a fault until subscriptions to presence are right."""
+TOLD_US_MAX = 45 * SECOND
+"""P29: maximum time in a healed cluster until each app shows the truth. A resume can wait 30 s for
+a dead gateway."""
 ELECTED_US_MAX = 2_500 * MS
 """P6: maximum time from the death of a storage until its partitions have other leaders."""
 HOME_US_MAX = 15 * SECOND
@@ -253,6 +258,8 @@ class Simulation:
         if self.plan.backups:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
         self.onlookers: Onlookers | None = None
+        self.apps: TrackedApps | None = None
+        self.discussers: Discussers | None = None
         self.phone_changers: list[PhoneChanger] = []
         stage = self.world, self.history, self.gateways
         self.rival_backends = [RivalBackends(*stage, one) for one in range(plan.rival_backends)]
@@ -318,6 +325,8 @@ class Simulation:
                 disk = Disk(self.world, self.plan.sync_us)
                 self.storages.append(StorageNode(cluster, process.name, disk, self.plan.sizes))
         give_birth(cluster, self.storages)
+        for gateway in self.gateways if self.plan.tracked_apps else ():
+            offer_tracking(gateway)
 
     def _follow(self, topology: Topology) -> None:
         """Start and end storages, as the supervisors do after a change."""
@@ -365,6 +374,7 @@ class Simulation:
         self._set_up()
         self._do_harm()
         self._heal()
+        self._end_apps()
         self._end_notifications()
         self._clean_up_files()
         self._list_reports()
@@ -379,6 +389,7 @@ class Simulation:
         self._sample_times(is_confirmed=True)
         self._dump()
         self._dump_lists()
+        self._dump_threads()
         self._restore()
         self._compare_digests()
         history = self.history
@@ -492,7 +503,22 @@ class Simulation:
         self.history.may_have_gaps = self.plan.may_have_gaps
         self.history.has_duplicates = self.plan.weather.duplicate > 0
         self.history.keep_us = max([ms for _, ms in self.plan.sizes.keep_ms], default=0) * MS
+        self._set_up_threads()
+        self._set_up_apps()
         self._sample()
+
+    def _set_up_threads(self) -> None:
+        if self.plan.threads:
+            group = Discussers(self.world, self.history, self.gateways, self.storages, self.plan)
+            self.discussers = group
+            self._must("the first threads exist", SETUP_US_MAX, lambda: not group.calls.waiting)
+
+    def _set_up_apps(self) -> None:
+        if self.plan.tracked_apps:
+            apps = self.apps = TrackedApps(self.world, self.gateways, self.plan)
+            self._must("the apps' channels exist", SETUP_US_MAX, lambda: not apps.calls.waiting)
+            apps.wake()
+            self._must("the apps are tracked", SETUP_US_MAX, lambda: apps.is_settled)
 
     def _add_clients(self, uid: str) -> None:
         devices = [(0, "phone")]
@@ -552,7 +578,7 @@ class Simulation:
             self.phones = Phones(self.world, self.history, self.gateways, self.plan.phones)
         actors: list[Actor | None] = [*self.clients[self.plan.listeners :], self.backend]
         actors += [self.deleter, self.sealing, self.backups, self.onlookers, self.phones]
-        actors += self.phone_changers
+        actors += [*self.phone_changers, self.apps, self.discussers]
         actors += self.audience.actors if self.audience else []
         self._let_act(actors, 0, self.plan.safety_us)
         self._let_act(self._make_rush(), *self.plan.rush_us or (0, self.plan.safety_us))
@@ -637,6 +663,24 @@ class Simulation:
         topology = max((node.topology for node in present), key=lambda one: one.version)
         holders = {node.name for node in present} & {one.name for one in topology.staying}
         return len(holders) >= topology.replicas and has_majorities(present)
+
+    def _end_apps(self) -> None:
+        """Wake the last sleeper, and wait until all apps show the truth."""
+        if (apps := self.apps) is None:
+            return
+
+        def can_compare() -> bool:
+            return apps.is_settled and all(self._leaders())
+
+        apps.wake()
+        for _ in range(TOLD_US_MAX // SECOND):
+            self.world.run_until(self.world.now + SECOND)
+            if can_compare() and not apps.mistakes(self._state_of):
+                break
+        self._must("the apps are tracked, and have read", ANSWERS_US_MAX, can_compare)
+        if can_compare():
+            self.history.stale_facts = apps.mistakes(self._state_of)
+        apps.end()
 
     def _list_reports(self) -> None:
         if (reporters := self.reporters) is not None:
@@ -788,6 +832,8 @@ class Simulation:
             found += self.uploaders.calls.waiting
         if self.reporters is not None:
             found += self.reporters.calls.waiting
+        if self.discussers is not None:
+            found += self.discussers.calls.waiting
         for caller in self.callers:
             found += caller.waiting
         return found + self.backend.waiting + self._audience_waiting()
@@ -800,20 +846,26 @@ class Simulation:
         return self.plan.rivals and client.uid == "u0"  # Another device has the same device flag.
 
     def _presence_is_right(self) -> bool:
-        truth = sorted(
+        """Return True if each router knows exactly the open sessions and the unclaimed sleepers,
+        and calls only the open sessions online."""
+        awake = [
             (gateway.name, number, session.uid)
             for gateway in self.gateways
             for number, session in gateway.core._sessions.by_number.items()
-        )
-        return all(
-            sorted(
-                (gateway, session, uid)
-                for uid, places in router.core.presence.places.items()
-                for gateway, session in places
-            )
-            == truth
-            for router in self.routers
-        )
+        ]
+        asleep = [
+            (gateway.name, number, record.uid)
+            for gateway in self.gateways
+            for number, record in gateway.core._sessions.sleepers.items()
+            if gateway.core._presence.has(number)
+        ]
+        truth = sorted(awake + asleep), sorted(uid for _, _, uid in awake)
+        for presence in [router.core.presence for router in self.routers]:
+            known = [(*place, uid) for uid, places in presence.places.items() for place in places]
+            online = [one.uid for one in presence.sessions_of(list(presence.places), bool)]
+            if (sorted(known), sorted(online)) != truth:
+                return False
+        return True
 
     # ---- the end -----------------------------------------------------------------------------
 
@@ -915,6 +967,11 @@ class Simulation:
         if None not in self._leaders():
             self.list_keeper.note_end(self._state_of)
 
+    def _dump_threads(self) -> None:
+        if (group := self.discussers) is not None:
+            self._must("the threads' replicas are alike", ANSWERS_US_MAX, group.replicas_are_alike)
+            group.look_at_replicas()
+
     def _restore(self) -> None:
         """Make a last backup, which must have all partitions. Then restore each backup."""
         backups = self.backups
@@ -924,7 +981,8 @@ class Simulation:
         backups.make_one()
         self._must("a backup has all partitions", BACKUP_US_MAX, backups.has_everything)
         self._must("the archive catches up", BACKUP_US_MAX, backups.is_archived)
-        backups.restore_all(None if self.plan.has_wrong_times else self.plan.skew_ms * MS)
+        looks = [self.discussers.look_at] if self.discussers else []
+        backups.restore_all(None if self.plan.has_wrong_times else self.plan.skew_ms * MS, looks)
 
     def _state_of(self, key: bytes) -> ChatState:
         """Return the state that the leader has of the partition of a route key."""

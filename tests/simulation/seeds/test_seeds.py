@@ -60,6 +60,8 @@ product, so only a change of the mix calls for other seeds."""
 @pytest.mark.promise("P14")
 @pytest.mark.promise("P15")
 @pytest.mark.promise("P22")
+@pytest.mark.promise("P29")
+@pytest.mark.promise("P30")
 @seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS)
 def test_the_promises_hold_whatever_the_seed_does(seed: int) -> None:
     report = run(seed)

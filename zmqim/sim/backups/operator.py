@@ -9,7 +9,7 @@ from zmqim.raft.entry import decode_entry
 from zmqim.sim.backups.control import Command, start
 from zmqim.sim.backups.create import Backup, Folder
 from zmqim.sim.backups.follow import LogFollower
-from zmqim.sim.backups.restore import restore_partition
+from zmqim.sim.backups.restore import Look, restore_partition
 from zmqim.sim.backups.written_logs import WrittenLogs
 from zmqim.sim.checks.history import History
 from zmqim.sim.cluster.nodes import Cluster, StorageNode
@@ -81,7 +81,7 @@ class BackupOperator:
         newest = [one.facts for one in self._folder.backups[-1]]
         return all(ends.get(facts["id"], 0) >= facts["applied"] for facts in newest)
 
-    def restore_all(self, slack_us: int | None) -> None:
+    def restore_all(self, slack_us: int | None, looks: Sequence[Look]) -> None:
         """Note in the history what each backup restores. `slack_us` is the maximum error of a
         storage's clock, or None if the clocks jump."""
         history = self._history
@@ -99,5 +99,5 @@ class BackupOperator:
             backups = [one for made in self._folder.backups for one in made]
             own = [one for one in backups if one.facts["id"] == number]
             history.restored += restore_partition(
-                self._folder, own, stretches, log, self._partitions, slack_us
+                self._folder, own, stretches, log, self._partitions, slack_us, looks
             )

@@ -3,7 +3,7 @@ state that the whole log gives without any backup."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Final, NamedTuple
 
 from zmqim.chat.features.members.model import HeadRow, decode_head_row
@@ -28,6 +28,9 @@ from zmqim.store.memory import MemoryRowStore
 _NOT_COMPARED: Final = (b"A", b"K", b"G", b"D", b"V", b"M", b"L", b"Z", b"cx")
 """The tags of rows that a backup lacks or changes, or that each replica removes at its own time."""
 _PAGE_ROWS: Final = 1_000
+
+Look = Callable[[str, ChatState, int], None]
+"""Gets the name, the state and the time `until` of a restored partition."""
 
 
 class _Content(NamedTuple):
@@ -57,6 +60,7 @@ def restore_partition(
     log: Sequence[Entry],
     partitions: int,
     slack_us: int | None,
+    looks: Sequence[Look],
 ) -> Iterator[Restored]:
     """Restore each backup of a partition, alone and with the archived entries after it.
 
@@ -72,6 +76,8 @@ def restore_partition(
         state = loader.finish(bytes.fromhex(backup.facts["state"]), partitions)
         content = _content_of(state)
         moments.append(_Moment(name, index, backup.began, content, loader.unconfirmed, loader.gaps))
+        for look in looks:
+            look(name, state, backup.began)
         for stretch in [one for one in stretches if one.after <= index < one.last]:
             claims = [claim for claim in stretch.claims if claim[0] > index]
             for last, until_ms in [*claims[:1], *claims[1:][-1:]]:
@@ -80,6 +86,8 @@ def restore_partition(
                 until = 0 if slack_us is None else (until_ms - WALL_EPOCH_MS) * MS - slack_us
                 later = f"{name} with the archive up to entry {last}"
                 moments.append(_Moment(later, last, until, _content_of(state), {}, {}))
+                for look in looks:
+                    look(later, state, until)
     model = ChatState(number, partitions, 1, RowView(MemoryRowStore()), HEADS_CACHED_MAX)
     for moment in sorted(moments, key=lambda one: one.applied):
         _apply(model, log[model.applied.index : moment.applied])

@@ -17,6 +17,7 @@ from zmqim.sim.checks.files import FileRecord
 from zmqim.sim.checks.linearizable import Call
 from zmqim.sim.checks.read_marks import HeardMark, StoredMark
 from zmqim.sim.checks.reports import Incident
+from zmqim.sim.checks.threads import Discussion, ThreadsSeen
 
 ChannelKey = tuple[int, str, bool]
 """(channel type, canonical id, True for the command channel)."""
@@ -537,6 +538,10 @@ class History:
     caught_up: list[CaughtUp] = field(default_factory=list)
     stored_marks: list[StoredMark] = field(default_factory=list)
     heard_marks: list[HeardMark] = field(default_factory=list)
+    stale_facts: list[str] = field(default_factory=list)
+    """Sentences about tracked apps that still show an old state after the faults."""
+    discussions: list[Discussion] = field(default_factory=list)
+    threads_seen: list[ThreadsSeen] = field(default_factory=list)
     completed: list[Completed] = field(default_factory=list)
     owner_views: list[tuple[list[str], list[str]]] = field(default_factory=list)
     """The conversations and messages that a reused uid must have, and those that it has."""

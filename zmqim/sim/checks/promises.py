@@ -49,6 +49,7 @@ from zmqim.sim.checks.reading import (
     streams_are_whole,
 )
 from zmqim.sim.checks.reports import report_complaints
+from zmqim.sim.checks.threads import wrong_threads
 from zmqim.sim.checks.webhooks import webhook_reports_everything
 from zmqim.sim.world import MS, SECOND
 
@@ -409,6 +410,17 @@ def devices_catch_up(history: History) -> Complaints:
     yield from stale_messages(history.caught_up)
 
 
+def apps_hear_of_changes(history: History) -> Complaints:
+    """P29: an app that reads only when it is told to shows the truth in the end."""
+    yield from history.stale_facts
+
+
+def threads_are_right(history: History) -> Complaints:
+    """P30: on each replica and after a restore, the counts, pages and badges of threads have
+    exactly the replies that still exist."""
+    yield from wrong_threads(history.discussions, history.threads_seen)
+
+
 CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-1": acknowledged_is_stored,
     "I-2": stored_was_sent,
@@ -450,6 +462,8 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-75": marks_are_true,
     "I-60": phones_are_notified,
     "I-70": reports_stay,
+    "I-80": apps_hear_of_changes,
+    "I-81": threads_are_right,
 }
 
 

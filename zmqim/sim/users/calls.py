@@ -19,6 +19,8 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
+from zmqim.chat.machine.reading import answer
+from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Operation, decode_operation
 from zmqim.chat.queries import Query, decode_query
 from zmqim.chat.results import Result, decode_result
@@ -67,6 +69,21 @@ def writing(
     result = yield Call(type(make()).__name__, ItemKind.WRITE, key, make)
     assert result is not None
     return result
+
+
+def storing(key: bytes, operation: Operation) -> Steps:
+    """Send an operation whose answer does not matter."""
+    yield from writing(key, lambda: operation)
+
+
+def run_on(state: ChatState, steps: Steps) -> None:
+    """Run a program that only reads, and answer its queries from `state`."""
+    result = None
+    with suppress(StopIteration):
+        while True:
+            call = steps.send(result)
+            assert isinstance(call, Call)
+            result = answer(state, decode_query(encode(call.make())))
 
 
 def partition_calls(random: Random, partitions: int) -> Caller:

@@ -170,6 +170,13 @@ class Link:
         return self._random.randint(100, 5_000)
 
 
+class EventLink(Link):
+    """The connection of a client that asks for the events of changes."""
+
+    def _note_event(self, event: Event) -> None:
+        """Note nothing, because these events belong to no stream."""
+
+
 def seen_of(recv: Recv, uid: str) -> Seen:
     """Return the message of a RECV that `uid` got."""
     command = bool(recv.flags & MessageFlag.SYNC_ONCE)

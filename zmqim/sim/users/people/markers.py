@@ -15,17 +15,17 @@ from zmqim.chat.features.receipts.model import (
     Positions,
     PositionsQuery,
 )
-from zmqim.chat.operations import AddMembers, Operation, SendMessage, SetToken
+from zmqim.chat.operations import AddMembers, SendMessage, SetToken
 from zmqim.gateway.marks.packets import MARK, MARKED
 from zmqim.gateway.outbound.event_wishes import ENABLE
 from zmqim.gateway.sessions.tokens import token_hash
 from zmqim.sim.checks.history import History
 from zmqim.sim.checks.read_marks import HeardMark, StoredMark
 from zmqim.sim.cluster.nodes import GatewayNode
-from zmqim.sim.users.calls import Calls, Steps, reading, writing
+from zmqim.sim.users.calls import Calls, Steps, reading, storing
 from zmqim.sim.users.channels import GROUP
 from zmqim.sim.users.people.clients import CONNECT_PATIENCE, VERSION
-from zmqim.sim.users.people.connections import Link
+from zmqim.sim.users.people.connections import EventLink, Link
 from zmqim.sim.world import MS, World
 from zmqim.wkproto.packets import Connack, Connect, Event, FromServer, Recv, Recvack
 
@@ -72,14 +72,14 @@ class Markers:
         for uid in self._uids:
             salt = random.randbytes(16)
             token = SetToken(uid, 0, 0, salt, token_hash(salt, _TOKEN))
-            yield from _write(route_key_of_user(uid), token)
-        yield from _write(key, AddMembers(GROUP, self.name, self._uids + self._absent))
+            yield from storing(route_key_of_user(uid), token)
+        yield from storing(key, AddMembers(GROUP, self.name, self._uids + self._absent))
         author, *readers = [_Device(self, uid, random) for uid in [*self._uids, self._uids[1]]]
         last_loud = 0
         while not self.is_quiet or author.tick <= last_loud:
             if not self.is_quiet:
                 last_loud = self.stored + 1
-            yield from _write(
+            yield from storing(
                 key, SendMessage(GROUP, self.name, self.author, f"{self.stored}", b".")
             )
             self.stored += 1
@@ -90,15 +90,6 @@ class Markers:
                 device.mark(random.choice((0, 0, 0, -2, 1_000)))
         for device in [author, *readers]:
             device.cut()
-
-
-def _write(key: bytes, operation: Operation) -> Steps:
-    yield from writing(key, lambda: operation)
-
-
-class _EventLink(Link):
-    def _note_event(self, event: Event) -> None:
-        """Note nothing, because these events belong to no stream."""
 
 
 class _Device:
@@ -119,7 +110,7 @@ class _Device:
         if self._link is not None:
             return
         world, gateway = self._group.world, self._random.choice(self._group.gateways)
-        link = _EventLink(world, self._random, gateway, self)
+        link = EventLink(world, self._random, gateway, self)
         if link.is_open:
             gateway.core.offer_read_marks(True)
             self._link, self.tick = link, 0
