@@ -274,7 +274,7 @@ FEATURES: Final = {
     "logins": Feature(0.15, _setting(phone_changers=20)),
     "presence": Feature(0.15, _setting(onlookers=10)),
     "resumes": Feature(0.25, _setting(tracked_apps=True)),
-    "threads": Feature(0.25, _threads),
+    "threads": Feature(0.15, _threads),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 

@@ -541,6 +541,8 @@ class History:
     stale_facts: list[str] = field(default_factory=list)
     """Sentences about tracked apps that still show an old state after the faults."""
     discussions: list[Discussion] = field(default_factory=list)
+    wrong_replies: list[str] = field(default_factory=list)
+    """Sentences about replies that were stored without a root, or refused despite their root."""
     threads_seen: list[ThreadsSeen] = field(default_factory=list)
     completed: list[Completed] = field(default_factory=list)
     owner_views: list[tuple[list[str], list[str]]] = field(default_factory=list)

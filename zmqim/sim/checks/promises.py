@@ -418,6 +418,7 @@ def apps_hear_of_changes(history: History) -> Complaints:
 def threads_are_right(history: History) -> Complaints:
     """P30: on each replica and after a restore, the counts, pages and badges of threads have
     exactly the replies that still exist."""
+    yield from history.wrong_replies
     yield from wrong_threads(history.discussions, history.threads_seen)
 
 

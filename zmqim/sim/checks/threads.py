@@ -28,6 +28,8 @@ class Discussion:
     cleared: int = 0
     marks: dict[tuple[str, int], int] = field(default_factory=dict)
     """The read mark of each follower, by uid and root."""
+    wanted: frozenset[tuple[str, int]] = frozenset()
+    """The keys of `marks`, but for those that only the mentions of a blocked person have added."""
 
     def copy_at(self, answered: int) -> Discussion:
         return replace(self, answered=answered, posts=dict(self.posts), marks=dict(self.marks))
@@ -48,14 +50,24 @@ class Discussion:
     def takes_replies(self, root: int) -> bool:
         return root > self.cleared and (root not in self.deleted or root in self.threads())
 
+    def follow(self, uid: str, root: int, mark: int) -> None:
+        self.marks[uid, root] = mark
+        self.wanted |= {(uid, root)}
+
+    def leave(self, uid: str, root: int) -> None:
+        del self.marks[uid, root]
+        self.wanted -= {(uid, root)}
+
     def add(self, post: Post) -> None:
         sequence, root = len(self.posts) + 1, post.root
         if root:
             if root not in self.threads():
-                self.marks[self.posts[root].sender, root] = root
+                self.follow(self.posts[root].sender, root, root)
             if post.mentioned:
                 self.marks.setdefault((post.mentioned, root), sequence - 1)
-            self.marks[post.sender, root] = sequence
+                if post.sender not in BLOCKS[post.mentioned]:
+                    self.wanted |= {(post.mentioned, root)}
+            self.follow(post.sender, root, sequence)
         self.posts[sequence] = post
 
     def view(self, first: int) -> dict[str, object]:
@@ -70,7 +82,7 @@ class Discussion:
             "replies": threads,
         }
         for uid in BLOCKS:
-            followed = sorted(root for follower, root in self.marks if follower == uid)
+            followed = sorted(root for follower, root in self.wanted if follower == uid)
             unread = {one: self._unread(uid, one, threads.get(one, [])) for one in followed}
             view[f"badges of {uid}"] = (
                 followed,

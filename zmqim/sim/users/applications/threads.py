@@ -137,12 +137,14 @@ class Discussers:
         is_welcome = not named or self._group.takes_replies(post.root)
         sent = yield from writing(_KEY, lambda: send)
         if isinstance(sent, Sent):
-            assert is_welcome, f"{post} was stored, although its root is gone"
+            is_right = is_welcome
             last, self._ids[sent.sequence] = sent.sequence, sent.message_id
         else:
             page = yield from reading(_KEY, replace(_HISTORY, limit=1), MessagesPage)
-            assert not is_welcome or 0 < post.root < page.first_sequence, f"{post} got {sent}"
+            is_right = not is_welcome or 0 < post.root < page.first_sequence
             last = page.last_sequence
+        if not is_right:
+            self._history.wrong_replies.append(f"{post} wrongly got the answer {sent}")
         # A retry does not find an earlier copy that retention has removed.
         copies = last - len(self._group.posts) if self._history.keep_us else isinstance(sent, Sent)
         for _ in range(copies):
@@ -150,13 +152,12 @@ class Discussers:
             self._note_state()
 
     def _follow(self, uid: str, root: int) -> Steps:
-        marks = self._group.marks
-        on, request = (uid, root) not in marks, self._random.randbytes(16)
+        on, request = (uid, root) not in self._group.marks, self._random.randbytes(16)
         result = yield from writing(_KEY, lambda: FollowThread(*_GROUP, uid, root, on, request))
         if not on:
-            del marks[uid, root]
+            self._group.leave(uid, root)
         elif isinstance(result, Done):
-            marks[uid, root] = len(self._group.posts)
+            self._group.follow(uid, root, len(self._group.posts))
         self._note_state()
 
     def _mark(self, uid: str, root: int, upto: int) -> Steps:

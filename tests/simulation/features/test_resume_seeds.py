@@ -1,0 +1,57 @@
+"""The simulated cluster, in which apps sleep, resume, and read only when they are told to."""
+
+from dataclasses import replace
+
+import pytest
+from helpers.cores.seeds import SMALL_PLAN, first_catch
+
+from zmqim.gateway.outbound.channel_events import ChannelEvents
+from zmqim.gateway.tracking.record import Record
+from zmqim.gateway.tracking.tracker import Tracker
+from zmqim.router.presence import Presence
+from zmqim.sim.plan import CALM
+from zmqim.sim.run import run
+from zmqim.sim.world import SECOND
+
+pytestmark = [pytest.mark.promise("P29"), pytest.mark.slow, pytest.mark.plain_source]
+
+PLAN = replace(
+    SMALL_PLAN,
+    storages=1,
+    replicas=1,
+    routers=1,
+    readers=False,
+    big_group=False,
+    tracked_apps=True,
+    weather=CALM,
+    faults=(),
+    safety_us=3 * SECOND,
+)
+LOSSES = {
+    "an event for a live session": (ChannelEvents, "_send"),
+    "an event for a sleeper": (ChannelEvents, "_note_for_sleepers"),
+    "a hint": (Tracker, "take_hint"),
+    "the tail of a socket in the hand-over": (Record, "miss_after"),
+}
+"""Each mistake leaves out the work of one method."""
+
+
+@pytest.fixture(autouse=True)
+def short_waits(monkeypatch):
+    """No gateway dies here, so a run need not wait long to see that an app stays wrong."""
+    monkeypatch.setattr("zmqim.sim.run.TOLD_US_MAX", 8 * SECOND)
+
+
+def test_the_product_comes_through_the_plan_of_the_planted_mistakes():
+    assert run(0, plan=PLAN).violations == ()
+
+
+@pytest.mark.parametrize("loss", LOSSES)
+def test_a_planted_loss_is_noticed(loss, monkeypatch):
+    monkeypatch.setattr(*LOSSES[loss], lambda *_: None)
+    assert first_catch("I-80 ", PLAN) == {"I-80"}
+
+
+def test_a_sleeper_who_counts_as_online_is_noticed(monkeypatch):
+    monkeypatch.setattr(Presence, "_awake", lambda self, uid: list(self.places.get(uid, ())))
+    assert first_catch("presence agrees with the truth", PLAN) == {"I-17"}
