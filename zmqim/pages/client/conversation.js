@@ -371,7 +371,8 @@ export class Conversation {
 
   /** @param {Message} message A failed message, or one whose upload is to end. */
   discard(message) {
-    const { outbox } = this.#session;
+    const { outbox, copy } = this.#session;
+    copy?.unsent.takeBack(message);
     outbox.cancel(outbox.waiting.filter((one) => one.job && one.message === message));
     if (message.state !== "failed") return;
     this.#room.timeline.remove((one) => one === message);

@@ -131,18 +131,23 @@ const CASES = {
   },
 
   async expired_login(name) {
-    const ENDS = [[true, "expiry", 3], [false, "expiry", 1], [true, "logout", 1]];
+    const ENDS = [[true, "expiry", 3], [false, "expiry", 1], [true, "logout", 1], [true, "discard", 2]];
     const runs = ENDS.map(async ([keepUnsent, end, count]) => {
       const uid = `${name}-${keepUnsent}-${end}`;
       const { store, network, start } = await offlineDevice(uid, { keepUnsent });
       const before = await start({ token: () => jwtOf(uid, -100) });
       before.pal.send("queued");
-      before.pal.sendFile(file("photo"));
+      const photo = before.pal.sendFile(file("photo"));
       await has(store, " bytes ");
       network.set(true);
       await becomes(() => before.problem?.code, "login_failed");
       await has(store, "hello", false);
       if (end === "logout") await assert.rejects(before.logOut(), { code: "ended" });
+      if (end === "discard") {
+        await becomes(() => photo.progress, null);
+        before.pal.discard(photo);
+        await has(store, " bytes ", false);
+      }
       await has(store, "unsent", count > 1);
       const after = await start();
       await after.pal.open();

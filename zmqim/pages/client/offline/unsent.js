@@ -314,6 +314,17 @@ export class Unsent {
     }
   }
 
+  /** @param {Entry["message"]} message Put an offered file into the outbox again, to cancel it. */
+  takeBack({ number }) {
+    const key = UNSENT + number;
+    const entry = this.#offered.get(key);
+    if (!entry) return;
+    this.#offered.delete(key);
+    this.#items.set(key, { entry, place: 0, text: textOf(entry, 0) });
+    if (!this.#locks.has(key)) this.#locks.set(key, tryLock(key));
+    this.#session.outbox.waiting.push(entry);
+  }
+
   /**
    * In a full store the history gives way, because the server has it too.
    * @param {string} key
