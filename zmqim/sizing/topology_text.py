@@ -64,12 +64,14 @@ storage_teams = true
 _LOCAL_FILES: Final = """\
 [files]                    # pictures and files, in the data folder: docs/operate/files.md
 remove_location = true     # a stored photo does not tell where it was taken
+strict_videos = true       # refuse a video whose location cannot be removed
 """
 
 _SHARED_FILES: Final = """\
 # Several hosts keep pictures and files in an S3 bucket: docs/operate/files.md
 # [files]
 # remove_location = true
+# strict_videos = true
 # bucket = "chat"
 # endpoint = "https://s3.us-east-1.amazonaws.com"
 # secret_file = "/etc/zmqim/s3.keys"
