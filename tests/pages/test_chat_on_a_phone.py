@@ -4,7 +4,7 @@ import json
 import os
 import re
 import signal
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES
@@ -56,7 +56,8 @@ KEPT = """(async () => {
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
-    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra=ALL_FEATURES))
+    plain = topology_text(extra=f"chat.threads = true\n{ALL_FEATURES}")
+    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", plain)
     running = RunningCluster(tmp_path_factory.mktemp("cluster"), f"{text}[files]\n[search]\n")
     try:
         yield running.up()
@@ -390,3 +391,83 @@ def test_the_page_starts_without_its_server_and_without_the_key(
         asked = f"fetch('../me/login', {{method: 'POST', body: {login!r}}}).then(a => a.status)"
         wait_for(lambda: page.run(asked) == 401, 30, "the end of the token")
     assert texts().count("written offline") == 1
+
+
+def write(page, text):
+    page.write("#text", text)
+    page.press("Enter")
+
+
+@pytest.fixture
+def team(cluster, backend, chromium):
+    """A group, and the tabs of its members: an English desktop and phone, and a Chinese phone."""
+    group = backend.start_group("demo-ada", "Offsite", ["demo-lin", "demo-tom"])
+    backend.send("demo-ada", group, text_payload("Which day suits you?"), 2)
+    backend.send("demo-tom", group, text_payload("I have booked the room."), 2)
+    pages = []
+    with ExitStack() as tabs:
+        for name, language, width in (("ada", "en", 1280), ("tom", "en", 390), ("lin", "zh", 390)):
+            address = f"{cluster.http}/chat/#key={cluster.api_key}&as=demo-{name}"
+            page = chromium.open(address, language=language, width=width)
+            tabs.callback(page.close)
+            page.click("text=Offsite")
+            page.wait_text("booked", "#messages")
+            pages.append(page)
+        yield group, *pages
+
+
+def test_three_tabs_play_a_thread_in_both_languages(cluster, backend, team, tmp_path):
+    group, ada, tom, lin = team
+    root = '[data-sequence="1"]'
+    lin.write("#text", "草稿")
+    lin.click(f"{root} .more")
+    lin.click("text=在话题中回复")
+    write(lin, "周五可以")
+    ada.wait_text("1 reply\nNew", root)
+    tom.wait_text("1 reply", root)
+    assert tom.run(f"{one('#threads')}.hidden && !{one('#messages')}.textContent.includes('周五')")
+    ada.screenshot(tmp_path / "thread-desktop-en-root.png")
+
+    ada.click(".thread-link")
+    ada.wait(f"!{one('.badges svg')}")
+    write(ada, "Friday then. @tom can you come?")
+    tom.wait_text("@ New", root)
+    tom.click("#threads")
+    tom.wait_text("2 replies", ".thread-list")
+    tom.screenshot(tmp_path / "thread-phone-en-list.png")
+    tom.click(".thread-list button")
+    (tmp_path / "agenda.txt").write_text("Lunch")
+    tom.pick("#file", tmp_path / "agenda.txt")
+    lin.wait_text("3 条回复", "#messages")
+    lin.screenshot(tmp_path / "thread-phone-zh.png")
+    lin.run(AXE.read_text())
+    assert lin.run(FAULTS) == []
+    lin.click("text=取消关注")
+    wait_value(lin, f"{one('#follow')}.textContent", "关注")
+    lin.click("#close-thread")
+    wait_value(lin, FIELD, "草稿")
+
+    # A pin, a hit and a notification each open the thread of their reply.
+    ada.wait_text("agenda.txt", "#messages")
+    ada.click('[data-sequence="3"] .more')
+    ada.click("text=Pin")
+    lin.show(dark=True)
+    lin.click("#pins")
+    lin.wait_text("周五可以", "#messages [aria-current]")
+    lin.screenshot(tmp_path / "thread-desktop-zh.png")
+    ada.click("#close-thread")
+    wait_for(lambda: backend.search("demo-ada", "Friday").total, 30, "the reply in the index")
+    ada.write("#search", "Friday")
+    ada.click(".hit")
+    ada.wait_text("Friday then", "#messages [aria-current]")
+    tom.click("#close-thread")
+    tom.wait_text("booked", "#messages")
+    clicked = f"{cluster.http}/chat/?zmqim-open=2:{group}&zmqim-message=4#as=demo-tom"
+    tom.call("Page.navigate", url=clicked)
+    tom.wait_text("Friday then", "#messages")
+
+    ada.click(f"{root} .more")
+    ada.click("text=Recall")
+    tom.click("#close-thread")
+    tom.wait_text("3 replies", f"{root}.notice")
+    assert ada.errors + lin.errors + tom.errors == []

@@ -39,10 +39,10 @@ let last = Promise.resolve();
 /** Greet somebody who is new. */
 export const greet = (uid) => stream(uid, textIn(GREETING).replace("{name}", uid).replace("{second}", say("secondPerson")));
 
-/** Answer a message of `uid`. */
-export function answer(uid) {
+/** Answer a message of `uid`. A reply gets its answer in its thread. */
+export function answer(uid, { threadRoot }) {
   const sources = [{ title: textIn(SOURCE), url: new URL("docs", API).href }];
-  return stream(uid, textIn(ANSWERS[answered++ % ANSWERS.length]), { status: textIn(THINKING), sources });
+  return stream(uid, textIn(ANSWERS[answered++ % ANSWERS.length]), { status: textIn(THINKING), sources }, threadRoot || undefined);
 }
 
 const textIn = (pair) => pair[language === "zh" ? 1 : 0];
@@ -61,13 +61,13 @@ function next(work) {
   return last;
 }
 
-const stream = (uid, text, lanes) => next(() => begin(uid, text, lanes));
+const stream = (...given) => next(() => begin(...given));
 
-async function begin(uid, text, lanes) {
+async function begin(uid, text, lanes, thread) {
   const number = randomDigits();
   const words = text.match(/\p{Script=Han}{1,2}|[^\p{Script=Han}\s]+\s*|\s+/gu);
   const channel = { type: PERSON, id: uid };
-  await sendAs(ASSISTANT, channel, { type: 1, content: "" }, { number, setting: 2 });
+  await sendAs(ASSISTANT, channel, { type: 1, content: "", thread }, { number, setting: 2 });
   await write({ channel, number, words, lanes, event: 1 });
 }
 

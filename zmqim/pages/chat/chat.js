@@ -31,6 +31,7 @@ import { ASSISTANT, become, freeName, isDemo, linkedUid, personHere } from "./lo
 import { drawMessages } from "./message_list.js";
 import { sendAs } from "./server.js";
 import { problemOf, say } from "./texts.js";
+import { drawThreadsBar, showFollowed } from "./threads/followed.js";
 import { chat, servesMe, startChat } from "./user_calls.js";
 import { Composer } from "./writing/composer.js";
 import { isComposing } from "./writing/keys.js";
@@ -49,7 +50,7 @@ translate(say);
 for (const [name, drawing] of Object.entries({
   "new-chat": "plus", back: "back", "add-members": "people", "show-calls": "code",
   "add-file": "clip", send: "send", "end-subject": "close", "change-name": "edit",
-  "show-details": "more", record: "microphone", "drop-note": "close",
+  "show-details": "more", record: "microphone", "drop-note": "close", "close-thread": "back",
 })) {
   part(name).append(icon(drawing));
 }
@@ -65,6 +66,8 @@ const composer = new Composer(me, showSent);
 const drawPins = pinsBar(part("pins"), me, jump);
 const searchAgain = connectSearch(part("search"), part("hits"), showHit);
 let open = null;
+let thread = null; // A thread of the open conversation. It shows in place of the messages.
+const shown = () => thread ?? open;
 let choices = 0; // How often the person has opened or left a conversation. The first view does not count.
 let jumps = 0;
 let unseen = 0;
@@ -101,20 +104,22 @@ chat.on("change", extend); // The person may have scrolled to an end during a ca
 // The bar already says that there is no connection.
 chat.on("error", (error) => (error.status !== 0 || chat.state === "online") && tellProblem(error));
 chat.on("message", ({ conversation, message }) => {
-  if (message.sender !== me && conversation === open && !isAtEnd()) unseen += 1;
+  if (message.sender !== me && conversation === open && !isAtEnd() && isForShown(message)) unseen += 1;
 });
-chat.on("sent", ({ conversation }) => {
+chat.on("sent", ({ conversation, message }) => {
   if (conversation !== chat.person(ASSISTANT)) return;
   if (lacksKey(me)) toast(say("assistantNeedsKey"));
-  else assistant.answer(me);
+  else assistant.answer(me, message);
 });
 chat.on("failed", ({ conversation, message }) => {
   const problem = problemOf(message.problem, chat.files?.bytesMax);
-  if (conversation !== open) toast(`${nameOf(conversation)} · ${say("failed", { problem })}`, "bad");
+  if (conversation !== open || !isForShown(message)) toast(`${nameOf(conversation)} · ${say("failed", { problem })}`, "bad");
 });
 chat.on("event", ({ type, data: { kind } }) => {
   if (type === "message_updated" && kind !== "reaction" && kind !== "pin") searchAgain();
 });
+
+const isForShown = ({ threadRoot }) => threadRoot === (thread?.sequence ?? 0);
 
 // ---- the open conversation -----------------------------------------------------------------------
 
@@ -123,29 +128,46 @@ function choose(conversation, options) {
   return show(conversation, options);
 }
 
-async function show(conversation, { focus = true } = {}) {
-  open?.close();
+async function show(conversation, { focus = true, root = 0 } = {}) {
+  thread?.close();
+  if (conversation !== open || !(thread || root)) open?.close();
   open = conversation;
-  const loaded = conversation.open();
+  thread = root ? conversation.thread(root) : null;
+  const loaded = shown().open();
   unseen = 0;
   page.dataset.open = "";
   document.querySelector(".talk").hidden = false;
   const { type, id } = conversation;
-  sessionStorage.setItem("open", JSON.stringify({ type, id }));
+  const state = root ? { type, id, root } : { type, id };
+  sessionStorage.setItem("open", JSON.stringify(state));
   // On a phone the conversation covers the list, so the browser's Back must return to the list.
-  if (history.state) history.replaceState({ type, id }, "");
-  else if (PHONE.matches) history.pushState({ type, id }, "");
-  composer.open(conversation);
+  // A thread covers its conversation in the same way.
+  if (PHONE.matches && !history.state) history.pushState({ type, id }, "");
+  if (PHONE.matches && root && !history.state.root) history.pushState(state, "");
+  else if (history.state) history.replaceState(state, "");
+  composer.open(conversation, thread);
   draw();
   toEnd();
   if (focus) (PHONE.matches ? part("talk-name") : part("text")).focus();
   await loaded;
 }
 
+const chooseThread = ({ conversation, sequence }, options) => choose(conversation, { ...options, root: sequence });
+
+/** Return to the conversation, at the root of the thread. */
+function closeThread() {
+  const { sequence } = thread;
+  const loaded = choose(open);
+  area.querySelector(`[data-sequence="${sequence}"]`)?.scrollIntoView({ block: "center" });
+  draw();
+  return loaded;
+}
+
 function leave() {
   choices += 1;
   open?.close();
-  open = null;
+  thread?.close();
+  open = thread = null;
   composer.close();
   delete page.dataset.open;
   document.querySelector(".talk").hidden = true;
@@ -155,18 +177,19 @@ function leave() {
 
 addEventListener("popstate", ({ state }) => {
   if (!PHONE.matches) return;
-  document.querySelector(".menu, .viewer")?.close();
+  document.querySelector(".menu, .viewer, .threads")?.close();
   showCalls(false);
-  if (state) choose(chat.conversation(state), { focus: false });
+  if (thread && state && !state.root && chat.conversation(state) === open) closeThread();
+  else if (state) choose(chat.conversation(state), { focus: false, root: state.root });
   else leave();
 });
 
 const pixelsBelow = () => area.scrollHeight - area.scrollTop - area.clientHeight;
-const isAtEnd = () => !open?.hasNewer && pixelsBelow() < NEAR_PX;
+const isAtEnd = () => !shown()?.hasNewer && pixelsBelow() < NEAR_PX;
 
 function toEnd() {
-  if (open?.hasNewer) {
-    open.showNewest();
+  if (shown()?.hasNewer) {
+    shown().showNewest();
     draw();
   }
   area.scrollTop = area.scrollHeight;
@@ -175,25 +198,31 @@ function toEnd() {
 
 /** Add a page if the window is near an end of the messages. The window stays where it is. */
 async function extend() {
-  const conversation = open;
-  if (isExtending || !conversation?.isLoaded) return;
-  const isOlder = conversation.hasOlder && area.scrollTop < 4 * NEAR_PX;
-  if (!isOlder && !(conversation.hasNewer && pixelsBelow() < 4 * NEAR_PX)) return;
+  const place = shown();
+  if (isExtending || !place?.isLoaded) return;
+  const isOlder = place.hasOlder && area.scrollTop < 4 * NEAR_PX;
+  if (!isOlder && !(place.hasNewer && pixelsBelow() < 4 * NEAR_PX)) return;
   isExtending = true;
-  const loaded = isOlder ? conversation.loadOlder() : conversation.loadNewer();
+  const loaded = isOlder ? place.loadOlder() : place.loadNewer();
   await loaded.finally(() => (isExtending = false));
-  if (conversation !== open) return;
+  if (place !== shown()) return;
   const { scrollTop, scrollHeight } = area;
   drawOpen(false);
   area.scrollTop = scrollTop + (isOlder ? area.scrollHeight - scrollHeight : 0);
 }
 
-/** Show a message of the open conversation in its place, however old it is. */
+/** Show a message of the open conversation in its place, however old it is. A reply opens its thread. */
 async function jump(sequence) {
   const conversation = open;
   const number = ++jumps;
-  await conversation.jumpTo(sequence);
-  if (conversation !== open || number !== jumps) return;
+  const before = shown();
+  const isShownRoot = sequence === thread?.sequence && !thread.hasOlder;
+  const target = isShownRoot ? thread : await conversation.threads.locate(sequence);
+  if (before !== shown() || number !== jumps) return;
+  const place = target ?? conversation;
+  if (place !== before) choose(conversation, { focus: false, root: target?.sequence });
+  if (!isShownRoot) await place.jumpTo(sequence);
+  if (place !== shown() || number !== jumps) return;
   draw();
   area.querySelector("[aria-current]")?.removeAttribute("aria-current");
   const item = area.querySelector(`[data-sequence="${sequence}"]`);
@@ -206,6 +235,14 @@ async function jump(sequence) {
 async function showHit(conversation, sequence) {
   if (conversation !== open || !sequence) await choose(conversation, { focus: !sequence });
   if (conversation === open && sequence) await jump(sequence);
+}
+
+async function showNotified(conversation, sequence) {
+  const loaded = choose(conversation, { focus: false });
+  const before = choices;
+  await loaded;
+  const found = sequence && (await conversation.threads.locate(sequence));
+  if (found && choices === before) await chooseThread(found, { focus: false });
 }
 
 // ---- drawing -------------------------------------------------------------------------------------
@@ -225,19 +262,24 @@ function draw() {
 }
 
 function drawOpen(stays) {
-  part("talk-name").textContent = nameOf(open);
-  part("talk-about").textContent = about(open);
+  part("talk-name").textContent = thread ? say("thread") : nameOf(open);
+  part("talk-about").textContent = thread ? nameOf(open) : about(open);
   showIfChanged(part("talk-face"), face(open));
   part("add-members").hidden = open.role === "member" || open.isDisbanded;
-  part("composer").hidden = open.isDisbanded;
+  part("composer").hidden = open.isDisbanded || (thread !== null && !chat.hasThreads);
+  page.toggleAttribute("data-thread", thread !== null);
+  part("close-thread").hidden = !thread;
+  part("follow").hidden = !thread?.isFollowed && !(thread?.root && chat.hasThreads);
+  part("follow").textContent = say(thread?.isFollowed ? "unfollow" : "follow");
+  drawThreadsBar(part("threads"), thread ? null : open.threads);
   drawPins(open.pins);
-  drawMessages(part("messages"), open, me, actions);
+  drawMessages(part("messages"), open, thread, me, actions);
   composer.draw();
   part("typing").textContent = typingIn(open);
   if (stays) toEnd();
   part("newest").hidden = stays;
   part("newest").textContent = unseen ? say("newMessages", { count: unseen }) : say("toNewest");
-  if (!document.hidden && stays) open.markRead();
+  if (!document.hidden && stays) shown().markRead();
 }
 
 function about({ type, id, members, isOnline, lastSeen, onlineUids, isDisbanded }) {
@@ -250,9 +292,9 @@ function about({ type, id, members, isOnline, lastSeen, onlineUids, isDisbanded 
 
 // ---- writing -------------------------------------------------------------------------------------
 
-function showSent(conversation) {
+function showSent(place) {
   draw();
-  if (conversation === open) toEnd();
+  if (place === shown()) toEnd();
 }
 
 /** What a person can do with a message of the open conversation. */
@@ -260,7 +302,8 @@ const actions = {
   jump,
   retry: (message) => open.retry(message),
   discard: (message) => open.discard(message),
-  menu: (button, message) => showMenu(button, open, message, me, actions),
+  menu: (button, message) => showMenu(button, open, message, me, thread ? { ...actions, thread: null } : actions),
+  thread: (message) => chooseThread(open.thread(message)),
   reply: (message) => composer.reply(message),
   copy: (message) => copyText(wordsOf(message)),
   forward,
@@ -289,6 +332,9 @@ function tellProblem(error) {
 // ---- buttons -------------------------------------------------------------------------------------
 
 part("back").addEventListener("click", () => (history.state ? history.back() : leave()));
+part("close-thread").addEventListener("click", () => (PHONE.matches && history.state?.root ? history.back() : closeThread()));
+part("follow").addEventListener("click", () => thread.follow(!thread.isFollowed));
+part("threads").addEventListener("click", () => showFollowed(open, chooseThread));
 part("newest").addEventListener("click", () => {
   toEnd();
   draw();
@@ -402,7 +448,6 @@ addEventListener("keydown", (event) => {
 // ---- the first view ------------------------------------------------------------------------------
 
 draw();
-const showNotified = (conversation) => choose(conversation, { focus: false });
 const notifications = connectSwitch(part("notifications"), part("home-screen"), showNotified);
 page.inert = false; // Nobody could click before everything here was ready.
 await chat.ready.catch(giveUp);
@@ -438,7 +483,7 @@ async function showFirst() {
   if (partner) {
     const uid = await linkedUid(partner);
     if (!choices) await show(chat.person(uid), focusIfFree());
-  } else if (before) await show(chat.conversation(before), { focus: false });
+  } else if (before) await show(chat.conversation(before), { focus: false, root: before.root });
   else if (!newest) {
     await show(chat.person(ASSISTANT), focusIfFree());
     if (!lacksKey(me)) assistant.greet(me).catch(tellProblem);

@@ -46,9 +46,10 @@ function fill(button, conversation, { isOpen, me }) {
   const { time, unread, typers, isPinned, isMentioned, isQuiet, notify } = conversation;
   const isOnline = seen.has(button) && conversation.isOnline;
   const name = nameOf(conversation);
+  const threads = threadBadgeOf(conversation);
   const preview = typingIn(conversation) || previewOf(conversation, me);
   const drawn = JSON.stringify([
-    name, avatarOf(conversation), preview, time, unread, isOpen, isOnline, isPinned, isMentioned, notify,
+    name, avatarOf(conversation), preview, time, unread, isOpen, isOnline, isPinned, isMentioned, notify, threads,
   ]);
   if (button.dataset.drawn === drawn) return;
   button.dataset.drawn = drawn;
@@ -65,15 +66,28 @@ function fill(button, conversation, { isOpen, me }) {
     ),
     element("time", { class: "muted" }, time ? shortTime(time) : ""),
     element("span", { class: `truncate muted ${typers.length ? "is-typing" : ""}` }, preview),
-    unread > 0 &&
-      element(
-        "span",
-        { class: `unread ${isQuiet ? "quiet" : ""}` },
-        element("span", { "aria-hidden": "true" }, isMentioned && "@ ", unread > 99 ? "99+" : unread),
-        element("span", { class: "visually-hidden" }, say(isMentioned ? "mentioned" : "unread", { count: unread })),
-      ) || "",
+    element(
+      "span",
+      { class: "badges" },
+      threads.count > 0 && badge(threads, "unreadThreads", icon("chat")),
+      unread > 0 && badge({ count: unread, isQuiet, isMentioned }, isMentioned ? "mentioned" : "unread"),
+    ),
   );
 }
+
+function threadBadgeOf({ threads }) {
+  const { unread } = threads;
+  return { count: unread.length, isQuiet: threads.badge === 0, isMentioned: unread.some((one) => one.isMentioned) };
+}
+
+const badge = ({ count, isQuiet, isMentioned }, label, drawing = null) =>
+  element(
+    "span",
+    { class: `unread ${isQuiet ? "quiet" : ""}` },
+    drawing,
+    element("span", { "aria-hidden": "true" }, isMentioned && "@ ", count > 99 ? "99+" : count),
+    element("span", { class: "visually-hidden" }, say(label, { count })),
+  );
 
 /** Return a small icon with the text `name` as its label. */
 export function mark(drawing, name) {

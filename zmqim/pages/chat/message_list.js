@@ -1,14 +1,15 @@
-// Draws the messages of the open conversation.
+// Draws the messages of the open conversation or thread.
 
 import { GROUP, PERSON } from "../client/index.js";
 import { element, icon } from "../elements.js";
 import { language } from "../words.js";
 import { describe, isNotice, mark, nameFor, wordsOf } from "./conversation_list.js";
-import { arrange, avatarOf, face, nameOf, personName } from "./faces.js";
+import { arrange, avatarOf, face, nameOf, personName, showIfChanged } from "./faces.js";
 import { endOf, mayStop, sourcesOf, statusOf, stopRow } from "./features/answer.js";
 import { withLinks } from "./features/links.js";
 import { attachmentOf } from "./files/attachment.js";
 import { problemOf, say } from "./texts.js";
+import { linkOf, linkRow, repliesText } from "./threads/links.js";
 import { chat } from "./user_calls.js";
 
 const QUOTE_LENGTH_MAX = 200;
@@ -21,11 +22,18 @@ const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(
 /** The drawn element of each message, with what it shows. */
 const drawn = new WeakMap();
 const days = new Map();
+const noRootLine = element("li", { class: "notice" }, say("noRoot"));
+const repliesLine = element("li", { class: "replies-line" });
 
-/** Draw the messages of a conversation into `list`. `actions` has retry, discard, menu, react, stop and jump. */
-export function drawMessages(list, conversation, me, actions) {
-  const { messages } = conversation;
-  const items = [];
+/** Draw the messages of a conversation, or of its `thread`, into `list`. `actions` has retry, discard,
+ * menu, react, stop, jump and thread. */
+export function drawMessages(list, conversation, thread, me, actions) {
+  // The root stands above the oldest reply.
+  const showsStart = thread && !thread.hasOlder;
+  const root = showsStart ? thread.root : null;
+  const messages = [root ?? [], (thread ?? conversation).messages].flat();
+  const { unsent } = conversation.threads;
+  const items = showsStart && !root && thread.isLoaded ? [noRootLine] : [];
   messages.forEach((message, index) => {
     const before = messages[index - 1];
     const next = messages[index + 1];
@@ -35,15 +43,21 @@ export function drawMessages(list, conversation, me, actions) {
         me,
         actions,
         quote: quoteOf(message, conversation, me),
-        isRead: message.sender === me && message.sequence <= conversation.readSequence,
+        link: thread ? null : linkOf(message, conversation, unsent),
+        // The read mark of the conversation says nothing about a reply.
+        isRead: message.sender === me && !message.threadRoot && message.sequence <= conversation.readSequence,
         mayStop: mayStop(message, conversation, me),
         inGroup: conversation.type === GROUP,
-        isFirst: !areTogether(before, message),
-        isLast: !areTogether(message, next),
+        isFirst: before === root || !areTogether(before, message),
+        isLast: message === root || !areTogether(message, next),
       }),
     );
+    if (message !== root) return;
+    const count = root.thread?.count ?? 0;
+    showIfChanged(repliesLine, element("span", {}, next && !count ? say("repliesTitle") : repliesText(count)));
+    items.push(repliesLine);
   });
-  if (!items.length && conversation.isLoaded) {
+  if (!items.length && !thread && conversation.isLoaded) {
     items.push(element("li", { class: "empty" }, say("noMessages")));
   }
   arrange(list, items);
@@ -74,7 +88,7 @@ function itemOf(message, place) {
   const attachment = message.file && attachmentOf(message, place.actions);
   const shows = JSON.stringify([
     place.isFirst, place.isLast, place.mayStop, state, problem, stream, payload.type, message.isDeleted,
-    place.quote, place.isRead, message.id, message.version, message.reactions, message.isPinned,
+    place.quote, place.link, place.isRead, message.id, message.version, message.reactions, message.isPinned,
     isNotice(message) ? describe(message, place.me) : personName(message.sender), avatarOf(sender),
   ]);
   const known = drawn.get(message);
@@ -84,11 +98,12 @@ function itemOf(message, place) {
   // The button stays when the message changes, because a browser drops a click on a part that is gone.
   const more = known?.more ?? menuButton(message, place.actions);
   more.disabled = !message.id;
-  drawn.set(message, { shows, item, more });
+  const link = place.link && linkRow(known?.link, place.link, () => place.actions.thread(message));
+  drawn.set(message, { shows, item, more, link });
   item.dataset.sequence = message.sequence;
   if (isNotice(message)) {
     item.className = "notice";
-    item.replaceChildren(describe(message, place.me));
+    item.replaceChildren(describe(message, place.me), link ?? "");
     return item;
   }
   const isOwn = message.sender === place.me;
@@ -123,6 +138,7 @@ function itemOf(message, place) {
           isOwn && stateOf(message, place.isRead),
         ),
       ),
+      link,
       place.mayStop && stopRow(message, place.actions),
       state === "failed" && failure(message, place.actions),
     ].filter(Boolean),

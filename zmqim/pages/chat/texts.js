@@ -2,9 +2,11 @@
 
 import { language, textsOf } from "../words.js";
 import { COMMUNITY_TEXTS } from "./community/texts.js";
+import { THREAD_TEXTS } from "./threads/texts.js";
 
 const TEXTS = {
   ...COMMUNITY_TEXTS,
+  ...THREAD_TEXTS,
   title: ["Chat", "聊天"],
   conversations: ["Conversations", "会话"],
   changePerson: ["Chat as somebody else", "换一个人聊天"],

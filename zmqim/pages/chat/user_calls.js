@@ -9,6 +9,7 @@ import { jsonOf } from "../client/network/api.js";
 import { postFile } from "../client/network/transfer.js";
 import { offlineCopy } from "../client/offline.js";
 import { pageLifecycle } from "../client/phone.js";
+import { threads } from "../client/threads.js";
 import { keepLogin, storeOf, tokenOf } from "./login/kept.js";
 import { routeOf, untilServed, WEB } from "./server.js";
 
@@ -46,7 +47,7 @@ export async function startChat({ uid, isKept }) {
   // Without /me/ each call needs the key, so nothing may outlive the tab.
   const keeping = isServed ? { offline: offlineCopy(storeOf(uid), { keepUnsent: true }) } : { storage: sessionStorage };
   const token = () => tokenOf(uid);
-  chat = new Chat({ address: API.href, uid, token, ...keeping, lifecycle: pageLifecycle(), request, upload });
+  chat = new Chat({ address: API.href, uid, token, ...keeping, threads, lifecycle: pageLifecycle(), request, upload });
   chat.on("frame", ({ method, sent, received }) => {
     if (method === "ping") return;
     record({ method: "WS", path: method, body: sent, answer: received, status: sent ? "↑" : "↓" });

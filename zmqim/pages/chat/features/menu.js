@@ -11,7 +11,7 @@ const READERS_SHOWN = 10;
 const MARGIN_PX = 8;
 
 /** Show the menu beside `anchor`. `actions` has react, reply, copy, forward, pin, edit, recall
- * and report. */
+ * and report. Outside a thread, it also has thread. */
 export function showMenu(anchor, conversation, message, me, actions) {
   const isOwn = message.sender === me;
   const isInTime = (seconds) => Date.now() - message.time < 1000 * seconds;
@@ -32,6 +32,7 @@ export function showMenu(anchor, conversation, message, me, actions) {
     { class: "menu", "aria-label": say("actions") },
     element("div", { class: "menu-emojis" }, emojis),
     item("reply"),
+    chat.hasThreads && Boolean(actions.thread) && item("thread", "replyInThread", "chat"),
     Boolean(wordsOf(message)) && item("copy", "copyText"),
     item("forward"),
     item("pin", message.isPinned ? "unpin" : "pin"),

@@ -14,7 +14,7 @@ const PROBLEMS = {
 const needsHomeScreen = () => navigator.standalone === false && isSecureContext && !window.PushManager;
 
 /** Connect the checkbox and its `hint`, and return the notifications. A click on one calls
- * `open(conversation)`. */
+ * `open(conversation, sequence)`. */
 export function connectSwitch(box, hint, open) {
   const page = `${location.pathname}#${new URLSearchParams({ as: chat.uid })}`;
   const icon = new URL("../icons/192.png", import.meta.url).href;

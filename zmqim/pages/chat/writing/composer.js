@@ -15,19 +15,25 @@ import { isPicture, Tray } from "./tray.js";
 
 const part = (name) => document.getElementById(name);
 const field = part("text");
-const draftKey = ({ type, id }) => `draft ${type} ${id}`;
+
+function draftKey(place) {
+  const { type, id } = place.conversation ?? place;
+  return place.conversation ? `draft thread ${place.sequence} ${type} ${id}` : `draft ${type} ${id}`;
+}
 
 export class Composer {
   #me;
   #sent;
   #conversation = null;
+  /** The conversation, or its thread, that gets the messages. */
+  #place = null;
   /** The message that the person answers or edits: { message, isEdit }, or null. */
   #subject = null;
   #offers = new MemberOffers(field, part("offers"));
   #tray = new Tray(part("tray"), () => this.#focus());
   #recorder = new Recorder(() => this.draw());
 
-  /** `sent(conversation)` is called after each new message. */
+  /** `sent(place)` is called after each new message. */
   constructor(me, sent) {
     this.#me = me;
     this.#sent = sent;
@@ -35,7 +41,7 @@ export class Composer {
     part("end-subject").addEventListener("click", () => this.#begin(null));
     field.addEventListener("input", () => {
       if (this.#subject?.isEdit) return;
-      sessionStorage.setItem(draftKey(this.#conversation), field.value);
+      sessionStorage.setItem(draftKey(this.#place), field.value);
       if (field.value) this.#conversation.typing();
     });
     field.addEventListener("keydown", (event) => {
@@ -46,12 +52,14 @@ export class Composer {
     watchFiles((files) => this.#takeFiles(files));
   }
 
-  /** Show the draft of a conversation. */
-  open(conversation) {
+  /** Show the draft of a conversation, or of its thread. */
+  open(conversation, thread) {
+    const place = thread ?? conversation;
     this.#conversation = conversation;
+    this.#place = place;
     this.#offers.open(conversation);
-    this.#tray.open(conversation);
-    this.#recorder.open(conversation);
+    this.#tray.open(place);
+    this.#recorder.open(place);
     this.#show(null);
   }
 
@@ -78,7 +86,8 @@ export class Composer {
     field.hidden = part("add-file").hidden = showsNote;
     part("record").hidden = showsNote || isEdit || !chat.files;
     part("tray").hidden = isEdit || showsNote || this.#tray.files.length === 0;
-    field.placeholder = say((isEdit ? message.file : this.#tray.files.some(isPicture)) ? "addCaption" : "writeHere");
+    const invitation = this.#place === this.#conversation ? "writeHere" : "replyInThread";
+    field.placeholder = say((isEdit ? message.file : this.#tray.files.some(isPicture)) ? "addCaption" : invitation);
     part("subject").hidden = !message;
     part("subject-text").textContent = message ? describe(message, this.#me) : "";
     if (!message) return;
@@ -102,7 +111,7 @@ export class Composer {
 
   #show(subject) {
     this.#subject = subject;
-    field.value = subject?.isEdit ? wordsOf(subject.message) : sessionStorage.getItem(draftKey(this.#conversation)) ?? "";
+    field.value = subject?.isEdit ? wordsOf(subject.message) : sessionStorage.getItem(draftKey(this.#place)) ?? "";
     this.draw();
   }
 
@@ -115,27 +124,27 @@ export class Composer {
       if (content || this.#subject.message.file) this.#save(this.#subject, content);
       return;
     }
-    const conversation = this.#conversation;
+    const place = this.#place;
     const files = this.#tray.take();
     if (!content && !files.length) return;
     const replyTo = this.#subject?.message;
-    const mention = mentionsIn(content, conversation.members);
+    const mention = mentionsIn(content, this.#conversation.members);
     const isCaption = files.some(isPicture);
-    sessionStorage.removeItem(draftKey(conversation));
+    sessionStorage.removeItem(draftKey(place));
     this.#show(null);
-    if (content && !isCaption) conversation.send(content, { replyTo, mention });
+    if (content && !isCaption) place.send(content, { replyTo, mention });
     this.#sendFiles(files, replyTo, isCaption ? captionFields(content, mention) : {});
-    this.#sent(conversation);
+    this.#sent(place);
   }
 
   async #sendNote() {
-    const conversation = this.#conversation;
+    const place = this.#place;
     const replyTo = this.#subject?.message;
     this.#show(null);
     const file = await this.#recorder.take();
     if (!file.size) return toast(say("emptyNote"), "bad");
-    conversation.sendFile(file, { replyTo });
-    this.#sent(conversation);
+    place.sendFile(file, { replyTo });
+    this.#sent(place);
   }
 
   /** Store an edit. If the server refuses it, the new text stays in the field. */
@@ -165,25 +174,25 @@ export class Composer {
 
   /** The first picture gets the fields of the `caption`. */
   async #sendFiles(files, replyTo, caption = {}) {
-    const conversation = this.#conversation; // Another one may be open when a picture is ready.
+    const place = this.#place; // Another one may be open when a picture is ready.
     const first = files.findIndex(isPicture);
     for (const [index, file] of files.entries()) {
       const fields = index === first ? caption : {};
-      if (chat.files) conversation.sendFile(file, { replyTo, fields });
+      if (chat.files) place.sendFile(file, { replyTo, fields });
       else {
         const payload = await picturePayload(file, fields).catch(() => toast(say("onlyPictures"), "bad"));
-        if (payload) conversation.send(payload, { replyTo });
-        else if (fields.content) this.#giveBack(conversation, fields.content);
+        if (payload) place.send(payload, { replyTo });
+        else if (fields.content) this.#giveBack(place, fields.content);
       }
-      this.#sent(conversation);
+      this.#sent(place);
     }
   }
 
   /** Put the caption of a picture that was not sent in front of the draft. */
-  #giveBack(conversation, text) {
-    const key = draftKey(conversation);
+  #giveBack(place, text) {
+    const key = draftKey(place);
     sessionStorage.setItem(key, `${text} ${sessionStorage.getItem(key) ?? ""}`.trim());
-    if (conversation === this.#conversation && !this.#subject?.isEdit) this.#show(this.#subject);
+    if (place === this.#place && !this.#subject?.isEdit) this.#show(this.#subject);
   }
 }
 

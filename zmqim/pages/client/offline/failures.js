@@ -55,7 +55,8 @@ export class Failures {
   /** @param {Entry} entry */
   #isShown({ room, message }) {
     const isOpen = this.#isInFront && room.isOpen && room.history.isLoaded;
-    return isOpen && room.conversation.messages.includes(message);
+    const replies = message.threadRoot ? room.threaded?.repliesTo(message.threadRoot) : null;
+    return isOpen && (replies?.isOpen ?? room.conversation.messages.includes(message));
   }
 
   #takeChange() {

@@ -134,10 +134,11 @@ export class Replies {
   }
 
   /** @param {number} sequence */
-  jumpTo(sequence) {
+  async jumpTo(sequence) {
     const jump = ++this.#jumps;
     const isShown = () => this.stored.some((one) => one.sequence === sequence);
-    if (this.#session.connection.state !== "online" && isShown()) return Promise.resolve();
+    if (this.#session.connection.state !== "online" && isShown()) return;
+    await this.#room.history.catchUp(); // Its first page ends each excerpt.
     return this.#inTurn(async () => {
       await this.#readNewest();
       while (jump === this.#jumps && !isShown()) {

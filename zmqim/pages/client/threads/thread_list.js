@@ -40,6 +40,12 @@ export class ThreadList {
     return this.followed.filter((one) => one.isUnread);
   }
 
+  /** The threads in which an own reply waits or has failed. */
+  get unsent() {
+    const replies = this.#room.timeline.messages.filter((one) => one.threadRoot && !one.sequence);
+    return [...new Set(replies.map((one) => this.of(one)))];
+  }
+
   /** @returns {number} The number of unread threads that may disturb the user, as `notify` says. */
   get badge() {
     const { notify } = this.#room.conversation;
