@@ -35,7 +35,7 @@ await Promise.all(chats.slice(0, 3).flatMap(placesOf).map((place) => place.open(
 
 const sent = [];
 const send = ({ place, text, uid }) => sent.push([place, place.send(text, { mention: [uid] })]);
-const reply = ({ place, thread, text, uid, on }) => thread && sent.push([place, thread.send(text, { mention: on ? [] : [uid] })]);
+const reply = ({ place, thread, text, uid, on }) => sent.push([place, (thread ?? place).send(text, { mention: on ? [] : [uid] })]);
 const ACTIONS = [
   ...Array(4).fill(reply),
   ({ thread, on }) => (on ? thread?.open() : thread?.close()),
