@@ -17,8 +17,10 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 import jwt
 import pytest
 from helpers.clients.app_trace import shapes_of, steps_of_the_benchmark
+from helpers.clients.changing_calls import changing_calls
 from helpers.clients.http_calls import Api
-from helpers.real.drawings import landscape
+from helpers.machine.patience import stretched
+from helpers.real.drawings import landscape, portrait
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.two_builds import Installed, NoHistory, export
 from helpers.repository import ROOT, TESTS
@@ -38,11 +40,37 @@ FILES = "[files]\nprivate = true\nfile_bytes_max = 8_000_000\nuser_bytes_max = 1
 THREADS = "chat.threads = true"
 AS_REACT_NATIVE = ("--import", "./react_native.mjs")
 SEEDS = os.environ.get("CLIENT_SEEDS", "1").split()
+FAST_TIME = """
+import sys
+from pathlib import Path
+
+if "gateway-1" in sys.orig_argv:
+    from zmqim.gateway.tracking import sleepers
+
+    sleepers.USER_SLEEPERS_MAX = 1_000
+
+if "storage-1" in sys.orig_argv:
+    from zmqim.chat.features.streams import rows
+    from zmqim.storage.segments.planner import Planner
+
+    def aged(self, replica, number, agreed_ms, retention=Planner._retention):
+        silent, old = (Path(__file__).parent.with_name(name) for name in ("silent", "old"))
+        if silent.exists():
+            rows._SILENCE_HLC = 0
+        if not old.exists() or not old.read_text():
+            return None
+        self._is_steady = True
+        return retention(self, replica, number, int(old.read_text()) + self._day_ms)
+
+    Planner._retention = aged
+"""
+"""With the file `silent`, all open streams break. The time in the file `old` lies a day back.
+A user can resume many times in a second."""
 
 
-def run(folder, *command, env=None):
+def run(folder, *command, env=None, seconds=240):
     done = subprocess.run(
-        command, cwd=folder, env=env, capture_output=True, text=True, timeout=240, check=False
+        command, cwd=folder, env=env, capture_output=True, text=True, timeout=seconds, check=False
     )
     assert done.returncode == 0, done.stdout + done.stderr
     return done.stdout
@@ -138,6 +166,29 @@ def test_an_app_reads_only_what_has_changed(project, new_cluster, tmp_path):
     text = topology(tmp_path, UserFeature, gateways=2, extra=extra)
     words = f"http://{metrics}/metrics", re.findall('"(ws:[^"]*)"', text)[1]
     print(run(project, "node", "returns.mjs", *words, env=environment(new_cluster(text).up())))
+
+
+@pytest.mark.promise("P29")
+@pytest.mark.plain_source
+def test_live_and_resumed_clients_equal_a_new_client_after_each_call(
+    project, new_cluster, tmp_path, monkeypatch
+):
+    (project / "face.png").write_bytes(portrait())
+    (project / "aging").mkdir()
+    (project / "aging/sitecustomize.py").write_text(FAST_TIME)
+    monkeypatch.setenv("PYTHONPATH", str(project / "aging"), prepend=":")
+    with socket.socket() as vendor:
+        vendor.bind(("127.0.0.1", 0))
+        tables = (
+            f"{FILES}[retention]\ndays = 1\n[chat]\nthreads = true\n"
+            f'[notifications.webhook]\nurl = "http://127.0.0.1:{vendor.getsockname()[1]}"\n'
+            f'secret_file = "{tmp_path}/secret"\n'
+        )
+        me = '[me]\nhide_blocked = true\nstream_uids = ["*"]\ncalls_per_second = 10_000\n'
+        text = topology(tmp_path, UserFeature, tables, extra="partitions = 2")
+        text = text.replace("[me]\n", me).replace("me = true", "me = true, bench = true")
+        env = {"PATIENCE_SECONDS": str(stretched(40)), **environment(new_cluster(text).up())}
+        run(project, "node", "equality/main.mjs", *changing_calls(), env=env, seconds=600)
 
 
 @pytest.mark.parametrize("case", ["sending", "failing", "wukong"])

@@ -16,7 +16,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.announcements.model import USER_UPDATED
 from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
 from zmqim.chat.features.receipts.model import READ_EVENT, HasRead, ReadDetails
-from zmqim.chat.hints import EVERYTHING, Subject
+from zmqim.chat.hints import EVERYTHING, PROFILE, Subject
 from zmqim.chat.notices import ChannelEvent, DetailedEvent
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.marks.listeners import ReadListeners
@@ -184,8 +184,12 @@ class ChannelEvents:
 
 
 def _subject_of(event: ChannelEvent) -> Subject:
-    # A block can change each row of the user's list.
-    return EVERYTHING if event.name == USER_UPDATED else (event.channel_type, event.channel_id)
+    if event.name != USER_UPDATED:
+        return event.channel_type, event.channel_id
+    kind = _decode_fields(event.body).get("kind")
+    if kind is not None and bytes(kind) in (b'"profile"', b'"withdrawn"'):
+        return PROFILE, event.channel_id.partition("@")[0]
+    return EVERYTHING  # A block can change each row of the user's list.
 
 
 def _removal_of(change: Updated) -> Removal | None:

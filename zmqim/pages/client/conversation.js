@@ -85,7 +85,9 @@ export class Conversation {
 
   /** @returns {number} The time of the last message or of the join, or 0. */
   get time() {
-    return this.last?.time ?? this.#room.row.active_at ?? 0;
+    const { active_at: time = 0, last_msg_seq: last } = this.#room.row;
+    // The time of a message has whole seconds, also after its expiry.
+    return this.last?.time ?? (last ? time - (time % 1_000) : time);
   }
 
   get unread() {
@@ -176,9 +178,13 @@ export class Conversation {
 
   async #load() {
     const room = this.#room;
-    await room.catchUp();
-    // The history still has the messages of a deleted conversation.
-    if (!room.hasRow && room.timeline.lastSequence) await this.#session.rooms.read(room);
+    try {
+      await room.catchUp();
+      // The history still has the messages of a deleted conversation.
+      if (!room.hasRow && room.timeline.lastSequence) await this.#session.rooms.read(room);
+    } finally {
+      room.row.deleted_to_seq ??= 0;
+    }
   }
 
   close() {
@@ -194,12 +200,8 @@ export class Conversation {
 
   /** The messages to show, oldest first. */
   get messages() {
-    const hidden = this.#room.row.deleted_to_seq ?? 0;
     return this.#room.timeline.shown.filter(
-      (one) =>
-        (!one.sequence || one.sequence > hidden) &&
-        !this.#room.hides(one.sender) &&
-        !this.#room.threaded?.folds(one),
+      (one) => this.#room.shows(one) && !this.#room.threaded?.folds(one),
     );
   }
 
@@ -215,7 +217,7 @@ export class Conversation {
   }
 
   get pins() {
-    return this.#room.timeline.notedWith((one) => one.isPinned && !this.#room.hides(one.sender));
+    return this.#room.timeline.notedWith((one) => one.isPinned && this.#room.shows(one));
   }
 
   /** Somebody else has read the user's messages up to this sequence. */

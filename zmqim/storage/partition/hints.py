@@ -24,6 +24,7 @@ from zmqim.chat.features.members.model import ChangeList, UpsertChannel, decode_
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.model import SetProfile
 from zmqim.chat.features.receipts.model import MarkRead
+from zmqim.chat.features.threads.model import FollowThread, ReadThread
 from zmqim.chat.hints import PEER_READ, PROFILE, Hint
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import HintsNotice
@@ -64,7 +65,7 @@ def hints_in_gap(state: Tables, operation: Operation) -> list[Hint]:
         if operation.name == USER_UPDATED:
             return [_everything_of(uid)]
         route = Route.USER if uid else Route.CHANNEL
-    if route is Route.USER:
+    if route is Route.USER or isinstance(operation, (FollowThread, ReadThread)):
         return [Hint(kind, name, (uid,))]
     return _for_members(state, kind, name) if route is Route.CHANNEL else []
 

@@ -73,6 +73,13 @@ export class Room {
     return this.channel.type !== PERSON && Boolean(this.#session.people.hidden?.has(sender));
   }
 
+  /** @param {Message} message Return false if a block or a deletion hides the message. */
+  shows({ sequence, sender }) {
+    // The first page of an unlisted conversation waits until `open` knows what is deleted.
+    const deleted = this.row.deleted_to_seq ?? (this.isOpen ? this.history.pageEnd : 0);
+    return (!sequence || sequence > deleted) && !this.hides(sender);
+  }
+
   /** Note that anything may be missing. An open conversation reads it at once. */
   markOld() {
     this.members.isOld = this.changes.isUnsure = true;

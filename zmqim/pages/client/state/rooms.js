@@ -33,9 +33,17 @@ export class Rooms {
   get listed() {
     const time = (/** @type {Room} */ room) => room.conversation.time || Number.MAX_SAFE_INTEGER;
     const pin = (/** @type {Room} */ room) => Number(room.conversation.isPinned);
+    // Times have whole seconds. Within a second, the ids give each device the same order.
+    const id = (/** @type {Room} */ room) => Number(room.preview?.id ?? 0);
     return this.all
       .filter((room) => room.isListed)
-      .sort((one, other) => pin(other) - pin(one) || time(other) - time(one));
+      .sort(
+        (one, other) =>
+          pin(other) - pin(one) ||
+          time(other) - time(one) ||
+          id(other) - id(one) ||
+          (one.channel.id < other.channel.id ? -1 : 1),
+      );
   }
 
   /** @param {import("../message.js").Channel} channel */
@@ -112,7 +120,11 @@ export class Rooms {
     if (wanted.length > CHANNELS_PER_CALL) await this.#readRows(this.all, { since: 0 });
     else if (wanted.length) {
       const channels = wanted.map((room) => fieldsOf(room.channel));
-      await this.#readRows(wanted, { since: 0, channels });
+      await this.#readRows(wanted, { since: 0, channels }).catch((error) => {
+        // One channel that the user has never joined makes the server refuse all rows.
+        if (error.status !== 403) throw error;
+        return wanted.length > 1 ? this.#readRows(this.all, { since: 0 }) : [];
+      });
     }
   }
 
@@ -148,7 +160,11 @@ export class Rooms {
         this.readLater(room);
       }
     }
-    for (const room of absent) room.takeAbsence();
+    for (const room of absent) {
+      // Only a read by name tells a deletion from a removal.
+      if (room.isOpen && room.hasRow) lacking.push(room);
+      room.takeAbsence();
+    }
     if (!body.channels) {
       this.#readAt = readAt;
       this.listCount += 1;
