@@ -487,6 +487,7 @@ export class Conversation {
   }
 
   get members() {
+    if (this.#room.isOpen) this.#room.members.renew();
     return this.#room.members.list;
   }
 

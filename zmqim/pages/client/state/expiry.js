@@ -1,8 +1,11 @@
-// Removes the messages whose time is over. The server sends no event for that.
+// Removes the messages whose time is over, and reads the streams that silence may have broken. The
+// server sends no event for either.
 
 /** @typedef {import("../message.js").Message} Message */
 
 const WAIT_MS_MAX = 3_600_000;
+/** A stream breaks after 30 minutes without an event. Most have their last one within a minute. */
+const SILENCE_MS = 31 * 60_000;
 
 export class Expiry {
   #session;
@@ -17,11 +20,16 @@ export class Expiry {
   /** @param {Message | null} message A message that the client shows. */
   watch(message) {
     const { connection } = this.#session;
-    if (!message?.expiresAt || message.expiresAt >= this.#due) return;
+    const { now } = connection;
+    const due = Math.min(
+      message?.expiresAt || Infinity,
+      message?.stream?.isOpen ? now + SILENCE_MS - ((now - message.time) % SILENCE_MS) : Infinity,
+    );
+    if (due >= this.#due) return;
     clearTimeout(this.#timer);
     if (connection.state === "ended") return;
-    this.#due = message.expiresAt;
-    this.#timer = setTimeout(() => this.sweep(), Math.min(this.#due - connection.now, WAIT_MS_MAX));
+    this.#due = due;
+    this.#timer = setTimeout(() => this.sweep(), Math.min(due - now, WAIT_MS_MAX));
   }
 
   /** Remove the expired messages, and wait for the next one. */
@@ -35,8 +43,18 @@ export class Expiry {
       this.watch(message);
       return false;
     };
+    /** @param {Message | null} one */
+    const mayBeBroken = (one) =>
+      one?.stream?.isOpen && one.stream.event && one.time + SILENCE_MS <= connection.now;
     for (const room of rooms.all) {
       room.threaded?.badges.checkExpiry();
+      if (
+        connection.state === "online" &&
+        [room.preview, ...room.timeline.known].some(mayBeBroken)
+      ) {
+        room.markOld();
+        rooms.readSoon(room);
+      }
       room.timeline.forget(isOver);
       if (!room.preview || !isOver(room.preview)) continue;
       room.row = { ...room.row, active_at: room.preview.time };

@@ -1,7 +1,9 @@
 // The members of one group, as many pages as the app has asked for.
 
+import { nullIfRefused } from "../errors.js";
 import { fieldsOf, PERSON } from "../message.js";
 import { inTurns } from "../tasks.js";
+import { STRANGER_MS } from "./people.js";
 
 /** @typedef {import("../message.js").Json} Json */
 /** @typedef {"owner" | "admin" | "member"} Role */
@@ -16,6 +18,7 @@ export class Members {
   #session;
   #channel;
   #reads = 0;
+  #freshUntil = Infinity;
 
   /**
    * @param {import("../session.js").Session} session
@@ -43,6 +46,14 @@ export class Members {
     this.#take(pages);
   });
 
+  /** Read an old list again. No event tells of a stranger's name, or of each join in a crowd. */
+  renew() {
+    if (Date.now() < this.#freshUntil) return;
+    this.#freshUntil = Infinity;
+    this.isOld = true;
+    this.#session.start(this.catchUp().catch(nullIfRefused));
+  }
+
   /**
    * Let another call bring the members, if one page is due. Return the function that takes its page.
    * @returns {((page?: Json) => void) | null}
@@ -65,7 +76,10 @@ export class Members {
   /** @param {Json[]} pages */
   #take(pages) {
     this.list = pages.flatMap((page) => page.members);
+    this.#freshUntil = Date.now() + STRANGER_MS;
     this.hasMore = Boolean(pages.at(-1)?.next_cursor);
+    if (this.hasMore)
+      this.#session.rooms.at(this.#channel).row.member_count &&= pages[0].member_count;
     for (const { uid, name, avatar } of this.list) this.#session.people.put({ uid, name, avatar });
     this.#session.changed();
   }

@@ -10,7 +10,7 @@ import { inTurns } from "../tasks.js";
 
 const PROFILES_MAX = 20_000;
 /** The server tells only of the profiles of contacts. A look at another one reads it so often. */
-const STRANGER_MS = 60_000;
+export const STRANGER_MS = 60_000;
 /** One impossible uid would make the server refuse a whole call. */
 export const UID = /^[^@#&\p{C}]{1,128}$/u;
 

@@ -245,6 +245,7 @@ export class Room {
       this.#reload();
       this.#session.rooms.readSoon(this);
     }
+    this.#session.expiry.watch(copies[0]);
     clearTimeout(this.#streamTimer);
     if (this.#session.granted.track || !copies.some((one) => one?.stream?.isOpen)) return;
     this.#streamTimer = setTimeout(() => this.#session.rooms.readSoon(this), STREAM_SILENCE_MS);

@@ -9,6 +9,8 @@ import { soon } from "./watcher.mjs";
 const file = readFileSync("face.png");
 /** A block can change each row. */
 const READS_ALL = { readsAll: true };
+/** The change has no event, so the client reads when the app looks. */
+const AT_A_LOOK = { minutes: 1 };
 
 const delta = (event_id) => ({ event_id, event_type: "stream.delta", payload: { kind: "text", delta: "word " } });
 const historyOf = async (login_uid, channel) => (await backend("/channel/messagesync", { login_uid, ...channel, limit: 40 })).messages;
@@ -30,6 +32,7 @@ export const TWICE = {
     await scene("/user/profile_set", { uid: ann, name: "Anna", extra: { mood: "fine" } }, both);
     await scene("/user/avatar", { uid: ann, file }, both);
     await scene("/group/avatar", { channel_id: team.channel_id, login_uid: ann, file }, both);
+    await scene("/user/profile_set", { uid: cat, name: "Kate" }, both, AT_A_LOOK);
     await scene("/user/last_seen_hide", { uid: cat, on: true }, [ann]);
   },
 
@@ -145,6 +148,12 @@ export const ONCE = {
     await scene("/channel/subscriber_remove_all", plain, both);
   },
 
+  async crowd({ cat, both, team, start, scene }) {
+    await backend("/channel/subscriber_add", { ...team, subscribers: Array.from({ length: 1000 }, (_, index) => `fan-${index}`) });
+    await start();
+    await scene("/channel/subscriber_remove", { ...team, subscribers: [cat] }, both, AT_A_LOOK);
+  },
+
   async blacklists({ ann, ben, cat, team, person, start, scene, during }) {
     await start();
     await scene("/channel/blacklist_add", { ...team, uids: [cat] }, []);
@@ -250,6 +259,11 @@ export const ALONE = {
     await send(cat, team);
     const oldUpTo = Date.now() + 1;
     await start();
+    async function silence() {
+      writeFileSync("silent", "");
+      await soon(async () => assert.ok((await historyOf(ann, team)).some((one) => one.error)));
+    }
+    await during("silence", silence, both, { minutes: 32 });
     async function retention() {
       await send(cat, team);
       writeFileSync("old", String(oldUpTo));
