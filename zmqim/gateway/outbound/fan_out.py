@@ -198,7 +198,8 @@ class FanOut:
                 session = self._sessions.by_number.get(number)
                 if session is not None and session.phase is Phase.OPEN:
                     self._pusher.mark_behind(now, session, channel)
-                elif not channel.command and number in self._sessions.sleepers:
+                # The mark itself may have ended the session.
+                if not channel.command and number in self._sessions.sleepers:
                     self._sessions.sleepers[number].miss((channel.channel_type, channel.channel_id))
 
     def user_changed(self, now: int, source: NodeName, message: UserChanged) -> None:

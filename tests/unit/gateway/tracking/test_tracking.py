@@ -9,7 +9,7 @@ import pytest
 from helpers.cores.served_cluster import PARTITIONS, Device, ServedCluster
 from msgspec.structs import replace
 
-from zmqim.bus.messages import Deliver, GatewayCall, PushReport
+from zmqim.bus.messages import Deliver, Dirty, DirtyChannel, GatewayCall, PushReport
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.deletions.model import Expire
@@ -236,6 +236,19 @@ def test_a_sleeper_learns_of_a_message_behind_a_dirty_mark(scene, monkeypatch):
         scene.write_to_ann()
         scene.cluster.wait(50)
     assert scene.resume(place).told(1_500) == {scene.bob}
+
+
+def test_a_resume_names_the_channel_of_a_late_dirty_mark_that_has_closed_the_session(scene):
+    app = scene.app
+    scene.done("/message/send", **scene.group, from_uid=scene.bob, payload="e30=")
+    scene.cluster.until(lambda: app.got(Recv))
+    app.send(Recvack(app.got(Recv)[0].message_id, 2))
+    late = [DirtyChannel(2, scene.team, False, 1, 1, [app.session])]
+    scene.core.fault = lambda one: Dirty(one.frame, late) if type(one) is Deliver else one
+    scene.write_to_ann()
+    scene.cluster.until(lambda: app.session in scene.core._sessions.sleepers)
+    scene.core.fault = None
+    assert scene.resume(app.place()).told() == {scene.team}
 
 
 def test_a_frame_that_may_have_lost_a_claimed_sleeper_makes_its_client_read_everything(scene):
