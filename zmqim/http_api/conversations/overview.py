@@ -20,6 +20,7 @@ from zmqim.chat.features.overview.model import (
 )
 from zmqim.chat.features.parking.model import ListsQuery
 from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
+from zmqim.chat.features.threads.model import ThreadBadges
 from zmqim.chat.results import decode_head
 from zmqim.chat.views.conversation_list import (
     changed_at,
@@ -104,6 +105,15 @@ class OwnThreads(Struct):
     followed: Annotated[list[int], about("All these threads.")]
     unread: Annotated[list[int], about("The threads with unread replies.")]
     mentioned: Annotated[list[int], about("The threads with an unread mention of the user.")]
+    expires_at: Annotated[
+        dict[str, int] | UnsetType,
+        about("For each unread thread that expires: that time, in milliseconds since 1970."),
+    ] = UNSET
+
+
+def _own_threads(badges: ThreadBadges) -> OwnThreads:
+    expires_at = {str(root): ms for root, ms in badges.until_ms.items()}
+    return OwnThreads(badges.followed, badges.unread, badges.mentioned, expires_at or UNSET)
 
 
 class OverviewRow(Struct, kw_only=True):
@@ -365,5 +375,5 @@ def _shown(
         disbanded=summary.is_disbanded,
         group_version=summary.version,
         unread_threads=len(badges.unread) if badges else UNSET,
-        threads=OwnThreads(badges.followed, badges.unread, badges.mentioned) if badges else UNSET,
+        threads=_own_threads(badges) if badges else UNSET,
     )

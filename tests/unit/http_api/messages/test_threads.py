@@ -311,7 +311,10 @@ def test_a_thread_expires_as_a_whole(rig):
     for thread in (1, root):
         assert rig.attempt("member", {"thread": thread}, expire=10)[1]["code"] == "bad_thread"
     assert rig.unread("owner") == {root: 2}
+    ends = rig.rows("owner")["Team"]["threads"]["expires_at"]
+    assert ends[str(root)] // 1000 == rig.page()[root]["timestamp"] + 100
     rig.wait(60)
+    assert "expires_at" not in rig.rows("owner")["Team"]["threads"]
     assert (rig.unread("owner"), rig.page(thread=root)) == ({}, {})
 
 

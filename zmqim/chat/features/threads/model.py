@@ -111,6 +111,8 @@ class ThreadBadges(Value, frozen=True):
     followed: list[int]
     unread: list[int]
     mentioned: list[int]
+    until_ms: dict[int, int] = msgspec.field(default_factory=dict)
+    """The times at which unread threads expire, by root."""
 
 
 class FollowThread(Operation[Done], tag=230, frozen=True):

@@ -139,4 +139,10 @@ class FollowedThreads:
             return None
         followed = sorted(self.follows)
         unread = [root for root in followed if self.last_unread(root)]
-        return ThreadBadges(followed, unread, [root for root in unread if self.last_mention(root)])
+        mentioned = [root for root in unread if self.last_mention(root)]
+        until_ms: dict[int, int] = {}
+        for root in unread:
+            thread = self._state.threads.get(self._channel.chan16, root)
+            if thread is not None and thread.until_ms:
+                until_ms[root] = thread.until_ms
+        return ThreadBadges(followed, unread, mentioned, until_ms)
