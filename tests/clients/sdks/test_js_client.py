@@ -114,7 +114,7 @@ def environment(server):
 
 
 def test_the_package_is_small_and_has_the_version_of_the_server():
-    assert 1_000 < int(run(PACKAGE, "npm", "run", "--silent", "size")) <= 23_552
+    assert 1_000 < int(run(PACKAGE, "npm", "run", "--silent", "size")) <= 23_000
     assert json.loads((PACKAGE / "package.json").read_text())["version"] == __version__
 
 
@@ -139,9 +139,10 @@ def test_a_case_of_the_client(project, server, case):
 
 
 def test_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
-    text = topology(tmp_path, UserFeature, "[search]\n")
+    text = topology(tmp_path, UserFeature, "[search]\n", extra=THREADS)
     server = new_cluster(text.replace("[me]\n", "[me]\nhide_blocked = true\n")).up()
     run(project, "node", "blocks.mjs", env=environment(server))
+    run(project, "node", "thread_alerts.mjs", env=environment(server))
     run(project, "node", *AS_REACT_NATIVE, "offline.mjs", env=environment(server))
 
 

@@ -68,7 +68,7 @@ export class Chat {
 
   /** True while the conversations come from the offline copy, and not yet from the server. */
   get isFromCopy() {
-    return Boolean(this.#session.copy?.isShown && !this.#session.rooms.listCount);
+    return Boolean(this.#session.copy?.isShown);
   }
 
   /** Return the id by which the server knows this browser or phone, or "" if nothing keeps one. */

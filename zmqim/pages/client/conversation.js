@@ -8,6 +8,7 @@ import { fileFieldsIn } from "./files/uploads.js";
 import { fieldsOf, newMessage, PERSON, randomDigits, TEXT } from "./message.js";
 import { plainLine } from "./names.js";
 import { checkedFile } from "./network/api.js";
+import { lost } from "./network/connection.js";
 import { encoded } from "./payloads.js";
 
 /** @typedef {import("./message.js").Message} Message */
@@ -96,8 +97,7 @@ export class Conversation {
 
   /** @param {Message} message A message that has just arrived. */
   isUnread(message) {
-    const thread = message.threadRoot ? this.threads?.of(message) : null;
-    return !message.isDeleted && (thread?.isUnread ?? this.#room.unread.has(message.sequence));
+    return !message.isDeleted && this.#room.isUnread(message);
   }
 
   /** True if an unread message mentions the user. */
@@ -396,8 +396,7 @@ export class Conversation {
    */
   async command(cmd, param = {}) {
     const { connection } = this.#session;
-    if (connection.state !== "online")
-      throw new ChatError("unreachable", "there is no connection", { status: 0 });
+    if (connection.state !== "online") throw lost();
     const params = {
       channelId: this.id,
       channelType: this.type,

@@ -90,16 +90,7 @@ export class Message {
 }
 
 /** @param {Partial<Message>} fields */
-export function newMessage(fields) {
-  const message = Object.assign(new Message(), fields);
-  const { stream } = message;
-  // The offline copy of an earlier client has no lanes and no status.
-  if (stream && !stream.lanes) {
-    const status = stream.isOpen ? "open" : stream.hasFailed ? "error" : "closed";
-    message.stream = { ...newStream(), ...stream, status };
-  }
-  return message;
-}
+export const newMessage = (fields) => Object.assign(new Message(), fields);
 
 /** @type {(row: Json) => Channel} */
 export const channelIn = (row) => ({ type: row.channel_type, id: row.channel_id });
@@ -144,7 +135,13 @@ const withFlags = (status) => ({
 });
 
 /** @returns {Stream} */
-const newStream = () => ({ text: "", event: 0, ...withFlags("open"), stoppedBy: "", lanes: {} });
+export const newStream = () => ({
+  text: "",
+  event: 0,
+  ...withFlags("open"),
+  stoppedBy: "",
+  lanes: {},
+});
 
 /** @param {Json} row */
 function streamOf({ event_meta: meta, setting }) {

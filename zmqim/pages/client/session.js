@@ -25,7 +25,7 @@ import { within } from "./tasks.js";
 /**
  * @typedef {object} Copy
  * @property {Promise<void>} loaded Resolves within a few seconds, also if the store fails.
- * @property {boolean} isShown True if the store had a list.
+ * @property {boolean} isShown True while the list is that of the store.
  * @property {import("./offline/unsent.js").Unsent} unsent The store of the outbox.
  * @property {() => Promise<void>} clear
  */
@@ -62,8 +62,6 @@ export class Session {
   granted = {};
   /** @type {Set<{name: keyof Events, listener: (value: any) => void}>} */
   listeners = new Set();
-  /** @type {Rooms} */
-  rooms = new Rooms(this);
   /** @type {People} */
   people = new People(this);
   /** @type {Expiry} */
@@ -94,8 +92,8 @@ export class Session {
       throw new TypeError('give the option lifecycle, from "zmqim/phone"');
     }
     this.#lifecycle = lifecycle;
-    /** @type {NewRoom | undefined} */
-    this.newRoom = options.threads;
+    /** @type {Rooms} */
+    this.rooms = new Rooms(this, options.threads);
     this.systemName = options.systemName ?? "System";
     // With `details`, the gateway sends only the read marks that move a tick.
     this.wishes = { ...WISHES, details: !options.allReadEvents };
@@ -130,7 +128,7 @@ export class Session {
     this.#watch();
     listed.catch(() => {}); // `problem` has the error.
     await this.copy?.loaded;
-    if (!this.copy?.isShown || this.rooms.listCount) await listed;
+    if (!this.copy?.isShown) await listed;
     await this.outbox.restore();
   }
 
@@ -240,8 +238,7 @@ export class Session {
   #readEverything(expired = 0) {
     for (const room of this.rooms.all) {
       const { timeline, history } = room;
-      const isOld = (/** @type {{time: number}} */ { time }) => time <= expired;
-      if (timeline.messages.some(isOld) || timeline.notedWith(isOld).length) history.cursor = "";
+      if (timeline.known.some(({ time }) => time <= expired)) history.cursor = "";
       room.markOld();
     }
     this.people.markOld();

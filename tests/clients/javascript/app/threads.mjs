@@ -130,10 +130,19 @@ await runCases({
 
   async expiring(name) {
     const { ann, hers, post } = await team(name);
-    await post({ type: 1, content: "soon gone" }, { expire: 8 });
+    await post({ type: 1, content: "soon gone" }, { expire: 10 });
     await post({ type: 1, content: "too", thread: 2, mention: { uids: [ann.uid] } });
+    await post({ type: 1, content: "stays" });
     await becomes(() => hers.threads.badge, 1);
-    await becomes(() => hers.threads.badge, 0);
+    // The tablet has no message of the thread, and no network when the thread expires.
+    const network = newNetwork();
+    const tablet = await start(ann.uid, { network });
+    const { threads: own } = tablet.group(hers.id);
+    let drawn = own.badge;
+    assert.equal(drawn, 1);
+    tablet.on("change", () => (drawn = own.badge));
+    network.set(false);
+    await becomes(() => [hers.threads.badge, drawn], [0, 0]);
   },
 
   async without_network(name) {

@@ -27,7 +27,7 @@ const BANNED = 19;
 /** After so many failures without any open socket, the client blames the address. */
 const ATTEMPTS_MAX = 2;
 
-const lost = () => new ChatError("unreachable", "there is no connection", { status: 0 });
+export const lost = () => new ChatError("unreachable", "there is no connection", { status: 0 });
 
 export class Connection {
   /** @type {State} */

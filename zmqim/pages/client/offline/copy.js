@@ -64,7 +64,7 @@ export function offlineCopy(
 }
 
 class Copy {
-  isShown = false;
+  #hadList = false;
   #session;
   #store;
   #bounds;
@@ -106,6 +106,10 @@ class Copy {
     session.listeners.add({ name: "state", listener: (state) => this.#takeState(state) });
   }
 
+  get isShown() {
+    return this.#hadList && !this.#session.rooms.listCount;
+  }
+
   async clear() {
     this.#hide();
     await this.#wait(this.#store.clear());
@@ -119,14 +123,14 @@ class Copy {
 
   #hide() {
     const { rooms } = this.#session;
-    if (this.isShown && !rooms.listCount) {
+    if (this.isShown) {
       for (const room of rooms.all) {
         room.forget();
         Object.assign(room, { row: {}, hasRow: false });
       }
       this.#session.changed();
     }
-    this.isShown = this.#mayRestore = this.#needsClaim = false;
+    this.#hadList = this.#mayRestore = this.#needsClaim = false;
   }
 
   // ---- the start ----
@@ -155,7 +159,7 @@ class Copy {
       this.#stamps.set(room, records.stampOf(epoch, row));
     }
     this.#marks.restore(keys);
-    this.isShown = true;
+    this.#hadList = true;
     session.changed();
   }
 

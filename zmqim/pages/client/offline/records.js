@@ -3,7 +3,7 @@
 // The key of a conversation's messages has its stamp. A recall, an erasure, a new membership and a
 // restore each change the stamp. So any tab can tell from a row alone which records must go.
 
-import { channelIn, newMessage, PERSON } from "../message.js";
+import { channelIn, newMessage, newStream, PERSON } from "../message.js";
 
 /** @typedef {import("../message.js").Json} Json */
 /** @typedef {import("../message.js").Message} Message */
@@ -83,6 +83,18 @@ function sendersOf({ people }, messages) {
   return [...uids].map((uid) => ({ ...people.known(uid), extra: undefined }));
 }
 
+/** @param {Partial<Message>} fields */
+function restoredMessage(fields) {
+  const message = newMessage(fields);
+  const { stream } = message;
+  // The copy of an earlier client has no lanes and no status.
+  if (stream && !stream.lanes) {
+    const status = stream.isOpen ? "open" : stream.hasFailed ? "error" : "closed";
+    message.stream = { ...newStream(), ...stream, status };
+  }
+  return message;
+}
+
 // ---- the list ----
 
 /** @param {Room} room Return the server's last row, with what the events have told since. */
@@ -155,7 +167,7 @@ export function restoreList(session, list) {
     const room = rooms.at(channelIn(row));
     if (room.hasRow) continue;
     Object.assign(room, { row, hasRow: true });
-    room.preview = preview && isAlive(preview) ? newMessage(preview) : null;
+    room.preview = preview && isAlive(preview) ? restoredMessage(preview) : null;
     room.unread.takeRow(row);
     const { channel_id: uid, title: name, avatar, extra } = row;
     if (room.channel.type === PERSON && name) people.put({ uid, name, avatar, extra });
@@ -226,9 +238,9 @@ export const isMessagesRecord = (record) =>
  */
 export function restoreMessages({ people }, { timeline, history, threaded }, record) {
   for (const profile of record.people) people.put(profile);
-  for (const one of record.older.filter(isAlive)) timeline.note(newMessage(one));
+  for (const one of record.older.filter(isAlive)) timeline.note(restoredMessage(one));
   for (const one of record.messages.filter(isAlive)) {
-    const kept = timeline.put(newMessage(one));
+    const kept = timeline.put(restoredMessage(one));
     if (kept.isPinned) timeline.note(kept);
   }
   timeline.hasOlder = record.hasOlder;

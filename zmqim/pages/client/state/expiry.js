@@ -47,7 +47,6 @@ export class Expiry {
     const mayBeBroken = (one) =>
       one?.stream?.isOpen && one.stream.event && one.time + SILENCE_MS <= connection.now;
     for (const room of rooms.all) {
-      room.threaded?.badges.checkExpiry();
       if (
         connection.state === "online" &&
         [room.preview, ...room.timeline.known].some(mayBeBroken)

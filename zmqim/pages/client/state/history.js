@@ -361,7 +361,7 @@ export class History {
    * @param {object} body
    */
   #readPage(path, body) {
-    return this.#read(path, { ...body, limit: PAGE_SIZE, roots_only: this.#room.threaded && true });
+    return this.#read(path, { ...body, limit: PAGE_SIZE, ...this.#room.threaded?.filter });
   }
 
   /**

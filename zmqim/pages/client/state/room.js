@@ -80,6 +80,11 @@ export class Room {
     return (!sequence || sequence > deleted) && !this.hides(sender);
   }
 
+  /** @param {Message} message */
+  isUnread({ sequence }) {
+    return this.unread.has(sequence);
+  }
+
   /** Note that anything may be missing. An open conversation reads it at once. */
   markOld() {
     this.members.isOld = this.changes.isUnsure = true;

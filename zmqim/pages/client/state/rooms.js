@@ -12,6 +12,7 @@ export class Rooms {
   /** How often the server has sent the whole list, or all changes of it. */
   listCount = 0;
   #session;
+  #newRoom;
   /** @type {Map<string, Room>} */
   #all = new Map();
   /** @type {Set<Room>} */
@@ -20,8 +21,12 @@ export class Rooms {
   /** The server's time of the last whole list. */
   #readAt = 0;
 
-  /** @param {import("../session.js").Session} session */
-  constructor(session) {
+  /**
+   * @param {import("../session.js").Session} session
+   * @param {import("../session.js").NewRoom} [newRoom]
+   */
+  constructor(session, newRoom) {
+    this.#newRoom = newRoom;
     this.#session = session;
   }
 
@@ -51,7 +56,7 @@ export class Rooms {
     const key = `${type} ${id}`;
     const room =
       this.#all.get(key) ??
-      this.#session.newRoom?.(this.#session, { type, id }) ??
+      this.#newRoom?.(this.#session, { type, id }) ??
       new Room(this.#session, { type, id });
     this.#all.set(key, room);
     return room;
@@ -94,11 +99,6 @@ export class Rooms {
   readSoon(room) {
     this.#wanted.add(room);
     this.#session.start(this.#gather());
-  }
-
-  /** @param {Room} room */
-  readLater(room) {
-    setTimeout(() => this.readSoon(room), RETRY_MS);
   }
 
   #gather = inTurns(() => sleep(GATHER_MS).then(this.#readWanted));
@@ -157,7 +157,7 @@ export class Rooms {
       for (const row of page.unresolved) {
         const room = this.at(channelIn(row));
         absent.delete(room);
-        this.readLater(room);
+        setTimeout(() => this.readSoon(room), RETRY_MS);
       }
     }
     for (const room of absent) {

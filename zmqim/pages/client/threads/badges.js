@@ -3,6 +3,8 @@
 // The row of the overview is true up to its last sequence. Later replies count by their sequences,
 // so rows, pushes and the answers to sends can arrive in any order.
 
+import { newMessage } from "../message.js";
+
 /** @typedef {import("../message.js").Json} Json */
 /**
  * @typedef {object} News What the socket has told about one thread. Each number is a sequence.
@@ -10,11 +12,12 @@
  * @property {number} mention The last reply that mentions the user.
  * @property {number} joined The last reply that makes the user a follower.
  * @property {number} read
+ * @property {number} expiresAt No sequence, but the time at which the thread expires, or 0.
  * @property {boolean} isFinished True if `read` has covered all replies since the last row.
  */
 
 /** @type {News} */
-const NO_NEWS = { other: 0, mention: 0, joined: 0, read: 0, isFinished: false };
+const NO_NEWS = { other: 0, mention: 0, joined: 0, read: 0, expiresAt: 0, isFinished: false };
 /** Maximum number of threads with news. When reached: the client reads the row. */
 const NEWS_MAX = 1_000;
 
@@ -23,8 +26,6 @@ export class Badges {
   #room;
   /** @type {Map<number, News>} */
   #news = new Map();
-  /** @type {Map<number, number>} The time at which an unread thread expires, by its root. */
-  #ends = new Map();
 
   /**
    * @param {import("../session.js").Session} session
@@ -48,7 +49,9 @@ export class Badges {
   get row() {
     const { followed } = this;
     const unread = followed.filter((root) => this.has("unread", root));
-    return { followed, unread, mentioned: unread.filter((root) => this.has("mentioned", root)) };
+    const mentioned = unread.filter((root) => this.has("mentioned", root));
+    const ends = unread.map((root) => [root, this.#endOf(root)]).filter(([, time]) => time);
+    return { followed, unread, mentioned, expires_at: Object.fromEntries(ends) };
   }
 
   /**
@@ -61,7 +64,7 @@ export class Badges {
     const { threads, last_msg_seq: rowEnd } = this.#room.row;
     const news = this.#news.get(root) ?? NO_NEWS;
     const isFollowed = news.joined > rowEnd || threads?.followed.includes(root);
-    if (!this.#room.hasRow || !isFollowed) return false;
+    if (!this.#room.hasRow || !isFollowed || this.#hasExpired(root)) return false;
     const last = badge === "unread" ? news.other : news.mention;
     const read = Math.max(news.read, seenTo);
     if (last > Math.max(rowEnd, read)) return true;
@@ -82,7 +85,7 @@ export class Badges {
       news.other = Math.max(news.other, sequence);
       if (isMention) news.mention = Math.max(news.mention, sequence);
     }
-    if (expiresAt && this.has("unread", root)) this.#ends.set(root, expiresAt);
+    news.expiresAt ||= expiresAt;
     if (this.#news.size > NEWS_MAX) this.#readRow();
   }
 
@@ -109,19 +112,19 @@ export class Badges {
     }
   }
 
-  /** Read the row if an unread thread has expired. Call this before the messages go. */
-  checkExpiry() {
-    const { connection, rooms } = this.#session;
-    const { timeline, preview } = this.#room;
-    for (const message of [...timeline.known, preview]) {
-      if (!message?.expiresAt) continue;
-      const root = message.threadRoot || message.sequence;
-      if (this.has("unread", root)) this.#ends.set(root, message.expiresAt);
-    }
-    for (const [root, time] of this.#ends) {
-      // The client's times have whole seconds, so the server can be a second later.
-      if (time <= connection.now && this.#ends.delete(root)) rooms.readLater(this.#room);
-    }
+  /** @param {number} root Return the time at which an unread thread expires, or 0. */
+  #endOf(root) {
+    const inRow = Number(this.#room.row.threads?.expires_at?.[root]);
+    return inRow || this.#news.get(root)?.expiresAt || 0;
+  }
+
+  /** @param {number} root An app that has looked at a badge gets `change` when the badge expires. */
+  #hasExpired(root) {
+    const { connection, expiry } = this.#session;
+    const expiresAt = this.#endOf(root);
+    if (expiresAt <= connection.now) return expiresAt > 0;
+    expiry.watch(newMessage({ expiresAt }));
+    return false;
   }
 
   /** @param {number} root */

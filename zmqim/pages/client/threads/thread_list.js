@@ -62,7 +62,7 @@ export class ThreadList {
     );
     /** @type {Thread[]} */
     const listed = found.threads.map((/** @type {Json} */ row) => this.of(row.thread_seq));
-    // A thread expires without an event.
+    // Retention removes replies without an event.
     if (this.unread.some((one) => !listed.includes(one))) await this.#session.rooms.read(room);
     return listed;
   }

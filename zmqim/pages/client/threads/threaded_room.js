@@ -25,6 +25,8 @@ export class ThreadedRoom extends Room {
   #replies = new Map();
   /** The user lacks the roots below this sequence. Their replies stand in the conversation. */
   firstRoot = 0;
+  /** The history asks for each page with these fields. */
+  filter = { roots_only: true };
   /** Rises when the timeline restarts. A page that was requested earlier no longer fits. */
   #view = 0;
   /** @type {string[]} The ids of the last streams that the timeline lacks. */
@@ -57,6 +59,15 @@ export class ThreadedRoom extends Room {
   /** @param {Message} message Return true for a reply that only its thread shows. */
   folds({ threadRoot, sequence, isDeleted }) {
     return threadRoot > 0 && (threadRoot >= this.firstRoot || isDeleted || !sequence);
+  }
+
+  /**
+   * @param {Message} message
+   * @returns {boolean}
+   */
+  isUnread(message) {
+    if (!message.threadRoot) return super.isUnread(message);
+    return message.sender !== this.#session.api.uid && this.threadList.of(message).isUnread;
   }
 
   // ---- what arrives ----
