@@ -63,6 +63,10 @@ def pytest_configure(config: pytest.Config) -> None:
     signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
 
+def pytest_runtest_teardown() -> None:
+    os.umask(0o022)  # Some commands set their own umask, also if a test runs them in this process.
+
+
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     suite = config.getoption("suite")
     if suite is None or suites.may_have(suite, os.path.relpath(collection_path, config.rootpath)):
