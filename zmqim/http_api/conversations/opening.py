@@ -38,6 +38,9 @@ from zmqim.topology.user_settings import UserFeature
 SIDE_READ_MS_MAX: Final = 2_000
 """Maximum time for which /channel/open waits for the members and for their read positions, which
 are in other partitions. When reached: the answer has null instead."""
+_SLOW_TRIPS: Final = 4
+"""The wait also grows by this many times the history's own time. If all partitions are slow, a null
+would only make the client call again."""
 
 _PartT = TypeVar("_PartT")
 
@@ -144,6 +147,8 @@ async def open_channel(
     updates = UpdatesRequest(data.channel_id, kind, uid, data.update_cursor)
     newest = SyncItem(data.channel_id, kind, 0, 0, data.limit, 0, roots_only=data.roots_only)
     of_feed, of_history = changes_query(updates), history_query(uid, newest).packed()
+    clock = asyncio.get_running_loop().time
+    began = clock()
     with closing(_Ticks(caller, channel, uid, exact=bool(data.exact_read_seq))) as ticks:
         # The feed comes first, so that its cursor covers each change that the history lacks.
         feed, first = await caller.read(of_feed, of_history)
@@ -157,8 +162,9 @@ async def open_channel(
         pinned = asyncio.create_task(_pins(caller, data, changes))
         quoted = asyncio.create_task(_quoted(caller, channel, uid, seen))
         own = [one.message_seq for one in seen if one.from_uid == uid and not one.is_deleted]
-        read = asyncio.create_task(ticks.read(max(own, default=0), is_member=is_member))
-        members = asyncio.create_task(_members(caller, data, is_member=is_member))
+        seconds = SIDE_READ_MS_MAX / 1_000 + _SLOW_TRIPS * (clock() - began)
+        read = asyncio.create_task(ticks.read(max(own, default=0), seconds, is_member=is_member))
+        members = asyncio.create_task(_members(caller, data, seconds, is_member=is_member))
         try:
             pinned_rows, quoted_rows, (read_seq, tick), people = await asyncio.gather(
                 pinned, quoted, read, members
@@ -187,14 +193,17 @@ class _Ticks:
     def __init__(self, caller: Caller, channel: Channel, uid: str, *, exact: bool) -> None:
         self._rest = partial(read_by_others, caller, channel, uid, exact=exact)
         look = partial(first_look, caller, channel, uid)
-        self._look = asyncio.create_task(_in_time(look)) if uid else None
+        self._look = asyncio.create_task(_in_time(look, None)) if uid else None
 
-    async def read(self, own: int, *, is_member: bool) -> tuple[int | None, int | None]:
+    async def read(
+        self, own: int, seconds: float, *, is_member: bool
+    ) -> tuple[int | None, int | None]:
         """Return `read_seq` and `tick_seq`. `own` is the user's last message on the page, or 0."""
-        if self._look is None or not is_member:
+        look = self._look
+        if look is None or not is_member:
             return 0, 0
-        found = await self._look
-        both = None if found is None else await _in_time(partial(self._rest, found, own))
+        found = await _in_time(lambda: look, seconds)
+        both = None if found is None else await _in_time(partial(self._rest, found, own), seconds)
         return both or (None, None)
 
     def close(self) -> None:
@@ -232,17 +241,19 @@ async def _pins(
     return messages
 
 
-async def _members(caller: Caller, data: OpenRequest, *, is_member: bool) -> ChannelMembers | None:
+async def _members(
+    caller: Caller, data: OpenRequest, seconds: float, *, is_member: bool
+) -> ChannelMembers | None:
     has_list = is_member and data.channel_type != ChannelType.PERSON
     if not (data.with_members and has_list and caller.has(UserFeature.MEMBERS)):
         return None
     request = ChannelMembersRequest(data.channel_id, data.channel_type, data.login_uid)
-    return await _in_time(partial(channel_members.fn, request, caller))
+    return await _in_time(partial(channel_members.fn, request, caller), seconds)
 
 
-async def _in_time(read: Callable[[], Awaitable[_PartT]]) -> _PartT | None:
+async def _in_time(read: Callable[[], Awaitable[_PartT]], seconds: float | None) -> _PartT | None:
     try:
-        async with asyncio.timeout(SIDE_READ_MS_MAX / 1_000):
+        async with asyncio.timeout(seconds):
             return await read()
     except (Problem, TimeoutError):
         return None

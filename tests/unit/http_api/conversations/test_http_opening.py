@@ -1,5 +1,6 @@
 """One call opens a chat, and the overview leaves out the rows that a client has."""
 
+import asyncio
 import base64
 import json
 
@@ -13,6 +14,7 @@ from zmqim.chat.features.receipts.model import TICKS, TickQuery
 from zmqim.chat.queries import decode_query
 from zmqim.chat.refusal_codes import UNKNOWN_TAG
 from zmqim.errors import WireError
+from zmqim.http_api.conversations import opening
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 FUTURE_MS = 1 << 50
@@ -167,6 +169,26 @@ def test_the_members_give_the_tick_during_an_upgrade(rig, knows_ticks):
     assert sequences_of(rig) == sequences_of(rig, exact_read_seq=False) == (1, 1)
     assert sequences_of(rig, limit=1) == (0, 1 if knows_ticks else None)
     assert rig.port.partition.state.version.number < 6
+
+
+@pytest.mark.parametrize(("history_s", "tick_s", "tick"), [(0.2, 0.3, 1), (0, 600, None)])
+def test_a_tick_is_left_out_only_if_it_is_far_slower_than_the_history(
+    rig, monkeypatch, history_s, tick_s, tick
+):
+    def delayed(read, seconds):
+        async def late(*arguments, **options):
+            await asyncio.sleep(seconds)
+            return await read(*arguments, **options)
+
+        return late
+
+    rig.sent("ann", "bob", "hi", channel_type=1)
+    rig.done("/conversations/clearUnread", uid="bob", channel_id="ann", channel_type=1)
+    monkeypatch.setattr(opening, "SIDE_READ_MS_MAX", 10)
+    monkeypatch.setattr(opening, "page_of", delayed(opening.page_of, history_s))
+    monkeypatch.setattr(opening, "first_look", delayed(opening.first_look, tick_s))
+    opened = rig.call(rig.log_in("ann"), "/channel/open", channel_id="bob", channel_type=1).json()
+    assert (len(opened["messages"]), opened["tick_seq"]) == (1, tick)
 
 
 def test_the_members_need_their_feature():
