@@ -1,4 +1,4 @@
-"""Who knows whom in a day of apps.
+"""The contacts and groups of the users in a day of apps.
 
 Users live in circles of 100. Each has a chat with the 99 others, and a group of 20. A user writes
 to the five neighbours on each side, and the other chats are quiet. No chat leaves its circle, so a

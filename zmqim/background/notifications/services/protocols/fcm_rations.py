@@ -22,7 +22,7 @@ with the oldest badge update gets full rations."""
 _COLLAPSED_AT_ONCE: Final = 10
 _COLLAPSED_PER_SECOND: Final = 1 / 360
 _UNCOLLAPSED: Final = 30
-"""So many go at once, and as many again in a lifetime. That leaves room for one restart."""
+"""Size of a burst, and of the refill in one lifetime. That leaves room for one restart."""
 
 
 class BadgeRations:
