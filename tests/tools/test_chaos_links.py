@@ -26,7 +26,8 @@ def test_a_connection_gets_the_rate_and_the_round_trip_and_survives_both():
             began = time.monotonic()
             for source, target in [(near, far), (far, near)] * echoes:
                 source.sendall(bytes(1_000))
-                assert len(target.recv(1_000)) == 1_000
+                with target.makefile("rb") as stream:  # TCP may deliver the bytes in pieces.
+                    assert len(stream.read(1_000)) == 1_000
             return time.monotonic() - began
 
         with delayed(net, "far", 200):
