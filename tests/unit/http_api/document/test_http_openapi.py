@@ -83,14 +83,20 @@ def test_every_call_has_an_example_of_its_request_and_answer(calls: Calls) -> No
             assert "example" in parameter or not parameter["required"], name
 
 
-@pytest.mark.slow
-@pytest.mark.compiled
 def test_every_example_is_valid_for_its_schema(document: Json, calls: Calls) -> None:
+    schemas, examples = {}, {}
     for name, call in calls.items():
-        for place in [*call["responses"].values(), call.get("requestBody", {})]:
-            for content in contents(place):
-                schema = {**content["schema"], "components": document["components"]}
-                jsonschema_rs.Draft202012Validator(schema).validate(content["example"])
+        for part, place in {**call["responses"], "request": call.get("requestBody", {})}.items():
+            for kind, content in place.get("content", {}).items():
+                key = f"{name} {part} {kind}"
+                schemas[key], examples[key] = content["schema"], content["example"]
+    # Each validator reads all components, so one validator checks all examples.
+    schema = {"properties": schemas, "components": document["components"]}
+    jsonschema_rs.Draft202012Validator(schema).validate(examples)
+
+
+def test_every_example_of_a_query_has_only_known_parameters(calls: Calls) -> None:
+    for name, call in calls.items():
         example = EXAMPLES[name]
         query = example.request if isinstance(example.request, dict) else {}
         named = {parameter["name"] for parameter in call.get("parameters", [])}
