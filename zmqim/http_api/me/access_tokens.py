@@ -7,7 +7,6 @@ gateway. Each call reads the user's row, so a ban or a logout holds from the nex
 from __future__ import annotations
 
 import asyncio
-import hashlib
 import hmac
 from contextlib import suppress
 from functools import cached_property
@@ -32,6 +31,7 @@ from zmqim.http_api.files.shapes import OptionalFileRules, rules_of
 from zmqim.http_api.me.login_profile import fill_profile
 from zmqim.http_api.partitions.caller import Caller, User
 from zmqim.http_api.server.handlers import addresses_of, gateway_for
+from zmqim.http_api.serving.signing_key import signing_key
 from zmqim.http_api.users.shapes import DeviceFlag
 from zmqim.limits import CONNACK_DEADLINE_MS, CONNECT_FRAME_BYTES_MAX
 from zmqim.process import ProcessContext
@@ -104,9 +104,8 @@ class AccessTokens:
 
     @cached_property
     def _key(self) -> bytes:
-        # The hash is slow, because a user could test guesses of the API key against a signature.
         salt = b"access tokens" + self._context.topology.cluster_id
-        return hashlib.scrypt(self._context.api_key.encode(), salt=salt, n=2**13, r=8, p=1)
+        return signing_key(self._context.api_key, salt)
 
     async def log_in(self, data: LoginRequest, wall_ms: int) -> LoginAnswer:
         """Return a new access token. Raise `Problem` for a wrong token or a banned user."""

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import hashlib
 import hmac
 from functools import cached_property
 
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.serving.signing_key import signing_key
 
 
 class Signer:
@@ -17,9 +17,8 @@ class Signer:
 
     @cached_property
     def _key(self) -> bytes:
-        # The hash is slow, because a user could test guesses of the API key against a signature.
         salt = b"file addresses" + self._context.topology.cluster_id
-        return hashlib.scrypt(self._context.api_key.encode(), salt=salt, n=2**13, r=8, p=1)
+        return signing_key(self._context.api_key, salt)
 
     def access_to(self, file_id: str, expiry_ms: int) -> str:
         """Return the parameter `access` for a file and its thumbnail."""
