@@ -303,6 +303,8 @@ def _without_new_rights(wanted: Topology, last: Topology, data: DataFolder) -> T
         text = re.sub(r"(?m)^evidence_days = .*\n", "", text)
     if last.files is None or not last.files.remove_location:
         text = re.sub(r"(?m)^remove_location = .*\n", "", text)
+    if last.files is None or not last.files.strict_videos:
+        text = re.sub(r"(?m)^strict_videos = .*\n", "", text)
     if last.files is None:
         text = re.sub(r"(?m)^\[files\].*\n", "", text)
     if last.notifications is None or not last.notifications.replace_recalled:

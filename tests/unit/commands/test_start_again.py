@@ -70,6 +70,7 @@ def test_the_quickstart_of_a_new_version_gives_users_no_new_right(tmp_path):
     old = new.replace("[notifications.webpush]", "").replace("\ncontact =", "\n# contact =")
     old = old.replace("[notifications]\n", "# ")
     old = old.replace("\nremove_location", "\n# remove_location")
+    old = old.replace("\nstrict_videos", "\n# strict_videos")
     last = read_learned(old.replace("\nfeatures =", "\n# features =").replace("[files]", ""))
     for _ in range(2):
         last = started(tmp_path, last, new)
@@ -83,9 +84,11 @@ def test_the_quickstart_of_a_new_version_gives_users_no_new_right(tmp_path):
 
 def test_only_a_new_quickstart_removes_locations(tmp_path):
     new = shipped("quickstart.toml").read_text()
-    last = read_learned(new.replace("\nremove_location", "\n# remove_location"))
-    assert not started(tmp_path, last, new).files.remove_location
-    assert started(tmp_path, read_learned(new), new).files.remove_location
+    lenient = new.replace("\nstrict_videos", "\n# strict_videos")
+    plain = lenient.replace("\nremove_location", "\n# remove_location")
+    for last, wanted in [(plain, (False, False)), (lenient, (True, False)), (new, (True, True))]:
+        files = started(tmp_path, read_learned(last), new).files
+        assert (files.remove_location, files.strict_videos) == wanted
 
 
 def test_only_a_new_quickstart_has_threads(tmp_path):

@@ -33,7 +33,8 @@ def on_free_ports(topology: str) -> str:
     notifications and the users' `features` are off: WuKongIM and earlier builds lack them."""
     text = shipped(f"{topology}.toml").read_text()
     text = re.sub(r"(?m)^\[search\].*\n(?:(?!\[).*\n)*", "", text)
-    text = re.sub(r"(?m)^((features|evidence_days|remove_location) = |\[files\]).*\n", "", text)
+    text = re.sub(r"(?m)^(features|evidence_days) = .*\n", "", text)
+    text = re.sub(r"(?m)^((remove_location|strict_videos) = |\[files\]).*\n", "", text)
     text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
     text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
     return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
