@@ -102,8 +102,7 @@ class Client:
 
         async with Client("tcp://127.0.0.1:5100", "alice", token, api=api) as alice:
             sent = await alice.send("bob", {"type": 1, "content": "hello"})
-            async for message in alice.messages():
-                await message.reply(f"you said: {message.text}")
+            await alice.serve(lambda message: message.reply(f"you said: {message.text}"))
 
     `address` may name several gateways: a list, or one text with commas between the addresses. When
     a connection ends or cannot be opened, the client tries the next address. `me` needs `api`,
@@ -304,6 +303,8 @@ class Client:
         if not self._api:
             raise UsageError("A stream needs the address of the HTTP API: Client(…, api=…)")
         mode = await self.me.calls.stream_mode()
+        if self._inbox is not None:
+            client_msg_no = client_msg_no or self._inbox.new_stream_number()
         empty = {"type": TEXT_CONTENT, "content": "", **({"asker": asker} if asker else {})}
         sent = await submit(payload_bytes(empty), Setting.STREAM)
         target = {

@@ -5,7 +5,8 @@ application is done with it. Each step changes the state only after its call has
 inbox can repeat a step that failed or was cancelled.
 
 `Client.serve` works on several channels at once. So it tells its inbox when the work on a message
-begins and ends, and pauses a channel whose messages pile up.
+begins and ends, and pauses a channel whose messages pile up. The open answer of a killed bot lies
+after the position, so the next inbox of `serve` comes across that answer, and stops it.
 """
 
 from __future__ import annotations
@@ -15,6 +16,7 @@ import logging
 from collections import deque
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
+from secrets import token_hex
 from time import monotonic
 from typing import Any, Protocol, Self
 
@@ -44,6 +46,8 @@ _REFUSALS_OF_A_CHANNEL = ("channel_not_accessible", "unknown_user")
 """The user has lost the channel, or the other person is erased."""
 _COMMAND_CONTENT = 99
 """The `type` of a command in the JSON payloads of the SDKs."""
+_SERVED = "served-"
+"""The start of the client_msg_no of a stream that began during `Client.serve`."""
 
 Channel = tuple[str, int]
 _logger = logging.getLogger("zmqim.client")
@@ -76,6 +80,7 @@ class Inbox:
         self._send = send
         self._has_api = has_api
         self._is_served = is_served
+        self._own_prefix = f"{_SERVED}{token_hex(4)}-"
         self._begun: dict[Channel, Message] = {}
         """The messages on which `Client.serve` works."""
         self._paused: set[Channel] = set()
@@ -100,6 +105,11 @@ class Inbox:
         self._list_at = float("inf")
         if not has_api:
             _logger.warning("Without api=, messages() lacks missed messages and streamed text.")
+
+    def new_stream_number(self) -> str:
+        """Return a client_msg_no. It tells the streams of `serve` from those of a backend that
+        writes in the same user's name, and from those of an earlier start."""
+        return self._own_prefix + token_hex(8) if self._is_served else token_hex(16)
 
     async def note_sent(self, channel: Channel, sequence: int) -> None:
         """Step over an own message, so that it does not look like a gap."""
@@ -284,11 +294,33 @@ class Inbox:
             limit=_SERVED_PAGE_MESSAGES if self._is_served else _PAGE_MESSAGES,
             pull_mode=1,
         )
-        for row in page.get("messages", ()):
-            self._accept(message_of_row({**row, **_fields_of(channel)}))
+        found = [message_of_row({**row, **_fields_of(channel)}) for row in page.get("messages", ())]
+        for message in filter(self._is_abandoned, found):
+            await self._stop(message)
+        for message in found:
+            self._accept(message)
         self._behind.popleft()
         if page.get("incomplete") or (page.get("more") and page["messages"]):
             self._behind.append(channel)
+
+    def _is_abandoned(self, message: Message) -> bool:
+        """Return True for an open stream of an earlier `serve` of this user."""
+        return (
+            self._is_served
+            and message.is_streaming
+            and message.from_uid == self._client.uid
+            and message.client_msg_no.startswith(_SERVED)
+            and not message.client_msg_no.startswith(self._own_prefix)
+        )
+
+    async def _stop(self, message: Message) -> None:
+        """Stop a stream. A server that cannot do so must not hold up the questions."""
+        try:
+            await self._client.me.stop(message)
+        except ZmqimError as error:
+            if isinstance(error, RefusedByServer) and is_temporary(error):
+                raise
+            _logger.warning("Stream %d may stay open: %s", message.message_id, error.what)
 
     def _accept(self, message: Message) -> None:
         channel = _channel_of(message)

@@ -21,7 +21,8 @@ pytestmark = [pytest.mark.slow, pytest.mark.compiled]
 TYPING = {"type": 99, "cmd": "typing"}
 WEBHOOK = ', skip_typing = true, events = ["msg.offline", "stream.stopped"]'
 STREAMS = (
-    '[me]\nstream_uids = ["writer", "echo", "helper", "aide"]\nfeatures = ["stop", "blocks"]\n'
+    '[me]\nstream_uids = ["writer", "echo", "helper", "aide", "phoenix"]\n'
+    'features = ["stop", "blocks"]\n'
 )
 
 
@@ -486,6 +487,56 @@ def test_a_served_message_comes_again_after_an_interruption_but_not_after_its_ti
                 assert [await got.get() for _ in expected] == list(expected)
 
     play(cluster, scene)
+
+
+@pytest.mark.parametrize("is_first", [True, False])
+def test_a_restarted_bot_stops_its_abandoned_answer_and_no_other(cluster, is_first):
+    backend, uid = Backend(cluster.http, cluster.api_key), "phoenix"
+
+    async def stalling():
+        yield "half"
+        await asyncio.Event().wait()
+
+    async def scene(ada):
+        if not is_first:
+            await backend.send(uid, ada.uid, "welcome")
+        await ada.send(uid, "question")
+        async with served(cluster, uid, lambda one: one.reply(stalling())) as bot:
+            left = await answer_when(ada, [uid], lambda one: one.text == "half")
+            assert not bot._inbox._is_abandoned(left)
+            # As after a kill, the bot cannot end its stream.
+            bot.me.calls._login["token"], bot.me.calls._access_token = "wrong", ""
+        assert (await ada.me.message(uid, left.message_seq)).is_streaming
+        body = {"from_uid": uid, "channel_id": ada.uid, "channel_type": 1, "payload": "e30="}
+        await backend.call("/message/send", body | {"setting": 2})
+        await ada.send(uid, "next")
+        async with served(cluster, uid, lambda one: one.reply(f"re {one.text}")):
+            await answer_when(ada, [uid], lambda one: one.text == "re next")
+        old, foreign, *_ = await ada.me.history(uid, start=left.message_seq, upwards=True)
+        assert (old.text, old.stopped_by, foreign.is_streaming) == ("half", uid, True)
+
+    play(cluster, scene)
+
+
+def test_a_block_before_the_reply_does_not_end_a_served_bot(cluster, caplog):
+    got = asyncio.Queue()
+
+    async def scene(ada):
+        async def answer(message):
+            got.put_nowait(message.text)
+            if message.text == "a":
+                await ada.me.block([bot.uid])
+                while await message.reply("again"):
+                    await asyncio.sleep(0.1)
+
+        uid = fresh("bot")
+        for text in "ab":
+            await ada.send(uid, text)
+        async with served(cluster, uid, answer) as bot:
+            assert [await got.get(), await got.get()] == ["a", "b"]
+
+    play(cluster, scene)
+    assert "RefusedByServer" in caplog.text
 
 
 def test_a_user_with_many_groups_leaves_places_for_others(cluster, monkeypatch):
