@@ -114,6 +114,23 @@ const CASES = {
     chat.close();
   },
 
+  async retry_without_the_bytes(uid) {
+    const { store, network, start } = await offlineDevice(uid);
+    network.set(true);
+    await backend("/channel", { channel_id: uid, channel_type: 2, subscribers: ["pal"] });
+    const before = await start();
+    const { number } = before.group(uid).sendFile(file("photo"));
+    await has(store, `failed ${number}`);
+    await has(store, "unsent", false);
+    before.close();
+    const after = await start();
+    const place = after.group(uid);
+    await becomes(() => shown(place), shown(before.group(uid)));
+    place.retry(place.messages[0]);
+    await becomes(() => [shown(place), after.isUploading], [["photo file_lost"], false]);
+    after.close();
+  },
+
   async closed_tab(uid) {
     const { store, network, start } = await offlineDevice(uid);
     network.set(true);
