@@ -8,7 +8,7 @@ import { ASSISTANT, demoUid, isName, withoutDemo } from "../login/person.js";
 import { say } from "../texts.js";
 import { chat } from "../user_calls.js";
 
-/** The page reads the first members of so many groups that were not open. */
+/** The page reads the first members of so many groups. The client's list of a closed group can be old. */
 const GROUPS_MAX = 20;
 const WAIT_MS_MAX = 1_500;
 const OFFERS_MAX = 20;
@@ -23,7 +23,7 @@ export async function knownPeople(added) {
     added();
   }
   add(conversations.flatMap((one) => (one.type === PERSON ? { uid: one.id, name: personName(one.id) } : one.members)));
-  const groups = conversations.filter((one) => one.type !== PERSON && !one.isDisbanded && !one.members.length);
+  const groups = conversations.filter((one) => one.type !== PERSON && !one.isDisbanded);
   const read = async (group) => add((await chat.call("/channel/members", fieldsOf(group))).members);
   await within(WAIT_MS_MAX, Promise.allSettled(groups.slice(0, GROUPS_MAX).map(read)));
   return known;
