@@ -338,11 +338,22 @@ def test_the_page_starts_without_its_server_and_without_the_key(
         page.wait_text("an old message", "#messages")
         page.wait(f"{HAS_WORKER}.then(state => state === 'activated')")
         page.wait(f"{KEPT}.then(kept => kept.includes('an old message'))")
+        backend.set_profile("demo-gus", name="Gus Gray")
+        group = backend.start_group("demo-hal", "Hikers", ["demo-cy", "demo-gus"])
+        page.wait(f"{one('#connection')}.hidden")
+        page.wait(f"{one('#conversations')}.textContent.includes('Hikers')")
+        backend.send("demo-hal", group, text_payload("who comes?"), 2)
+        page.wait(f"{KEPT}.then(kept => kept.includes('Gus Gray'))")
         token = page.run("localStorage['token of demo-cy']")
         assert cluster.api_key not in page.run(KEPT)
 
     # The Home Screen opens the page twice without a server. The second tab has the queue.
     with without_gateway(cluster), phone(chromium, start) as first:
+        first.click("text=Hikers")
+        first.write("#text", "@gu")
+        wait_value(first, OFFERS, ["Gus Gray"])
+        first.click("#back")
+        first.wait(f"{one('.talk')}.hidden")
         first.click("text=demo-dan")
         first.wait_text("an old message", "#messages")
         first.wait_text("No connection", "#connection")

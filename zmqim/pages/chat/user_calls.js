@@ -45,7 +45,7 @@ export async function startChat({ uid, isKept }) {
   const request = (...given) => makeCall(uid, ...given).catch(throwForClient);
   const upload = (...given) => makeUpload(uid, ...given);
   // Without /me/ each call needs the key, so nothing may outlive the tab.
-  const keeping = isServed ? { offline: offlineCopy(storeOf(uid), { keepUnsent: true }) } : { storage: sessionStorage };
+  const keeping = isServed ? { offline: offlineCopy(storeOf(uid), { keepUnsent: true, membersMax: 200 }) } : { storage: sessionStorage };
   const token = () => tokenOf(uid);
   chat = new Chat({ address: API.href, uid, token, ...keeping, threads, lifecycle: pageLifecycle(), request, upload });
   chat.on("frame", ({ method, sent, received }) => {

@@ -113,6 +113,25 @@ const CASES = {
     for (const tab of tabs) tab.close();
   },
 
+  async members(uid) {
+    const { store, chat, group, channel, id } = await storedGroup(uid, ["secret words", "last line"]);
+    assert.ok(contentOf(store).includes('"members":[]'));
+    const { length } = group.members;
+    chat.close();
+    await backend("/user/profile_set", { uid: `${uid}-silent`, name: "Sia Silent" });
+    await backend("/group/add", { ...channel, uids: [`${uid}-silent`] });
+    const keeper = await withCopy(uid, store, { offline: offlineCopy(store, { membersMax: 10 }) });
+    await keeps(store, "Sia Silent");
+    const later = await withoutNetwork(uid, asyncStore(new Map(store.items)));
+    assert.deepEqual([later.group(id).members.length, later.nameOf(`${uid}-silent`)], [length + 1, "Sia Silent"]);
+    later.close();
+    await backend("/user/erase", { uid: `${uid}-other` });
+    await becomes(() => ["Otto Other", "Sia Silent"].map((name) => contentOf(store).includes(name)), [false, true]);
+    await backend("/group/remove", { ...channel, uids: [`${uid}-silent`] });
+    await becomes(() => ["Sia Silent", '"members":[{'].map((text) => contentOf(store).includes(text)), [false, true]);
+    keeper.close();
+  },
+
   recall: obeys(({ message }) => backend("/message/recall", message)),
   erasure: obeys(({ uid }) => backend("/user/erase", { uid: `${uid}-other` })),
   purge: obeys(({ uid }) => backend("/user/purge", { uid: `${uid}-other` }), { isLive: false }),

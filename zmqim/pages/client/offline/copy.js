@@ -1,6 +1,6 @@
 // Shows the stored lists and messages at the start, and keeps them true while the client is online.
 
-import { storageFailed } from "../errors.js";
+import { nullIfRefused, storageFailed } from "../errors.js";
 import { channelIn } from "../message.js";
 import { STORE_MS_MAX } from "../network/outbox.js";
 import { inTurns, sleep, within } from "../tasks.js";
@@ -49,6 +49,7 @@ export function offlineCopy(
   {
     conversationsMax = 200,
     messagesMax = 40,
+    membersMax = 0,
     bytesMax = 2_000_000,
     fileBytesMax = 50_000_000,
     keepUnsent = false,
@@ -56,7 +57,7 @@ export function offlineCopy(
 ) {
   const missing = METHODS.filter((name) => typeof Object(store)[name] !== "function");
   if (missing.length) throw new TypeError(`the store needs the methods ${missing.join(", ")}`);
-  const bounds = { conversationsMax, messagesMax, bytesMax, fileBytesMax };
+  const bounds = { conversationsMax, messagesMax, membersMax, bytesMax, fileBytesMax };
   for (const [name, value] of Object.entries(bounds)) {
     if (!Number.isInteger(value) || value < 0) throw new RangeError(`${name} must be 0 or more`);
   }
@@ -126,6 +127,7 @@ class Copy {
     if (this.isShown) {
       for (const room of rooms.all) {
         room.forget();
+        room.members.list = [];
         Object.assign(room, { row: {}, hasRow: false });
       }
       this.#session.changed();
@@ -246,6 +248,9 @@ class Copy {
     const isNewGroup = this.#stamps.get(room)?.endsWith(` ${row.group_version}`) === false;
     try {
       await (isNewGroup ? history.pull() : history.catchUp());
+      if (this.#bounds.membersMax && (isNewGroup || !this.#stamps.has(room))) {
+        await this.#readMembers(room);
+      }
       this.#stamps.set(room, stamp);
       this.#asked.delete(room);
     } catch (error) {
@@ -254,6 +259,13 @@ class Copy {
       this.#dropMessages(room);
     }
     this.#takeChange();
+  }
+
+  /** @param {Room} room An open room reads its members itself. */
+  async #readMembers(room) {
+    if (room.isOpen || room.row.disbanded) return;
+    await room.members.catchUp().catch(nullIfRefused);
+    room.members.isOld ||= !room.isOpen; // The list of a closed room gets no new names.
   }
 
   /** @param {Room} room */
@@ -315,7 +327,7 @@ class Copy {
   /** Return the records that belong in the store. Null stands for one that another tab can have. */
   #wanted() {
     const session = this.#session;
-    const { bytesMax, messagesMax } = this.#bounds;
+    const { bytesMax } = this.#bounds;
     const list = records.listRecord(session, this.#rooms, LIST_SHARE * bytesMax);
     /** @type {Map<string, string | null>} */
     const wanted = new Map([[records.LIST_KEY, list.text]]);
@@ -325,7 +337,7 @@ class Copy {
       if (this.#stamps.get(room) !== this.#stampOf(room)) wanted.set(key, null);
       else {
         const space = Math.min(left, CONVERSATION_SHARE * bytesMax);
-        const text = records.messagesRecord(session, room, messagesMax, space);
+        const text = records.messagesRecord(session, room, this.#bounds, space);
         if (text) wanted.set(key, text);
         left -= records.sizeOf(text ?? "");
       }

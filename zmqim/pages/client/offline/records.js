@@ -13,12 +13,15 @@ import { channelIn, newMessage, newStream, PERSON } from "../message.js";
  * @typedef {object} Bounds
  * @property {number} conversationsMax The copy has the first so many conversations of the list.
  * @property {number} messagesMax The copy has the newest so many messages of a conversation.
+ * @property {number} membersMax The copy has the first so many members of a group.
  * @property {number} bytesMax The size of the copy, without the unsent messages.
  */
 
 /** Raise it if a client could misread a record. It drops the records of other versions. */
 const VERSION = 1;
 export const LIST_KEY = `v${VERSION} list`;
+/** The share of a conversation's record that its members can take. */
+const MEMBERS_SHARE = 1 / 4;
 
 /**
  * @param {number | undefined} epoch
@@ -53,6 +56,8 @@ const isListOf = (list, test) => Array.isArray(list) && list.every(test);
 const isText = (value) => typeof value === "string";
 /** @type {(value: any) => boolean} */
 const isProfile = (value) => isText(value?.uid) && isText(value.name) && isText(value.avatar);
+/** @type {(value: any) => boolean} */
+const isMember = (value) => isText(value?.uid) && isText(value.role);
 /** @type {(value: any) => boolean} */
 export const isChannel = (value) => Number.isInteger(value?.type) && isText(value.id);
 /** @type {(value: any) => boolean} */
@@ -185,14 +190,33 @@ export function completeUpTo({ history, timeline }) {
 }
 
 /**
- * Return the record with the newest messages that fit, or null if none does.
+ * Return the first members that fit. The sender of a deleted message may be erased, so only
+ * `sendersOf` keeps that name.
  * @param {Session} session
  * @param {Room} room
  * @param {number} countMax
  * @param {number} bytesMax
  */
-export function messagesRecord(session, room, countMax, bytesMax) {
+function membersOf({ people }, { members, timeline }, countMax, bytesMax) {
+  const doubted = new Set(timeline.known.filter((one) => one.isDeleted).map((one) => one.sender));
+  const kept = members.list.slice(0, countMax).map(({ uid, role }) => {
+    const { name, avatar } = people.known(uid);
+    return doubted.has(uid) ? { uid, role } : { uid, role, name, avatar };
+  });
+  while (kept.length && sizeOf(JSON.stringify(kept)) > bytesMax) kept.length >>= 1;
+  return kept;
+}
+
+/**
+ * Return the record with the newest messages that fit, or null if none does.
+ * @param {Session} session
+ * @param {Room} room
+ * @param {Bounds} bounds
+ * @param {number} bytesMax
+ */
+export function messagesRecord(session, room, { messagesMax, membersMax }, bytesMax) {
   const { timeline, history, row, threaded } = room;
+  const members = membersOf(session, room, membersMax, MEMBERS_SHARE * bytesMax);
   const end = completeUpTo(room);
   /** @param {Message} one */
   const isKept = (one) => one.sequence > row.deleted_to_seq && one.sequence <= end && isAlive(one);
@@ -200,7 +224,7 @@ export function messagesRecord(session, room, countMax, bytesMax) {
   const folded = timeline.known
     .filter((one) => isKept(one) && threaded?.folds(one) && !one.isDeleted)
     .sort((one, other) => one.sequence - other.sequence);
-  for (let count = Math.min(countMax, all.length + folded.length); count; count >>= 1) {
+  for (let count = Math.min(messagesMax, all.length + folded.length); count; count >>= 1) {
     const messages = all.slice(-count);
     const replies = folded.slice(-count);
     const kept = new Set([...messages, ...replies]);
@@ -213,6 +237,8 @@ export function messagesRecord(session, room, countMax, bytesMax) {
       messages,
       older,
       people: sendersOf(session, [...older, ...messages]),
+      members,
+      hasMoreMembers: room.members.hasMore || members.length < room.members.list.length,
       hasOlder: timeline.hasOlder || count < all.length,
       readSequence: history.readSequence,
       coveredTo: threaded && end,
@@ -228,6 +254,7 @@ export const isMessagesRecord = (record) =>
   isListOf(record?.messages, isMessage) &&
   isListOf(record.older, isMessage) &&
   isListOf(record.people, isProfile) &&
+  isListOf(record.members ?? [], isMember) &&
   Number.isInteger(record.readSequence);
 
 /**
@@ -236,8 +263,16 @@ export const isMessagesRecord = (record) =>
  * @param {Room} room
  * @param {Json} record
  */
-export function restoreMessages({ people }, { timeline, history, threaded }, record) {
+export function restoreMessages({ people }, { timeline, history, threaded, members }, record) {
   for (const profile of record.people) people.put(profile);
+  if (record.members?.length && !members.list.length) {
+    for (const { role, ...profile } of record.members) {
+      if (isProfile(profile) && !people.known(profile.uid).name) people.put(profile);
+      const { uid, name, avatar } = people.known(profile.uid);
+      members.list.push({ uid, name, avatar, role });
+    }
+    members.hasMore = Boolean(record.hasMoreMembers);
+  }
   for (const one of record.older.filter(isAlive)) timeline.note(restoredMessage(one));
   for (const one of record.messages.filter(isAlive)) {
     const kept = timeline.put(restoredMessage(one));
