@@ -24,6 +24,7 @@ from helpers.real.chromium import Chromium
 from helpers.real.file_stores import file_place, seaweed  # noqa: F401 - fixtures
 from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
 from zmqim.version import is_compiled
 
@@ -45,11 +46,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     surroundings.reset()
     gc.set_threshold(*GC_THRESHOLDS)
-    # How long an example takes says how busy the machine is. A failure is to be seen again.
-    settings.register_profile(
-        "zmqim", deadline=None, suppress_health_check=[HealthCheck.too_slow], print_blob=True
-    )
-    settings.load_profile("zmqim")
+    _configure_hypothesis()
     if os.environ.get("ZMQIM_COMPILED") == "1":  # make test-compiled
         assert is_compiled(), "the tests found the plain source instead of .compiled"
     config.pluginmanager.register(Starting())
@@ -61,6 +58,23 @@ def pytest_configure(config: pytest.Config) -> None:
         signal.signal(signal.SIGINT, signal.default_int_handler)
     # `nohup make test` does the same with SIGHUP. The tests of `nohup` ignore it themselves.
     signal.signal(signal.SIGHUP, signal.SIG_DFL)
+
+
+def _configure_hypothesis() -> None:
+    """Try the same examples in each run. With ZMQIM_EXAMPLES, as in `make soak`, try new ones."""
+    is_fixed = "ZMQIM_EXAMPLES" not in os.environ
+    settings.register_profile(
+        "zmqim",
+        derandomize=is_fixed,
+        deadline=None,  # How long an example takes says how busy the machine is.
+        suppress_health_check=[HealthCheck.too_slow],
+        print_blob=True,
+    )
+    settings.load_profile("zmqim")
+    if is_fixed:
+        # Hypothesis also draws the constants of all imported modules, and has no setting for this.
+        # The examples would depend on the earlier tests of a worker.
+        providers._get_local_constants = lambda: providers._local_constants
 
 
 def pytest_runtest_teardown() -> None:

@@ -21,6 +21,7 @@ chaos() {
 ZMQIM_RUDE_MINUTES=${RUDE_MINUTES:-20} tests -m soak
 ZMQIM_EXPLORER_STATES=2000000 tests tests/simulation/raft/test_raft_explorer.py
 ZMQIM_EXAMPLES=${EXAMPLES:-20} tests --timeout 2400 tests/property
+ZMQIM_EXAMPLES=1 tests -m hypothesis tests/unit tests/tools
 
 # The simulated cluster. The next soak leaves out the seeds that have passed.
 python -m zmqim.sim --first "${FIRST:-1000}" --seeds "${SEEDS:-20000}" --jobs "$(nproc)" \
