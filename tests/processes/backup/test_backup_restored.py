@@ -40,7 +40,7 @@ class Writer:
         self._thread.start()
 
     def _write(self) -> None:
-        while not self._stopping.is_set():
+        while not self._stopping.wait(0.15):
             for group in LOAD:
                 text = f"{self.sent[group] + 1} " + "word " * 100
                 self.sent[group] = self._api.sent("writer", group, text, channel_type=GROUP)[

@@ -15,6 +15,7 @@ from random import Random
 import pytest
 import yaml
 from helpers.clients.http_calls import Api
+from helpers.machine.restic_key import replace_key
 from helpers.real.log_archive import backup, following, moment, wait_until
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import ROOT
@@ -48,6 +49,8 @@ class Host:
         self.environment = {"PATH": path, "HOME": str(cluster.folder), **self.variables}
         self.command = ["zmqim-backup", str(cluster.data), str(self.folder)]
         self.run("restic", "init")
+        master_key = self.run("restic", "--quiet", "--no-lock", "cat", "masterkey")
+        replace_key(self.repository, self.variables["RESTIC_PASSWORD"], master_key)
 
     def run(self, *words, code=0, environment=None):
         done = subprocess.run(

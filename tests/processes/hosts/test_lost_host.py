@@ -149,6 +149,7 @@ def test_a_lost_host_is_replaced_while_people_chat(tmp_path: Path) -> None:
             "host-1", "up", "topology.toml", "--host", "host-1", topology=text
         )
         stack.callback(running["host-1"].close)
+        wait_for((running["host-1"].data / "run/router-1.sock").exists, 60, "a router")
         for host in HOSTS[1:3]:
             running[host] = operator.start(host, "join", operator.token_for(host))
             stack.callback(running[host].close)

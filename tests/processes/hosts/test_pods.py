@@ -13,6 +13,7 @@ import subprocess
 import sys
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -28,7 +29,8 @@ from zmqim.render.pods import cluster_name
 from zmqim.topology import Topology, parse, shipped
 
 TOPOLOGY = parse(
-    shipped("three-hosts.toml").read_text() + "[limits]\nreserve_file_bytes = 1_048_576\n",
+    shipped("three-hosts.toml").read_text().replace("partitions = 32", "partitions = 8")
+    + "[limits]\nreserve_file_bytes = 1_048_576\n",
     "three-hosts",
     api_key_given=True,
 )
@@ -86,7 +88,7 @@ class Pods:
 
     def start(self, pod: str) -> None:
         (self.folder / pod).mkdir(exist_ok=True)
-        with (self.folder / f"{pod}.out").open("ab") as output:
+        with (self.folder / f"{pod}.out").open("wb") as output:
             self._running[pod] = subprocess.Popen(
                 self._inside(pod, *(word.replace("$(POD)", pod) for word in self._command)),
                 cwd=self.folder / pod,
@@ -134,10 +136,13 @@ class Pods:
 
     def wait_ready(self, pods: Sequence[str]) -> None:
         for pod in pods:
+            # Each probe is a new Python, which would take the processor from the starting pods.
+            output = partial(self.output, pod)
+            wait_for(lambda output=output: "Serving" in output(), 90, output)
             wait_for(
                 lambda pod=pod: self.run(pod, "probe", "--ready").returncode == 0,
                 90,
-                lambda pod=pod: self.output(pod),
+                output,
             )
 
     def _inside(self, pod: str, *words: str) -> list[str]:
