@@ -1,5 +1,6 @@
 """With the shipped file, nginx finds a running gateway at each moment of a rolling restart."""
 
+import asyncio
 import json
 import re
 import socket
@@ -12,7 +13,7 @@ import pytest
 from helpers.machine.certificates import Authority
 from helpers.real.running_cluster import on_hosts, topology_text, wait_for
 from helpers.repository import ROOT
-from websockets.sync.client import connect
+from websockets.asyncio.client import connect
 
 from tools.ports import free_port
 from zmqim.client import BlockingBackend
@@ -62,16 +63,17 @@ def nginx(folder, authority, hosts):
             process.terminate()
 
 
-def visit(port, tls):
+async def visit(port, tls):
     """Log in over HTTP and over a new socket, without a retry. Return the sequence of a message."""
     login = Request(f"https://localhost:{port}/me/login", json.dumps(ANN).encode())
     with urlopen(login, context=tls, timeout=30) as answer:
         assert json.load(answer)["access_token"]
     message = {"channelId": "ben", "channelType": 1, "payload": b64encode(b"hi").decode()}
-    with connect(f"wss://localhost:{port}/im", ssl=tls) as client:
+    # The blocking client uses its TLS socket in two threads at once, and so it sometimes hangs.
+    async with asyncio.timeout(60), connect(f"wss://localhost:{port}/im", ssl=tls) as client:
         for method, params in (("connect", ANN | {"deviceFlag": 0}), ("send", message)):
-            client.send(json.dumps({"id": method, "method": method, "params": params}))
-            while (answer := json.loads(client.recv(30))).get("id") != method:
+            await client.send(json.dumps({"id": method, "method": method, "params": params}))
+            while (answer := json.loads(await client.recv())).get("id") != method:
                 pass
             assert "result" in answer, answer
     return answer["result"]["messageSeq"]
@@ -94,6 +96,6 @@ def test_no_visit_fails_while_one_host_after_the_other_restarts(new_cluster, tmp
     with nginx(tmp_path, authority, hosts) as port:
         for host in hosts:
             host.down()
-            sequences += [visit(port, authority.client_context()) for _ in hosts]
+            sequences += [asyncio.run(visit(port, authority.client_context())) for _ in hosts]
             host.up()
     assert sequences == list(range(1, 10))

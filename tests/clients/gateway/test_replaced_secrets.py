@@ -67,7 +67,7 @@ def test_no_replaced_secret_stays_valid_unnoticed(tmp_path, request, algorithm, 
     listener = rf'{{ url = \1, me = true, wukongim_key_file = "{tmp_path}/manager" }}'
     text = hooked(tmp_path, application, re.sub(r'("http://.*?")', listener, text))
     text += f'[before_send]\nurl = "webhook://127.0.0.1:{application.port}/im"\nfail = "closed"\n'
-    text += f'secret_file = "{tmp_path}/webhook.secret"\n'
+    text += f'secret_file = "{tmp_path}/webhook.secret"\ntimeout_ms = 5000\n'
     text += f'[jwt]\nalgorithms = ["{algorithm}"]\nissuer = "app"\naudience = "chat"\n'
     text += place.format(tmp_path / "jwt")
 

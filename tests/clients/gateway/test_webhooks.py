@@ -328,7 +328,7 @@ def asking(tmp_path: Path, application: Application, fail: str) -> str:
     secret.write_text(SECRET)
     return topology_text() + (
         f'[before_send]\nurl = "webhook://127.0.0.1:{application.port}/im"\nfail = "{fail}"\n'
-        f'secret_file = "{secret}"\n'
+        f'secret_file = "{secret}"\ntimeout_ms = 5000\n'
     )
 
 

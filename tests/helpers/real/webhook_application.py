@@ -19,6 +19,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
+from tools.ports import free_port
+
 SECRET = "a secret that must not be in any log"
 
 
@@ -38,7 +40,7 @@ class Application:
     again."""
 
     def __init__(self) -> None:
-        self.port = 0
+        self.port = free_port(1)  # The kernel could give a port of its own away after `stop`.
         self.status = 200
         """The HTTP status of its answers."""
         self.status_of: dict[str, int] = {}
@@ -85,7 +87,6 @@ class Application:
             allow_reuse_address = True
 
         self._server = Server(("127.0.0.1", self.port), Handler)
-        self.port = self._server.server_address[1]
         threading.Thread(target=self._server.serve_forever, args=(0.02,), daemon=True).start()
         return self
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import codecs
 import os
 import pty
 import select
@@ -25,6 +26,7 @@ class Terminal:
 
     def __init__(self, *words: str, encoding: str = "utf-8") -> None:
         self.encoding = encoding
+        self._decoder = codecs.getincrementaldecoder(encoding)()  # A read can split a character.
         self.ours, self.theirs = pty.openpty()
         self.before = termios.tcgetattr(self.theirs)
         self.shown = ""
@@ -42,7 +44,7 @@ class Terminal:
         while text not in self.shown:
             assert time.monotonic() < deadline, f"no {text!r} in {self.shown!r}"
             if select.select([self.ours], [], [], 0.1)[0]:
-                self.shown += os.read(self.ours, 4_096).decode(self.encoding)
+                self.shown += self._decoder.decode(os.read(self.ours, 4_096))
 
     def press(self, keys: str) -> None:
         os.write(self.ours, keys.encode(self.encoding))

@@ -262,6 +262,7 @@ def test_a_restart_names_the_old_process_that_does_not_end(cluster: RunningClust
     cause = f"its last process (pid {pid}) was asked to stop, but still runs."
     assert done.returncode == 7
     assert f"storage-1 does not serve after 0 s: {cause}" in done.stderr
+    wait_for(lambda: cluster.pid("storage-1") not in (0, pid), 30, "the restart")
     cluster.wait_alive()
 
 

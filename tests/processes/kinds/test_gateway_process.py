@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import json
 import secrets
+import select
 import socket
 import struct
 import time
 import urllib.request
+from contextlib import suppress
 
 import pytest
 from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text, wait_for
@@ -145,21 +147,20 @@ def test_a_flood_of_connects_is_turned_away_at_its_bound(new_cluster: ClusterMak
     cluster = new_cluster(text).up()
     ada = Tcp(cluster).login(cluster, fresh("ada"))
     flood = [Tcp(cluster) for _ in range(60)]
-    turned_away = 0
+    closed = select.poll()
     for one in flood:
-        one.socket.settimeout(0.2)
-        try:
-            turned_away += not one.socket.recv(1)
-        except TimeoutError:
-            continue
-        except ConnectionResetError:
-            turned_away += 1
-    assert turned_away == 40
+        closed.register(one.socket, select.POLLRDHUP)
+    wait_for(lambda: len(closed.poll(0)) >= 40, SECONDS, "the flood is turned away")
     assert "connects_pending_max" in " ".join(cluster.status()["problems"])
     ada.put(Ping())
     assert ada.get() == Pong()
+    turned_away = dict(closed.poll(0))
+    assert len(turned_away) == 40
     for one in flood:
-        one.socket.close()
+        if one.socket.fileno() not in turned_away:
+            one.socket.shutdown(socket.SHUT_WR)
+        with one.socket, suppress(ConnectionResetError):
+            assert one.get() is None  # Only now is its place free.
     bob = Tcp(cluster).login(cluster, fresh("bob"))
     ada.socket.close()
     bob.socket.close()

@@ -186,6 +186,7 @@ def test_a_crash_loop_is_shown_and_the_others_go_on(plain: Plain) -> None:
     plain.mode("router-1", "broken")
     plain.up(serving=False)
     wait_for(lambda: _failed(plain), 30, "the router is given up")
+    wait_for(lambda: list(plain.status().values()).count("ready") == 3, 30, plain.output)
     assert plain.status() == {
         "gateway-1": "ready",
         "gateway-2": "ready",

@@ -179,7 +179,7 @@ def test_a_router_silently_drops_frames_for_a_full_peer_unless_mandatory(raw: Ra
         except zmq.Again:
             pass
         got = 0
-        while dealer.poll(200):
+        while dealer.poll(int(DEADLINE_S * 1_000) if mandatory and got < taken[1] else 200):
             dealer.recv()
             got += 1
         assert got == taken[mandatory] if mandatory else got < taken[mandatory]
@@ -200,7 +200,7 @@ def test_a_restarted_peer_with_the_same_identity_is_heard_only_with_handover(
         peer.send(text)
         if text == b"first":
             assert router.recv_multipart() == [b"same", text]
-    assert bool(router.poll(2_000 if handover else 300)) is bool(handover)
+    assert bool(router.poll(int(DEADLINE_S * 1_000) if handover else 300)) is bool(handover)
 
 
 def test_by_default_a_connection_is_retried_every_100_ms_for_ever(raw: Raw) -> None:
