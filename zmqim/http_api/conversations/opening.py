@@ -75,8 +75,8 @@ class OpenAnswer(Struct, omit_defaults=True):
     read_seq: Annotated[
         int | None,
         about(
-            "As in /message/receipts for the user's last message here, or 0. Null: unknown. Above "
-            "100 members, or without `exact_read_seq`, it counts the readers of `tick_seq`."
+            "As in /message/receipts for the user's last message here, or 0. Null: unknown. With "
+            "`exact_read_seq` false, it can count a reader who has left."
         ),
     ]
     tick_seq: Annotated[

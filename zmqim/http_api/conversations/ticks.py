@@ -14,7 +14,7 @@ from zmqim.ids import Channel
 
 EXACT_READ_MEMBERS_MAX: Final = 100
 """Maximum number of members whose positions /channel/open reads for `read_seq`. When exceeded:
-`read_seq` is the tick, which also counts a reader who has left."""
+`read_seq` is the tick, unless its reader may have left."""
 
 
 async def first_look(caller: Caller, channel: Channel, uid: str) -> Tick | tuple[int, int]:
@@ -46,16 +46,17 @@ async def read_by_others(
     written = max(own, found.written)
     if not written:
         return 0, 0 if found.is_kept else None
-    is_exact = exact and own > 0 and found.member_count <= EXACT_READ_MEMBERS_MAX
+    is_large = found.member_count > EXACT_READ_MEMBERS_MAX
+    is_tick_enough = is_large and found.is_complete and not found.may_have_left
+    is_exact = exact and own > 0 and not is_tick_enough
     # The marks from before an upgrade or a restore are only in the partitions of the members.
     is_known = found.is_complete or found.sequence >= written
     if is_known and not is_exact:
         return found.sequence, found.sequence
     positions = await positions_of_members(caller, channel, own if is_exact else written)
     furthest = sorted([(one.read, reader) for reader, one in positions.items()])[-2:]
-    for place, (sequence, reader) in enumerate(
-        furthest if found.is_kept and not is_known else [], 1
-    ):
+    fills_row = found.is_kept and not found.is_complete
+    for place, (sequence, reader) in enumerate(furthest if fills_row else [], 1):
         note = NoteRead(*channel, reader, sequence, completes=place == len(furthest))
         if await caller.try_write(note) is None:
             break

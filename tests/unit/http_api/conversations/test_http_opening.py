@@ -11,6 +11,7 @@ from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.features.partition.model import Answers, RaiseVersion, Together
 from zmqim.chat.features.receipts.model import TICKS, TickQuery
+from zmqim.chat.operations import AddMembers, RemoveMembers
 from zmqim.chat.queries import decode_query
 from zmqim.chat.refusal_codes import UNKNOWN_TAG
 from zmqim.errors import WireError
@@ -151,6 +152,35 @@ def test_read_seq_has_each_stored_mark_of_the_present_members(rig):
     rig.port.settle()
     rig.done("/channel/subscriber_remove", **GROUP, subscribers=["bob"])
     assert sequences_of(rig) == (0, 1)
+
+
+@pytest.mark.parametrize("way", ["first reader", "second reader", "late mark", "reset"])
+def test_a_large_group_asks_its_members_only_after_the_furthest_reader_has_left(rig, way):
+    def reads_new_message(uid):
+        rig.sent("ann", "g", "hello")
+        rig.done("/conversations/clearUnread", **GROUP, uid=uid)
+
+    def shown():
+        return *sequences_of(rig), opened_with_rows(rig, "ann")[1] > 100
+
+    rig.port.partition.apply(RaiseVersion(6))
+    crowd = ["ann", *[f"m{one}" for one in range(110)]]
+    rig.done("/channel/subscriber_add", **GROUP, subscribers=[*crowd, "idle"])
+    reads_new_message("m1")
+    rig.done("/channel/subscriber_remove", **GROUP, subscribers=["idle"])
+    assert shown() == (1, 1, False)
+    rig.port.is_outbox_late = way == "late mark"
+    reads_new_message("bob")
+    if way == "second reader":
+        reads_new_message("ann")
+    reset = AddMembers(2, "g", crowd, True)
+    rig.port.partition.apply(reset if way == "reset" else RemoveMembers(2, "g", ["bob"]))
+    rig.port.is_outbox_late = False
+    rig.port.settle()
+    assert shown() == (1, 2, True)
+    reads_new_message("m2")
+    last = 4 if way == "second reader" else 3
+    assert shown() == (last, last, False)
 
 
 @pytest.mark.parametrize("knows_ticks", [False, True], ids=["leader of 0.5", "follower of 0.5"])

@@ -47,7 +47,7 @@ from zmqim.chat.features.members.model import (
 from zmqim.chat.features.members.rows import Membership
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.chat.features.partition.model import Derived, Rejected
-from zmqim.chat.features.receipts.ticks import begin_ticks
+from zmqim.chat.features.receipts.ticks import begin_ticks, note_leavers
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.rules import Change, Rules
@@ -107,7 +107,7 @@ def add_members(
     if not added and not removed:
         return Change()
     reported = list(dict.fromkeys(operation.uids)) if operation.reset else added
-    notice = _members_changed(channel, index, reported, removed, len(added), operation.reset)
+    notice = _members_changed(state, channel, reported, removed, len(added), operation.reset)
     reports = membership_reports(heads, channel, index, added, removed, state.partitions)
     return Change(notice, reports + after_members(state, channel, added, removed, cause))
 
@@ -124,7 +124,7 @@ def remove_members(
     if not removed:
         return Change()
     heads.changed(channel)
-    notice = _members_changed(channel, index, [], removed, 0, everyone)
+    notice = _members_changed(state, channel, [], removed, 0, everyone)
     reports = membership_reports(heads, channel, index, [], removed, state.partitions)
     return Change(notice, reports + after_members(state, channel, [], removed, cause))
 
@@ -139,7 +139,7 @@ def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | 
     if not removed:
         return None
     state.heads.changed(channel)
-    return _members_changed(channel, index, [], removed, 0, False)
+    return _members_changed(state, channel, [], removed, 0, False)
 
 
 def change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
@@ -214,9 +214,10 @@ def person_rule(
 
 
 def _members_changed(
-    channel: Channel, index: int, added: list[str], removed: list[str], joined: int, reset: bool
+    state: Tables, channel: Channel, added: list[str], removed: list[str], joined: int, reset: bool
 ) -> MembersNotice:
-    head = channel.head
+    note_leavers(state, channel, removed)
+    head, index = channel.head, state.applied.index
     previous = head.member_version
     head.member_version = index
     head.member_count += joined - len(removed)

@@ -37,6 +37,9 @@ class TicksRow(Value, frozen=True):
     second: int = 0
     is_complete: bool = False
     """False while members may have positions from before this row."""
+    second_reader: int = 0
+    left_upto: int = 0
+    """A position up to this sequence may be that of a reader who has left."""
 
 
 class NoteRead(Operation[Done], tag=171, frozen=True):
@@ -67,6 +70,8 @@ class Tick(Result, tag=172, frozen=True):
     is_kept: bool
     """True if the partition takes a `NoteRead` for this channel."""
     member_count: int = 0
+    may_have_left: bool = False
+    """True if the reader of `sequence` may be no member any more."""
 
 
 class ReadMark(Value, frozen=True):

@@ -13,7 +13,7 @@ import msgspec
 import xxhash
 from msgspec.structs import replace
 
-from zmqim.chat.channels import members_channel, named_in, route_key_of_channel
+from zmqim.chat.channels import is_topic, members_channel, named_in, route_key_of_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import MoveCursor
@@ -60,6 +60,17 @@ def begin_ticks(state: Tables, channel: Channel) -> None:
         state.rows.put(TICKS, (channel.chan16,), encode(TicksRow(is_complete=True)))
 
 
+def note_leavers(state: Tables, channel: Channel, uids: list[str]) -> None:
+    """Note if one of the two furthest readers is among the removed members."""
+    if not (uids and _keeps_ticks(state, channel.head.channel_type)):
+        return
+    row, leavers = _row(state, channel), {_hash_of(channel, uid) for uid in uids}
+    readers = [(row.reader, row.first), (row.second_reader, row.second)]
+    upto = max([sequence for reader, sequence in readers if reader in leavers], default=0)
+    if upto > row.left_upto:
+        state.rows.put(TICKS, (channel.chan16,), encode(replace(row, left_upto=upto)))
+
+
 def is_news(state: Tables, note: NoteRead) -> bool:
     """Return True if a mark changes its channel's row."""
     channel = state.heads.find(note.channel_type, note.channel_id)
@@ -87,7 +98,10 @@ def tick_of(state: Tables, query: TickQuery, hlc: int) -> Tick:
     count = state.heads.find(
         *members_channel(query.channel_type, query.channel_id)
     ).head.member_count
-    return Tick(_read_by_others(row, channel, query.uid), written, row.is_complete, is_kept, count)
+    sequence = _read_by_others(row, channel, query.uid)
+    # A topic's row does not learn who leaves the community.
+    left_upto = sequence if is_topic(query.channel_type, query.channel_id) else row.left_upto
+    return Tick(sequence, written, row.is_complete, is_kept, count, 0 < sequence <= left_upto)
 
 
 def _keeps_ticks(state: Tables, channel_type: int) -> bool:
@@ -115,14 +129,17 @@ def _with_mark(state: Tables, channel: Channel, row: TicksRow, note: NoteRead) -
         row = replace(row, is_complete=True)
     sequence, reader = min(note.sequence, state.visible_to(uid, channel)), _hash_of(channel, uid)
     # A member can leave while the mark is on its way.
-    has_joined = uid in named_in(kind, name) or state.membership(uid, kind, name) is not None
+    membership = state.membership(uid, kind, name)
+    has_joined = uid in named_in(kind, name) or membership is not None
     if sequence <= row.second or not has_joined:
         return row
+    if membership is not None and not membership.present:
+        row = replace(row, left_upto=max(row.left_upto, sequence))
     if reader == row.reader:
         return replace(row, first=max(row.first, sequence))
     if sequence > row.first:
-        return TicksRow(reader, sequence, row.first, row.is_complete)
-    return replace(row, second=sequence)
+        return TicksRow(reader, sequence, row.first, row.is_complete, row.reader, row.left_upto)
+    return replace(row, second=sequence, second_reader=reader)
 
 
 def _notice(state: Tables, channel: Channel, old: TicksRow, note: NoteRead) -> EventNotice | None:
