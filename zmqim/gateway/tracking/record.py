@@ -6,6 +6,7 @@ Example: event 7 was about a group, and the client returns with `heard` 6. It mu
 
 from __future__ import annotations
 
+import sys
 from typing import Final
 
 from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id
@@ -16,9 +17,18 @@ from zmqim.wkproto.packets import Recv
 TRACKED_SUBJECTS_MAX: Final = 200
 """Maximum number of changed conversations and profiles that wait for a tracked session. When
 reached: the client reads everything."""
+_ENTRY_BYTES: Final = 130
+"""Memory for a subject in a record, without its name."""
 
 Identity = tuple[str, int, str, int, int]
 """The uid, the device flag, the device id, and the `endings` and `owner` of the login."""
+
+
+class Memory:
+    """The estimated bytes of the subjects in some records."""
+
+    def __init__(self) -> None:
+        self.size = 0
 
 
 class Record:
@@ -47,11 +57,33 @@ class Record:
         self._told: dict[Subject, int] = {}
         """The number of the last event about each subject, the oldest first."""
         self._forgotten = 0
+        self._memory: Memory | None = None
+        self._size = 0
+
+    def begin_sleep(self, memory: Memory) -> None:
+        """Count the present and all later subjects in `memory`, until `end_sleep`."""
+        self._memory = memory
+        for subject in [*self.untold, *self.marks, *self._told]:
+            self._count(subject)
+
+    def end_sleep(self) -> None:
+        """Give the counted bytes back."""
+        if self._memory is not None:
+            self._memory.size -= self._size
+        self._memory = None
+
+    def _count(self, subject: Subject) -> None:
+        if self._memory is not None:
+            size = _ENTRY_BYTES + sys.getsizeof(subject[1])
+            self._size += size
+            self._memory.size += size
 
     def miss(self, subject: Subject, is_whole: bool = True) -> None:
         """Note a change of which the client has not been told."""
         untold = self.untold
         if EVERYTHING not in untold:
+            if subject not in untold:
+                self._count(subject)
             untold[subject] = is_whole or untold.get(subject, False)
             if subject == EVERYTHING or len(untold) > TRACKED_SUBJECTS_MAX:
                 self.untold = {EVERYTHING: True}

@@ -13,12 +13,17 @@ from zmqim.bus.messages import UserChanged
 from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.sessions.presence import Presence
 from zmqim.gateway.sessions.sessions import Session, Sessions
+from zmqim.gateway.tracking.record import Memory
 from zmqim.gateway.wheel import Wheel
+from zmqim.limits import MB
 
 SLEEP_MS_MAX: Final = 300_000
 """Maximum time for which a client can resume. When reached: the client reads everything."""
 SLEEPERS_MAX = 20_000
 """Maximum number of sleeping sessions per gateway process. When reached: the oldest one ends."""
+SLEEPERS_BYTES_MAX = 128 * MB
+"""Maximum memory for the channels and uids that sleeping sessions remember, per gateway process.
+When reached: as for SLEEPERS_MAX."""
 USER_SLEEPERS_MAX: Final = 8
 """Maximum number of a user's sleeping sessions per gateway process. When reached: as for
 SLEEPERS_MAX."""
@@ -35,6 +40,7 @@ class Sleepers:
         self._presence = presence
         self._wheel = wheel
         self._new: list[int] = []
+        self._memory = Memory()
         sessions.on_end.insert(0, self._session_ended)
 
     def _session_ended(self, session: Session) -> None:
@@ -51,6 +57,7 @@ class Sleepers:
         for channel in record.awaited_marks:
             record.miss(channel, False)
         record.awaited_marks.clear()
+        record.begin_sleep(self._memory)
         sessions.sleepers[record.number] = record
         own = sessions.sleepers_by_uid.setdefault(record.uid, [])
         own.append(record)
@@ -61,7 +68,9 @@ class Sleepers:
             self.end(next(iter(sessions.sleepers)))
 
     def end_turn(self, now: int) -> None:
-        """Start the time of this turn's sleepers."""
+        """Start the time of this turn's sleepers, and keep all sleepers within their memory."""
+        while self._memory.size > SLEEPERS_BYTES_MAX:
+            self.end(next(iter(self._sessions.sleepers)))
         while self._new:
             self._wheel.add(now + SLEEP_MS_MAX, self._expire, self._new.pop())
 
@@ -85,6 +94,7 @@ class Sleepers:
         record = self._sessions.sleepers.pop(number, None)
         if record is None:
             return
+        record.end_sleep()
         own = self._sessions.sleepers_by_uid[record.uid]
         own.remove(record)
         if not own:
