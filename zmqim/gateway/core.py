@@ -25,6 +25,8 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING, Final
 
+from msgspec.structs import replace
+
 from zmqim.bus.effects import LinkState, Peer, View
 from zmqim.bus.messages import (
     Announce,
@@ -53,6 +55,7 @@ from zmqim.bus.messages import (
 )
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.receipts.model import ReadMark
+from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.budgets.addresses import address_places
 from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.ledger import Budgets
@@ -104,6 +107,7 @@ from zmqim.gateway.tracking.handovers import Handovers
 from zmqim.gateway.tracking.resumes import Resumes
 from zmqim.gateway.tracking.sleepers import Sleepers
 from zmqim.gateway.tracking.tracker import Tracker
+from zmqim.gateway.tracking.waitlist import Waitlist
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
 from zmqim.gateway.words.word_list import WordList
@@ -272,6 +276,7 @@ class GatewayCore:
             self._wheel,
             self.counters,
         )
+        self._waitlist = Waitlist(self._sessions, self._wheel, self._track_late)
         self._presence.start(now)
         self._questions.probe(now)
         self._system.read(now)
@@ -462,6 +467,16 @@ class GatewayCore:
             self._resumes.begin(now, session, wish.cursor, wish.heard, ready)
         else:
             self._sessions.tell(session, ready)
+        if wish is not None and self.tracker.is_on:
+            self._waitlist.note(now, session, wish)
+
+    def _track_late(self, now: int, session: Session, wish: Wish) -> bool:
+        """Answer an earlier wish again, if the gateway can now track. Return True if it has."""
+        if not self.offers_tracking:
+            return False
+        self._enable(now, session, replace(wish, cursor=""))
+        self.tracker.missed(session.record, EVERYTHING)
+        return True
 
     # ---- listeners ---------------------------------------------------------------------------
 
@@ -783,8 +798,8 @@ class GatewayCore:
             effects += self._fan_out.flush()
         effects += for_listeners
         if self.tracker.is_on:
-            effects += self._resumes.end_turn(now)
             self._sleepers.end_turn(now)
+            effects += self._resumes.end_turn(now)
             self.tracker.end_turn(now)
         effects += self._sessions.flush()
         if self.calls.effects:

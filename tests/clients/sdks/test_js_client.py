@@ -204,7 +204,7 @@ def test_a_script_with_only_the_globals_of_react_native(project, server, script)
     run(project, "node", *AS_REACT_NATIVE, *script.split(), env=environment(server))
 
 
-@pytest.mark.parametrize("case", ["pushed", "hidden", "minute"])
+@pytest.mark.parametrize("case", ["pushed", "hidden", "minute", "tracked_late"])
 def test_a_case_of_presence(project, server, case):
     run(project, "node", "presence.mjs", case, env=environment(server))
 

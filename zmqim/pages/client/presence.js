@@ -36,7 +36,7 @@ export class Presence {
     this.#session = session;
     session.listeners.add({ name: "change", listener: () => this.#subscribe() });
     session.listeners.add({ name: "event", listener: ({ type, data }) => this.#take(type, data) });
-    session.listeners.add({ name: "state", listener: () => this.#takeState() });
+    session.listeners.add({ name: "state", listener: () => this.#reset(null) });
   }
 
   /**
@@ -113,16 +113,12 @@ export class Presence {
     await sleep(GATHER_MS);
   });
 
-  #takeState() {
-    this.#reset(null);
-    for (const end of this.#readers.splice(0)) end();
-  }
-
-  /** @param {boolean | null} isPushed */
+  /** @param {false | null} isPushed */
   #reset(isPushed) {
     this.#isPushed = isPushed;
     this.#rows.clear();
     this.#subscribed.clear();
+    for (const end of this.#readers.splice(0)) end();
   }
 
   /**
@@ -130,7 +126,8 @@ export class Presence {
    * @param {Json} data
    */
   #take(type, data) {
-    if (type === "message_updates.ready") this.#reset(Boolean(data.presence));
+    // A gateway that begins to track answers again, and keeps the subscription.
+    if (type === "message_updates.ready") this.#isPushed ??= Boolean(data.presence);
     else if (type !== "presence.changed") return;
     else if (data.error) this.#reset(false);
     for (const row of data.channels ?? []) {

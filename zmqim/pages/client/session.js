@@ -228,7 +228,6 @@ export class Session {
     const { place } = this.connection;
     const granted = await this.connection.enable({ ...this.wishes, ...place }).catch(() => null);
     if (!granted) return; // The socket is lost, and the next one catches up.
-    this.granted = granted;
     // After a resume, the gateway says what to read.
     if (place.cursor && granted.track) this.#planCheck();
     else await this.#readEverything();
@@ -308,6 +307,7 @@ export class Session {
       if (data.channel_id) this.rooms.at(channelIn(data)).marks.takeAnswer(data);
       return;
     }
+    if (type === "message_updates.ready") this.granted = data;
     if (type === "message_updates.stale") {
       for (const uid of data.uids ?? []) this.people.takeChange(uid);
       return this.start(data.all ? this.#readEverything(data.expired) : this.rooms.takeStale(data));

@@ -1,5 +1,6 @@
 // node presence.mjs NAME: one case about who is online.
 import assert from "node:assert/strict";
+import WebSocket from "ws";
 import { backend, eventually, online } from "./users.mjs";
 
 const [name] = process.argv.slice(2);
@@ -70,6 +71,32 @@ const CASES = {
     for (let poll = 0; poll < 12; poll++) await ann.readPresence();
     await new Promise((end) => setTimeout(end, 1000));
     assert.ok(calls.length <= 1, calls.join());
+    assert.deepEqual(dots(ann), [ben.uid]);
+    return [ann, ben];
+  },
+
+  /** The gateway grants tracking only with its second answer. */
+  async tracked_late() {
+    const waits = [];
+    const { setTimeout } = globalThis;
+    globalThis.setTimeout = (work, ms, ...rest) => (waits.push(ms), setTimeout(work, ms, ...rest));
+    let socket;
+    class Untracked extends WebSocket {
+      send(text) {
+        socket = this;
+        super.send(text.replace('"track":true', '"track":false'));
+      }
+    }
+    const [ann, ben] = await friends({ checkSeconds: undefined, WebSocket: Untracked });
+    await becomes(() => dots(ann), [ben.uid]);
+    calls.length = waits.length = 0;
+    const events = { ready: { enabled: true, presence: true, track: true, cursor: "1:a:b" }, stale: { all: true } };
+    for (const [name, data] of Object.entries(events)) {
+      const params = { type: `message_updates.${name}`, timestamp: Date.now(), data: JSON.stringify(data) };
+      socket.emit("message", JSON.stringify({ method: "event", params }));
+    }
+    assert.ok(waits.some((ms) => ms > 3_000_000));
+    await becomes(() => calls.includes("/me/conversation/overview"), true);
     assert.deepEqual(dots(ann), [ben.uid]);
     return [ann, ben];
   },

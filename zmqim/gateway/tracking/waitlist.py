@@ -1,0 +1,46 @@
+"""Repeats the wish of a session that has asked for tracking before the gateway could grant it.
+
+This happens just after a gateway's start, and during an upgrade. Each session has its own timer, so
+the reads that follow are spread as the logins were.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from zmqim.gateway.outbound.event_wishes import Wish
+from zmqim.gateway.sessions.sessions import Session, Sessions
+from zmqim.gateway.wheel import Wheel
+
+RETRY_MS = 50_000
+"""Interval of the attempts. After a restart, the read then replaces the app's first poll."""
+
+
+class Waitlist:
+    """The last wishes of these sessions. `retry` returns False while it cannot grant a wish."""
+
+    def __init__(
+        self, sessions: Sessions, wheel: Wheel, retry: Callable[[int, Session, Wish], bool]
+    ) -> None:
+        self._sessions = sessions
+        self._wheel = wheel
+        self._retry = retry
+        self._wishes: dict[int, Wish] = {}
+        """Each of these sessions has one timer."""
+
+    def note(self, now: int, session: Session, wish: Wish) -> None:
+        """Take a wish that the gateway has answered. It replaces the session's earlier wish."""
+        if session.number in self._wishes:
+            self._wishes[session.number] = wish
+        elif _is_unmet(session, wish):
+            self._wishes[session.number] = wish
+            self._wheel.add(now + RETRY_MS, self._due, session.number)
+
+    def _due(self, now: int, number: int) -> None:
+        wish, session = self._wishes.pop(number), self._sessions.by_number.get(number)
+        if session is not None and _is_unmet(session, wish) and not self._retry(now, session, wish):
+            self.note(now, session, wish)
+
+
+def _is_unmet(session: Session, wish: Wish) -> bool:
+    return wish.enabled and wish.track and session.record is None
