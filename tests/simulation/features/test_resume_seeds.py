@@ -2,13 +2,17 @@
 
 from dataclasses import replace
 
+import msgspec
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, first_catch
 
+from zmqim.bus.messages import Deliver, PushReport
+from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.channel_events import ChannelEvents
 from zmqim.gateway.tracking.record import Record
 from zmqim.gateway.tracking.tracker import Tracker
 from zmqim.router.presence import Presence
+from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
@@ -50,6 +54,25 @@ def test_the_product_comes_through_the_plan_of_the_planted_mistakes():
 def test_a_planted_loss_is_noticed(loss, monkeypatch):
     monkeypatch.setattr(*LOSSES[loss], lambda *_: None)
     assert first_catch("I-80 ", PLAN) == {"I-80"}
+
+
+class GatewayWithGaps(GatewayCore):
+    """Gets no event and no hint from its router, so it finds them only in gaps."""
+
+    def receive(self, now, source, message):
+        if isinstance(message, PushReport):
+            message = msgspec.structs.replace(message, has_losses=True)
+        elif isinstance(message, Deliver):
+            stored = [one for one in message.items if one.sequence]
+            message = msgspec.structs.replace(message, items=stored)
+        super().receive(now, source, message)
+
+
+def test_a_gap_without_its_hints_is_noticed(monkeypatch):
+    cores = Cores(gateway=GatewayWithGaps)
+    assert run(0, cores, PLAN).violations == ()
+    monkeypatch.setattr("zmqim.storage.outbound.gaps.hints_in_gap", lambda *_: [])
+    assert first_catch("I-80 ", PLAN, cores) == {"I-80"}
 
 
 def test_a_sleeper_who_counts_as_online_is_noticed(monkeypatch):

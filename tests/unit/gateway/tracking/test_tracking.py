@@ -10,14 +10,16 @@ from helpers.cores.served_cluster import PARTITIONS, Device, ServedCluster
 from msgspec.structs import replace
 
 from zmqim.bus.messages import Deliver, Dirty, DirtyChannel, GatewayCall, PushReport
-from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.deletions.model import Expire
+from zmqim.chat.features.threads.model import FollowThread, ReadThread
 from zmqim.chat.hints import EVERYTHING
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.gaps import positions
 from zmqim.gateway.presence import reads
-from zmqim.gateway.tracking import resumes, sleepers, tracker
+from zmqim.gateway.presence.subscriptions import FOLLOW_MS
+from zmqim.gateway.tracking import resumes, sleepers, tracker, waitlist
 from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
 from zmqim.gateway.tracking.sleepers import USER_SLEEPERS_MAX
 from zmqim.gateway.tracking.tracker import HINT_BURST_MAX, STALE
@@ -68,7 +70,7 @@ class App(Device):
         return [json.loads(one.data) for one in self.got(Event) if one.event_type == name]
 
     def place(self):
-        cursor = self.events("message_updates.ready")[0]["cursor"]
+        cursor = self.events("message_updates.ready")[-1]["cursor"]
         return {"cursor": cursor, "heard": len(self.got(Event))}
 
     def leave(self):
@@ -118,6 +120,13 @@ class Scene:
     def react(self):
         message = {**self.group, "message_id": self.message_id}
         self.done("/message/react", **message, login_uid=self.bob, emoji="x", on=True)
+
+    def propose(self, route_key, operation):
+        """Put an entry into a leader's log. The partition's next write commits it."""
+        for node in self.cluster.simulation.storages:
+            replica = node.core.partitions[partition_of(route_key, PARTITIONS)]
+            if replica.duties is not None:
+                replica.raft.propose(encode(operation), node.wall())
 
     def resume(self, place, gateway=0):
         return App(self.cluster, self.ann, gateway, **place)
@@ -261,10 +270,7 @@ def test_a_frame_that_may_have_lost_a_claimed_sleeper_makes_its_client_read_ever
 
 
 def test_retention_makes_everybody_read(scene):
-    for node in scene.cluster.simulation.storages:
-        replica = node.core.partitions[partition_of(route_key_of_user(scene.bob), PARTITIONS)]
-        if replica.duties is not None:
-            replica.raft.propose(encode(Expire(((0, 7 << HLC_COUNTER_BITS),))), node.wall())
+    scene.propose(route_key_of_user(scene.bob), Expire(((0, 7 << HLC_COUNTER_BITS),)))
     scene.done("/user/token", uid=scene.bob, token="t", device_flag=1)  # It commits both entries.
     scene.cluster.until(lambda: scene.app.events(STALE))
     assert scene.app.events(STALE) == [{"all": True, "expired": 7}]
@@ -309,6 +315,37 @@ def test_a_gateway_seldom_asks_for_hints_during_a_long_upgrade(scene, monkeypatc
         scene.cluster.wait(3_000)
     assert (position.answers - before, scene.core.offers_tracking) == (1, False)
     scene.cluster.until(lambda: scene.core.offers_tracking)
+
+
+def test_a_session_that_asks_too_early_is_tracked_later(scene, monkeypatch):
+    monkeypatch.setattr(waitlist, "RETRY_MS", 500)
+    with monkeypatch.context() as patch:
+        patch.setattr(Gateway, "offers_tracking", False)
+        app = scene.resume(scene.app.leave())
+        gone = App(scene.cluster, scene.bob)
+        gone.gateway.drop(gone.session)
+        unwilling = App(scene.cluster, scene.bob)
+        unwilling.send(Event("", "message_updates.enable", 0, b'{"enabled":true}'))
+        assert app.told(600) == set()
+    assert (app.told(1_100), len(unwilling.got(Event))) == ({"all"}, 2)
+    first, second = app.events("message_updates.ready")
+    assert ("track" in first, second) == (
+        False,
+        first | {"track": True, "cursor": second["cursor"]},
+    )
+    place = app.leave()
+    scene.react()
+    assert scene.resume(place).told() == {scene.team}
+
+
+def test_a_thread_mark_in_a_gap_concerns_only_its_user(scene):
+    other = App(scene.cluster, scene.bob)
+    scene.core.fault = lose_pushes
+    thread = 2, scene.team, scene.ann, 1
+    for operation in (FollowThread(*thread, True), ReadThread(*thread, 1)):
+        scene.propose(route_key_of_channel(2, scene.team), operation)
+        scene.done("/message/send", **scene.group, from_uid=scene.bob, payload="e30=")
+        assert (scene.app.told(2_000), other.told(0)) == ({scene.team}, set()), operation
 
 
 def test_a_slow_socket_is_told_when_it_takes_bytes_again(scene):
@@ -371,6 +408,19 @@ def test_a_user_has_few_sleepers(scene):
     assert scene.resume(place).told() == {"all"}
 
 
+def test_the_oldest_sleeper_ends_when_the_changes_of_all_fill_their_memory(scene, monkeypatch):
+    for number in list(scene.core._sessions.sleepers):
+        scene.core._sleepers.end(number)
+    assert scene.core._sleepers._memory.size == 0
+    monkeypatch.setattr(sleepers, "SLEEPERS_BYTES_MAX", 500)  # Room for two short names.
+    scene.react()
+    scene.cluster.wait(50)
+    older, newer = scene.app.leave(), scene.resume({}, 1).leave()
+    scene.write_to_ann()
+    scene.cluster.wait(50)
+    assert (scene.resume(older).told(), scene.resume(newer).told()) == ({"all"}, {scene.bob})
+
+
 def test_a_client_reads_everything_if_its_old_gateway_is_silent(scene):
     scene.core.fault = lambda one: None if isinstance(one, GatewayCall) else one
     assert scene.resume(scene.app.leave()).told() == {"all"}
@@ -430,3 +480,24 @@ def test_a_resume_through_another_gateway_reads_no_right_of_presence(scene, monk
         return len(asked)
 
     assert (reads_of(scene.app), reads_of(scene.resume(scene.app.leave()))) == (3, 0)
+
+
+def test_a_gateway_asks_for_changed_rights_only_while_it_has_subscriptions(scene, monkeypatch):
+    app, asked, pack = scene.app, [], reads.pack
+    for gateway in scene.cluster.simulation.gateways:
+        for number in list(gateway.core.subscriptions._by_session):
+            gateway.drop(number)
+    monkeypatch.setattr(reads, "pack", lambda parts: asked.append(parts) or pack(parts))
+
+    def asks_after_a_message():
+        scene.cluster.wait(700)
+        asked.clear()
+        scene.done("/message/send", **scene.group, from_uid=scene.bob, payload="e30=")
+        scene.cluster.wait(FOLLOW_MS + 700)
+        return bool(asked)
+
+    scene.core.offer_presence(app.gateway.now(), True, True)
+    app.send(Event("", "presence.subscribe", 0, json.dumps({"channels": [scene.group]}).encode()))
+    assert asks_after_a_message()
+    app.leave()
+    assert not asks_after_a_message()
