@@ -2,7 +2,6 @@
 index. The test moves the clock, and lets erasure jobs make one write after the other."""
 
 import asyncio
-import hashlib
 import io
 import secrets
 import sys
@@ -71,8 +70,6 @@ public.additions_per_day = {LIMITS["additions"][0]}
 notifications.webpush.contact = "mailto:ops@example.com"
 """
 _START_MS = 1_790_000_000_000
-_scrypt = cache(hashlib.scrypt)
-"""Each new listener derives the same keys, which takes as long as 20 calls."""
 
 
 @contextmanager
@@ -80,7 +77,6 @@ def open_stage():
     """Yield a stage on which the same calls always have the same results."""
     with pytest.MonkeyPatch.context() as patch, TemporaryDirectory() as folder:
         patch.setattr(secrets, "_sysrand", Random(0))
-        patch.setattr(hashlib, "scrypt", _scrypt)
         for name, value in _BOUNDS.items():
             replace_everywhere(patch, name, value)
         with asyncio.Runner() as loop:
