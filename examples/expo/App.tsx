@@ -113,6 +113,7 @@ function Bubble({ message }: { message: MessageSnapshot }) {
       ) : (
         <Text>{message.isDeleted ? "Recalled" : message.text || message.file?.name}</Text>
       )}
+      {message.file?.caption ? <Text>{message.file.caption}</Text> : null}
     </View>
   );
 }

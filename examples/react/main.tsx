@@ -66,12 +66,13 @@ function Talk({ channel }: { channel: Channel }) {
 function Bubble({ message, onReply }: { message: MessageSnapshot; onReply: () => void }) {
   const picture = useFileAddress(message.file?.url, { thumbnail: true });
   const { isFromCopy } = useChat(); // A new key loads the picture again when the server is back.
+  const text = message.file?.caption ?? message.text;
   return (
     <article className={message.state}>
       <small>{message.senderName}</small>
       {message.quoted && <q>{message.quoted.text || message.quoted.file?.name}</q>}
       {picture && <img key={`${isFromCopy}`} src={picture} alt={message.file?.name} />}
-      <p>{message.isDeleted ? "Recalled" : (message.problem?.message ?? message.text)}</p>
+      <p>{message.isDeleted ? "Recalled" : (message.problem?.message ?? text)}</p>
       <button onClick={onReply}>Reply</button>
     </article>
   );
