@@ -322,6 +322,13 @@ def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
         page.run(f"{one('audio')}.play()")
         page.wait(f"{one('audio')}.currentTime > 0")
         page.screenshot(tmp_path / "voice-playing.png")
+        page.run(f"window.player = {one('audio')}; true")
+        first = backend.history("demo-fay", "demo-u1")[0]
+        backend.edit("demo-fay", first, first.json | {"content": "our song"})
+        page.wait_text("our song", ".caption")
+        assert page.run("player.isConnected")
+        own = "import('./features/known_people.js').then(it => it.uidFor('mia wong', new Map()))"
+        page.wait(f"{own}.then(uid => uid === 'demo-u1')")
         assert page.errors == []
 
 

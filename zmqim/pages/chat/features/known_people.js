@@ -35,6 +35,7 @@ export const namesIn = (text) => text.split(SEPARATOR).map((one) => one.trim()).
 export function uidFor(name, known) {
   const [uid, other] = uidsNamed(name, known);
   if (other) throw new Error(say("unclearName", { name }));
+  if (!uid && folded(name) === folded(personName(chat.uid))) return chat.uid;
   if (!uid && !isName(demoUid(name))) throw new Error(say("wrongName", { name: demoUid(name) }));
   return uid ?? demoUid(name);
 }

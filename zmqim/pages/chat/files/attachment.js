@@ -42,7 +42,8 @@ class View {
   draw() {
     const { file } = this.#message;
     const form = this.#formOf(file);
-    const shows = `${form} ${this.#message.version}`;
+    // A new caption must not restart a player.
+    const shows = `${form} ${form === "audio" || form === "video" ? file.url : this.#message.version}`;
     if (shows !== this.#shows) {
       const { content, renew } = this.#build(form, file);
       this.#shows = shows;
