@@ -10,12 +10,16 @@ import pytest
 
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.mix import small
-from zmqim.sim.plan import Plan, draw
+from zmqim.sim.plan import CALM, Plan, draw
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 
 SMALL_PLAN = replace(small(draw(Random(0))), groups=1, safety_us=20 * SECOND)
 """Two people, gateways, routers and partitions, and three storages. Tests change what they need."""
+CALM_PLAN = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=5 * SECOND)
+"""A short run without faults."""
+TINY_PLAN = replace(CALM_PLAN, gateways=1, routers=1, storages=1, replicas=1, readers=False)
+"""Such a run with one process of each kind."""
 HUNTED_SEEDS = 30
 
 

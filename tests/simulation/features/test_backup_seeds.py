@@ -6,10 +6,10 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import SMALL_PLAN, first_catch
+from helpers.cores.seeds import CALM_PLAN, first_catch
 
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.plan import CALM, Plan
+from zmqim.sim.plan import Plan
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -21,7 +21,7 @@ from zmqim.storage.snapshots.log_source import LogSource, LogState
 
 def _calm_plan() -> Plan:
     """Return a short plan without faults, in which applied rows wait long for their write."""
-    plan = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=3 * SECOND)
+    plan = replace(CALM_PLAN, safety_us=3 * SECOND)
     sizes, manners = Sizes(rows_wait_ms=400), Manners(think_ms=(100, 300))
     return replace(plan, backups=True, readers=False, skew_ms=0, sizes=sizes, manners=manners)
 

@@ -7,15 +7,13 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import SMALL_PLAN
+from helpers.cores.seeds import TINY_PLAN
 
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.followers.rows import Followers
 from zmqim.chat.features.users.rows import Users
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
-from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.sizes import Sizes
 
@@ -55,9 +53,7 @@ def _violations(
                 replica.state.followers.__class__ = followers
                 replica.state.users.__class__ = users
 
-    plan = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=5 * SECOND)
-    plan = replace(plan, deletes=True, seals=True, readers=False, sizes=Sizes())
-    plan = replace(plan, gateways=1, routers=1, storages=1, replicas=1)
+    plan = replace(TINY_PLAN, deletes=True, seals=True, sizes=Sizes())
     plan = replace(plan, asks_erasure=True, webhook=True, removes_webhook=True)
     return run(seed, Cores(storage=Storage), plan).violations
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import msgspec
 import pytest
-from helpers.cores.seeds import SMALL_PLAN, first_catch
+from helpers.cores.seeds import TINY_PLAN, first_catch
 
 from zmqim.bus.messages import Deliver, PushReport
 from zmqim.gateway.core import GatewayCore
@@ -13,24 +13,12 @@ from zmqim.gateway.tracking.record import Record
 from zmqim.gateway.tracking.tracker import Tracker
 from zmqim.router.presence import Presence
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.plan import CALM
 from zmqim.sim.run import run
 from zmqim.sim.world import SECOND
 
 pytestmark = [pytest.mark.promise("P29"), pytest.mark.slow, pytest.mark.plain_source]
 
-PLAN = replace(
-    SMALL_PLAN,
-    storages=1,
-    replicas=1,
-    routers=1,
-    readers=False,
-    big_group=False,
-    tracked_apps=True,
-    weather=CALM,
-    faults=(),
-    safety_us=3 * SECOND,
-)
+PLAN = replace(TINY_PLAN, gateways=2, big_group=False, tracked_apps=True, safety_us=3 * SECOND)
 LOSSES = {
     "an event for a live session": (ChannelEvents, "_send"),
     "an event for a sleeper": (ChannelEvents, "_note_for_sleepers"),

@@ -6,11 +6,11 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import SMALL_PLAN, first_catch
+from helpers.cores.seeds import CALM_PLAN, first_catch
 
 from zmqim.meta.next_layout import next_topology
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.plan import CALM, Plan
+from zmqim.sim.plan import Plan
 from zmqim.sim.run import Simulation, run, text_of
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
@@ -21,8 +21,7 @@ from zmqim.storage.snapshots.garbage import Garbage
 
 def _calm_plan() -> Plan:
     """Return a short plan without faults, in which only the operator's requests seal and erase."""
-    plan = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=5 * SECOND)
-    return replace(plan, deletes=True, seals=True, sizes=Sizes())
+    return replace(CALM_PLAN, deletes=True, seals=True, sizes=Sizes())
 
 
 class _Silent(OldEntries):

@@ -3,12 +3,11 @@
 from dataclasses import replace
 
 import pytest
-from helpers.cores.seeds import SMALL_PLAN, first_catch
+from helpers.cores.seeds import TINY_PLAN, first_catch
 
 from zmqim.chat.features.threads.rows import Threads
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.mix import KEEP_MS
-from zmqim.sim.plan import CALM
 from zmqim.sim.run import Simulation
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -16,19 +15,12 @@ from zmqim.sim.world import SECOND
 pytestmark = [pytest.mark.promise("P30"), pytest.mark.slow]
 
 PLAN = replace(
-    SMALL_PLAN,
-    gateways=1,
-    routers=1,
-    storages=1,
-    replicas=1,
-    readers=False,
+    TINY_PLAN,
     big_group=False,
     threads=True,
-    sizes=SMALL_PLAN.sizes._replace(threads=True, chunk_bytes=2_000, chunk_rows=50),
+    sizes=TINY_PLAN.sizes._replace(threads=True, chunk_bytes=2_000, chunk_rows=50),
     manners=Manners(think_ms=(2_000, 4_000)),
-    weather=CALM,
     skew_ms=0,
-    faults=(),
     safety_us=SECOND,
 )
 

@@ -6,15 +6,14 @@ from dataclasses import replace
 from typing import Any
 
 import pytest
-from helpers.cores.seeds import SMALL_PLAN
+from helpers.cores.seeds import CALM_PLAN
 from msgspec.structs import replace as changed
 
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import FollowedPage
 from zmqim.sim.cluster.nodes import Cores
-from zmqim.sim.plan import CALM, Plan
+from zmqim.sim.plan import Plan
 from zmqim.sim.run import run
-from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
 from zmqim.storage.partition.partition import Partition
 from zmqim.storage.sizes import Sizes
@@ -23,8 +22,7 @@ from zmqim.store.interface import JournalReader
 
 def _calm_plan() -> Plan:
     """Return a short plan without faults, in which an operator seals, and so trims the logs."""
-    plan = replace(SMALL_PLAN, faults=(), weather=CALM, safety_us=5 * SECOND)
-    return replace(plan, webhook=True, seals=True, sizes=Sizes())
+    return replace(CALM_PLAN, webhook=True, seals=True, sizes=Sizes())
 
 
 class _Inconsiderate(Partition):
