@@ -99,6 +99,9 @@ def test_a_bot_answers_in_the_thread_of_its_question(cluster):
             await bot.forward(ada.uid, question)
             roots = await ada.me.history("aide", roots_only=True)
             assert [one.text for one in roots] == ["root", "two"]
+            await ada.send("ada-notes", {"thread": "of the app"})
+            await ada.forward("ada-notes", *await ada.me.history("ada-notes"))
+            assert (await ada.me.history("ada-notes"))[1].json == {"thread": "of the app"}
             with pytest.raises(RefusedByServer, match="bad thread"):
                 await ada.send("aide", text_payload("lost"), thread=99)
 

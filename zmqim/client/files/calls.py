@@ -83,11 +83,9 @@ class FileCalls(ABC):
             if file_id := file_id_in(payload.get(field)):
                 copy = await self.call("/file/copy", {**target, "file_id": file_id})
                 payload[field] = copy["url"]
-        return {
-            name: value
-            for name, value in payload.items()
-            if name not in ("reply", "mention", "thread")
-        }
+        if message.thread_seq:  # In any other message, `thread` is a field of the app.
+            payload.pop("thread", None)
+        return {name: value for name, value in payload.items() if name not in ("reply", "mention")}
 
     async def download(
         self,
