@@ -105,6 +105,7 @@ class OwnThreads(Struct):
     followed: Annotated[list[int], about("All these threads.")]
     unread: Annotated[list[int], about("The threads with unread replies.")]
     mentioned: Annotated[list[int], about("The threads with an unread mention of the user.")]
+    read_seq: Annotated[dict[str, int], about("For each unread thread: its read mark.")]
     expires_at: Annotated[
         dict[str, int] | UnsetType,
         about("For each unread thread that expires: that time, in milliseconds since 1970."),
@@ -113,7 +114,8 @@ class OwnThreads(Struct):
 
 def _own_threads(badges: ThreadBadges) -> OwnThreads:
     expires_at = {str(root): ms for root, ms in badges.until_ms.items()}
-    return OwnThreads(badges.followed, badges.unread, badges.mentioned, expires_at or UNSET)
+    read = {str(root): sequence for root, sequence in badges.read.items()}
+    return OwnThreads(badges.followed, badges.unread, badges.mentioned, read, expires_at or UNSET)
 
 
 class OverviewRow(Struct, kw_only=True):

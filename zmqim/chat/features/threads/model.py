@@ -113,6 +113,8 @@ class ThreadBadges(Value, frozen=True):
     mentioned: list[int]
     until_ms: dict[int, int] = msgspec.field(default_factory=dict)
     """The times at which unread threads expire, by root."""
+    read: dict[int, int] = msgspec.field(default_factory=dict)
+    """The read marks of the unread threads, by root."""
 
 
 class FollowThread(Operation[Done], tag=230, frozen=True):

@@ -87,11 +87,11 @@ class ThreadPages:
 
 
 class FollowedThreads:
-    """The threads that a member follows in a channel. The member has deleted the conversation up to
-    the sequence `deleted`, and `blocked` is as in `HeadsQuery`."""
+    """The threads that a member follows in a channel. No reply up to the sequence `floor` is
+    unread, and `blocked` is as in `HeadsQuery`."""
 
     def __init__(
-        self, state: Tables, channel: Channel, uid: str, deleted: int, blocked: bytes, hlc: int
+        self, state: Tables, channel: Channel, uid: str, floor: int, blocked: bytes, hlc: int
     ) -> None:
         self.follows: dict[int, Following] = {
             root: one
@@ -100,14 +100,18 @@ class FollowedThreads:
         }
         self._state = state
         self._channel = channel
-        self._first = max(first_shown(state, channel, uid), deleted + 1) if self.follows else 1
+        self._first = max(first_shown(state, channel, uid), floor + 1) if self.follows else 1
         self._blocked = blocked
         self._hlc = hlc
+
+    def read_upto(self, root: int) -> int:
+        """Return the sequence up to which no reply of a thread is unread."""
+        return max(self._first - 1, self.follows[root].read)
 
     def unread(self, root: int, upto: int = 0) -> Iterator[int]:
         """Yield the unread replies of a thread, newest first, or those up to `upto`."""
         state, chan16 = self._state, self._channel.chan16
-        first = max(self._first, self.follows[root].read + 1)
+        first = self.read_upto(root) + 1
         last = last_reply(state, self._channel, root, self._hlc)
         replies = state.threads.replies(chan16, root, first, min(last, upto or last), True)
         is_sure = False
@@ -145,4 +149,5 @@ class FollowedThreads:
             thread = self._state.threads.get(self._channel.chan16, root)
             if thread is not None and thread.until_ms:
                 until_ms[root] = thread.until_ms
-        return ThreadBadges(followed, unread, mentioned, until_ms)
+        read = {root: self.follows[root].read for root in unread}
+        return ThreadBadges(followed, unread, mentioned, until_ms, read)

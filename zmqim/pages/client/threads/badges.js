@@ -11,13 +11,22 @@ import { newMessage } from "../message.js";
  * @property {number} other The last reply of somebody else.
  * @property {number} mention The last reply that mentions the user.
  * @property {number} joined The last reply that makes the user a follower.
+ * @property {number} firstJoined The first such reply.
  * @property {number} read
  * @property {number} expiresAt No sequence, but the time at which the thread expires, or 0.
  * @property {boolean} isFinished True if `read` has covered all replies since the last row.
  */
 
 /** @type {News} */
-const NO_NEWS = { other: 0, mention: 0, joined: 0, read: 0, expiresAt: 0, isFinished: false };
+const NO_NEWS = {
+  other: 0,
+  mention: 0,
+  joined: 0,
+  firstJoined: Infinity,
+  read: 0,
+  expiresAt: 0,
+  isFinished: false,
+};
 /** Maximum number of threads with news. When reached: the client reads the row. */
 const NEWS_MAX = 1_000;
 
@@ -51,7 +60,16 @@ export class Badges {
     const unread = followed.filter((root) => this.has("unread", root));
     const mentioned = unread.filter((root) => this.has("mentioned", root));
     const ends = unread.map((root) => [root, this.#endOf(root)]).filter(([, time]) => time);
-    return { followed, unread, mentioned, expires_at: Object.fromEntries(ends) };
+    const marks = Object.fromEntries(unread.map((root) => [root, this.readTo(root)]));
+    return { followed, unread, mentioned, read_seq: marks, expires_at: Object.fromEntries(ends) };
+  }
+
+  /** @param {number} root Return the sequence up to which no reply of this thread is unread. */
+  readTo(root) {
+    const { threads, last_msg_seq: rowEnd } = this.#room.row;
+    const { read, firstJoined } = this.#news.get(root) ?? NO_NEWS;
+    if (!threads?.followed.includes(root)) return Math.max(read, rowEnd, firstJoined - 1);
+    return Math.max(read, threads.read_seq?.[root] ?? rowEnd);
   }
 
   /**
@@ -79,7 +97,10 @@ export class Badges {
     const { uids } = Object(payload.mention);
     const isMention = Array.isArray(uids) && uids.includes(uid);
     const news = this.#newsOf(root);
-    if (sender === uid || isMention) news.joined = Math.max(news.joined, sequence);
+    if (sender === uid || isMention) {
+      news.joined = Math.max(news.joined, sequence);
+      news.firstJoined = Math.min(news.firstJoined, sequence);
+    }
     if (sender === uid) news.read = Math.max(news.read, sequence);
     else {
       news.other = Math.max(news.other, sequence);

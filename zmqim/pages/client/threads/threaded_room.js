@@ -66,8 +66,25 @@ export class ThreadedRoom extends Room {
    * @returns {boolean}
    */
   isUnread(message) {
-    if (!message.threadRoot) return super.isUnread(message);
-    return message.sender !== this.#session.api.uid && this.threadList.of(message).isUnread;
+    const { threadRoot: root, sequence, sender } = message;
+    if (!root) return super.isUnread(message) || this.#isCounted(message);
+    const read = Math.max(this.badges.readTo(root), this.threadMarks.seenTo(root));
+    return sender !== this.#session.api.uid && sequence > read && this.threadList.of(root).isUnread;
+  }
+
+  /**
+   * Return true if the row's count of unread messages reaches back to this one. The count skips the
+   * replies, so the sequences alone do not tell.
+   * @param {Message} message
+   */
+  #isCounted({ sequence }) {
+    const { last_msg_seq: rowEnd, read_seq: read } = this.row;
+    if (!this.history.isLoaded || sequence <= read) return false;
+    const laterCount = this.timeline.messages
+      .filter((one) => one.sequence && one.sequence <= rowEnd && !one.threadRoot)
+      .reverse()
+      .findIndex((one) => one.sequence === sequence);
+    return laterCount >= 0 && this.unread.has(rowEnd - laterCount);
   }
 
   // ---- what arrives ----
