@@ -1,7 +1,7 @@
 """Takes an erasure through all partitions (ADR 0034).
 
 1. Each partition deletes the user's messages, and rejects those that are still on their way.
-   Before that, many replies leave their threads in several entries.
+   Before that, many replies and reactions go in several entries.
 2. The outboxes bring all earlier changes of members to the user's conversation rows.
 3. Each channel in these rows forgets the user, or reports a member who stays as a new member.
 4. Each partition looks through its channels. The user has no row for a live channel, or for one
@@ -38,8 +38,8 @@ from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
 LOOKS_AT_ONCE_MAX: Final = 8
 """Maximum number of partitions whose channels an erasure looks through at the same time. When
 reached: the others wait, so that no read waits in a storage until its deadline."""
-ERASED_REPLIES_MAX: Final = 500
-"""Maximum number of an erased user's replies that one log entry takes out of their threads. When
+ERASED_ROWS_MAX: Final = 500
+"""Maximum number of an erased user's replies, and of reactions, that one log entry removes. When
 reached: the gateway sends another entry."""
 
 _PERSON: Final = int(ChannelType.PERSON)
@@ -109,7 +109,7 @@ class Eraser:
         await self._together(self._begin(partition, number) for partition in partitions)
 
     async def _begin(self, partition: int, number: int) -> None:
-        terms = self._clears, self._is_own, self._evidence_days, ERASED_REPLIES_MAX
+        terms = self._clears, self._is_own, self._evidence_days, ERASED_ROWS_MAX
         begun = NOT_BEGUN
         while begun == NOT_BEGUN:
             begin = BeginErasure(self._uid, number, request_id(), *terms)

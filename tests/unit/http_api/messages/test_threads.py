@@ -23,7 +23,7 @@ from zmqim.chat.operations import decode_logged
 from zmqim.errors import ZmqimError
 from zmqim.gateway.outbound.pusher import Message
 from zmqim.jsonrpc.texts import received
-from zmqim.releases import V0_5
+from zmqim.releases import CURRENT, V0_5
 from zmqim.topology.values import ChatSettings
 
 pytestmark = pytest.mark.promise("P30")
@@ -51,6 +51,11 @@ def take_events(rig):
 
 def recall(rig, user, sequence):
     rig.do(user, "/message/recall", message_id=rig.ids[sequence])
+
+
+def further_steps_of_erasure(rig):
+    count = sum(isinstance(decode_logged(body), BeginErasure) for _, body in rig.partition.log)
+    return count - rig.port.context.topology.partitions
 
 
 def let_age(rig, sequence):
@@ -194,6 +199,7 @@ def test_the_channel_and_each_thread_have_their_own_read_marks(rig):
     for sequence in (3, 1):
         rig.do("owner", "/thread/read", thread=1, message_seq=sequence)
         assert rig.unread("owner") == {1: 1, 2: 1}
+        assert rig.rows("owner")["Team"]["threads"]["read_seq"] == {"1": 3, "2": 2}
     rig.do("owner", "/thread/read", message_seq=10**9)
     rig.write("member", 2)
     assert rig.unread("owner") == {1: 0, 2: 1}
@@ -390,15 +396,27 @@ def test_the_export_has_threads_and_an_erasure_leaves_nothing_of_the_user(rig):
 
 @pytest.mark.plain_source
 def test_an_erasure_of_many_replies_takes_several_entries(rig, monkeypatch):
-    monkeypatch.setattr(eraser, "ERASED_REPLIES_MAX", 2)
+    monkeypatch.setattr(eraser, "ERASED_ROWS_MAX", 2)
     for user in ("admin", *["member"] * 5):
         rig.write(user, 1)
     rig.done("/user/erase", uid="member")
-    steps = [decode_logged(body) for _, body in rig.partition.log]
-    count = sum(isinstance(one, BeginErasure) for one in steps)
-    assert count == rig.port.context.topology.partitions + 2
+    assert further_steps_of_erasure(rig) == 2
     assert (rig.summary(), rig.unread("admin")) == ((1, 2), {1: 0})
     assert [at for at, one in rig.page().items() if "is_deleted" not in one] == [1, 2]
+
+
+@pytest.mark.plain_source
+@pytest.mark.parametrize(("release", "further"), [(CURRENT, 2), (V0_5, 0)])
+def test_an_erasure_of_many_reactions_takes_several_entries(release, further, monkeypatch):
+    monkeypatch.setattr(eraser, "ERASED_ROWS_MAX", 2)
+    with ThreadRig(release) as rig:
+        for sequence in [rig.write("owner") for _ in range(5)]:
+            rig.do("member", "/message/react", message_id=rig.ids[sequence], emoji="+1")
+        for sequence in (2, 3):
+            recall(rig, "owner", sequence)
+        rig.done("/user/erase", uid="member")
+        assert further_steps_of_erasure(rig) == further
+        assert not any(one.get("reactions") for one in rig.page().values())
 
 
 @pytest.mark.parametrize("path", ["/thread/read", "/thread/follow", "/channel/messagesync"])

@@ -45,16 +45,28 @@ def count_erasure(state: Tables, uid: str) -> None:
     """Record an erasure for the feeds, and remove the user's reactions."""
     if state.version.number < CHANGES_VERSION:
         return
-    changes = state.changes
-    changes.note_erasure(uid)
+    state.changes.note_erasure(uid)
     for values, _ in state.rows.scan(USER_INDEX, (uid,), None):
         if values[1].startswith(REACTION.tag):
             chan16, sequence, _ = REACTION.values_of(values[1])
-            row = changes.state(chan16, sequence)
-            if row.change and not row.is_deleted:
-                changes.set_emojis(chan16, sequence, uid, [])
-                changes.note(chan16, sequence, row, state.applied.hlc)
-                _note_activity(state, chan16)
+            _remove_reaction(state, chan16, sequence, uid)
+
+
+def remove_erased_reactions(state: Tables, uid: str, limit: int) -> bool:
+    """Remove the reactions of `uid` from at most `limit` messages. Return True if none is left."""
+    keys = state.rows.keys_naming(uid, REACTION, (), limit + 1)
+    for chan16, sequence, _ in keys[:limit]:
+        _remove_reaction(state, chan16, sequence, uid)
+        state.rows.delete_one(REACTION, (chan16, sequence, uid))  # Also that of a deleted message.
+    return len(keys) <= limit
+
+
+def _remove_reaction(state: Tables, chan16: bytes, sequence: int, uid: str) -> None:
+    row = state.changes.state(chan16, sequence)
+    if row.change and not row.is_deleted:
+        state.changes.set_emojis(chan16, sequence, uid, [])
+        state.changes.note(chan16, sequence, row, state.applied.hlc)
+        _note_activity(state, chan16)
 
 
 def _note_activity(state: Tables, chan16: bytes) -> None:

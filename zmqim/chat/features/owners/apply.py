@@ -8,6 +8,7 @@ from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.announcements.model import USER_ERASED, announcement
+from zmqim.chat.features.changes.deleted import remove_erased_reactions
 from zmqim.chat.features.conversations.model import (
     ConversationRow,
     decode_conversation,
@@ -38,6 +39,7 @@ from zmqim.chat.features.owners.model import (
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.parking.model import WATCHER
 from zmqim.chat.features.profiles.model import PROFILE
+from zmqim.chat.features.threads.rows import ALL_ROWS
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
@@ -50,7 +52,10 @@ def _prepare(state: Tables, operation: PrepareErasure) -> None:
 
 def _begin(state: Tables, operation: BeginErasure) -> Begun:
     uid = operation.uid
-    if not state.threads.remove_erased(uid, operation.replies_max):
+    limit = operation.rows_max if 0 < operation.rows_max < ALL_ROWS else ALL_ROWS
+    if not state.threads.remove_erased(uid, limit):
+        return NOT_BEGUN
+    if state.version.number >= V0_6.log_version and not remove_erased_reactions(state, uid, limit):
         return NOT_BEGUN
     erase_messages(state, uid, keeps_measures(state, operation))
     if operation.number > state.owners.fence(uid):

@@ -71,8 +71,8 @@ class BeginErasure(Operation["Begun"], tag=86, frozen=True):
     """True if the user has made the call, which then ends no measure against the uid."""
     evidence_days: int = 0
     """Time for which open reports about the user keep their evidence after an own erasure."""
-    replies_max: int = 0
-    """If the user has more replies here, only take so many out of their threads, and answer
+    rows_max: int = 0
+    """If the user has more replies or more reactions here, only remove so many, and answer
     `NOT_BEGUN`. The gateway then sends another entry. 0 stands for no bound."""
 
 

@@ -31,7 +31,7 @@ from zmqim.chat.features.threads.model import (
 )
 from zmqim.chat.features.threads.reading import FollowedThreads, first_shown, last_reply
 from zmqim.chat.features.threads.replies import root_for, set_following
-from zmqim.chat.features.threads.rows import decode_participant
+from zmqim.chat.features.threads.rows import ALL_ROWS, decode_participant
 from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.rows.keys import CHAN_BYTES
 from zmqim.chat.machine.rules import Change, Rules
@@ -91,7 +91,7 @@ def _remove_deleted(state: Tables, deletion: DeleteMessages) -> None:
 
 
 def _remove_of_user(state: Tables, erasure: EraseUser) -> None:
-    state.threads.remove_erased(erasure.uid, 0)
+    state.threads.remove_erased(erasure.uid, ALL_ROWS)
 
 
 def _remove_gone(state: Tables, erased: Erased) -> None:

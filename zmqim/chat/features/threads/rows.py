@@ -41,7 +41,7 @@ RUN_THREADS_MAX: Final = 256
 page of roots one more row."""
 _FIRST_SCAN_ROWS: Final = 4
 _SCAN_ROWS: Final = 64
-_ALL_ROWS: Final = 1 << 30
+ALL_ROWS: Final = 1 << 30
 
 decode_participant: Final = msgspec.msgpack.Decoder(Participant).decode
 _decode_thread: Final = msgspec.msgpack.Decoder(ThreadRow).decode
@@ -187,9 +187,8 @@ class Threads:
         return len(keys)
 
     def remove_erased(self, uid: str, limit: int) -> bool:
-        """Take `limit` replies of `uid` out of their threads, or with 0 all. Return True if none is
-        left. Note no change of the roots, because the erasure resets the feeds."""
-        limit = limit if 0 < limit < _ALL_ROWS else _ALL_ROWS
+        """Take at most `limit` replies of `uid` out of their threads. Return True if none is left.
+        Note no change of the roots, because the erasure resets the feeds."""
         keys = self._rows.keys_naming(uid, ROOT_OF, (), limit + 1)
         self.remove([tuple(key) for key in keys[:limit]])
         return len(keys) <= limit
