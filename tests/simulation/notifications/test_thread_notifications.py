@@ -22,8 +22,8 @@ def stage():
 def test_a_reply_notifies_followers_until_they_read_its_thread(stage):
     author, other, group = stage.near, stage.far, (GROUP, stage.group)
     root = stage.say("root", sender=author, flags=0).sequence
-    stage.register(author, "author")
-    stage.register(other, "other")
+    stage.register(author, "author", shows_threads=True)
+    stage.register(other, "other", shows_threads=True)
     stage.got()
     reply = stage.say("reply", thread=root).sequence
     assert stage.got() == [("author", "reply", 1)]
@@ -39,6 +39,22 @@ def test_a_reply_notifies_followers_until_they_read_its_thread(stage):
     assert stage.got(10) == [("other", "look", 1)]
     stage.commit(RecallMessage(*group, sent.message_id, "ann"))
     assert stage.got(10) == [("other", "", 0)]
+
+
+def test_a_device_without_threads_gets_no_badge_and_ends_a_notification_with_the_channel(stage):
+    author = stage.near
+    root = stage.say("root", sender=author, flags=0).sequence
+    stage.register(author, "flat")
+    stage.register(author, "threads", shows_threads=True)
+    stage.got()
+    for read in (
+        lambda reply: stage.commit(MoveCursor(author, GROUP, stage.group, reply)),
+        lambda _: stage.say("thanks", sender=author),
+    ):
+        reply = stage.say("reply", thread=root).sequence
+        assert sorted(stage.got(10)) == [("flat", "reply", 0), ("threads", "reply", 1)]
+        read(reply)
+        assert stage.got(10) == [("flat", "", 0)]
 
 
 def test_an_own_reply_does_not_swallow_the_notification_of_the_message_before(stage):

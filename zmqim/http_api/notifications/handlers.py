@@ -116,6 +116,7 @@ async def register(data: RegisterRequest, caller: GivenCaller, port: GivenPort) 
         device_flag=user.device_flag,
         device_id=data.device_id,
         language=data.language,
+        shows_threads=bool(data.threads),
     )
     await register_device(caller, uid, row, user.endings)
     return Ok()

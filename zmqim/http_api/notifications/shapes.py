@@ -63,6 +63,9 @@ class RegisterRequest(UnregisterRequest):
     app: Annotated[OptionalText, about("APNs: the bundle id. Webhook: the vendor.")] = ""
     sandbox: Annotated[Flag, about("APNs: true for a development build.")] = False
     is_fid: Annotated[Flag, about("FCM: true if the token is an installation id.")] = False
+    threads: Annotated[Flag, about("True if the app shows threads, and marks them as read.")] = (
+        False
+    )
 
 
 class DevicesRequest(JsonObject):

@@ -201,6 +201,7 @@ export class Notifications {
       ...keys,
       device_id: await this.#chat.deviceId(),
       language: language(),
+      threads: Boolean(this.#chat.person(this.#chat.uid).threads),
     };
     await this.#chat.call("/notifications/register", device);
   }

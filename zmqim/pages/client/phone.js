@@ -138,8 +138,9 @@ export async function registerDevice(chat, device) {
     let isWanted = true;
     const renew = inTurns(async () => {
       while (isWanted && chat.state === "online") {
+        const threads = Boolean(chat.person(chat.uid).threads);
         const error = await chat
-          .call("/notifications/register", { ...device, device_id: id })
+          .call("/notifications/register", { ...device, device_id: id, threads })
           .then(() => null, asChatError);
         if (!error) return resolve({ unregister });
         if (!error.isTemporary) return reject(error);

@@ -1,6 +1,7 @@
 // node threads.mjs [CASE...]: threads in the client.
 import assert from "node:assert/strict";
 import { offlineCopy } from "zmqim/offline";
+import { registerDevice } from "zmqim/phone";
 import { threads } from "zmqim/threads";
 import { asyncStore, backend, chatOf, eventually, newNetwork, online, runCases } from "./users.mjs";
 
@@ -57,6 +58,22 @@ await runCases({
     await becomes(() => tablet.unread, 0);
   },
 
+  async single_messages(name) {
+    const { ann, hers, his } = await team(name);
+    const sent = [await stored(his.send("his root")), await stored(his.thread(1).send("read"))];
+    await becomes(() => hers.thread(1).isUnread, true);
+    hers.thread(1).markRead();
+    sent.push(await stored(his.thread(1).send("new")));
+    sent.push(await stored(his.thread(2).send("before she follows")));
+    for (const text of ["look", "again"]) sent.push(await stored(his.thread(2).send(text, { mention: [ann.uid] })));
+    const fresh = (await start(ann.uid)).group(his.id);
+    await fresh.open();
+    const unreadIn = (group) => sent.filter((one) => group.isUnread(one)).map((one) => one.text);
+    for (const group of [hers, fresh]) await becomes(() => unreadIn(group), ["his root", "new", "look", "again"]);
+    fresh.markRead();
+    assert.deepEqual(unreadIn(fresh), ["new", "look", "again"]);
+  },
+
   async flat(name) {
     const { hers, his } = await team(name, { threads: undefined });
     his.thread(1).send("reply");
@@ -66,6 +83,17 @@ await runCases({
     assert.throws(() => hers.thread(1), /zmqim\/threads/);
     const lost = his.thread(99).send("lost");
     await becomes(() => [lost.problem?.reason, texts(his.thread(99))], [64, ["lost"]]);
+  },
+
+  async registration(name) {
+    for (const option of [threads, undefined]) {
+      const chat = await start(name, { threads: option, storage: asyncStore(), sleeps: true });
+      const call = chat.call.bind(chat);
+      let told;
+      chat.call = (path, body) => ((told = body.threads), call(path, body));
+      await assert.rejects(registerDevice(chat, { service: "fcm", token: "t" }), { code: "notifications_off" });
+      assert.deepEqual([told, chat.conversations], [Boolean(option), []]);
+    }
   },
 
   async long(name) {
@@ -129,20 +157,34 @@ await runCases({
   },
 
   async expiring(name) {
-    const { ann, hers, post } = await team(name);
+    const [uid, store, network] = [`${name}-ann`, asyncStore(), newNetwork()];
+    const { ann, hers, post } = await team(name, { uid, network, offline: offlineCopy(store) });
     await post({ type: 1, content: "soon gone" }, { expire: 10 });
     await post({ type: 1, content: "too", thread: 2, mention: { uids: [ann.uid] } });
     await post({ type: 1, content: "stays" });
     await becomes(() => hers.threads.badge, 1);
     // The tablet has no message of the thread, and no network when the thread expires.
-    const network = newNetwork();
     const tablet = await start(ann.uid, { network });
     const { threads: own } = tablet.group(hers.id);
     let drawn = own.badge;
     assert.equal(drawn, 1);
     tablet.on("change", () => (drawn = own.badge));
+    await becomes(() => ['"unread":[2]', '"too"', '"lastSequence":3'].every((one) => [...store.items].join().includes(one)), true);
     network.set(false);
-    await becomes(() => [hers.threads.badge, drawn], [0, 0]);
+    const saved = [...store.items];
+    async function restart() {
+      const chat = chatOf(uid, { uid, threads, network, offline: offlineCopy(asyncStore(new Map(saved))) });
+      chats.push(chat);
+      await chat.ready;
+      const thread = chat.group(hers.id).thread(2);
+      thread.open().catch((error) => assert.equal(error.code, "ended"));
+      return () => [thread.isUnread, texts(thread)];
+    }
+    const early = await restart();
+    assert.deepEqual(early(), [true, ["too"]]);
+    await becomes(() => [hers.threads.badge, drawn, ...early()], [0, 0, false, []]);
+    const late = await restart();
+    await becomes(late, [false, []]);
   },
 
   async without_network(name) {

@@ -2,12 +2,14 @@
 
 from random import Random
 
+import msgspec
 import pytest
 from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.features.controls.model import REACTIONS_LEFT, Expel
 from zmqim.chat.features.controls.removal import RECALLED_REACTIONS_MAX
 from zmqim.chat.features.deletions.model import DeleteMessages, Expire
+from zmqim.chat.features.devices.model import DEVICES, DeviceRow, PutDevice
 from zmqim.chat.features.members.model import AddMembers
 from zmqim.chat.features.messages.model import MessagesQuery, SendMessage, decode_send
 from zmqim.chat.features.owners.model import NOT_BEGUN, BeginErasure
@@ -23,7 +25,7 @@ from zmqim.chat.features.threads.model import (
     root_in,
 )
 from zmqim.chat.features.threads.replies import marked_if_reply
-from zmqim.releases import CURRENT
+from zmqim.releases import CURRENT, V0_5
 
 
 class Group(Partition):
@@ -147,10 +149,19 @@ def test_the_rows_of_cleared_and_old_replies_go():
 
 def test_a_step_of_an_erasure_costs_the_same_with_ten_times_the_replies():
     def cost_with(replies):
-        group, step = Group(), BeginErasure("bob", 1, replies_max=5)
+        group, step = Group(), BeginErasure("bob", 1, rows_max=5)
         for _ in range(replies):
             group.say(1)
         assert group.apply(step) == NOT_BEGUN
         return group.cost_of(lambda: group.apply(step))
 
     assert cost_with(200) == cost_with(20)
+
+
+@pytest.mark.parametrize(("release", "field_count"), [(V0_5, 14), (CURRENT, 15)])
+def test_a_device_with_threads_has_the_row_of_0_5_during_an_upgrade(release, field_count):
+    partition = Partition()
+    partition.apply(RaiseVersion(release.log_version))
+    partition.apply(PutDevice("ann", DeviceRow("fcm", "token", shows_threads=True), 0))
+    (stored,) = msgspec.msgpack.decode(partition.state.rows.get(DEVICES, ("ann",)))
+    assert len(stored) == field_count

@@ -13,7 +13,9 @@ from zmqim.chat.features.devices.model import (
 )
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.features.news.model import NOTIFIER
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.results import Rejected
+from zmqim.releases import CURRENT
 
 PHONE = {"service": "webhook", "token": "phone"}
 
@@ -137,3 +139,10 @@ def test_without_the_table_nobody_registers():
     ann = rig.log_in("ann")
     assert rig.call(ann, "/notifications/services").json()["services"] == []
     assert outcome(rig.call(ann, "/notifications/register", **PHONE)) == (409, "notifications_off")
+
+
+def test_the_last_registration_says_whether_a_device_shows_threads(rig):
+    rig.port.partition.apply(RaiseVersion(CURRENT.log_version))
+    for fields in ({"threads": True}, {}):
+        rig.done("/notifications/register", uid="ann", **PHONE, **fields)
+        assert devices_of(rig.port.partition.state, "ann")[0].shows_threads == bool(fields)

@@ -307,6 +307,7 @@ class Planner:
             0,
             blocked,
             _shown_in(plan, name),
+            plan.row is not None and plan.row.shows_threads,
         )
         if plan.work_item.gaps and self._gap_ms(plan, name) < _NEWEST:
             wanted = replace(wanted, last=_NEWEST)
@@ -330,7 +331,9 @@ class Planner:
         name = wanted.channel_type, wanted.channel_id
         run = plan.work_item.runs.get(name)
         if unread is None or (
-            unread.count and not is_listed and self._expects_row(plan.work_item, name)
+            (unread.count or unread.message is not None)
+            and not is_listed
+            and self._expects_row(plan.work_item, name)
         ):
             if run is not None:
                 plan.later_runs[name] = run

@@ -35,6 +35,7 @@ from zmqim.chat.features.users.endings import endings_of
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
+from zmqim.releases import V0_6
 
 PAGE_DEVICES_MAX: Final = 256
 """Maximum number of devices per answer. When reached: the answer ends after the present user."""
@@ -65,6 +66,8 @@ def _place_of(devices: list[DeviceRow], key: str) -> int | None:
 def _put(state: Tables, operation: PutDevice) -> Change:
     uid, ms = operation.uid, ms_of(state.applied.hlc)
     new = replace(operation.device, first_ms=ms, last_ms=ms, owed_ms=0)
+    if state.version.number < V0_6.log_version:
+        new = replace(new, shows_threads=False)
     devices = devices_of(state, uid)
     place = _place_of(devices, key_of(new.service, new.token))
     if endings_of(state, uid, new.device_flag) != operation.endings:

@@ -53,6 +53,8 @@ class DeviceRow(Value, frozen=True):
     """`first_ms` and `last_ms` are the times of the first and the last registration."""
     owed_ms: int = 0
     """If not 0: the device may lack notifications of the messages from this time on."""
+    shows_threads: bool = False
+    """True if the app marks threads as read. Other apps show a flat history."""
 
 
 class Claim(Value, frozen=True):

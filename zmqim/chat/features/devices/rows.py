@@ -7,11 +7,13 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.devices.model import DEVICES, DeviceRow, ReleaseToken, key_of
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.machine.tables import Tables
+
+_FIELDS_OF_0_5: Final = 14
 
 decode_devices: Final = msgspec.msgpack.Decoder(list[DeviceRow]).decode
 
@@ -25,7 +27,8 @@ def devices_of(state: Tables, uid: str) -> list[DeviceRow]:
 def store_devices(state: Tables, uid: str, devices: list[DeviceRow]) -> None:
     """Replace the devices of a user."""
     if devices:
-        state.rows.put(DEVICES, (uid,), msgspec.msgpack.encode(devices))
+        bodies = [msgspec.Raw(encode_extended(one, _FIELDS_OF_0_5)) for one in devices]
+        state.rows.put(DEVICES, (uid,), encode(bodies))
     else:
         state.rows.delete_one(DEVICES, (uid,))
 

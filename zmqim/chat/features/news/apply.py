@@ -166,7 +166,10 @@ def _with_threads(
     channel, uid = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.uid
     if not state.threads.may_have_replies(channel):
         return unread
-    followed = FollowedThreads(state, channel, uid, wanted.deleted, blocked, hlc)
+    floor = wanted.deleted
+    if not wanted.shows_threads:
+        floor = max(floor, wanted.floor, state.threads.last_outside(channel, uid))
+    followed = FollowedThreads(state, channel, uid, floor, blocked, hlc)
     badges = followed.badges()
     if badges is None or not badges.unread or not is_member(state, channel, uid):
         return unread
@@ -174,7 +177,7 @@ def _with_threads(
     message, title, seen = unread.message, unread.title, unread.seen
     newest = 0
     for root in roots:
-        seen = min(seen, followed.follows[root].read)
+        seen = min(seen, followed.read_upto(root))
         if wanted.last:
             last = (
                 followed.last_mention(root)
@@ -186,7 +189,9 @@ def _with_threads(
     if newest > (0 if message is None else message.sequence):
         message = state.with_extras(channel, [state.messages.get(channel, newest)], uid)[0]
         title = _title(state, channel)
-    return Unread(unread.count + len(roots), True, message, title, seen, unread.recalled)
+    # An app without threads counts no reply, so it may never send the mark that ends such a badge.
+    count = unread.count + (len(roots) if wanted.shows_threads else 0)
+    return Unread(count, True, message, title, seen, unread.recalled)
 
 
 def _title(state: Tables, channel: Channel) -> str:

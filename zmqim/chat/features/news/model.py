@@ -106,6 +106,8 @@ class UnreadWanted(Value, frozen=True):
     """As in `HeadsQuery`. A query needs it only in the first conversation of each user."""
     shown: int = 0
     """If not 0: the message that a device shows. A number above the last one stands for that."""
+    shows_threads: bool = False
+    """As in `DeviceRow`. If False, no reply counts, and the channel's read mark covers replies."""
 
 
 class UnreadQuery(Query["UnreadPage"], tag=118, frozen=True):
