@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from helpers.clients.raw_client import fresh
+from helpers.real.running_cluster import wait_for
 
 from zmqim.client import (
     ALL_DEVICES,
@@ -35,6 +36,7 @@ def test_a_group_with_its_conversations_unread_counts_and_history(
     sent = [backend.send(ada, group, {"type": 1, "content": f"{n}"}, 2) for n in range(3)]
     assert [answer.message_seq for answer in sent] == [1, 2, 3]
     backend.send(ada, bob, "to bob alone")
+    wait_for(lambda: [len(backend.conversations(uid)) for uid in (bob, cid)] == [2, 1], 30, "lists")
     found = {one.channel_id: one for one in backend.conversations(bob, messages=2)}
     assert {name: one.unread for name, one in found.items()} == {group: 3, ada: 1}
     assert [message.text for message in found[group].messages] == ["1", "2"]

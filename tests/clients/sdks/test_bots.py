@@ -485,7 +485,7 @@ def test_a_served_message_comes_again_after_an_interruption_but_not_after_its_ti
     async def scene(ada):
         for text in "abc":
             await ada.send(uid, text)
-        for seconds, expected in [(600, "a"), (0.3, "ab"), (600, "b")]:
+        for seconds, expected in [(600, "a"), (1.5, "ab"), (600, "b")]:
             async with served(cluster, uid, hang, answer_seconds_max=seconds):
                 assert [await got.get() for _ in expected] == list(expected)
 

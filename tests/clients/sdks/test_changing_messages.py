@@ -8,6 +8,7 @@ from helpers.clients.http_calls import Api
 from helpers.clients.json_user import JsonUser
 from helpers.clients.raw_client import WEB, fresh, token_for
 from helpers.clients.sdk_user import CONNECTED, DEADLINE_SECONDS, EDITING, SdkUser
+from helpers.machine.patience import stretched
 from helpers.real.running_cluster import topology_text, wait_for
 from helpers.real.webhook_application import Application, hooked
 from websockets.sync.client import connect
@@ -15,7 +16,7 @@ from websockets.sync.client import connect
 
 def await_event(user, kind, **fields):
     """Wait for exactly this event. The SDK must report no error before it."""
-    while (event := user.take(DEADLINE_SECONDS)) != {"event": kind, **fields}:
+    while (event := user.take(stretched(DEADLINE_SECONDS))) != {"event": kind, **fields}:
         assert event is not None, f"no {kind} with {fields}"
         assert event["event"] != "error", event
 

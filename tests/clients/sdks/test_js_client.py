@@ -19,6 +19,7 @@ import pytest
 from helpers.clients.app_trace import shapes_of, steps_of_the_benchmark
 from helpers.clients.changing_calls import changing_calls
 from helpers.clients.http_calls import Api
+from helpers.clients.sdk_user import NODE
 from helpers.machine.patience import stretched
 from helpers.real.drawings import landscape, portrait
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
@@ -128,36 +129,36 @@ def test_a_bundler_that_ignores_exports_finds_the_modules_for_phones(project):
 
 
 def test_the_worker_closes_young_notifications_in_safari(project):
-    run(project, "node", "safari.mjs")
+    run(project, *NODE, "safari.mjs")
 
 
 @pytest.mark.parametrize(
     "case", ["renewal", "closing", "refusals", "reload", "gaps", "pages", "later_calls", "wukong"]
 )
 def test_a_case_of_the_client(project, server, case):
-    run(project, "node", "cases.mjs", case, env=environment(server))
+    run(project, *NODE, "cases.mjs", case, env=environment(server))
 
 
 def test_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
     text = topology(tmp_path, UserFeature, "[search]\n", extra=THREADS)
     server = new_cluster(text.replace("[me]\n", "[me]\nhide_blocked = true\n")).up()
-    run(project, "node", "blocks.mjs", env=environment(server))
-    run(project, "node", "thread_alerts.mjs", env=environment(server))
-    run(project, "node", *AS_REACT_NATIVE, "offline.mjs", env=environment(server))
+    run(project, *NODE, "blocks.mjs", env=environment(server))
+    run(project, *NODE, "thread_alerts.mjs", env=environment(server))
+    run(project, *NODE, *AS_REACT_NATIVE, "offline.mjs", env=environment(server))
 
 
 @pytest.mark.promise("P30")
 def test_threads(project, server):
-    run(project, "node", "threads.mjs", env=environment(server))
+    run(project, *NODE, "threads.mjs", env=environment(server))
 
 
 def test_the_outbox_read_marks_notices_and_deletions(project, server):
-    run(project, "node", "outbox.mjs", env=environment(server))
+    run(project, *NODE, "outbox.mjs", env=environment(server))
 
 
 @pytest.mark.parametrize("members", ["20", "300"])
 def test_the_usual_actions_cost_few_calls_trips_and_frames(project, server, members):
-    run(project, "node", "costs.mjs", members, env=environment(server))
+    run(project, *NODE, "costs.mjs", members, env=environment(server))
 
 
 @pytest.mark.promise("P29")
@@ -166,7 +167,7 @@ def test_an_app_reads_only_what_has_changed(project, new_cluster, tmp_path):
     extra = f'partitions = 4\nmetrics = "{metrics}"'
     text = topology(tmp_path, UserFeature, gateways=2, extra=extra)
     words = f"http://{metrics}/metrics", re.findall('"(ws:[^"]*)"', text)[1]
-    print(run(project, "node", "returns.mjs", *words, env=environment(new_cluster(text).up())))
+    print(run(project, *NODE, "returns.mjs", *words, env=environment(new_cluster(text).up())))
 
 
 @pytest.mark.promise("P29")
@@ -195,27 +196,27 @@ def test_live_and_resumed_clients_equal_a_new_client_after_each_call(
 @pytest.mark.parametrize("case", ["sending", "failing", "wukong"])
 def test_a_case_with_private_files(project, server, case):
     (project / "hills.jpg").write_bytes(landscape())
-    run(project, "node", "files.mjs", case, env=environment(server))
+    run(project, *NODE, "files.mjs", case, env=environment(server))
 
 
 @pytest.mark.parametrize("script", ["phone.mjs", "cases.mjs reload", "cases.mjs gaps"])
 def test_a_script_with_only_the_globals_of_react_native(project, server, script):
     (project / "hills.jpg").write_bytes(landscape())
-    run(project, "node", *AS_REACT_NATIVE, *script.split(), env=environment(server))
+    run(project, *NODE, *AS_REACT_NATIVE, *script.split(), env=environment(server))
 
 
 @pytest.mark.parametrize("case", ["pushed", "hidden", "minute", "tracked_late"])
 def test_a_case_of_presence(project, server, case):
-    run(project, "node", "presence.mjs", case, env=environment(server))
+    run(project, *NODE, "presence.mjs", case, env=environment(server))
 
 
 def test_the_client_asks_for_presence_if_the_gateway_pushes_none(project, new_cluster, tmp_path):
     server = new_cluster("check_tokens = false\n" + topology(tmp_path, UserFeature)).up()
-    run(project, "node", "presence.mjs", "polled", env=environment(server))
+    run(project, *NODE, "presence.mjs", "polled", env=environment(server))
 
 
 def test_apps_return_spread_after_a_restart_and_see_nobody_leave(project, server):
-    command = ["timeout", "240", "node", "presence.mjs", "restart"]
+    command = ["timeout", "240", *NODE, "presence.mjs", "restart"]
     with subprocess.Popen(
         command, cwd=project, env=environment(server), stdout=subprocess.PIPE, text=True
     ) as script:
@@ -235,7 +236,7 @@ def test_an_app_of_the_benchmark_sends_what_the_client_sends(project, server):
         api.sent(uid, "other", "{}")
         listed = partial(api.done, "/conversation/sync", uid=uid)
         wait_for(lambda listed=listed: len(listed()) == 3, 30, "the chats are not listed")
-    real = json.loads(run(project, "node", "trace.mjs", env=environment(server)))
+    real = json.loads(run(project, *NODE, "trace.mjs", env=environment(server)))
     api.sent("copy", "traced", "{}", channel_type=2)  # The message of `real` is now read.
     receive = partial(api.sent, "friend", "copy", "{}", header={"red_dot": 1})
     copy = asyncio.run(steps_of_the_benchmark(server.http, "copy", "t", receive))
@@ -259,13 +260,13 @@ def test_the_client_works_during_an_upgrade(project, new_cluster, tmp_path, monk
     monkeypatch.setenv("PYTHONPATH", str(installed.folder))
     features = " ".join(one.topology_values.get("me.features", "") for one in RELEASES[:-1]).split()
     server = new_cluster(topology(tmp_path, features)).up()
-    run(project, "node", "presence.mjs", "pushed", env=environment(server))
-    run(project, "node", "faults.mjs", "previous", env=environment(server))
+    run(project, *NODE, "presence.mjs", "pushed", env=environment(server))
+    run(project, *NODE, "faults.mjs", "previous", env=environment(server))
     installed.install(ROOT)
     server.kill("gateway-1")
     server.wait_alive()
     assert len({one["version"] for one in server.status()["processes"]}) == 2
-    run(project, "node", "presence.mjs", "pushed", env=environment(server))
+    run(project, *NODE, "presence.mjs", "pushed", env=environment(server))
 
 
 def test_the_client_chats_and_registers_without_the_features(project, new_cluster, tmp_path):
@@ -276,14 +277,14 @@ def test_the_client_chats_and_registers_without_the_features(project, new_cluste
             f'secret_file = "{tmp_path}/secret"\n'
         )
         server = new_cluster(topology(tmp_path, [], webhook)).up()
-        run(project, "node", "cases.mjs", "without_features", env=environment(server))
-        run(project, "node", *AS_REACT_NATIVE, "registration.mjs", env=environment(server))
+        run(project, *NODE, "cases.mjs", "without_features", env=environment(server))
+        run(project, *NODE, *AS_REACT_NATIVE, "registration.mjs", env=environment(server))
 
 
 @pytest.mark.needs_chromium
 def test_vite_builds_a_working_app_with_strict_types(project, server, chromium):
-    run(project, TOOLS / "tsc")
-    run(project, TOOLS / "vite", "build")
+    run(project, *NODE, TOOLS / "tsc")
+    run(project, *NODE, TOOLS / "vite", "build")
     assert len(list(project.glob("dist/assets/worker-*.js"))) == 1
     now = int(time.time())
     claims = {"iss": "app", "aud": "chat", "sub": "维特", "iat": now, "exp": now + 600}
@@ -304,7 +305,7 @@ def test_vite_builds_a_working_app_with_strict_types(project, server, chromium):
 @pytest.mark.parametrize("faults", ["drops", "kills"])
 def test_each_client_shows_the_state_of_the_server_after_faults(project, server, faults, seed):
     victims = ["gateway-1", "router-1", "storage-1"] if faults == "kills" else []
-    node = ["node"] if victims else ["node", *AS_REACT_NATIVE]
+    node = [*NODE] if victims else [*NODE, *AS_REACT_NATIVE]
     command = ["timeout", "240", *node, "faults.mjs", f"{faults}{seed}", *victims]
     with subprocess.Popen(
         command, cwd=project, env=environment(server), stdout=subprocess.PIPE, text=True
@@ -356,7 +357,7 @@ def test_the_hooks_work_in_strict_mode_after_hydration(react_project, react_site
     bundle = partial(run, checks, TOOLS / "esbuild", "--bundle", "--jsx=automatic")
     bundle("server.jsx", "--platform=node", "--outfile=server.cjs")
     bundle("browser.jsx", "--outfile=browser.js")
-    (checks / "index.html").write_text(run(checks, "node", "server.cjs"))
+    (checks / "index.html").write_text(run(checks, *NODE, "server.cjs"))
     tokens = {"react-ann": jwt_of("react-ann", "Ann"), "react-ben": jwt_of("react-ben", "Ben")}
     page = chromium.open(f"{react_site}/checks/")
     page.run(
@@ -379,7 +380,7 @@ def test_the_react_example_has_a_list_history_pictures_and_replies(
     (react_project / "checks/tsconfig.json").write_text(
         '{"extends": "../tsconfig.json", "files": ["../main.tsx", "types.tsx"]}'
     )
-    run(react_project, TOOLS / "tsc", "-p", "checks")
+    run(react_project, *NODE, TOOLS / "tsc", "-p", "checks")
     config = react_project / "vite.config.js"
     text = config.read_text().replace("http://127.0.0.1:8000", react_site)
     config.write_text(text.replace("http://127.0.0.1:5002", server.http))
@@ -389,7 +390,7 @@ def test_the_react_example_has_a_list_history_pictures_and_replies(
     for number in range(41):
         backend.send("rita", "remy", text_payload(f"old {number}."))
     port, output = free_port(), react_project / "vite.out"
-    command = [TOOLS / "vite", "--host", "127.0.0.1", "--port", str(port), "--strictPort"]
+    command = [*NODE, TOOLS / "vite", "--host", "127.0.0.1", "--port", str(port), "--strictPort"]
     with (
         output.open("w") as file,
         subprocess.Popen(command, cwd=react_project, stdin=subprocess.DEVNULL, stdout=file) as vite,

@@ -84,8 +84,10 @@ def test_a_command_that_fails_in_the_sdk_does_not_end_those_behind_it(
     what it has to say once it is connected."""
     uid = fresh("user")
     one = user()
-    one.do("connect", addr=cluster.ws, uid=uid, token=token_for(api, uid, WEB))
-    one.do("subscribe", channel=fresh("data"), type=DATA)
+    one.do_at_once(
+        {"do": "connect", "addr": cluster.ws, "uid": uid, "token": token_for(api, uid, WEB)},
+        {"do": "subscribe", "channel": fresh("data"), "type": DATA},
+    )
     assert "CONNECTING" in one.expect("error")["text"]
     assert one.expect("suback")["reason"] == NOT_ALLOWED
     one.do("listen", on=True)

@@ -20,6 +20,7 @@ def uids(backend):
     for uid in uids:
         backend.set_token(uid, "token")
     backend.send(*uids, text_payload("hello"))
+    wait_for(lambda: all(map(backend.conversations, uids)), 30, "the lists")
     return uids
 
 

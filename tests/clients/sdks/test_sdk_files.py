@@ -170,7 +170,10 @@ def test_a_user_sets_avatars_with_an_expired_login(as_ann):
         own = await ann.me.set_avatar(portrait())
         shared = await ann.me.set_group_avatar(group, landscape())
         assert (await ann.me.profiles(["ann"]))[0].avatar == own.url
-        assert shared.url in [row.avatar for row in await ann.me.overview()]
+        async with asyncio.timeout(60):
+            while not (rows := [row for row in await ann.me.overview() if row.channel_id == group]):
+                await asyncio.sleep(0.1)
+        assert rows[0].avatar == shared.url
 
     as_ann(play)
 

@@ -5,7 +5,7 @@ import re
 
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES
-from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.client import BlockingBackend, Client, Me, Member, RefusedByServer
 
@@ -71,7 +71,8 @@ def test_users_need_no_backend_for_their_group(cluster):
 
     asyncio.run(play())
     assert backend.overview("ann") == backend.overview("ben") == []
-    assert [one.disbanded for one in backend.overview("u1")] == [True]
+    rows = wait_for(lambda: backend.overview("u1"), 30, "the list of a member")
+    assert [one.disbanded for one in rows] == [True]
 
 
 def test_users_join_by_a_link_and_admins_stop_a_troll(cluster):

@@ -12,9 +12,12 @@ from pathlib import Path
 from types import TracebackType
 from typing import Any, Self
 
+from helpers.machine.patience import stretched
 from helpers.repository import TESTS
 
 FOLDER = TESTS / "clients" / "javascript"
+NODE = ("env", "-u", "NODE_EXTRA_CA_CERTS", "node", "--max-opt=1", "--liftoff-only")
+"""Runs a short script. Optimizing its code and reading certificates would only cost time."""
 DEADLINE_SECONDS = 15.0
 START_SECONDS_MAX = 60.0
 """Node.js needs much processor time to start, and shares the cores with other tests."""
@@ -32,7 +35,7 @@ class SdkUser:
         driver = {EASY: "easy_driver.mjs", EDITING: "editing_driver.mjs"}.get(sdk, "sdk_driver.mjs")
         self._log = log.open("wb")
         self._process = subprocess.Popen(
-            ["node", driver, sdk],
+            [*NODE, driver, sdk],
             cwd=FOLDER,
             stdin=subprocess.PIPE,
             stdout=subprocess.PIPE,
@@ -70,8 +73,12 @@ class SdkUser:
 
     def do(self, action: str, **more: object) -> None:
         """Send a command to the Node process."""
+        self.do_at_once({"do": action, **more})
+
+    def do_at_once(self, *commands: dict[str, object]) -> None:
+        """Send commands between which the Node process handles no network event."""
         assert self._process.stdin
-        self._process.stdin.write(json.dumps({"do": action, **more}).encode() + b"\n")
+        self._process.stdin.write("".join(f"{json.dumps(one)}\n" for one in commands).encode())
         self._process.stdin.flush()
 
     def connect(self, address: str, uid: str, token: str) -> dict[str, Any]:
@@ -90,6 +97,9 @@ class SdkUser:
 
     def expect(self, kind: str, seconds: float = DEADLINE_SECONDS) -> dict[str, Any]:
         """Wait for the next event of this kind. Drop other events that come before it."""
+        return self._next(kind, stretched(seconds))
+
+    def _next(self, kind: str, seconds: float) -> dict[str, Any]:
         deadline = time.monotonic() + seconds
         dropped = []
         while True:
@@ -111,7 +121,7 @@ class SdkUser:
     def quiet(self, kind: str, seconds: float) -> bool:
         """Return True if no event of this kind comes within `seconds`."""
         try:
-            self.expect(kind, seconds)
+            self._next(kind, seconds)
         except AssertionError:
             return True
         return False

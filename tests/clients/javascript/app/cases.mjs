@@ -2,11 +2,13 @@
 import assert from "node:assert/strict";
 import WebSocket from "ws";
 import { installProviders } from "zmqim/wukong";
-import { address, backend, chatOf, eventually, jwtOf, online } from "./users.mjs";
+import { address, backend, chatOf, eventually, jwtOf, online, stretched } from "./users.mjs";
 
 const [name] = process.argv.slice(2);
 const ann = await online(`ann-${name}-${process.pid}`);
 const BEN = `ben-${name}-${process.pid}`;
+/** A token must outlive its login. */
+const BRIEF_SECONDS = Math.ceil(1 + stretched(2));
 const becomes = (read, wanted) => eventually(() => assert.deepEqual(read(), wanted));
 const texts = (place) => place.messages.map((one) => one.text);
 const toAnn = { from_uid: BEN, channel_id: ann.uid, channel_type: 1, header: { red_dot: 1 } };
@@ -18,7 +20,7 @@ const CASES = {
     let tokens = 0;
     function token() {
       if (++tokens === 1) throw new Error("the backend is away");
-      return jwtOf(BEN, tokens === 2 ? 3 : 3600);
+      return jwtOf(BEN, tokens === 2 ? BRIEF_SECONDS : 3600);
     }
     const ben = await online(BEN, { token });
     await becomes(() => [tokens > 2, ben.state], [true, "online"]);
@@ -36,6 +38,7 @@ const CASES = {
   async closing() {
     const unread = async () => (await backend("/conversation/overview", { uid: ann.uid })).conversations[0].unread;
     await receive("one");
+    await eventually(async () => assert.equal(await unread(), 1));
     await becomes(() => ann.person(BEN).unread, 1);
     await backend("/conversations/setUnread", { uid: ann.uid, channel_id: BEN, channel_type: 1, unread: 1 });
     ann.person(BEN).markRead();
@@ -215,8 +218,9 @@ const CASES = {
     const last = group.send("你好", { mention: [BEN], replyTo: first });
     await becomes(() => last.state, "sent");
     await group.recall(first);
+    await eventually(async () => assert.equal((await backend("/conversation/sync", { uid: BEN })).length, 1));
     let tokens = 0;
-    const me = await installProviders(wk, { address, token: () => jwtOf(BEN, tokens++ ? 3600 : 3) });
+    const me = await installProviders(wk, { address, token: () => jwtOf(BEN, tokens++ ? 3600 : BRIEF_SECONDS) });
     sdk.connect();
     await me.call("/conversations/settings", { channel_id: group.id, channel_type: 2, notify: "none" });
 

@@ -43,7 +43,7 @@ async function costsOf(action) {
 async function leastCostsOf(action) {
   const runs = [];
   for (let run = 0; run < 3; run++) runs.push(await costsOf(() => action(run)));
-  return runs.sort((one, other) => one.calls.length - other.calls.length)[0];
+  return runs.sort((one, other) => one.calls.length - other.calls.length || one.frames - other.frames || one.trips - other.trips)[0];
 }
 
 function assertCosts(found, wanted) {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { offlineCopy } from "zmqim/offline";
 import { registerDevice } from "zmqim/phone";
 import { threads } from "zmqim/threads";
-import { asyncStore, backend, chatOf, eventually, newNetwork, online, runCases } from "./users.mjs";
+import { asyncStore, backend, chatOf, eventually, newNetwork, online, runCases, stretched } from "./users.mjs";
 
 const chats = [];
 const texts = ({ messages }) => messages.map((one) => one.text);
@@ -159,7 +159,7 @@ await runCases({
   async expiring(name) {
     const [uid, store, network] = [`${name}-ann`, asyncStore(), newNetwork()];
     const { ann, hers, post } = await team(name, { uid, network, offline: offlineCopy(store) });
-    await post({ type: 1, content: "soon gone" }, { expire: 10 });
+    await post({ type: 1, content: "soon gone" }, { expire: Math.ceil(6 + stretched(4)) });
     await post({ type: 1, content: "too", thread: 2, mention: { uids: [ann.uid] } });
     await post({ type: 1, content: "stays" });
     await becomes(() => hers.threads.badge, 1);

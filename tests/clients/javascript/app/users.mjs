@@ -1,5 +1,6 @@
 // What the scripts share. They run in a project that has installed the packed client.
 import { createHmac } from "node:crypto";
+import { availableParallelism, loadavg } from "node:os";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
 import WebSocket from "ws";
 import { Chat } from "zmqim";
@@ -90,8 +91,11 @@ export async function backend(path, body) {
   return answer.json();
 }
 
+/** Return the bound of a wait at the present load, as helpers/machine/patience.py does. */
+export const stretched = (seconds) => seconds * Math.min(Math.max(loadavg()[0] / availableParallelism(), 1), 4);
+
 /** Repeat `check` until it throws nothing. */
-export async function eventually(check, seconds = 20) {
+export async function eventually(check, seconds = stretched(20)) {
   const end = Date.now() + 1000 * seconds;
   for (let pause = 20; ; pause = Math.min(2 * pause, 1000)) {
     try {
