@@ -11,7 +11,8 @@ import signal
 import sys
 import tempfile
 from collections.abc import Callable, Iterator
-from contextlib import closing
+from contextlib import ExitStack, closing
+from functools import cache
 from pathlib import Path
 from typing import Any
 
@@ -161,10 +162,26 @@ def full_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCl
 
 
 @pytest.fixture(scope="module")
-def chromium(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Chromium]:
-    """A browser for the tests of a module. Each test opens its own tabs."""
-    with Chromium(tmp_path_factory.mktemp("chromium")) as browser:
+def browsers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[bool], Chromium]]:
+    """A function that returns the module's full browser, or its headless shell."""
+    with ExitStack() as stack:
+
+        @cache
+        def browser(is_full: bool) -> Chromium:
+            folder = tmp_path_factory.mktemp("chromium")
+            return stack.enter_context(Chromium(folder, is_full=is_full))
+
         yield browser
+
+
+@pytest.fixture
+def chromium(
+    request: pytest.FixtureRequest, browsers: Callable[[bool], Chromium]
+) -> Iterator[Chromium]:
+    """A browser that the tests of a module share. The tabs of a test close at its end."""
+    browser = browsers(request.node.get_closest_marker("full_browser") is not None)
+    yield browser
+    browser.close_tabs()
 
 
 @pytest.fixture

@@ -93,6 +93,7 @@ look() {
             need default-jdk-headless command -v javac
             need maven command -v mvn
             need chromium command -v chromium
+            need chromium-headless-shell command -v chromium-headless-shell
             need iproute2 command -v ip
             need iptables command -v iptables
             need fuse3 command -v fusermount3

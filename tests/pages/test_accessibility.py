@@ -1,17 +1,11 @@
 """axe-core finds no serious fault in the pages, in both themes."""
 
 import pytest
-from helpers.repository import ROOT
+from helpers.real.axe import serious_faults_of
 
 from zmqim.client import BlockingBackend, text_payload
 
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
-
-AXE = ROOT / "tests/clients/node_modules/axe-core/axe.min.js"
-FAULTS = """axe.run({ resultTypes: ["violations"] }).then(({ violations }) => violations
-  .filter(one => ["serious", "critical"].includes(one.impact))
-  .flatMap(one => one.nodes.map(node => `${one.id} ${node.target}: ${node.failureSummary}`)))"""
-FINISH_ANIMATIONS = "document.getAnimations().forEach(one => one.cancel())"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -35,11 +29,9 @@ def conversation(full_cluster):
 def test_a_page_has_no_serious_fault(full_cluster, chromium, place, text):
     page = chromium.open(full_cluster.http + place.format(key=full_cluster.api_key))
     page.wait_text(text)
-    page.run(f"{AXE.read_text()}; true")
     faults = []
     for dark, width in ((False, 1280), (True, 1280), (False, 390)):
         page.show(dark=dark, width=width)
-        page.run(FINISH_ANIMATIONS)
-        faults += page.run(FAULTS)
+        faults += serious_faults_of(page)
     page.close()
     assert not faults, "\n".join(faults)

@@ -107,6 +107,7 @@ def tabs(origin: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tabs
         f"--use-file-for-fake-video-capture={film}",
         "--allow-loopback-in-peer-connection",
         "--disable-back-forward-cache",
+        is_full=True,
     ) as browser:
         yield Tabs(browser, origin)
 

@@ -71,6 +71,7 @@ def wait_in_window(page, sequence):
 @pytest.mark.parametrize(
     ("chat", "prefix"), [("full_cluster", "/me"), ("cluster", "")], indirect=["chat"]
 )
+@pytest.mark.full_browser
 def test_two_tabs_play_each_feature(chat, prefix):
     ben, ann = chat.open(chat.ben), chat.open(chat.ann)
     ann.write("#text", "Lunch at one?")

@@ -1,22 +1,19 @@
-"""Two tabs in Chromium play pictures, files and avatars. Screenshots go to `tmp_path`."""
+"""Two tabs in Chromium play pictures, files and avatars."""
 
 import itertools
 import re
 
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES
+from helpers.real.axe import faults_of
 from helpers.real.drawings import landscape, portrait, silence
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
-from helpers.repository import TESTS
 
 from zmqim.client import BlockingBackend
 
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
 FILES = "[files]\nfile_bytes_max = 8_388_608\nuser_bytes_max = 10_000_000\n"
-AXE = TESTS / "clients/node_modules/axe-core/axe.min.js"
-FAULTS = """axe.run({ resultTypes: ["violations"] }).then(({ violations }) => violations
-  .flatMap(one => one.nodes.map(node => `${one.id} ${node.target}: ${node.failureSummary}`)))"""
 PASTE_VIDEO = """(async () => {
   const canvas = Object.assign(document.createElement("canvas"), { width: 320, height: 120 });
   const picture = document.querySelector(".attachment img");
@@ -91,8 +88,7 @@ def play(page, kind):
 
 def check_look(page, path):
     page.screenshot(path)
-    page.run(f"{AXE.read_text()}; true")
-    assert page.run(FAULTS) == []
+    assert faults_of(page) == []
     assert page.run(f"{one('#scroll')}.scrollWidth <= {one('#scroll')}.clientWidth")
 
 
@@ -129,6 +125,7 @@ def test_people_pick_paste_and_drop_files(cluster, chromium, tab, file, tmp_path
     wait_for(lambda: [one.read_bytes() for one in saved.glob("行程*.pdf")] == wanted, 30, "the PDF")
     play(ben, "video")
     play(ben, "audio")
+    ben.run(f"{one('audio')}.loop = true")
     ben.click(".message:has(audio) .more")
     ben.click("text=👍")
     ben.wait_text("👍 1")
@@ -151,10 +148,10 @@ def test_refusals_progress_and_cancel(cluster, tab, file, tmp_path):
     ann.wait_text("Not sent: a file can have at most 8 MB")
     ann.wait_text("Not sent: your space for files is used up")
     ann.call("Network.enable")
-    speeds = {"downloadThroughput": -1, "uploadThroughput": 50_000}
+    speeds = {"downloadThroughput": -1, "uploadThroughput": 20_000}
     ann.call("Network.emulateNetworkConditions", offline=False, latency=0, **speeds)
     ann.pick("#file", file("slides.key", bytes(1_900_000)))
-    ann.wait(f"{one('progress')}?.value > 0.03")
+    ann.wait(f"{one('progress')}?.value > 0.015")
     check_look(ann, tmp_path / "refusals.png")
     ann.click(".attachment button")
     ann.wait(f"!{one('progress')}")

@@ -1,19 +1,17 @@
-"""Three tabs in Chromium play names, groups, settings and blocks. Screenshots go to `tmp_path`."""
+"""Three tabs in Chromium play names, groups, settings and blocks."""
 
 import json
 import re
 
 import pytest
+from helpers.real.axe import faults_of
 from helpers.real.running_cluster import topology_text
-from helpers.repository import TESTS
 
 from zmqim.topology.user_settings import UserFeature
 
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
 PATHS = "import('../calls.js').then(({ calls }) => calls.map(one => one.path))"
-AXE = TESTS / "clients/node_modules/axe-core/axe.min.js"
-FAULTS = "axe.run('.details').then(({ violations }) => violations.map(one => one.id))"
 
 
 def enter(page, selector, text):
@@ -98,7 +96,7 @@ def test_three_tabs_play_names_groups_settings_and_blocks(new_cluster, chromium,
     confirm(ann, "#leave")
     ann.wait_text("Make somebody else an owner first", ".details")
     ann.screenshot(tmp_path / "owner.png")
-    assert ann.run(f"{AXE.read_text()}; {FAULTS}") == []
+    assert faults_of(ann, ".details") == []
     ben.click('[data-sequence="2"] .more')
     ben.click("text=Recall")
     ann.wait_text("Ben recalled a message", "#messages")
@@ -115,6 +113,7 @@ def test_three_tabs_play_names_groups_settings_and_blocks(new_cluster, chromium,
 
     cy.click("#new-chat")
     enter(cy, "#people", "Ann")
+    cy.wait_text("Ann Lee", "#talk-name")
     for is_blocked in (True, False):
         cy.click("#show-details")
         cy.click("#block")

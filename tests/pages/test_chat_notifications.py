@@ -18,7 +18,7 @@ from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.client import WEB, BlockingBackend, text_payload
 
-pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_receivers]
+pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_receivers, pytest.mark.full_browser]
 
 PUSH_MANAGER = """({ token: endpoint, p256dh, auth }) => Object.assign(PushManager.prototype, {
   async subscribe({ applicationServerKey }) {
@@ -167,7 +167,7 @@ def test_a_closed_chat_is_notified_and_a_click_opens_the_conversation(ben, clust
     ben.page.call("Page.navigate", url=worker.run("opened"))
     ben.page.wait_text("你好 <b>", "#messages")
     ben.page.wait(f"{SWITCH}.checked && !location.search")
-    assert worker.run(SHOWN) == []
+    worker.wait(f"{SHOWN}.then(all => !all.length)")
     assert not ben.switch()
     assert ben.devices() == worker.errors == []
 
@@ -180,7 +180,7 @@ def test_the_worker_removes_done_and_recalled_texts_and_renews_its_subscription(
     for count, sender in enumerate(("demo-dan", "demo-ann", "demo-ann"), 1):
         backend.send(sender, ben.uid, text_payload(f"text {count}"))
         ben.deliver(worker, count)
-    assert sorted(worker.run(SHOWN)) == [["Ann", "text 3"], ["demo-dan", "text 1"]]
+    worker.wait(f"{SHOWN}.then(all => String(all.sort()) === 'Ann,text 3,demo-dan,text 1')")
     backend.mark_read(ben.uid, "demo-dan")
     backend.recall("demo-ann", backend.history("demo-ann", ben.uid)[-1])
     ben.deliver(worker, 4)

@@ -1,4 +1,4 @@
-"""The chat in Chromium with a phone's screen and touch. Screenshots go to `tmp_path`."""
+"""The chat in Chromium with a phone's screen and touch."""
 
 import json
 import os
@@ -8,18 +8,14 @@ from contextlib import ExitStack, contextmanager
 
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES
+from helpers.real.axe import serious_faults_of
 from helpers.real.drawings import landscape
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
-from helpers.repository import TESTS
 
 from zmqim.client import BlockingBackend, RefusedByServer, text_payload
 
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
-AXE = TESTS / "clients/node_modules/axe-core/axe.min.js"
-FAULTS = """axe.run({ resultTypes: ["violations"] }).then(({ violations }) => violations
-  .filter(one => ["serious", "critical"].includes(one.impact))
-  .flatMap(one => one.nodes.map(node => `${one.id} ${node.target}: ${node.failureSummary}`)))"""
 IPHONE = "navigator.standalone = false; delete window.PushManager"
 FIELD = "document.querySelector('#text').value"
 OFFERS = "[...document.querySelectorAll('#offers li')].map(one => one.children[1].textContent)"
@@ -137,8 +133,7 @@ def test_a_person_stops_an_answer_which_keeps_its_text_and_sources(
         page.wait_text("travel guides", ".answer-status")
         links = "[...document.querySelectorAll('.sources a')].map(one => one.href)"
         wait_value(page, links, ["https://example.com/lisbon"])
-        page.run(f"{AXE.read_text()}; true")
-        assert page.run(FAULTS) == []
+        assert serious_faults_of(page) == []
         page.screenshot(tmp_path / "answer-growing.png")
 
         try:
@@ -164,6 +159,7 @@ def test_a_person_stops_an_answer_which_keeps_its_text_and_sources(
         add("main", "delta", delta=" the tram.")
 
 
+@pytest.mark.full_browser
 def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
     cluster, backend, chromium, tmp_path
 ):
@@ -175,7 +171,6 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
     backend.send("demo-ann", "demo-ben", text_payload("hello"))
     link = f"{cluster.http}/chat/#key={cluster.api_key}&as=demo-ben"
     with phone(chromium, link, IPHONE) as page:
-        page.run(f"{AXE.read_text()}; true")
         page.wait_text("Add to Home Screen", ".second")
         assert page.call("Page.getAppManifest")["errors"] == []
         page.wait_text("Café", "#conversations")
@@ -187,7 +182,7 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         # The keyboard.
         page.write("#text", "a@b @an")
         wait_value(page, OFFERS, ["Ann", "Ann Lee", "张三"])  # The last is demo-zhang.
-        faults = page.run(FAULTS)
+        faults = serious_faults_of(page)
         for key in ("ArrowDown", "Enter"):
             page.press(key)
         page.call("Input.insertText", text="@zoe")
@@ -213,7 +208,7 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         page.pick("#file", *pictures)
         page.click("#tray button")
         page.wait(f"{one('#tray img')}.naturalWidth")
-        faults += page.run(FAULTS)
+        faults += serious_faults_of(page)
         tap(page, "#send")
         page.wait_text(caption, ".sent .caption")
         _, sent = (message.json for message in backend.history("demo-ben", group, 2))
@@ -236,7 +231,7 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         page.call("Network.setBlockedURLs", urls=["*/me/files/*"])
         page.click(".picture")
         page.wait_text(caption, ".viewer")
-        assert faults + page.run(FAULTS) == []
+        assert faults + serious_faults_of(page) == []
         assert page.run(f"{one('.viewer canvas')}.width") == width
         page.press("Escape")
         page.wait(f"!{one('.viewer')}")
@@ -265,6 +260,7 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         page.wait(f"!{one('.viewer')}")
 
 
+@pytest.mark.full_browser
 def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
     cluster, backend, chromium, tmp_path
 ):
@@ -279,7 +275,6 @@ def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
     backend.send("demo-u1", group, text_payload("welcome"), 2)
     link = f"{cluster.http}/chat/#key={cluster.api_key}"
     with phone(chromium, f"{link}&as=demo-fay", WATCH_MICROPHONE) as page:
-        page.run(f"{AXE.read_text()}; true")
         page.wait_text("Choir", "#conversations")
         page.click("#new-chat")
         wait_value(page, f"{PEOPLE}.sort()", list(names))
@@ -302,7 +297,7 @@ def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
             tap(page, "#record")
             page.wait(f"microphone.active && {one('#note-length')}.textContent >= '0:02'")
             page.screenshot(tmp_path / "voice-recording.png")
-            assert page.run(FAULTS) == []
+            assert serious_faults_of(page) == []
             tap(page, "#send")
             page.wait_text("Voice note", ".message.sending")
             page.wait("!microphone.active")
@@ -332,6 +327,7 @@ def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
         assert page.errors == []
 
 
+@pytest.mark.full_browser
 def test_the_page_starts_without_its_server_and_without_the_key(
     cluster, backend, chromium, tmp_path
 ):
@@ -458,8 +454,7 @@ def test_three_tabs_play_a_thread_in_both_languages(cluster, backend, team, tmp_
     tom.pick("#file", tmp_path / "agenda.txt")
     lin.wait_text("3 条回复", "#messages")
     lin.screenshot(tmp_path / "thread-phone-zh.png")
-    lin.run(AXE.read_text())
-    assert lin.run(FAULTS) == []
+    assert serious_faults_of(lin) == []
     lin.click("text=取消关注")
     wait_value(lin, f"{one('#follow')}.textContent", "关注")
     lin.click("#close-thread")

@@ -110,12 +110,14 @@ def test_a_dead_gateway_loses_no_message(
 def test_an_answer_of_the_assistant_arrives_word_by_word(people: tuple[Page, Page]) -> None:
     alice, _ = people
     alice.click("text=Assistant")
-    say(alice, "Who are you?")
-    text = "[...document.querySelectorAll('.message .text')].at(-1).textContent"
+    text = "[...document.querySelectorAll('.message .text')].at(-1)?.textContent"
     busy = "document.querySelectorAll('.message[aria-busy=true]').length"
-    first = alice.wait(f"{text}.startsWith('I am no') && {text}")
-    alice.wait(f"{text}.startsWith({first!r}) && {text}.length > {len(first)}")
+    alice.run(f"""window.steps = new Set(); new MutationObserver(() => steps.add({text} ?? ""))
+      .observe(document.body, {{ childList: true, characterData: true, subtree: true }})""")
+    say(alice, "Who are you?")
     alice.wait(f"{busy} === 0 && {text}.endsWith('a process dies.')", 60)
+    first, *_, last = alice.run("[...steps].filter(one => one.startsWith('I am no'))")
+    assert last.startswith(first)
     alice.wait_text("The calls of this server", ".sources")
 
     # The page clicks by itself, because the answer would not wait for a slow test.
@@ -171,6 +173,7 @@ def test_a_group_gets_pictures_and_counts_what_is_unread(people: tuple[Page, Pag
     assert alice.errors + bob.errors == []
 
 
+@pytest.mark.full_browser
 def test_the_page_says_what_the_topology_lacks(people: tuple[Page, Page]) -> None:
     alice, _ = people
     alice.pick("#file", Path(__file__))

@@ -1,7 +1,4 @@
-"""Two tabs in Chromium show online, last seen and read marks in a group of 300.
-
-Screenshots go to `tmp_path`.
-"""
+"""Two tabs in Chromium show online, last seen and read marks in a group of 300."""
 
 import json
 import re

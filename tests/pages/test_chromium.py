@@ -40,6 +40,18 @@ def test_a_script_fails_if_its_page_goes_away(cluster: RunningCluster, chromium:
         page.run(RELOAD)
 
 
+def test_a_click_hits_only_its_button_also_if_the_button_moves(chromium: Chromium) -> None:
+    page = chromium.open("about:blank")
+    page.run("""
+      document.body.innerHTML = "<button id=wanted>a</button><button id=other>a</button>";
+      window.clicked = [];
+      document.onclick = event => clicked.push(event.target.id);
+      wanted.scrollIntoView = () => queueMicrotask(() => document.body.prepend(other));
+    """)
+    page.click("#wanted")
+    assert page.run("clicked") == ["wanted"]
+
+
 def test_the_browser_ends_when_its_test_is_killed(tmp_path: Path) -> None:
     words = [sys.executable, "-c", KILLED, str(tmp_path)]
     done = subprocess.run(words, cwd=TESTS, stdout=subprocess.PIPE, check=False)

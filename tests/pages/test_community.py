@@ -1,5 +1,4 @@
-"""Three tabs of /chat/ and the console run a community, in each language. Screenshots go to
-`tmp_path`."""
+"""Three tabs of /chat/ and the console run a community, in each language."""
 
 import json
 import re
@@ -8,13 +7,11 @@ from zipfile import ZipFile, is_zipfile
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.me_rig import ALL_FEATURES
+from helpers.real.axe import faults_of
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
-from helpers.repository import TESTS
 
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
-AXE = TESTS / "clients/node_modules/axe-core/axe.min.js"
-FAULTS = "axe.run('.panel').then(({ violations }) => violations.map(one => one.id))"
 TOP = "body > dialog:last-of-type"
 """The dialog that was opened last."""
 
@@ -136,7 +133,7 @@ def test_a_community_runs_itself(cluster, chromium, tmp_path, language, resolve)
         see(troll, answer)
     wait_count(ann, f"[data-uid={uids[2]}]", 1)
     shoot(ann, "invite")
-    assert ann.run(f"{AXE.read_text()}; {FAULTS}") == []
+    assert faults_of(ann, ".panel") == []
     press(ann, "accept")
     troll.click("text=Hikers")
     close_dialogs(ann)

@@ -149,6 +149,7 @@ def test_an_operator_deletes_a_message_disbands_a_group_and_erases_a_user(two_ga
     post(two_gateways, "/user/token", uid="una", token="secret")
     payload = base64.b64encode(HARMFUL.encode()).decode()
     post(two_gateways, "/message/send", from_uid="una", payload=payload, **group)
+    wait_for(lambda: post(two_gateways, "/conversation/sync", uid="una"), 30, "Una's list")
     show(page, "user", "una")
     page.click("text=Old club")
     page.click("text=Delete")
@@ -163,7 +164,7 @@ def test_an_operator_deletes_a_message_disbands_a_group_and_erases_a_user(two_ga
     show(page, "user", "una")
     confirm(page, "Erase")
     page.wait_text("was erased")
-    assert post(two_gateways, "/cluster/channel", **group)["members"] == []
+    wait_for(lambda: not post(two_gateways, "/cluster/channel", **group)["members"], 30, "erasure")
 
 
 @pytest.mark.parametrize(

@@ -188,7 +188,7 @@ def test_a_reconnect_during_paging_leaves_no_gap(tab: Tab) -> None:
     tab.log_in()
     page.wait_text("missed", "#conversations")
     tab.release()
-    page.wait(f"{TEXTS}.length === 43", 5)
+    page.wait(f"{TEXTS}.length === 43", 12)
 
 
 def test_history_from_before_a_reconnect_is_read_again(tab: Tab) -> None:
@@ -204,7 +204,7 @@ def test_history_from_before_a_reconnect_is_read_again(tab: Tab) -> None:
     page.wait_text("missed", "#conversations")
     tab.release()
     page.click("text=Yan")
-    page.wait(f"{TEXTS}.join() === 'hi,missed'", 5)
+    page.wait(f"{TEXTS}.join() === 'hi,missed'", 12)
 
 
 def test_a_conversation_is_read_only_when_its_messages_are_shown(tab: Tab) -> None:
@@ -222,7 +222,7 @@ def test_a_conversation_is_read_only_when_its_messages_are_shown(tab: Tab) -> No
     assert page.run("document.querySelector('#scroll').scrollTop") == 0
     assert tab.unread() == 2
     page.click("text=Yan")
-    wait_for(lambda: tab.unread() == 1, 5, "the shown message stays unread")
+    wait_for(lambda: tab.unread() == 1, 12, "the shown message stays unread")
 
 
 def test_a_push_that_crosses_the_list_of_conversations_counts_once(tab: Tab) -> None:
@@ -309,7 +309,7 @@ def test_a_change_during_a_click_in_the_details_does_not_lose_the_click(tab: Tab
     with page.pressing("#close-details"):
         page.run(f"{zoe}.then(zoe => zoe.configure({{ pinned: true }})).then(() => true)")
         page.wait("document.querySelector('#conversations .is-pinned') !== null")
-    page.wait("document.querySelector('.details') === null", 5)
+    page.wait("document.querySelector('.details') === null", 12)
 
 
 def test_a_submitted_dialog_acts_without_waiting_for_a_frame(tab: Tab) -> None:

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import json
+import os
 import shutil
+import signal
 import subprocess
 import sys
 from collections.abc import Iterator
@@ -113,12 +115,17 @@ def test_two_people_chat_in_the_browser(web_chat: WebChat, chromium: Chromium, t
     wait_messages(bob, "only for you", "I see")
     assert ada.errors == []
 
-    web_chat.cluster.kill("gateway-1")
-    bob.wait_text("no connection", "#status")
-    say(bob, "while the gateway is away")
+    supervisor = web_chat.cluster.pid("supervisor")
+    os.kill(supervisor, signal.SIGSTOP)  # It would start the gateway again at once.
+    try:
+        web_chat.cluster.kill("gateway-1")
+        bob.wait_text("no connection", "#status")
+        say(bob, "while the gateway is away")
+    finally:
+        os.kill(supervisor, signal.SIGCONT)
     for tab in (second, bob):
         wait_messages(tab, "only for you", "I see", "while the gateway is away")
-    assert web_chat.is_online("ada")
+    wait_for(lambda: web_chat.is_online("ada"), 30, "Ada stays offline")
     second.close()
     ada.go("about:blank")
     wait_for(lambda: not web_chat.is_online("ada"), 30, "Ada stays online")

@@ -17,6 +17,7 @@ TEST_SETTINGS = (
     "ZMQIM_POWER_CUTS",
     "ZMQIM_RUDE_MINUTES",
     "ZMQIM_RUDE_SEED",
+    "ZMQIM_SCREENSHOTS",
 )
 """The only variables of zmqim that stay. They are meant for the tests."""
 TERMINAL = ("COLUMNS", "LINES", "FORCE_COLOR", "NO_COLOR", "TTY_COMPATIBLE", "TTY_INTERACTIVE")

@@ -5,10 +5,13 @@
         page.click("text=Chat")             the innermost element with this text, or a CSS selector
         page.write("#message", "hello")
         page.wait("document.title === 'Chat'")
-        page.screenshot(Path("chat.png"))
+        page.screenshot(Path("chat.png"))   only with ZMQIM_SCREENSHOTS=1
         assert page.errors == []            exceptions, refused files and failed requests
 
 Clicks and keys are real input events, so a covered or disabled button does not react.
+
+The usual browser is Chromium's headless shell, which needs half the processor time. All its tabs
+count as visible. Hidden tabs, service workers, notifications and microphones need `is_full`.
 """
 
 from __future__ import annotations
@@ -29,15 +32,32 @@ from types import TracebackType
 from typing import Any
 
 from helpers.machine.patience import stretched
+from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import connect
 
-PROGRAM = "chromium"
+FULL_PROGRAM = "chromium"
+SHELL_PROGRAM = "/usr/lib/chromium/chromium-headless-shell"
+"""Debian's script in /usr/bin would stay as the parent, and the browser would outlive a kill."""
 START_SECONDS_MAX = 60.0
 WAIT_SECONDS = 30.0
+CLICK_ATTEMPTS_MAX = 50
+_MOUSE = "Input.dispatchMouseEvent"
 # The kernel kills the browser when the thread that started it ends, for example by `kill -9`.
-_COMMAND = ("setpriv", "--pdeathsig", "KILL", PROGRAM)
+_COMMAND = ("setpriv", "--pdeathsig", "KILL")
+# As root, Chromium would raise its priority, and starve the clusters of all running tests.
+_MODEST = ("--bounding-set=-sys_nice", "--inh-caps=-sys_nice") if os.geteuid() == 0 else ()
 # Chromium loads these pages for its own toolbar, also without a window.
 _OWN_PAGES = ("InitialWebUI", "PreloadTopChromeWebUI", "WebUIOmniboxAimPopup", "WebUIOmniboxPopup")
+_UNUSED = (*_OWN_PAGES, "OptimizationHints", "SpareRendererForSitePerProcess", "Translate")
+# Fewer processes exchange fewer messages, and a page ends before optimized code would pay off.
+_THRIFT = (
+    f"--disable-features={','.join(_UNUSED)}", "--enable-features=NetworkServiceInProcess2",
+    "--in-process-gpu", "--disable-software-rasterizer", "--process-per-site",
+    "--disable-extensions", "--disable-component-extensions-with-background-pages",
+    "--disable-field-trial-config", "--v8-cache-options=none", "--js-flags=--max-opt=1",
+)  # fmt: skip
+# The worker of /chat/ would pass on each of the page's hundred files.
+_NO_WORKER = "if (navigator.serviceWorker) navigator.serviceWorker.register = async () => {}"
 # Chromium refuses a command with one of these messages while a tab changes its page.
 _NAVIGATED = (
     "Inspected target navigated or closed",
@@ -45,6 +65,7 @@ _NAVIGATED = (
     "Cannot find default execution context",
     "Cannot find context with specified id",
     "Not attached to an active page",
+    "Promise was collected",
 )
 _FIND = """
 (selector => {
@@ -54,6 +75,33 @@ _FIND = """
   return all.findLast(one => one.textContent.trim() === wanted);
 })
 """
+# Returns the middle of an element. If the element moves away before the button goes down, the page
+# gets nothing of that click, and `isMissed` becomes true.
+_AIM = """
+(find => {
+  const one = find();
+  if (!one?.checkVisibility() || one.closest(":disabled, [inert]")) return null;
+  one.scrollIntoView({ block: "nearest" });
+  window.clickGuard?.abort();
+  const guard = window.clickGuard = new AbortController();
+  const judge = event => {
+    const control = find()?.closest("a, button") ?? find();
+    if (!guard.isMissed && control?.contains(event.target)) return guard.abort();
+    guard.isMissed = true;
+    event.preventDefault();
+    event.stopImmediatePropagation();
+  };
+  for (const kind of ["pointerdown", "pointerup", "click"]) {
+    addEventListener(kind, judge, { capture: true, signal: guard.signal });
+  }
+  const at = one.getBoundingClientRect();
+  return { x: at.x + at.width / 2, y: at.y + at.height / 2 };
+})
+"""
+
+
+class ScriptError(AssertionError):
+    """A script of the test threw an exception."""
 
 
 class NavigationError(AssertionError):
@@ -62,23 +110,32 @@ class NavigationError(AssertionError):
 
 def is_here() -> bool:
     """Return True if Chromium is installed."""
-    return shutil.which(PROGRAM) is not None
+    return all(map(shutil.which, (FULL_PROGRAM, SHELL_PROGRAM)))
 
 
 class Chromium:
     """A browser with its own profile in `folder`."""
 
-    def __init__(self, folder: Path, *more_options: str) -> None:
+    def __init__(self, folder: Path, *more_options: str, is_full: bool = False) -> None:
+        self._is_full = is_full
+        program = FULL_PROGRAM if is_full else SHELL_PROGRAM
         options = (
             "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run", "--mute-audio",
             "--disable-background-networking", "--disable-component-update", "--disable-sync",
             "--disable-dev-shm-usage", "--hide-scrollbars", "--remote-debugging-port=0",
-            f"--disable-features={','.join(_OWN_PAGES)}", "--use-fake-device-for-media-stream",
-            *more_options,
+            "--use-fake-device-for-media-stream", "--disable-renderer-backgrounding",
+            *_THRIFT, *more_options,
         )  # fmt: skip
         self._log = (folder / "chromium.log").open("wb")
         self._process = subprocess.Popen(
-            [*_COMMAND, *options, f"--user-data-dir={folder / 'profile'}", "about:blank"],
+            [
+                *_COMMAND,
+                *_MODEST,
+                program,
+                *options,
+                f"--user-data-dir={folder / 'profile'}",
+                "about:blank",
+            ],
             stdin=subprocess.DEVNULL,
             stdout=self._log,
             stderr=self._log,
@@ -86,7 +143,10 @@ class Chromium:
         )
         self._closing = ExitStack()
         # Between two tests nobody reads the events, so a pong could wait behind them.
-        connecting = connect(self._address(folder), max_size=None, ping_interval=None)
+        connecting = connect(
+            self._address(folder), max_size=None, ping_interval=None, compression=None,
+            open_timeout=stretched(START_SECONDS_MAX),
+        )  # fmt: skip
         self._socket = self._closing.enter_context(connecting)
         self._numbers = itertools.count(1)
         self._pages: dict[str, Page] = {}
@@ -114,12 +174,20 @@ class Chromium:
 
     def close(self) -> None:
         """End the browser with all its processes."""
-        self.call("Browser.close")
-        self._closing.close()
-        self._process.wait(20)
+        with suppress(ConnectionClosed, subprocess.TimeoutExpired), self._closing:
+            self.call("Browser.close")
+            self._process.wait(20)
         with suppress(ProcessLookupError):
             os.killpg(self._process.pid, signal.SIGKILL)
+        self._process.wait()
         self._log.close()
+
+    def close_tabs(self) -> None:
+        """Close the tabs that a test has left open."""
+        known = {page.target: page for page in self._pages.values() if not page.is_closed}
+        for target in self.call("Target.getTargets")["targetInfos"]:
+            if target["type"] == "page" and target["targetId"] in known:
+                known[target["targetId"]].close()
 
     def open(
         self, url: str, *, language: str = "en-US", dark: bool = False, width: int = 1280
@@ -130,6 +198,8 @@ class Chromium:
         agent = self.call("Browser.getVersion")["userAgent"]
         page.call("Emulation.setUserAgentOverride", userAgent=agent, acceptLanguage=language)
         page.show(dark=dark, width=width)
+        if not self._is_full:
+            page.call("Page.addScriptToEvaluateOnNewDocument", source=_NO_WORKER)
         page.go(url)
         return page
 
@@ -154,22 +224,27 @@ class Chromium:
             page.call(f"{domain}.enable")
         return page
 
-    def call(self, method: str, params: dict[str, Any] | None = None, session: str = "") -> Any:
-        """Send a command of the DevTools protocol, and return its result."""
+    def send(self, method: str, params: dict[str, Any] | None = None, session: str = "") -> int:
+        """Send a command of the DevTools protocol, and return its number."""
         number = next(self._numbers)
         message: dict[str, Any] = {"id": number, "method": method, "params": params or {}}
         if session:
             message["sessionId"] = session
         self._socket.send(json.dumps(message))
+        return number
+
+    def call(self, method: str, params: dict[str, Any] | None = None, session: str = "") -> Any:
+        """Send a command, and return its result."""
+        number = self.send(method, params, session)
         while True:
-            answer = json.loads(self._socket.recv(60))
+            answer = json.loads(self._socket.recv(stretched(60)))
             if answer.get("id") == number:
                 if answer.get("error", {}).get("message") in _NAVIGATED:
                     raise NavigationError(f"{method}: {answer['error']}")
                 assert "error" not in answer, f"{method}: {answer['error']}"
                 return answer["result"]
             page = self._pages.get(answer.get("sessionId", ""))
-            if page is not None:
+            if page is not None and "method" in answer:
                 page.note(answer)
 
 
@@ -178,6 +253,7 @@ class Page:
 
     def __init__(self, browser: Chromium, target: str, session: str) -> None:
         self.target = target
+        self.is_closed = False
         self.errors: list[str] = []
         self.workers: dict[str, str] = {}
         """The id of each service worker's registration by scope, after ServiceWorker.enable."""
@@ -208,6 +284,7 @@ class Page:
 
     def close(self) -> None:
         """Close the tab."""
+        self.is_closed = True
         self._browser.call("Target.closeTarget", {"targetId": self.target})
 
     def reload(self) -> None:
@@ -221,18 +298,20 @@ class Page:
         answer = self.call(
             "Runtime.evaluate", expression=script, awaitPromise=True, returnByValue=True
         )
-        problem = answer.get("exceptionDetails")
-        assert problem is None, problem
+        if problem := answer.get("exceptionDetails"):
+            raise ScriptError(problem)
         return answer["result"].get("value")
 
     def wait(self, condition: str, seconds: float = WAIT_SECONDS) -> Any:
         """Wait until an expression is true, and return its value.
 
-        If the tab loads a page meanwhile, the wait goes on in the new page.
+        If the tab loads a page meanwhile, the wait goes on in the new page. It also goes on if
+        the expression throws, because an element may not be there yet.
         """
         began = time.monotonic()
         while not (value := self._value_of(condition)):
             if (waited := time.monotonic() - began) > stretched(seconds):
+                self.run(condition)  # This shows the exception, if there is one.
                 text = self.run("document.body.innerText")
                 raise AssertionError(f"after {waited:.0f} s: {condition}\n{self.errors}\n{text}")
             time.sleep(min(0.02 + waited / 5, 0.2))  # Each look costs the browser some work.
@@ -241,7 +320,7 @@ class Page:
     def _value_of(self, condition: str) -> Any:
         try:
             return self.run(condition)
-        except NavigationError:
+        except (NavigationError, ScriptError):
             return None
 
     def wait_text(self, text: str, selector: str = "body") -> None:
@@ -250,24 +329,35 @@ class Page:
 
     def click(self, selector: str) -> None:
         """Click on the middle of an element, once it is there."""
-        with self.pressing(selector):
-            pass
+        for mouse in self._aims(selector):
+            # Both events go at once, so that the page has no time to move between them.
+            self._browser.send(_MOUSE, {"type": "mousePressed", **mouse}, self._session)
+            self.call(_MOUSE, type="mouseReleased", **mouse)
+            if not self._is_missed():
+                return
 
     @contextmanager
     def pressing(self, selector: str) -> Iterator[None]:
         """Click on an element, and keep the mouse button down during the `with` block."""
-        self.call("Page.bringToFront")
-        found = f"{_FIND}({json.dumps(selector)})"
-        self.wait(f"{found}?.checkVisibility() && !{found}.closest(':disabled, [inert]')")
-        x, y = self.run(
-            f"(() => {{ const one = {found}; one.scrollIntoView({{block: 'nearest'}});"
-            "const at = one.getBoundingClientRect();"
-            "return [at.x + at.width / 2, at.y + at.height / 2]; })()"
-        )
-        mouse = {"x": x, "y": y, "button": "left", "clickCount": 1}
-        self.call("Input.dispatchMouseEvent", type="mousePressed", **mouse)
+        for mouse in self._aims(selector):
+            self.call(_MOUSE, type="mousePressed", **mouse)
+            if not self._is_missed():
+                break
+            self.call(_MOUSE, type="mouseReleased", **mouse)
         yield
-        self.call("Input.dispatchMouseEvent", type="mouseReleased", **mouse)
+        self.call(_MOUSE, type="mouseReleased", **mouse)
+
+    def _aims(self, selector: str) -> Iterator[dict[str, Any]]:
+        """Yield the mouse's fields for each attempt to hit an element."""
+        self.call("Page.bringToFront")
+        for _ in range(CLICK_ATTEMPTS_MAX):
+            place = self.wait(f"{_AIM}(() => {_FIND}({json.dumps(selector)}))")
+            yield {**place, "button": "left", "clickCount": 1}
+            time.sleep(stretched(0.1))
+        raise AssertionError(f"{selector} is covered:\n{self.run('document.body.innerText')}")
+
+    def _is_missed(self) -> bool:
+        return bool(self._value_of("window.clickGuard?.isMissed"))
 
     def write(self, selector: str, text: str) -> None:
         """Click on a field, and write into it."""
@@ -301,6 +391,7 @@ class Page:
         )  # fmt: skip
 
     def screenshot(self, path: Path) -> None:
-        """Write what the window shows into a PNG file."""
+        """Write what the window shows into a PNG file, if ZMQIM_SCREENSHOTS is set."""
         self.call("Page.bringToFront")  # A hidden tab may draw its next frame after a minute.
-        path.write_bytes(base64.b64decode(self.call("Page.captureScreenshot")["data"]))
+        if os.environ.get("ZMQIM_SCREENSHOTS"):
+            path.write_bytes(base64.b64decode(self.call("Page.captureScreenshot")["data"]))
