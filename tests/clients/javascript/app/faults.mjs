@@ -126,7 +126,8 @@ async function compareList(chat) {
   assert.deepEqual(shown.sort(), stored.sort());
   for (const row of rows) {
     const list = chat.conversation({ type: row.channel_type, id: row.channel_id }).threads;
-    if (list) assert.deepEqual(badgesOf(list), row.threads ?? { followed: [], unread: [], mentioned: [] });
+    const { followed = [], unread = [], mentioned = [] } = row.threads ?? {};
+    if (list) assert.deepEqual(badgesOf(list), { followed, unread, mentioned });
   }
 }
 
