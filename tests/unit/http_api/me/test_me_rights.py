@@ -49,7 +49,7 @@ avatar extra members name notify owner pinned role uids roots_only thread exact_
 as_client event_id event_type headers occurred_at visibility
 comment note outcome reason report_id status target_uid
 accept code for_good hide_history link_id needs_approval recall rights seconds slow_seconds uses_max
-app auth device_flag device_id is_fid language p256dh sandbox service token
+app auth device_flag device_id is_fid language p256dh sandbox service threads token
 """
 SHOW_HISTORY = {
     "/channel/messagesync", "/channel/messagesyncbatch", "/messages", "/message",
