@@ -16,8 +16,8 @@ from helpers.machine.patience import stretched
 from helpers.repository import TESTS
 
 FOLDER = TESTS / "clients" / "javascript"
-NODE = ("env", "-u", "NODE_EXTRA_CA_CERTS", "node", "--max-opt=1", "--liftoff-only")
-"""Runs a short script. Optimizing its code and reading certificates would only cost time."""
+NODE = ("node", "--max-opt=1", "--liftoff-only")
+"""Runs a short script. Optimizing its code would only cost time."""
 DEADLINE_SECONDS = 15.0
 START_SECONDS_MAX = 60.0
 """Node.js needs much processor time to start, and shares the cores with other tests."""
