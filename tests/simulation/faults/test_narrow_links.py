@@ -12,7 +12,7 @@ from zmqim.sim.cluster.network import Weather
 from zmqim.sim.world import SECOND
 from zmqim.storage.sizes import Sizes
 
-pytestmark = pytest.mark.promise("P24")
+pytestmark = [pytest.mark.promise("P24"), pytest.mark.compiled]
 
 MBIT = 125
 SIZE = 2_400_000
