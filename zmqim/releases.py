@@ -160,6 +160,7 @@ V0_6: Final = Release(
     },
     topology_values={"me.features": "stop", "listeners.events": "stream.stopped"},
 )
+V0_7: Final = Release(name="0.7", log_version=7, feature_level=8, disk_mark=9, backup_format=5)
 
 RELEASES: Final = (
     V0_1,
@@ -168,6 +169,7 @@ RELEASES: Final = (
     V0_4,
     V0_5,
     V0_6,
+    V0_7,
 )
 CURRENT: Final = RELEASES[-1]
 PREVIOUS: Final = RELEASES[-2]

@@ -21,6 +21,7 @@ RELEASES = {
     "0.3": "4b841698",
     "0.4": "607e415d",
     "0.5": "dc49fba9",
+    "0.6": "2d9fc0e5",
 }
 """The commit of each release, as in docs/reference/versions.md."""
 NO_HISTORY = "cannot run in a shallow clone or a source archive"
