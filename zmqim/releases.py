@@ -11,6 +11,19 @@ from dataclasses import dataclass, field
 from typing import Final
 
 
+@dataclass(frozen=True)
+class Advice:
+    """The value that a release advises for one key of the topology."""
+
+    table: str
+    key: str
+    value: bool | int
+    effect: str
+    """What the value changes. `check` and `doctor` print this."""
+    needs: str = ""
+    """A key of the same table. A topology that sets it to false does not get the value."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class Release:
     """The versions and topology keys that the processes of one release know."""
@@ -32,6 +45,9 @@ class Release:
     """The values that the release added to keys with a fixed choice, by ``table.key``."""
     optional_keys: Mapping[str, str] = field(default_factory=dict)
     """The keys that earlier releases require and this release does not, by table."""
+    advised: tuple[Advice, ...] = ()
+    """The values that a topology gets if its key `defaults` names this release or a later one.
+    `zmqim.topology.behaviours` has the behaviours without a key."""
 
 
 V0_1: Final = Release(name="0.1", log_version=0, feature_level=1, disk_mark=3, backup_format=1)
@@ -160,7 +176,47 @@ V0_6: Final = Release(
     },
     topology_values={"me.features": "stop", "listeners.events": "stream.stopped"},
 )
-V0_7: Final = Release(name="0.7", log_version=7, feature_level=8, disk_mark=9, backup_format=5)
+V0_7: Final = Release(
+    name="0.7",
+    log_version=7,
+    feature_level=8,
+    disk_mark=9,
+    backup_format=5,
+    topology_keys={"": "defaults"},
+    advised=(
+        Advice(
+            "chat",
+            "threads",
+            True,
+            "a message whose payload has the field thread is a reply in that thread",
+            needs="unread_needs_red_dot",
+        ),
+        Advice("me", "hide_blocked", True, "a block also hides the person's messages in groups"),
+        Advice("me", "evidence_days", 30, "a report keeps its evidence after the author's erasure"),
+        Advice("jwt", "disconnect_at_expiry", True, "a socket closes when its JWT expires"),
+        Advice("files", "private", True, "only the members of a channel can open its files"),
+        Advice("files", "remove_location", True, "photos and videos lose their location"),
+        Advice(
+            "files",
+            "strict_videos",
+            True,
+            "a video whose location cannot be removed is refused",
+            needs="remove_location",
+        ),
+        Advice(
+            "notifications",
+            "replace_recalled",
+            True,
+            "a recall also replaces the text of the message's notification",
+        ),
+        Advice(
+            "public",
+            "known_uids_only",
+            True,
+            "users reach only uids that have had a token or a login",
+        ),
+    ),
+)
 
 RELEASES: Final = (
     V0_1,

@@ -99,6 +99,14 @@ class Table:
         """Note that the value of `key` is wrong, or the whole table if `key` is empty."""
         self.document.fault((*self.path, key) if key else self.path, sentence)
 
+    def get(self, key: str) -> object:
+        """Return a value without a check of its type, or None if the key is missing."""
+        return self._values.get(key)
+
+    def add(self, table: str, key: str, value: object) -> None:
+        """Give the table `table` a value that the text does not have."""
+        self._values.setdefault(table, {})[key] = value
+
     def only(self, known: Iterable[str]) -> None:
         """Note a fault for every key that is not `known`."""
         names = tuple(known)

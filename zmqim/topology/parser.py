@@ -27,6 +27,7 @@ from zmqim.formats.toml_tables import Document, Table, did_you_mean
 from zmqim.ids import NodeName, worker_name
 from zmqim.layout import TABLE, Layout, read_layout
 from zmqim.topology import webhook_settings
+from zmqim.topology.defaults import read_defaults
 from zmqim.topology.file_settings import read_files
 from zmqim.topology.listeners import (
     faults_of_url,
@@ -72,7 +73,7 @@ _TOP_KEYS = (
     "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
     "before_send", "trusted_proxies", "replace_after", "metrics", "chat", TABLE,
     "check_tokens", "datasource", "search", "me", "jwt", "files", "notifications", "public",
-    "storage_teams",
+    "storage_teams", "defaults",
 )  # fmt: skip
 
 
@@ -107,6 +108,7 @@ def parse(
 
 def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool) -> Topology:
     root.only(_TOP_KEYS)
+    defaults, behaviours = read_defaults(root)
     cluster = root.text("cluster", None)
     _check_name(root, "cluster", cluster)
     partitions = root.integer("partitions", limits.PARTITIONS_DEFAULT, 1, limits.PARTITIONS_MAX)
@@ -151,6 +153,8 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         public=read_public(root.table("public"), CHANNEL_TYPES) if "public" in root else None,
         check_tokens=root.flag("check_tokens", True),
         datasource=read_datasource(root.table("datasource")) if "datasource" in root else "",
+        defaults=defaults,
+        behaviours=behaviours,
     )
     _check_names(readers)
     _check_ports(root, readers, topology)

@@ -18,6 +18,7 @@ from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import ClusterId, NodeName, gateway_of
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.topology import http_settings, webhook_settings
+from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.file_settings import FileSettings
 from zmqim.topology.notification_settings import NotificationSettings
 from zmqim.topology.public_settings import PublicSettings
@@ -263,6 +264,10 @@ class Topology:
     public: PublicSettings | None = None
     search_fields: tuple[str, ...] = ()
     """The payload fields in the search index; empty if search is off."""
+    defaults: str = ""
+    """The release whose advised values the topology has; empty for none. Code never compares this
+    name. It reads the settings and `behaviours`."""
+    behaviours: Behaviours = field(default_factory=Behaviours)
     text: str = field(default="", repr=False, compare=False)
     """The text from which this topology was read."""
 

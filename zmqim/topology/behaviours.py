@@ -1,0 +1,38 @@
+"""The behaviours that only the key `defaults` switches on, because they have no key of their own.
+
+Code reads one as ``topology.behaviours.offline_skips_muted``. To add one, add a field here.
+"""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, field, fields
+
+from zmqim.releases import V0_7, Release
+
+
+def _since(release: Release, effect: str) -> bool:
+    """Declare a behaviour of the defaults of `release`. `check` and `doctor` print `effect`."""
+    return field(default=False, metadata={"release": release, "effect": effect})
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Behaviours:
+    """Each field is False in a topology without `defaults`."""
+
+    offline_skips_muted: bool = _since(
+        V0_7, "msg.offline leaves out the users who have muted the conversation"
+    )
+    edits_free_files: bool = _since(V0_7, "an edit that removes a file frees the file's bytes")
+    updated_tells_removals: bool = _since(V0_7, "msg.updated also tells of clears and erasures")
+    badges_lead_to_messages: bool = _since(
+        V0_7, "a badge counts only messages that the user can open"
+    )
+
+
+def behaviours_of(release: Release) -> dict[str, str]:
+    """Return the behaviours that the defaults of `release` added: the effect of each, by name."""
+    return {
+        one.name: one.metadata["effect"]
+        for one in fields(Behaviours)
+        if one.metadata["release"] is release
+    }
