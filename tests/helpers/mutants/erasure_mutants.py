@@ -82,5 +82,5 @@ class ChannelsRemember(ChatState):
 
 
 class ReadsBelowTheFloor(ChatState):
-    def floor(self, uid: str, channel: Channel) -> int:
+    def hidden_upto(self, uid: str, channel: Channel) -> int:
         return 0

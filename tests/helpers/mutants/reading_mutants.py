@@ -88,7 +88,7 @@ class _SnapshotKeepingRows(StreamRows):
 
 
 class _NothingHidden(MessageRows):
-    def is_hidden(self, channel: Channel, sequence: int) -> bool:
+    def is_covered(self, channel: Channel, sequence: int) -> bool:
         return False
 
 

@@ -186,7 +186,7 @@ class Tables:
         removed = membership.last_command if channel.head.command else membership.last_sequence
         return min(last, removed)
 
-    def floor(self, uid: str, channel: Channel) -> int:
+    def hidden_upto(self, uid: str, channel: Channel) -> int:
         """Return the last sequence that was for an erased owner of `uid`, or that a group hides
         from `uid` because the user joined later, or 0."""
         head = channel.head
@@ -198,7 +198,7 @@ class Tables:
 
     def visible_from(self, uid: str, channel: Channel) -> int:
         """Return the first sequence of the channel that exists, and that `uid` may see."""
-        return max(self.messages.first_kept(channel), self.floor(uid, channel) + 1)
+        return max(self.messages.first_kept(channel), self.hidden_upto(uid, channel) + 1)
 
     def sequence_of(self, channel: Channel, message_id: int) -> int | None:
         """Return the sequence of a message, or None if it is unknown, deleted or too old."""

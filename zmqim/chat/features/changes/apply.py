@@ -14,12 +14,11 @@ from zmqim.chat.features.access.apply import access_of
 from zmqim.chat.features.changes.details import counts_of, with_change
 from zmqim.chat.features.changes.emojis import spellings_of
 from zmqim.chat.features.changes.feed import (
-    is_deleted,
-    message_at,
     pins_of,
     read_changes,
     read_pins,
 )
+from zmqim.chat.features.changes.messages import is_deleted, message_at
 from zmqim.chat.features.changes.model import (
     ANY_EPOCH,
     EDIT_REQUEST,
@@ -93,7 +92,7 @@ def _find(
 
 def _floor(state: Tables, uid: str, channel: Channel) -> int:
     """Return the last sequence that `uid` cannot change, because it was for an erased owner."""
-    return state.floor(uid, channel) if state.version.number >= V0_4.log_version else 0
+    return state.hidden_upto(uid, channel) if state.version.number >= V0_4.log_version else 0
 
 
 def _present(state: Tables, channel: Channel, sequence: int) -> Changed:

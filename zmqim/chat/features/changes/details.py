@@ -36,7 +36,7 @@ def with_change(
 
 def hidden_upto(state: Tables, channel: Channel) -> int:
     """Return a sequence after which no message is hidden from any member."""
-    floors = [state.floor(uid, channel) for uid in channel.head.floors]
+    floors = [state.hidden_upto(uid, channel) for uid in channel.head.floors]
     return max([controls_of(channel).hidden_upto, *floors])
 
 

@@ -49,7 +49,7 @@ def _has(blocked: bytes, uid: str) -> bool:
     return xxh3_64_digest(uid.encode()) in blocked
 
 
-def is_hidden(message: MessageRow, blocked: bytes) -> bool:
+def is_from_blocked(message: MessageRow, blocked: bytes) -> bool:
     """Return True if a blocked person has sent the message."""
     return bool(blocked) and _has(blocked, decode_send(message.operation).from_uid)
 

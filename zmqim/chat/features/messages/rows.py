@@ -157,7 +157,7 @@ class MessageRows:
         """Return True if the message was sent with this payload, also if it was deleted since."""
         return has_payload(self._body(channel, sequence), payload)
 
-    def is_hidden(self, channel: Channel, sequence: int) -> bool:
+    def is_covered(self, channel: Channel, sequence: int) -> bool:
         """Return True if a row `L` deletes the message. The message must exist."""
         if not self._deletions.count:
             return False

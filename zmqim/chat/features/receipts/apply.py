@@ -87,10 +87,10 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
     if query.in_channel:
         channel = state.heads.find(kind, name)
         floors = [
-            max(state.threads.last_outside(channel, uid), state.floor(uid, channel))
+            max(state.threads.last_outside(channel, uid), state.hidden_upto(uid, channel))
             for uid in query.uids
         ]
-        return Positions([], floors, [state.floor(uid, channel) for uid in query.uids])
+        return Positions([], floors, [state.hidden_upto(uid, channel) for uid in query.uids])
     rows = [state.conversations.get(uid, kind, name) for uid in query.uids]
     floors = [max(row.read, row.deleted, row.joined) for row in rows]
     return Positions([row.read for row in rows], floors)

@@ -209,7 +209,7 @@ class Streams:
             sequence = messages.sequence_of_id(channel, event.message_id, last)
         if sequence is None or sequence < messages.first_kept(channel):
             return None
-        if messages.is_hidden(channel, sequence):
+        if messages.is_covered(channel, sequence):
             return None
         place = channel.chan16 + sequence.to_bytes(SEQUENCE_BYTES, "big")
         stream = self.rows.at(place)

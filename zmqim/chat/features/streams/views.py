@@ -99,7 +99,7 @@ def _views_of(
     return [
         view_of(streams, stream, hlc, uid, upto)
         for stream in found
-        if not state.messages.is_hidden(channel, stream.sequence)
+        if not state.messages.is_covered(channel, stream.sequence)
     ]
 
 
