@@ -4,9 +4,9 @@
 #   tests     also the tools of `make test` and `make check`
 #   compiler  a C compiler for `make compiled`
 #   docs      Sphinx, for `make docs`
-#   all       what only `make test-all` needs: Node.js, Chromium, iptables, FUSE, libfaketime,
-#             promtool, SeaweedFS, restic, coturn, receivers of notifications, and the schemas of
-#             files for deploying
+#   all       what only `make test-all` needs: Node.js, Chromium, Firefox, iptables, FUSE,
+#             libfaketime, promtool, SeaweedFS, restic, coturn, receivers of notifications, and the
+#             schemas of files for deploying
 # As root the script installs the Debian packages that are missing. Another user gets the line that
 # installs them.
 set -euo pipefail
@@ -94,6 +94,7 @@ look() {
             need maven command -v mvn
             need chromium command -v chromium
             need chromium-headless-shell command -v chromium-headless-shell
+            need firefox-esr command -v firefox-esr
             need iproute2 command -v ip
             need iptables command -v iptables
             need fuse3 command -v fusermount3

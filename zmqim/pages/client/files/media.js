@@ -3,6 +3,8 @@
 import { within } from "../tasks.js";
 
 const MEASURE_MS_MAX = 10_000;
+/** Maximum size of a sound that is decoded for its length. When reached: the length is unknown. */
+const DECODED_BYTES_MAX = 10_000_000;
 const COVER_SIDE_MAX = 640;
 /** A denser file without a picture is a video whose codec this browser lacks. */
 const SOUND_BYTES_PER_SECOND_MAX = 48_000;
@@ -25,7 +27,8 @@ export async function measure(file) {
     );
   await apply({ muted: true, preload: "auto", src: URL.createObjectURL(file) });
   // A recording in pieces does not state its length. The browser learns it at the end.
-  if (video.duration === Infinity) await apply({ currentTime: 1e9 });
+  // Firefox cannot seek in its own voice notes, and would never report the end of a seek.
+  if (video.duration === Infinity && video.seekable.length) await apply({ currentTime: 1e9 });
   // The first frame is often black.
   if (video.videoWidth && !video.error) await apply({ currentTime: 0.1 });
   const { videoWidth: width, videoHeight: height, duration, readyState, src } = video;
@@ -33,9 +36,21 @@ export async function measure(file) {
   video.removeAttribute("src");
   video.load();
   URL.revokeObjectURL(src);
-  const seconds = Number.isFinite(duration) ? Math.ceil(duration) : 0;
+  const seconds = Math.ceil(duration === Infinity ? await decodedSeconds(file) : duration) || 0;
   const isSound = !width && file.size < seconds * SOUND_BYTES_PER_SECOND_MAX;
   return readyState ? { width, height, seconds, cover, isSound } : null;
+}
+
+/** @param {Blob} file Return the length of the file's sound, or 0 if it is unknown. */
+async function decodedSeconds(file) {
+  if (file.size > DECODED_BYTES_MAX) return 0;
+  try {
+    // A low sample rate needs little memory.
+    const sound = new OfflineAudioContext(1, 1, 8_000).decodeAudioData(await file.arrayBuffer());
+    return (await within(MEASURE_MS_MAX, sound))?.duration ?? 0;
+  } catch {
+    return 0;
+  }
 }
 
 /**
