@@ -392,8 +392,6 @@ RESTART_PAUSE_REPLICATED_MS = 1_000
 """First pause before the supervisor restarts a storage whose replicas are on other storages too."""
 RESTART_PAUSE_MS_MAX = 5_000
 """Maximum pause before the supervisor restarts a process."""
-HOST_TURN_MS = 30_000
-"""Time for the restarts of each host after a change, if a host does not report its progress."""
 CRASH_LOOP_DEATHS = 5
 """Maximum number of crashes in a row of a process that was not ready yet. When reached: the
 supervisor gives it up."""

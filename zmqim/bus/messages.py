@@ -776,8 +776,8 @@ class UserChanged(Body, frozen=True):
 
 
 class PassEvent(Body, frozen=True):
-    """Fallback for 0.5: its gateways pass on the notice that its storages put into a
-    `PreparedMark`. The router fans the notice out, and does not answer."""
+    """The notice of an event. Only gateways in other languages send this message. The router fans
+    the notice out, and does not answer."""
 
     partition: int
     notice: bytes

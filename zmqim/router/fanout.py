@@ -149,7 +149,7 @@ class Fanout:
         return True
 
     def pass_event(self, now: Milliseconds, partition: PartitionId, notice: bytes) -> None:
-        """Fallback for 0.5: fan out the notice of a `PassEvent`. Nobody repeats it."""
+        """Fan out the notice of a `PassEvent`. Nobody repeats it."""
         stream = self._stream_of(partition)
         if len(stream.queue) < limits.NOTICES_UNACKED_MAX:
             self._take_in(now, partition, stream, [NoticeItem(TRANSIENT, notice)])

@@ -11,7 +11,8 @@ Answers = dict[str, dict[str, Any]]
 
 def voter(name: str, state: str = "replicating", lag: int = 0, **more: Any) -> dict[str, Any]:
     """Return the entry of a voter in the answer of its leader."""
-    return {"name": name, "replica": 1, "match_lag": lag, "state": state, **more}
+    behind = {"match_lag": lag, "lag_bytes": None, "is_late": False}
+    return {"name": name, "replica": 1, "state": state, **behind, **more}
 
 
 def leads(partition: int | str, name: str, term: int = 1, **changes: Any) -> dict[str, Any]:

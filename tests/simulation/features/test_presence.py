@@ -239,15 +239,13 @@ def test_a_block_also_hides_the_user_in_an_agent_channel(cluster):
 
 
 @pytest.mark.plain_source
-@pytest.mark.parametrize("leader", ["reports", "forgets", "is of 0.5"])
+@pytest.mark.parametrize("leader", ["reports", "forgets"])
 def test_a_removal_clears_what_a_member_sees(cluster, monkeypatch, leader):
     def without_changes(recent, after, applied):
-        return RightChanges(applied, applied, []) if leader == "forgets" else None
+        return RightChanges(applied, applied, [])
 
     if leader != "reports":
         monkeypatch.setattr(RecentRights, "between", without_changes)
-    if leader == "is of 0.5":
-        monkeypatch.setattr(subscriptions, "RECHECK_MS", 5_000)
     come(cluster, "ben")
     ann, eve = watcher(cluster, "ann", TEAM), watcher(cluster, "eve", TEAM)
     assert rows(cluster, ann) == [TEAM | {"uids": ["ben"]}]

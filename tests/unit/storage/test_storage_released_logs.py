@@ -11,7 +11,7 @@ from pathlib import Path
 
 import msgspec
 import pytest
-from helpers.disks.released_data import DATA, NAMES, unpack
+from helpers.disks.released_data import BACKUPS, DATA, NAMES, unpack
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.users.model import User
@@ -25,7 +25,7 @@ from zmqim.store.interface import END_OF_KEYS
 from zmqim.store.memory import MemoryRowStore
 from zmqim.topology import parse
 
-SEALED = ("one-storage-0.2.0", "one-storage-0.3.0", "one-storage-0.4.0", "one-storage-0.5.0")
+SEALED = [name.removesuffix(".backup") for name in BACKUPS]
 """The messages of these folders have moved from the rows into segments."""
 
 

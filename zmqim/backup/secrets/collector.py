@@ -11,7 +11,7 @@ from zmqim.backup.secrets.saved import FORMAT, SavedSecrets
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.node.cluster import Running
 from zmqim.node.host_secrets import SECRETS_QUESTION, HostSecret, secrets_in_answer
-from zmqim.topology.secrets import API_KEY, NAMED_KEYS, WORDS, secrets_in
+from zmqim.topology.secrets import API_KEY, NAMED_KEYS
 
 
 class Collected(NamedTuple):
@@ -48,14 +48,6 @@ class Collected(NamedTuple):
 def collect_all(running: Running) -> Collected:
     """Return all secrets of this host."""
     found = secrets_in_answer(running.ask_supervisor(SECRETS_QUESTION))
-    # Fallback for 0.5: its supervisor leaves the list of words out.
-    is_needed = any(one.kind is WORDS for one in secrets_in(running.topology(), running.host))
-    if is_needed and all(one.name != WORDS.name for one in found):
-        fault = (
-            f"{WORDS.title}: `zmqim up` still runs zmqim 0.5, which does not give words_file."
-            " Finish the upgrade with `zmqim restart --all`, or copy the file yourself."
-        )
-        found.append(HostSecret(WORDS.name, b"", fault))
     return Collected(found, is_all=True)
 
 

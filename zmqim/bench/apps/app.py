@@ -93,10 +93,7 @@ class App:
         login = await self.link.log_in(uid=self.uid, token=self._token, device_flag=WEB)
         self._has_members = "members" in login["features"]
         await self._connect(login.get("ws_addr", ""))
-        channels = await self.check()
-        self.conversations_count = len(channels)
-        if not self._cursor:  # Fallback for 0.5: its client watches all people of the list.
-            self._people = [one for one in channels if one[0] == PERSON]
+        self.conversations_count = len(await self.check())
         await self._watch(self._people)
 
     async def sleep(self) -> None:

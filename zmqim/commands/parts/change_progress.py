@@ -6,7 +6,6 @@ import sys
 import time
 from collections.abc import Iterable, Mapping
 from contextlib import closing, suppress
-from functools import cached_property
 from itertools import count
 from typing import Any
 
@@ -19,7 +18,6 @@ from zmqim.errors import NotRunning, ZmqimError
 from zmqim.node.bus_client import BusClient
 from zmqim.node.changes.board import HostReport, Post
 from zmqim.node.changes.board_client import BoardClient
-from zmqim.node.changes.process_changes import last_changes
 from zmqim.node.cluster import Running
 from zmqim.node.supervising.supervision import Condition
 
@@ -70,7 +68,7 @@ class ChangeProgress:
         with closing(self._boards):
             supervisor, others = self._look()
         self._clear()
-        starting = supervisor.get("rollout", {}).get("left") or supervisor.get("renewed")
+        starting = supervisor["rollout"]["left"]
         if others or starting or supervisor.get("renewals"):
             return True
         is_leaving = any(one.is_leaving for one in self._running.topology().storages)
@@ -134,7 +132,7 @@ class ChangeProgress:
             return f"{', '.join(one.name for one in topology.layout.leaving)} leaves"
         if awaited := supervisor.get("awaited"):
             return f"no storage restarts until these storages are back: {', '.join(awaited)}"
-        if waits := supervisor.get("rollout", {}).get("waits"):
+        if waits := supervisor["rollout"]["waits"]:
             return f"{self._running.host} {waits}"
         pending = [
             *[name for name in names if conditions.get(name) not in _SETTLED],
@@ -167,30 +165,9 @@ class ChangeProgress:
 
     def _check_processes(self, supervisor: Mapping[str, Any]) -> None:
         """Raise ZmqimError if this host has halted the change."""
-        if "rollout" in supervisor:
-            host = self._running.host or "this host"
-            report = msgspec.convert(supervisor["rollout"], HostReport)
-            self._judge({host: report.failure} if report.failure else {}, {host: report})
-            return
-        # Fallback for 0.5: its supervisor has no report, and names its last restart in `renewed`.
-        for name, child in supervisor["processes"].items():
-            if child["condition"] != Condition.FAILED or name in supervisor.get("renewals", ()):
-                continue
-            if name != supervisor.get("renewed") and name not in self._joining:
-                continue
-            self._clear()
-            why = child.get("error") or "it ended again and again before it was ready."
-            raise ZmqimError(
-                f"The change cannot finish, because {name} failed: {why}",
-                hint=f"Remove the cause and run `zmqim restart {name}`, apply a corrected file, or"
-                " go back with `zmqim apply --undo`.",
-            )
-
-    @cached_property
-    def _joining(self) -> set[str]:
-        """The processes that the change adds to this host."""
-        changes = last_changes(self._topology, self._running.host)
-        return {process.name for process in changes.started}
+        host = self._running.host or "this host"
+        report = msgspec.convert(supervisor["rollout"], HostReport)
+        self._judge({host: report.failure} if report.failure else {}, {host: report})
 
     def _moves(self) -> tuple[int | None, str]:
         """Ask the cluster, and return the same as `moves_in`."""

@@ -23,7 +23,7 @@ _NEXT_POST_SECONDS: Final = 2 * POST_SECONDS
 """Time within which a supervisor that runs has posted again."""
 _LOOK_SECONDS: Final = 0.3
 _DOWN: Final = "is down"
-_SILENT: Final = "does not report (it or the routers run zmqim 0.5, or its `zmqim up` hangs)"
+_SILENT: Final = "does not report (its `zmqim up` may hang)"
 
 
 class OtherHosts(NamedTuple):

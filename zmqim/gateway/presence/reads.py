@@ -199,13 +199,9 @@ class Reads:
     ) -> dict[Question, object] | None:
         """Take a partition's report. Return the rows that were read, or None after a failure."""
         first, facts = pages[0], source.facts
-        if not isinstance(first, AccessPage):
+        if not isinstance(first, AccessPage) or first.report is None:
             return None
-        if first.report is None:
-            # Fallback for 0.5: its leader reports no changes, so each check reads.
-            source.facts, self.doubted_at = Facts(), now
-        else:
-            self._changed(now, facts.take(first.report))
+        self._changed(now, facts.take(first.report))
         read: dict[Question, object] = {}
         for part, page in zip(source.parts, pages[1:], strict=True):
             rows = _rows_in(page, part)

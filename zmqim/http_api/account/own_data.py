@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
-from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Any, Final, TypeVar
 
@@ -141,46 +140,43 @@ class OwnData:
     async def reactions(self) -> AsyncIterator[list[Json]]:
         for partition in self._caller.partitions:
             after = b""
-            with suppress(StorageTooOld):  # Fallback for 0.5: its exports have no reactions.
-                while True:
-                    page = await self._read(OwnReactionsQuery(self._uid, after).at(partition))
-                    yield [
-                        self._channel(one)
-                        | {"message_id": str(one.message_id), "message_seq": one.sequence}
-                        | {"emojis": one.emojis}
-                        for one in page.rows
-                    ]
-                    if not (after := page.next_after):
-                        break
+            while True:
+                page = await self._read(OwnReactionsQuery(self._uid, after).at(partition))
+                yield [
+                    self._channel(one)
+                    | {"message_id": str(one.message_id), "message_seq": one.sequence}
+                    | {"emojis": one.emojis}
+                    for one in page.rows
+                ]
+                if not (after := page.next_after):
+                    break
 
     async def threads(self) -> AsyncIterator[list[Json]]:
         for partition in self._caller.partitions:
             after = b""
-            with suppress(StorageTooOld):  # Fallback for 0.5: it has no threads.
-                while True:
-                    page = await self._read(OwnFollowsQuery(self._uid, after).at(partition))
-                    yield [
-                        self._channel(row) | {"thread_seq": root, "read_message_seq": one.read}
-                        for row in page.rows
-                        for root, one in row.follows.items()
-                    ]
-                    if not (after := page.next_after):
-                        break
+            while True:
+                page = await self._read(OwnFollowsQuery(self._uid, after).at(partition))
+                yield [
+                    self._channel(row) | {"thread_seq": root, "read_message_seq": one.read}
+                    for row in page.rows
+                    for root, one in row.follows.items()
+                ]
+                if not (after := page.next_after):
+                    break
 
     async def resolved_reports(self) -> AsyncIterator[list[Json]]:
         """Yield the outcomes and notes that the user has given as an admin. The rest of a report
         belongs to other people."""
         after = b""
-        with suppress(StorageTooOld):  # Fallback for 0.5: its exports have no notes.
-            while True:
-                page = await self._read(OwnOutcomesQuery(self._uid, after))
-                yield [
-                    {"report_id": str(number), "time": time_of(seconds_of(report.resolved))}
-                    | {name: getattr(report, name) for name in _OF_OUTCOME}
-                    for number, report in page.rows
-                ]
-                if not (after := page.next_after):
-                    break
+        while True:
+            page = await self._read(OwnOutcomesQuery(self._uid, after))
+            yield [
+                {"report_id": str(number), "time": time_of(seconds_of(report.resolved))}
+                | {name: getattr(report, name) for name in _OF_OUTCOME}
+                for number, report in page.rows
+            ]
+            if not (after := page.next_after):
+                break
 
     async def reports(self) -> AsyncIterator[list[Json]]:
         """Yield the reports that the user has made, without the content of other people."""
@@ -255,36 +251,23 @@ class OwnData:
         return (await self._read(query)).heads[0]
 
     async def _sent_ranges(self) -> AsyncIterator[list[SentRange]]:
-        too_old = set()
         for partition in self._caller.partitions:
             after = b""
-            try:
-                while True:
-                    page = await self._read(SentRangesQuery(self._uid, after).at(partition))
-                    yield page.rows
-                    if not (after := page.next_after):
-                        break
-            except StorageTooOld:
-                if after:
-                    raise
-                too_old.add(partition)
-        if too_old:  # Fallback for 0.5: only conversations lead to the messages in its storages.
-            async for rows in self._conversation_rows():
-                for row in rows:
-                    channel = row.channel_type, row.channel_id
-                    if self._caller.partition_of_channel(channel) in too_old:
-                        yield [SentRange(*channel, False, (await self._head(row)).sent)]
+            while True:
+                page = await self._read(SentRangesQuery(self._uid, after).at(partition))
+                yield page.rows
+                if not (after := page.next_after):
+                    break
 
     async def _messages_in(self, row: SentRange) -> AsyncIterator[list[Json]]:
         kind, name, start = row.channel_type, row.channel_id, 1
         while start <= row.last:
-            with suppress(StorageTooOld):  # Fallback for 0.5: the gateway reads all messages.
-                found = await self._read(NextSentQuery(kind, name, self._uid, row.command, start))
-                if not found.is_found:
-                    start = max(found.sequence, start + 1)
-                    yield []
-                    continue
-                start = found.sequence
+            found = await self._read(NextSentQuery(kind, name, self._uid, row.command, start))
+            if not found.is_found:
+                start = max(found.sequence, start + 1)
+                yield []
+                continue
+            start = found.sequence
             query = MessagesQuery(
                 kind,
                 name,

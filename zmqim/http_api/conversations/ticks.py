@@ -7,7 +7,6 @@ from typing import Final
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.receipts.model import NoteRead, Tick, TickQuery
-from zmqim.gateway.partitions.refusals import StorageTooOld
 from zmqim.http_api.conversations.positions import position_of_peer, positions_of_members
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.ids import Channel
@@ -23,10 +22,7 @@ async def first_look(caller: Caller, channel: Channel, uid: str) -> Tick | tuple
     if channel[0] == ChannelType.PERSON:
         peer = peer_of(channel[1], uid)
         return (0, 0) if peer == uid else await position_of_peer(caller, channel, peer)
-    try:
-        return await caller.read(TickQuery(*channel, uid))
-    except StorageTooOld:
-        return Tick(0, 0, False, False)  # Fallback for 0.5: only the members know the tick.
+    return await caller.read(TickQuery(*channel, uid))
 
 
 async def read_by_others(

@@ -37,11 +37,10 @@ class BoardClient:
         text = msgspec.json.encode(post).decode()
         answers = self._bus.ask(QUESTION, text, seconds=ANSWER_SECONDS_MAX, awaited=self._awaited)
         self._misses = 0 if answers and self._awaited <= answers.keys() else self._misses + 1
-        if not answers:
-            return None
         views = [msgspec.convert(one, View) for one in answers.values() if "error" not in one]
-        # Fallback for 0.5: its routers have no board, so all hosts count as running and silent.
-        view = merged(views or [View({}, frozenset(one.name for one in topology.processes()))])
+        if not views:
+            return None
+        view = merged(views)
         self._awaited = {name for name in routers if name in view.alive}
         return view
 

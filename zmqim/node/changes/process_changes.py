@@ -73,20 +73,6 @@ def _keeps_a_router(before: Topology, after: Topology) -> bool:
     return not {one.name for one in before.routers}.isdisjoint(one.name for one in after.routers)
 
 
-def needs_turn(before: Topology, after: Topology, host: str) -> bool:
-    """Return True if `host` restarts a process, or adds or removes a gateway."""
-    started, stopped, restarted = host_changes(before, after, host)
-    changed = [*started, *map(before.process, stopped)]
-    return bool(restarted) or any(one.role is Role.GATEWAY for one in changed)
-
-
-def hosts_before(before: Topology, after: Topology, host: str) -> int:
-    """Return how many hosts take a turn before `host` does, in the order of the topology."""
-    names = [one.name for one in after.hosts]
-    earlier = names[: names.index(host)] if host in names else []
-    return sum(needs_turn(before, after, name) for name in earlier)
-
-
 def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
     """Return everything that a process reads only at its start."""
     limits = topology.limits

@@ -184,7 +184,7 @@ class Rollout:
         leaving = {one.name for one in topology.storages if one.is_leaving}
         is_new = change_of(topology) != self.turns.change
         before, self._topology = self._topology, topology
-        self.turns.follow(now, topology)
+        self.turns.follow(topology)
         self._trials = {
             name: _Trial(now) if name in changes.restarted and not trial.is_ready else trial
             for name, trial in self._trials.items()
@@ -211,8 +211,6 @@ class Rollout:
         if not down and not has_waited:
             return [self._restart(now, name)]
         self._storages_at = now + (LOOK_AGAIN_MS if down else SETTLE_MS)
-        if not down:
-            self.turns.count_from(self._storages_at)
         return []
 
     def look(self, now: int, children: Children) -> list[Effect]:

@@ -6,8 +6,7 @@
 - **A failure halts all hosts**, until its host no longer reports the failure.
 - **A host that is down** holds nobody back, unless it fell silent while it was busy or had a
   failure: then the change may be the cause. Its return or another change ends this halt.
-- **A host that runs and does not report** gets `limits.HOST_TURN_MS` for its restarts. The other
-  hosts also wait while one of its changed processes is down, which ran before the change.
+- **A host that runs and does not report** restarts nothing, because it gets no answer to a claim.
 """
 
 from __future__ import annotations
@@ -16,9 +15,7 @@ from collections.abc import Iterator
 from hashlib import blake2b
 
 from zmqim.layout import parted
-from zmqim.limits import HOST_TURN_MS
 from zmqim.node.changes.board import FRESH_MS, Entry, HostReport, View, newest_entries
-from zmqim.node.changes.process_changes import host_changes, hosts_before, needs_turn
 from zmqim.topology.values import Topology
 
 NO_BOARD = "waits for an answer of the routers"
@@ -50,13 +47,9 @@ class Turns:
         self._host = host
         self._entries: dict[str, Entry] = {}
         """The last entry of each host. A router forgets its board when it restarts."""
-        self._alive: frozenset[str] = frozenset()
         self._heard_at: int | None = None
         self._claim: tuple[int, bool] | None = None
         """The time of this host's claim, and whether the boards have the claim."""
-        self._watched: set[str] = set()
-        """The processes that the last change restarts, and that ran before it."""
-        self._delay_ms = self._due_at = 0
 
     @property
     def is_claimed(self) -> bool:
@@ -67,26 +60,16 @@ class Turns:
         """True if the cluster has no other host."""
         return len(self._topology.hosts) == 1
 
-    def follow(self, now: int, topology: Topology) -> None:
+    def follow(self, topology: Topology) -> None:
         """Take a newer topology."""
-        before, self._topology = self._topology, topology
-        self.change = change_of(topology)
-        if needs_turn(before, topology, ""):
-            restarted = host_changes(before, topology, "").restarted
-            self._watched = {name for name in restarted if name in self._alive}
-            self._delay_ms = HOST_TURN_MS * hosts_before(before, topology, self._host)
-            self.count_from(now)
-
-    def count_from(self, moment: int) -> None:
-        """Begin the times for the hosts that do not report."""
-        self._due_at = moment + self._delay_ms
+        self._topology, self.change = topology, change_of(topology)
 
     def heard(self, asked_at: int, posted: HostReport, view: View) -> None:
         """Take the answer to the report that this host posted at `asked_at`."""
         passed = asked_at - (self._heard_at or 0)
         kept = [entry.older_by(passed) for entry in self._entries.values()]
         self._entries = newest_entries([*kept, *view.entries.values()])
-        self._alive, self._heard_at = view.alive, asked_at
+        self._heard_at = asked_at
         if self._claim is not None and asked_at >= self._claim[0]:
             self._claim = self._claim[0], posted.is_busy
 
@@ -108,7 +91,7 @@ class Turns:
             return ""
         if self._heard_at is None or now - self._heard_at >= FRESH_MS:
             return NO_BOARD
-        return self.halt() or next(self._waits(now), "")
+        return self.halt() or next(self._waits(), "")
 
     def halt(self) -> str:
         """Return words about another host that has halted the change, or an empty string."""
@@ -118,7 +101,7 @@ class Turns:
                 return f"has halted at {host.name}: {why}"
         return ""
 
-    def _waits(self, now: int) -> Iterator[str]:
+    def _waits(self) -> Iterator[str]:
         has_turn = self._claim is not None and self._claim[1]
         is_earlier = True
         for host in (one.name for one in self._topology.hosts):
@@ -126,17 +109,6 @@ class Turns:
             if host == self._host:
                 is_earlier = False
             elif entry is not None and entry.is_fresh:
-                if entry.report.is_busy or (
-                    is_earlier and entry.report.wants_turn and not has_turn
-                ):
+                comes_first = is_earlier and entry.report.wants_turn and not has_turn
+                if entry.report.is_busy or comes_first:
                     yield f"waits for {host}"
-            else:
-                yield from self._waits_for_silent(now, host, has_reported=entry is not None)
-
-    def _waits_for_silent(self, now: int, host: str, *, has_reported: bool) -> Iterator[str]:
-        # Fallback for 0.5: its supervisors post nothing, and restart their processes by the clock.
-        names = {one.name for one in self._topology.processes(host)}
-        if not has_reported and (down := sorted(names & self._watched - self._alive)):
-            yield f"waits for {', '.join(down)} of {host}, down since the change"
-        if now < self._due_at and names & self._alive:
-            yield f"waits by the clock, because {host} does not report"

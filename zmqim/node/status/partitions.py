@@ -229,9 +229,8 @@ def _led(
                 one["name"],
                 "down" if one["name"] in ended else one["state"],
                 int(one["match_lag"]),
-                # Fallback for 0.5: its leaders report only the number of entries.
-                one.get("lag_bytes"),
-                one.get("is_late", False),
+                one["lag_bytes"],
+                one["is_late"],
             )
             for one in entry[key]
         )

@@ -10,11 +10,9 @@ from helpers.clients.me_rig import ALL_FEATURES, MeRig
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.features.partition.model import Answers, RaiseVersion, Together
-from zmqim.chat.features.receipts.model import TICKS, TickQuery
+from zmqim.chat.features.receipts.model import TICKS
 from zmqim.chat.operations import AddMembers, RemoveMembers
 from zmqim.chat.queries import decode_query
-from zmqim.chat.refusal_codes import UNKNOWN_TAG
-from zmqim.errors import WireError
 from zmqim.http_api.conversations import opening
 
 GROUP = {"channel_id": "g", "channel_type": 2}
@@ -183,21 +181,12 @@ def test_a_large_group_asks_its_members_only_after_the_furthest_reader_has_left(
     assert shown() == (last, last, False)
 
 
-@pytest.mark.parametrize("knows_ticks", [False, True], ids=["leader of 0.5", "follower of 0.5"])
-def test_the_members_give_the_tick_during_an_upgrade(rig, knows_ticks):
-    query = rig.port.partition.query
-
-    def answer(asked):
-        if isinstance(asked, TickQuery) and not knows_ticks:
-            raise WireError(f"{UNKNOWN_TAG}: 172")
-        return query(asked)
-
-    rig.port.partition.query = answer
+def test_the_members_give_the_tick_in_a_partition_with_an_earlier_log_version(rig):
     rig.sent("ann", "g", "hello")
     rig.done("/conversations/clearUnread", **GROUP, uid="bob")
     rig.sent("bob", "g", "hi")
     assert sequences_of(rig) == sequences_of(rig, exact_read_seq=False) == (1, 1)
-    assert sequences_of(rig, limit=1) == (0, 1 if knows_ticks else None)
+    assert sequences_of(rig, limit=1) == (0, 1)
     assert rig.port.partition.state.version.number < 6
 
 

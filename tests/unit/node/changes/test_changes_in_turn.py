@@ -55,11 +55,7 @@ def test_the_same_holds_for_many_seeds():
 
 
 MISTAKES = {
-    "hosts wait only by the clock": (
-        turns.Turns,
-        "obstacle",
-        lambda it, now: "x" * (now < it._due_at),
-    ),
+    "hosts do not wait for each other": (turns.Turns, "obstacle", lambda it, now: ""),
     "a claim needs no answer": (turns.Turns, "take", lambda it, now: not it.obstacle(now)),
     "a silent host halts nothing": (turns, "failure_in", lambda it, _: it.report.failure),
     "a process that was ready once is good": (rollout, "SETTLE_MS", 0),
@@ -90,18 +86,13 @@ def test_a_host_that_is_down_holds_back_only_the_storages():
     assert world.is_done()
 
 
-@pytest.mark.parametrize(("has_failed", "stopped"), [(False, ["g2", "g3"]), (True, [])])
-def test_a_host_without_reports_gets_its_time_and_its_lost_gateway_halts(has_failed, stopped):
+def test_a_host_without_reports_restarts_nothing_and_holds_nobody_back():
     world = World()
     world.hosts["h1"].posts = False
     world.run(5)
     world.apply(GATEWAYS)
-    world.run(26)
-    assert world.stopped == []
-    if has_failed:
-        world.hosts["h1"].end("g1", EXIT_REFUSED)
     world.run(90)
-    assert world.stopped == stopped
+    assert world.stopped == ["g2", "g3"]
 
 
 def test_a_process_that_had_failed_before_the_change_holds_no_restart_back():

@@ -11,7 +11,7 @@ from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.ids import NodeName
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.changes.change_sentences import plan_of
-from zmqim.node.changes.process_changes import HostChanges, host_changes, hosts_before
+from zmqim.node.changes.process_changes import HostChanges, host_changes
 from zmqim.ring.document import ring_of
 from zmqim.topology import parse
 
@@ -199,21 +199,6 @@ def test_the_plan_says_that_messages_are_deleted() -> None:
     assert first(longer) == "[retention] becomes longer"
     assert first(TEXT) == "no message is deleted because of its age any more"
     assert "deleted for good" in plan(shorter)[0]
-
-
-def test_hosts_restart_processes_in_turn() -> None:
-    text = 'cluster = "hosts"\napi_key_file = "key"\ninsecure_bus = true\n'
-    for number in (1, 2, 3):
-        text += f'[[host]]\nname = "h{number}"\naddress = "10.0.0.{number}"\n'
-    for number in (1, 2, 3):
-        host = f'host = "h{number}"\n'
-        if number != 2:
-            text += STORAGE.format(number) + host
-        text += ROUTER.format(number) + host
-    text += GATEWAY.format(1).replace("127.0.0.1", "0.0.0.0") + 'host = "h1"\n'
-    before = parse(text, "hosts.toml")
-    after = next_topology(before, f"{text}[retention]\ndays = 90\n")
-    assert [hosts_before(before, after, host) for host in ("h1", "h2", "h3", "")] == [0, 1, 1, 0]
 
 
 def test_gateways_restart_only_if_no_router_stays() -> None:

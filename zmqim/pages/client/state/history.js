@@ -167,7 +167,7 @@ export class History {
     takeMembers?.(found.members);
     const own = this.#lastOwn;
     const first = page[0]?.sequence ?? 0;
-    // Fallback for 0.5: it has no `tick_seq`, and its `read_seq` needs an own message on the page.
+    // `tick_seq` can be null, as in a topic. `read_seq` needs an own message on the page.
     const tick = found.tick_seq ?? (!own || own.sequence >= first ? found.read_seq : null);
     return { first, hasTicks: tick !== null };
   }

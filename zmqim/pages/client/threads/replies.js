@@ -172,7 +172,7 @@ export class Replies {
       limit: PAGE_SIZE,
       pull_mode: Number(end === "newer"),
     });
-    // Fallback for 0.5: it has no replies, and no `covered`.
+    // An incomplete page covers no range.
     const [first, last] = covered ?? [0, 0];
     return { first: more ? first : 0, last };
   }
