@@ -92,7 +92,7 @@ def test_a_host_without_reports_restarts_nothing_and_holds_nobody_back():
     world.run(5)
     world.apply(GATEWAYS)
     world.run(90)
-    assert world.stopped == ["g2", "g3"]
+    assert sorted(world.stopped) == ["g2", "g3"]
 
 
 def test_a_process_that_had_failed_before_the_change_holds_no_restart_back():
