@@ -22,11 +22,11 @@ TESTED := build/for-tests
 ifeq ($(COMPILED),1)
 TESTED := .compiled
 # What these targets start finds the compiled packages before the source.
-up chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTHONPATH),:$(PYTHONPATH))
+up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTHONPATH),:$(PYTHONPATH))
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage apps compare side-by-side scale soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -130,6 +130,9 @@ docs: .venv/.docs  ## Build the manual as a site in build/site. A broken link is
 coverage:  ## Run the quick tests and all tests of the cores, and check the coverage.
 	@$(MAKE) --no-print-directory test COVERAGE=1
 
+bench: $(SERVER) $(NEEDED)  ## Measure a fresh cluster. BENCH=idle picks one load.
+	@PYTHONPATH=$${PYTHONPATH:+$$PYTHONPATH:}$(CURDIR) $(BIN)/python -P -m tools.bench.loads $(BENCH)
+
 apps: .compiled/.installed  ## Find the users of apps that a cluster holds: APPS=--help.
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.apps $(APPS)
 
@@ -141,6 +144,9 @@ side-by-side: .compiled/.installed  ## Measure this build beside another one: SI
 
 scale: .compiled/.installed  ## Measure how much more work more hosts do, as root: SCALE=--help.
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.scale $(SCALE)
+
+growth: .compiled/.installed  ## Measure whether costs grow with the past: GROWTH=--help.
+	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.growth $(GROWTH)
 
 soak: $(ALL) $(NEEDED)  ## Test for hours, as root. tools/soak.sh has the schedule.
 	tools/soak.sh

@@ -1,0 +1,1 @@
+"""Measures whether a cost follows the work or the past. `__main__.py` is the command."""
