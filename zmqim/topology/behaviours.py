@@ -10,9 +10,14 @@ from dataclasses import dataclass, field, fields
 from zmqim.releases import V0_7, Release
 
 
-def _since(release: Release, effect: str) -> bool:
-    """Declare a behaviour of the defaults of `release`. `check` and `doctor` print `effect`."""
-    return field(default=False, metadata={"release": release, "effect": effect})
+def _since(release: Release, effect: str, *, storages: bool = False) -> bool:
+    """Declare a behaviour of the defaults of `release`. `check` and `doctor` print `effect`.
+
+    `zmqim apply` restarts the gateways when a behaviour changes, and with `storages` the storages
+    too.
+    """
+    facts = {"release": release, "effect": effect, "storages": storages}
+    return field(default=False, metadata=facts)
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -27,6 +32,11 @@ class Behaviours:
     badges_lead_to_messages: bool = _since(
         V0_7, "a badge counts only messages that the user can open"
     )
+
+
+def read_by_storages(behaviours: Behaviours) -> list[bool]:
+    """Return the values that a storage reads at its start."""
+    return [getattr(behaviours, one.name) for one in fields(Behaviours) if one.metadata["storages"]]
 
 
 def behaviours_of(release: Release) -> dict[str, str]:
