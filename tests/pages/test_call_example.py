@@ -80,7 +80,8 @@ def origin(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
 
     script.write_text(with_ports(script) + PROBE)
     topology = with_ports(ROOT / "examples" / "web-chat" / "topology.toml")
-    limits = "[public]\nstrangers_per_day = 2\n[limits]\nreserve_file_bytes = 1_048_576\n"
+    topology = topology.replace("[public]", "[public]\nstrangers_per_day = 2")
+    limits = "[limits]\nreserve_file_bytes = 1_048_576\n"
     app = runpy.run_path(str(example / "app.py"))["app"]
     with (
         pytest.MonkeyPatch.context() as patch,
@@ -291,6 +292,7 @@ def test_declined_and_missed_calls_are_in_the_history(tabs: Tabs, tmp_path: Path
 
 
 def test_a_rude_user_disturbs_no_call_and_cannot_ring_after_a_block(tabs: Tabs) -> None:
+    third = tabs.log_in("Third")[0].run("chat.uid")
     ada, bob, eve = tabs.log_in("Ada", "Bob", "Eve")
     dial(ada, bob, "voice")
     wait_state("ringing", bob)
@@ -309,10 +311,11 @@ def test_a_rude_user_disturbs_no_call_and_cannot_ring_after_a_block(tabs: Tabs) 
     wait_end("Call missed", bob)
     assert bob.run("sent.at(-1).outcome") == "busy", "an answer to each end would use Bob's limit"
 
-    eve.run("document.querySelector('[name=uid]').value = 'third'")
+    eve.run(f"document.querySelector('[name=uid]').value = {third!r}")
     eve.click("[value=voice]")
     wait_end("Call failed", eve)
-    assert eve.run("chat.person('third').command('call').catch((e) => e.code)") == "limit_reached"
+    code = eve.run(f"chat.person({third!r}).command('call').catch((e) => e.code)")
+    assert code == "limit_reached"
 
     bob.run(f"chat.block([{eve.run('chat.uid')!r}])")
     dial(eve, bob, "voice")

@@ -91,6 +91,9 @@ def test_two_people_chat_in_the_browser(web_chat: WebChat, chromium: Chromium, t
     bob = web_chat.page(chromium, "localhost")
     for page, name in ((ada, "Ada"), (second, "Ada"), (bob, "Bob")):
         log_in(page, name)
+    cy = web_chat.page(chromium, "127.0.0.1")  # Users reach only people who have logged in once.
+    log_in(cy, "Cy")
+    cy.close()
     ada.write("#find input", "Bob, Cy")
     ada.press("Enter")
     bob.click("text=Ada, Bob, Cy")
