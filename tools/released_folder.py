@@ -7,7 +7,7 @@ a cluster with it, fills the cluster over HTTP, asks the questions below, stops 
 and writes `tests/data/NAME.tar.xz` and `tests/data/NAME.json`: topology, questions and answers.
 `tests/processes/upgrades/test_released_folders.py` opens every such pair. With --backup, the
 data has segments and an erased user, and `tests/data/NAME.backup.tar.xz` has a backup with an
-archived log. The tool needs release 0.5 or later.
+archived log. The tool needs release 0.6 or later.
 """
 
 from __future__ import annotations
@@ -58,6 +58,8 @@ replicas = {replicas}
 partitions = 8
 [limits]
 reserve_file_bytes = 1_048_576
+[chat]
+threads = true
 [files]
 [notifications.webhook]
 url = "http://127.0.0.1:{next(ports)}/notify"
@@ -257,6 +259,34 @@ def fill_measures(api: Api) -> list[tuple[str, str, object]]:
     ]
 
 
+def fill_threads(api: Api) -> list[tuple[str, str, object]]:
+    """Write two threads with followers, read marks and a deleted reply, and the tick of a group.
+    Return the questions about them."""
+    group = {"channel_id": "forum", "channel_type": GROUP}
+    api.post("/channel", **group, subscribers=["ola", "pia", "quy"])
+    payloads: list[tuple[str, dict[str, object]]] = [
+        ("ola", {}),
+        ("pia", {}),
+        ("pia", {"thread": 1}),
+        ("pia", {"thread": 1, "mention": {"uids": ["quy"]}}),
+        ("quy", {"thread": 2}),
+        ("quy", {"thread": 2}),
+    ]
+    for number, (sender, fields) in enumerate(payloads, 1):
+        text = json.dumps({"type": 1, "content": f"forum {number}", **fields})
+        api.send(sender, text, f"forum-{number}", header={"red_dot": 1}, **group)
+    api.post("/message/delete", **group, message_seqs=[6])
+    api.post("/thread/read", **group, login_uid="ola", thread=1, message_seq=3)
+    api.post("/thread/follow", **group, login_uid="ola", thread=2, on=True)
+    api.post("/conversations/clearUnread", **group, uid="quy")
+    return [
+        ("POST", "/channel/messagesync", {**group, "login_uid": "ola", "roots_only": True}),
+        ("POST", "/channel/messagesync", {**group, "login_uid": "ola", "thread": 1}),
+        *[("POST", "/thread/list", {**group, "login_uid": uid}) for uid in ("ola", "pia", "quy")],
+        *[("POST", "/conversation/overview", {"uid": uid}) for uid in ("ola", "pia", "quy")],
+    ]
+
+
 def _change_messages(api: Api) -> None:
     def sent(name: str) -> dict[str, object]:
         message = api.send("ada", f"to be {name}", name, **TEAM)
@@ -373,7 +403,7 @@ def main() -> None:
             key = (data / "secrets" / "api_key").read_text().strip()
             api = Api(found["gateways"][0]["http"], key)
             wait_for(lambda: _is_ready(api), "the cluster serves")
-            about_app = fill_app(api) + fill_measures(api)
+            about_app = fill_app(api) + fill_measures(api) + fill_threads(api)
             fill(api, application)
             if given.backup:
                 back_up(api, given.zmqim, data, folder / "backups")

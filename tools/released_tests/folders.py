@@ -1,0 +1,55 @@
+"""Builds the folder in which the tests of a release meet a later source."""
+
+from __future__ import annotations
+
+import shutil
+import subprocess
+from collections.abc import Iterable
+from pathlib import Path
+from typing import Final
+
+from tools.released_tests.moved_names import follow_moves
+
+ROOT: Final = Path(__file__).parents[2]
+PRODUCT: Final = ("zmqim", "javascript")
+"""The folders that come from the later source. All others come from the release, so its examples,
+topologies and pages of the manual are tested too."""
+RIGS: Final = "tests/helpers/cores"
+"""The helpers that build the cores of a server without processes. They depend on internals."""
+_INSTALLED: Final = (".venv", "javascript/node_modules", "tests/clients/node_modules")
+_NOT_COPIED: Final = shutil.ignore_patterns("node_modules", "__pycache__")
+
+
+def export(commit: str, folder: Path) -> Path:
+    """Write the files of a commit into a new folder, and return the folder."""
+    folder.mkdir(parents=True)
+    archive = subprocess.run(
+        ["git", "-C", ROOT, "archive", commit], capture_output=True, check=False
+    )
+    if archive.returncode:
+        raise SystemExit(
+            f"Cannot read the commit {commit}: {archive.stderr.decode().strip()}\n"
+            "In a shallow clone, first run `git fetch --unshallow`."
+        )
+    subprocess.run(["tar", "-x", "-C", folder], input=archive.stdout, check=True)
+    return folder
+
+
+def prepare(release: Path, source: Path) -> None:
+    """Replace the product in the folder of a release with the product of `source`."""
+    for name in PRODUCT:
+        shutil.rmtree(release / name)
+        _copy(source, release, [name])
+    for name in _INSTALLED:
+        (release / name).symlink_to(ROOT / name)
+    follow_moves(release / "zmqim", [release / "tests", release / "tools"])
+
+
+def take_later_rigs(release: Path, source: Path) -> None:
+    """Give the tests of a release the rigs of `source`. The tests' expectations stay."""
+    _copy(source, release, [RIGS])
+
+
+def _copy(source: Path, target: Path, names: Iterable[str]) -> None:
+    for name in names:
+        shutil.copytree(source / name, target / name, ignore=_NOT_COPIED, dirs_exist_ok=True)
