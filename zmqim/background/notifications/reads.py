@@ -43,6 +43,7 @@ class Reads(Asker):
         topology = port.context.topology
         super().__init__(port, topology.partitions)
         self.counts_all = not topology.chat.unread_needs_red_dot
+        self._only_openable = topology.behaviours.badges_lead_to_messages
         self.has_threads = topology.chat.threads
         self.hides_blocked = topology.me.hide_blocked
 
@@ -67,7 +68,7 @@ class Reads(Asker):
         return await self._each(
             wanted,
             lambda one: self.partition_of_channel((one.channel_type, one.channel_id)),
-            lambda some: UnreadQuery(_each_block_once(some), self.counts_all),
+            lambda some: UnreadQuery(_each_block_once(some), self.counts_all, self._only_openable),
             lambda page: page.rows,
         )
 

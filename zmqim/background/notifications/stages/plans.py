@@ -308,6 +308,7 @@ class Planner:
             blocked,
             _shown_in(plan, name),
             plan.row is not None and plan.row.shows_threads,
+            row.joined,
         )
         if plan.work_item.gaps and self._gap_ms(plan, name) < _NEWEST:
             wanted = replace(wanted, last=_NEWEST)

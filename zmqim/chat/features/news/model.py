@@ -108,6 +108,8 @@ class UnreadWanted(Value, frozen=True):
     """If not 0: the message that a device shows. A number above the last one stands for that."""
     shows_threads: bool = False
     """As in `DeviceRow`. If False, no reply counts, and the channel's read mark covers replies."""
+    joined: int = 0
+    """As in `ConversationRow`."""
 
 
 class UnreadQuery(Query["UnreadPage"], tag=118, frozen=True):
@@ -115,6 +117,8 @@ class UnreadQuery(Query["UnreadPage"], tag=118, frozen=True):
 
     wanted: list[UnreadWanted]
     counts_all: bool
+    only_openable: bool = False
+    """True if only messages count that the user can open."""
 
 
 class Unread(Value, frozen=True):
