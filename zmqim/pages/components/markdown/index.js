@@ -1,0 +1,43 @@
+// Shows the Markdown that assistants write, also while it streams.
+//
+// The text is a stranger's. So this folder builds nodes and never HTML, loads no picture, links
+// only to http and https, and does work that is linear in the text.
+
+import { element } from "../../elements.js";
+import { Blocks } from "./blocks.js";
+
+/** Such a start of a line can still become a list, a rule, a fence or a table. It waits for more. */
+const ONLY_MARKS = /^[\s\d#*+\-.:=>_`|~)]*$/;
+
+export class Markdown {
+  node = element("div", { class: "markdown" });
+  #options;
+  #blocks;
+  /** The whole lines that `#blocks` has read for good. */
+  #read = "";
+
+  /** A block of code gets a button with the text `copyLabel`. A click calls `copy(code)`. */
+  constructor({ copyLabel, copy }) {
+    this.#options = { copyLabel, copy };
+    this.#blocks = new Blocks(this.node, this.#options);
+  }
+
+  /**
+   * Show `text`, and return the node. While `isStreaming`, marks that are still open count as closed.
+   * If the text has only grown, all nodes stay, except those of the last line and its paragraph.
+   */
+  show(text, { isStreaming = false } = {}) {
+    this.#blocks.undoPreview();
+    if (!text.startsWith(this.#read)) {
+      this.node.replaceChildren();
+      this.#blocks = new Blocks(this.node, this.#options);
+      this.#read = "";
+    }
+    const lines = text.slice(this.#read.length).split("\n");
+    const last = lines.pop();
+    for (const line of lines) this.#blocks.read(line);
+    this.#read = text.slice(0, text.length - last.length);
+    this.#blocks.preview(isStreaming && ONLY_MARKS.test(last) ? "" : last, isStreaming);
+    return this.node;
+  }
+}
