@@ -166,7 +166,7 @@ class Guard:
         route, body = call.route, call.types.body
         text = b"" if call.types.takes_file else await _await_body(request, BODY_BYTES_MAX)
         values = await call.read(request)
-        check_stray_uids(caller.uid, call, request.query, text)
+        check_stray_uids(caller.uid, call, values, request.query, text)
         del text  # The call may wait for seconds.
         if caller.public is not None:
             if route.user_cost is Cost.MESSAGE:  # An ended login must not use up the user's limit.

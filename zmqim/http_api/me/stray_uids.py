@@ -2,17 +2,23 @@
 
 The API ignores unknown fields. So without this check, /me/group/leave with Bob's `uid` would remove
 the caller, and /me/user/erase would erase the caller.
+
+A request with an explicit target cannot be misread in this way, so its other fields stay ignored.
+An app can thus pass a whole report to /me/report/resolve, although the report has a `target_uid`.
 """
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from functools import cache
 from typing import Any, Final
 from urllib.parse import parse_qsl
 
 import msgspec
 
+from zmqim.chat.codes import ChannelType
 from zmqim.formats.json_reader import JsonObject
+from zmqim.http_api.calls.route import BODY
 from zmqim.http_api.me.policy import names_another_user
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.body import BodyReader
@@ -20,14 +26,26 @@ from zmqim.http_api.serving.call import Call
 
 _IN_READS: Final = frozenset({"uid", "login_uid"})
 _IN_CHANGES: Final = _IN_READS | {"uids", "target_uid", "from_uid"}
+_BESIDE_A_TARGET: Final = frozenset({"login_uid"})
+"""This field names the acting user in every call, and never a target."""
+_TARGET_FIELDS: Final = ("uids", "target_uid", "report_id", "link_id", "message_id")
+_CALLS_ABOUT_A_GROUP: Final = frozenset(
+    f"/group/{name}"
+    for name in ("update", "avatar", "disband", "info", "link_create", "links", "requests")
+) | {"/channel/members", "/channel/pins"}
+"""Their target is the group itself, and not the caller's place in it."""
+_REACT: Final = "/message/react"
+"""Names a message, but sets or removes the caller's own reaction."""
 
 
-def check_stray_uids(uid: str, call: Call, query: bytes, body: bytes) -> None:
-    """Raise `Problem` if the call would ignore a field that names a user other than `uid`."""
-    names = _IN_READS if call.route.scope is Scope.READ else _IN_CHANGES
+def check_stray_uids(
+    uid: str, call: Call, values: Mapping[str, Any], query: bytes, body: bytes
+) -> None:
+    """Raise `Problem` if the call would ignore a field that names a user other than `uid`, and
+    would act on `uid` instead. `values` are the fields that the call has read."""
+    known = msgspec.structs.asdict(values[BODY]) if call.types.body else values
+    names = _suspect_fields(call, known)
     in_query, in_body = _fields_of(call.types.query), _fields_of(call.types.body)
-    if "channel_id" in in_body:  # An app may send a whole message to name it, or its channel.
-        names -= {"from_uid"}
     stray: list[tuple[str, object]] = [
         (name, value)
         for name, value in parse_qsl(query.decode("latin-1"))
@@ -36,9 +54,27 @@ def check_stray_uids(uid: str, call: Call, query: bytes, body: bytes) -> None:
     if b"uid" in body.lower():
         found = _reader_of(names.difference(in_body)).value_of(body, ())
         stray += msgspec.structs.asdict(found).items()
+    # A chat with a person names its target by that person's uid.
+    peer = known.get("channel_id") if known.get("channel_type") == ChannelType.PERSON else uid
     for name, value in stray:
-        if any(one and str(one) != uid for one in (value if isinstance(value, list) else [value])):
+        harmless = (uid,) if name.lower() in _BESIDE_A_TARGET else (uid, peer)
+        named = value if isinstance(value, list) else [value]
+        if any(one and str(one) not in harmless for one in named):
             raise names_another_user(name)
+
+
+def _suspect_fields(call: Call, known: Mapping[str, Any]) -> frozenset[str]:
+    """Return the fields in which another user would stand in the caller's place."""
+    route = call.route
+    if route.path == _REACT:
+        return _IN_READS | {"uids"}
+    has_target = any(known.get(name) not in (None, "", "0", 0, []) for name in _TARGET_FIELDS)
+    if has_target or route.path in _CALLS_ABOUT_A_GROUP:
+        return _BESIDE_A_TARGET
+    if route.scope is Scope.READ:
+        return _IN_READS
+    # An app may send a whole message to name its channel.
+    return _IN_CHANGES - {"from_uid"} if "channel_id" in known else _IN_CHANGES
 
 
 def _fields_of(kind: type[msgspec.Struct] | None) -> tuple[str, ...]:
