@@ -35,6 +35,7 @@ from zmqim.client.messages import (
 from zmqim.client.reports import ReportCalls
 from zmqim.client.threads import ThreadCalls
 from zmqim.errors import UsageError
+from zmqim.formats.named_tuples import tuple_from
 from zmqim.limits import CLIENT_API_MS_MAX, CLIENT_BATCH_MS_MAX
 
 APP, WEB, PC = range(3)
@@ -118,7 +119,7 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
         """Ban a user, and begin to remove all that the user caused: messages, files, the groups
         that the user made, and the user's conversations in other people's lists."""
         answer = await self.call("/user/purge", {"uid": uid})
-        return Purge(*(answer[name] for name in Purge._fields))
+        return tuple_from(Purge, answer)
 
     async def purge_progress(self, uid: str) -> Purge:
         """Return how far the user's last purge has come."""
@@ -126,7 +127,7 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
         answer = await http.call(
             self._api, path, None, key=self._api_key, ssl_context=self._ssl_context
         )
-        return Purge(*(answer[name] for name in Purge._fields))
+        return tuple_from(Purge, answer)
 
     async def online(self, uids: Iterable[str]) -> set[str]:
         """Return the users of `uids` who are online."""

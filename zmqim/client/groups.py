@@ -9,6 +9,7 @@ from typing import Any, Literal, NamedTuple
 
 from zmqim.client.messages import Message, message_of_row
 from zmqim.errors import DeadlinePassed
+from zmqim.formats.named_tuples import tuple_from
 
 Role = Literal["owner", "admin", "member"]
 LowestRole = Literal["member", "admin"]
@@ -138,7 +139,7 @@ class GroupCalls(ABC):
     async def profiles(self, uid: str, uids: Iterable[str]) -> list[Profile]:
         """Return a profile for each of at most 200 `uids`."""
         rows = await self.call("/user/profiles", {"login_uid": uid, "uids": uid_list(uids)})
-        return [Profile._make(row[name] for name in Profile._fields) for row in rows]
+        return [tuple_from(Profile, row) for row in rows]
 
     async def block(self, uid: str, uids: Iterable[str], *, on: bool = True) -> None:
         """Block people, or unblock them."""
@@ -208,7 +209,7 @@ class GroupCalls(ABC):
         """Return the rights, the slow mode and the mutes of a group."""
         row = await self._group_call("info", uid, group)
         row["muted"] = {one["uid"]: one["until"] for one in row["muted"]}
-        return GroupInfo._make(row[name] for name in GroupInfo._fields)
+        return tuple_from(GroupInfo, row)
 
     async def create_link(
         self,
@@ -222,12 +223,12 @@ class GroupCalls(ABC):
         """Make a link into a group, as an owner or an admin."""
         terms = {"uses_max": uses_max, "seconds": seconds, "needs_approval": needs_approval}
         row = await self._group_call("link_create", uid, group, **terms)
-        return Link._make(row[name] for name in Link._fields)
+        return tuple_from(Link, row)
 
     async def links(self, uid: str, group: str) -> list[Link]:
         """Return the links that still work, as an owner or an admin."""
         rows = (await self._group_call("links", uid, group))["links"]
-        return [Link._make(row[name] for name in Link._fields) for row in rows]
+        return [tuple_from(Link, row) for row in rows]
 
     async def revoke_link(self, uid: str, group: str, link_id: str) -> None:
         """End a link and its open requests, as an owner or an admin."""
@@ -236,7 +237,7 @@ class GroupCalls(ABC):
     async def preview_group(self, uid: str, code: str) -> GroupPreview:
         """Return the name, the avatar and the size of a link's group."""
         row = await self.call("/group/preview", {"login_uid": uid, "code": code})
-        return GroupPreview._make(row[name] for name in GroupPreview._fields)
+        return tuple_from(GroupPreview, row)
 
     async def join_group(self, uid: str, code: str) -> Joined:
         """Join by a link, or ask to join."""
@@ -251,7 +252,7 @@ class GroupCalls(ABC):
         """Return all who ask to join, as an owner or an admin."""
         body = {"login_uid": uid, "channel_id": group}
         rows = await self._all_pages("/group/requests", body, "requests")
-        return [JoinRequest._make(row[name] for name in JoinRequest._fields) for row in rows]
+        return [tuple_from(JoinRequest, row) for row in rows]
 
     async def decide_requests(
         self, uid: str, group: str, uids: Iterable[str], *, accept: bool
@@ -275,7 +276,7 @@ class GroupCalls(ABC):
         """Return all members of a channel."""
         body = {"login_uid": uid, "channel_id": channel_id, "channel_type": channel_type}
         rows = await self._all_pages("/channel/members", body, "members")
-        return [Member._make(row[name] for name in Member._fields) for row in rows]
+        return [tuple_from(Member, row) for row in rows]
 
     async def set_conversation(
         self,
@@ -295,8 +296,7 @@ class GroupCalls(ABC):
         found = []
         for row in await self._all_pages("/conversation/overview", {"uid": uid}, "conversations"):
             row["last_message"] = row["last_message"] and message_of_row(row["last_message"])
-            row.setdefault("unread_threads", 0)
-            found.append(OverviewRow._make(row[name] for name in OverviewRow._fields))
+            found.append(tuple_from(OverviewRow, row))
         return sorted(found, key=lambda one: (one.pinned, one.active_at), reverse=True)
 
     async def _group_call(self, kind: str, uid: str, group: str, **fields: object) -> Any:

@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from typing import Any, Literal, NamedTuple
 
 from zmqim.client.messages import Message, message_of_row
+from zmqim.formats.named_tuples import tuple_from
 
 ReportReason = Literal["spam", "harassment", "inappropriate", "illegal", "other"]
 
@@ -90,7 +91,7 @@ class ReportCalls(ABC):
         rows = await self._newest("/report/list", body, "reports", limit)
         for row in rows:
             row["message"] = row["message"] and message_of_row(row["message"])
-        return [Report(**_only(row, Report._fields)) for row in rows]
+        return [tuple_from(Report, row) for row in rows]
 
     async def resolve_report(
         self,
@@ -111,7 +112,7 @@ class ReportCalls(ABC):
         admin must name the `group`."""
         body = {"login_uid": uid, "channel_id": group, "uid": about}
         rows = await self._newest("/audit/list", body, "entries", limit)
-        return [AuditEntry(**_only(row, AuditEntry._fields)) for row in rows]
+        return [tuple_from(AuditEntry, row) for row in rows]
 
     async def _newest(
         self, path: str, body: dict[str, str], field: str, limit: int
@@ -125,8 +126,3 @@ class ReportCalls(ABC):
             if not (cursor := page["next_cursor"]):
                 break
         return rows
-
-
-def _only(row: dict[str, Any], names: tuple[str, ...]) -> dict[str, Any]:
-    """Return these fields. A server of another release can have more fields, or fewer."""
-    return {name: row[name] for name in names if name in row}

@@ -6,6 +6,7 @@ from abc import ABC, abstractmethod
 from typing import Any, NamedTuple
 
 from zmqim.client.messages import Message, message_of_row
+from zmqim.formats.named_tuples import tuple_from
 
 
 class FollowedThread(NamedTuple):
@@ -33,7 +34,7 @@ class ThreadCalls(ABC):
         found = []
         for row in (await self._thread_call("list", uid, channel_id, channel_type))["threads"]:
             row["root"] = row["root"] and message_of_row(row["root"])
-            found.append(FollowedThread._make(row[name] for name in FollowedThread._fields))
+            found.append(tuple_from(FollowedThread, row))
         return found
 
     async def follow_thread(

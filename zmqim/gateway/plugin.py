@@ -7,6 +7,9 @@ packets of `zmqim.wkproto.packets`, whatever the bytes on the wire look like.
 
 Call everything here on the gateway's event loop, and from no other thread. No method of
 `GatewayPort` blocks the loop.
+
+Plug-ins unpack and construct the named tuples of this module, so their items never change.
+`zmqim.formats.named_tuples` shows how such a tuple gets a further field.
 """
 
 from __future__ import annotations

@@ -294,10 +294,14 @@ class Topology:
         """The file with the words that `[public]` refuses or reports. Empty for none."""
         return "" if self.public is None else self.public.words_file
 
+    @property
+    def judges_texts(self) -> bool:
+        """True if an application or a list of words must see each whole text of a user."""
+        return self.before_send is not None or bool(self.words_file)
+
     def judges_streams_of(self, uid: str) -> bool:
         """Return True if an application or a list of words must see the user's streamed texts."""
-        has_check = self.before_send is not None or bool(self.words_file)
-        return has_check and uid not in self.me.trusted_stream_uids
+        return self.judges_texts and uid not in self.me.trusted_stream_uids
 
     @property
     def cluster_id(self) -> ClusterId:

@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from zmqim.formats.named_tuples import tuple_from
 from zmqim.formats.names import plain_file_name
 
 PICTURE, GIF, VOICE, VIDEO, FILE = 2, 3, 4, 5, 8
@@ -54,7 +55,7 @@ class Attachment(NamedTuple):
 
 def stored_file(answer: Mapping[str, Any]) -> StoredFile:
     """Return the file in an answer of the HTTP API."""
-    return StoredFile(**{name: answer[name] for name in StoredFile._fields if name in answer})
+    return tuple_from(StoredFile, answer)
 
 
 def attachment_in(payload: Mapping[str, Any]) -> Attachment | None:
