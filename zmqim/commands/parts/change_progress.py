@@ -68,7 +68,7 @@ class ChangeProgress:
         with closing(self._boards):
             supervisor, others = self._look()
         self._clear()
-        starting = supervisor["rollout"]["left"]
+        starting = supervisor["rollout"].get("left")
         if others or starting or supervisor.get("renewals"):
             return True
         is_leaving = any(one.is_leaving for one in self._running.topology().storages)
@@ -132,7 +132,7 @@ class ChangeProgress:
             return f"{', '.join(one.name for one in topology.layout.leaving)} leaves"
         if awaited := supervisor.get("awaited"):
             return f"no storage restarts until these storages are back: {', '.join(awaited)}"
-        if waits := supervisor["rollout"]["waits"]:
+        if waits := supervisor["rollout"].get("waits"):
             return f"{self._running.host} {waits}"
         pending = [
             *[name for name in names if conditions.get(name) not in _SETTLED],
