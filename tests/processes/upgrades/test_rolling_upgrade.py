@@ -1,14 +1,16 @@
 """The processes of the previous release change to the present source one after the other, and back,
-while people chat. The release before it must stop for the upgrade."""
+while people chat through the SDKs of that release. The release before it must stop for the
+upgrade."""
 
 from __future__ import annotations
 
+import re
 from pathlib import Path
 from subprocess import CompletedProcess
 
 import pytest
 from helpers.clients.http_calls import Api
-from helpers.real.chatting_people import ChattingPeople
+from helpers.real.released_clients import chatting
 from helpers.real.running_cluster import (
     ClusterMaker,
     RunningCluster,
@@ -76,18 +78,18 @@ def use_a_group(api: Api, name: str) -> None:
 
 
 @pytest.mark.promise("P6")
+@pytest.mark.needs_node
 def test_processes_change_to_this_version_and_back_while_people_chat(
     new_cluster: ClusterMaker, installed: Installed, tmp_path: Path
 ) -> None:
     before = source_of(PREVIOUS, tmp_path)
     installed.install(before)
     text = topology_text(gateways=2, routers=2, storages=3, replicas=3, extra="partitions = 16")
-    cluster = new_cluster(text).up()
-    tcp, http = ([one[kind] for one in cluster.gateways] for kind in ("tcp", "http"))
+    cluster = new_cluster(re.sub('("http:[^"]*")', r"{ url = \1, me = true }", text)).up()
     kept, finished = str(tmp_path / "kept"), str(tmp_path / "finished")
-    with ChattingPeople(tcp, http, cluster.api_key) as people:
+    with chatting(before, cluster):
         (old,) = versions(cluster)
-        apis = [Api(one, cluster.api_key) for one in http]
+        apis = [Api(one["http"], cluster.api_key) for one in cluster.gateways]
         keep = cluster.data / f"keep-{PREVIOUS.name}"
         keep.touch()
         installed.install(ROOT)
@@ -111,9 +113,10 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
         assert marks(cluster) == {PREVIOUS.disk_mark}
         run(cluster, "restart", "gateway-2")
         wait_for(lambda: marks(cluster) == {CURRENT.disk_mark}, 60, "the new log version")
+        cluster.topology.write_text(f'defaults = "{CURRENT.name}"\n{cluster.topology.read_text()}')
+        run(cluster, "apply", str(cluster.topology), "--yes")
         use_a_group(apis[1], "finished")
         run(cluster, "backup", "create", finished)
-    people.check()
     assert [one for name in names for one in cluster.log(name) if one["level"] == "error"] == []
 
     installed.install(before)
