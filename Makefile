@@ -12,7 +12,7 @@ COMPILED ?=
 JOBS ?= $(shell expr $$(nproc) \* $(JOBS_ON_TWO_CORES) / 2)
 JOBS_ON_TWO_CORES := 3
 # Tests with real processes mostly wait, so it takes more workers to keep the cores busy.
-test-all test-compiled test-plain processes: JOBS_ON_TWO_CORES := 4
+test-all test-compiled test-plain test-released processes: JOBS_ON_TWO_CORES := 4
 PYTEST = -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 # With COVERAGE=1, `make test` also runs the other tests of the cores, and checks their coverage.
 COVERAGE ?=
@@ -26,7 +26,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain test-released up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -110,6 +110,9 @@ test-compiled: $(ALL) $(TESTED)/.installed  ## Test compiled packages. COMPILED=
 
 test-plain: $(ALL) .venv/.compiler  ## Run the tests that coverage and test-compiled leave out.
 	$(BIN)/python $(call suite,plain)
+
+test-released: $(ALL)  ## Run the last release's tests against this source: RELEASED=--help.
+	$(BIN)/python -m tools.released_tests --jobs $(JOBS) $(RELEASED)
 
 sim: $(TESTS)  ## Test the simulated cluster with 100 new seeds, or with SEEDS=1000.
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),100) --jobs $$(nproc)

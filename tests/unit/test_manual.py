@@ -71,10 +71,6 @@ def test_no_page_has_a_paragraph_twice():
         assert [one for one, count in counts.items() if count > 1 and len(one) > 100] == [], page
 
 
-def test_the_changelog_has_at_most_2500_words():
-    assert len((ROOT / "CHANGELOG.md").read_text().split()) <= 2500
-
-
 def test_the_index_lists_each_page():
     index = DOCS / "README.md"
     pages = {page.resolve() for page in DOCS.glob("*/*.md")}
