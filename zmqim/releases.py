@@ -182,7 +182,7 @@ V0_7: Final = Release(
     feature_level=8,
     disk_mark=9,
     backup_format=5,
-    topology_keys={"": "defaults"},
+    topology_keys={"": "defaults", "me": "private_profiles"},
     advised=(
         Advice(
             "chat",

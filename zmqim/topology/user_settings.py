@@ -49,6 +49,8 @@ class MeSettings:
     """The users who may stream their own messages. "*" stands for all users."""
     hide_blocked: bool = False
     """True if a block also hides the person's messages in groups."""
+    private_profiles: bool = False
+    """True if a user gets only the profiles of people with whom the user shares a channel."""
     evidence_days: int = 0
     """Time for which the evidence of a report outlasts the reported user's own erasure."""
     trusted_stream_uids: tuple[str, ...] = ()
@@ -92,6 +94,7 @@ def read_me(table: Table) -> MeSettings:
     del values["stream_uids"]
     del values["trusted_stream_uids"]
     del values["hide_blocked"]
+    del values["private_profiles"]
     del values["evidence_days"]
     uids = table.array("stream_uids")
     if not all(one and isinstance(one, str) for one in uids):
@@ -112,6 +115,7 @@ def read_me(table: Table) -> MeSettings:
         stream_uids=tuple(map(str, uids)),
         trusted_stream_uids=tuple(map(str, trusted)),
         hide_blocked=table.flag("hide_blocked", False),
+        private_profiles=table.flag("private_profiles", False),
         evidence_days=table.integer("evidence_days", 0, 0, _EVIDENCE_DAYS_MAX),
     )
 

@@ -55,6 +55,7 @@ from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import ask_application
 from zmqim.http_api.partitions.names import channel_of, check_uid
+from zmqim.http_api.partitions.private_profiles import shown_profiles
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import (
@@ -272,7 +273,14 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     ]
     has_profiles = caller.has(UserFeature.PROFILES)
     views = await reader.read(rows, 1, may_omit=True, peers=peers if has_profiles else ())
-    profiles = reader.profiles if has_profiles else dict.fromkeys(peers, NO_PROFILE)
+    profiles = dict.fromkeys(peers, NO_PROFILE)
+    if has_profiles:
+        chats = (
+            (row.channel_type, row.channel_id)
+            for row, view in zip(rows, views, strict=True)
+            if row.channel_type in _TYPES_OF_TWO and view is not None
+        )
+        profiles = await shown_profiles(caller, reader.profiles, chats)
     unchanged: list[UnchangedRow] = []
     deleted: list[DeletedRow] = []
     answer, pauses = Overview([], [], following.hex()), Pauses(caller.pause)

@@ -318,9 +318,9 @@ async def channel_members(data: ChannelMembersRequest, caller: GivenCaller) -> C
     found = await caller.read(RolesQuery(*channel, data.login_uid))
     if data.login_uid and not found.is_member:
         raise problem_of("channel_not_accessible", "the user is not a member of the channel")
-    profiles = await profiles_of(caller, page.uids)
+    # A user is a member of a person channel with any uid.
+    profiles = await profiles_of(caller, page.uids, met=set(page.uids) - set(named_in(*channel)))
     if not caller.has(UserFeature.PROFILES):
-        # A user is a member of a person channel with any uid.
         profiles |= dict.fromkeys(named_in(*channel), NO_PROFILE)
     members = [
         NamedMember(

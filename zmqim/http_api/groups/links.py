@@ -207,7 +207,8 @@ async def list_requests(data: RequestsRequest, caller: GivenCaller) -> OpenReque
     check_group(GROUP_TYPE, data.channel_id)
     query = JoinRequestsQuery(*_named(data), data.cursor, data.limit)
     page = await caller.read(query)
-    profiles = await profiles_of(caller, [uid for uid, _ in page.requests])
+    askers = {uid for uid, _ in page.requests}
+    profiles = await profiles_of(caller, askers, met=askers)
     requests = [
         OpenRequest(uid, profiles[uid].name, profiles[uid].avatar, one.link_id, one.asked_at)
         for uid, one in page.requests

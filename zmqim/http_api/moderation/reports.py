@@ -12,6 +12,7 @@ from zmqim.chat.channels import (
     shown_sender,
 )
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.profiles.model import NO_PROFILE
 from zmqim.chat.features.reports.model import (
     GROUP,
     USER,
@@ -54,7 +55,7 @@ from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import check_bans
 from zmqim.http_api.partitions.known_uids import check_known
 from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid
-from zmqim.http_api.partitions.user_reader import profiles_of
+from zmqim.http_api.partitions.user_reader import as_shown, stored_profiles
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller, GivenSigner
 from zmqim.ids import ms_of
@@ -131,7 +132,7 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
     wanted = data.status != "resolved", data.status != "open"
     query = ReportsQuery(uid, *channel, *wanted, data.before, data.limit)
     page = await caller.read(query)
-    reports = [_shown(*row) for row in page.reports]
+    reports = [_shown(*row) for row in await _without_private_profiles(caller, page.reports)]
     if uid:
         reports = [_for_reporter(one, uid) if is_own else _for_admin(one, floor) for one in reports]
     else:
@@ -225,13 +226,33 @@ async def _evidence_for(caller: Caller, report: Report, message_id: int) -> Foun
     if not target:
         return found
     owner = await _owner_of(caller, target)  # Read first, so that no earlier profile can follow.
-    return Found(Evidence(profile=(await profiles_of(caller, [target]))[target]), owner)
+    return Found(Evidence(profile=(await stored_profiles(caller, [target]))[target]), owner)
 
 
 async def _owner_of(caller: Caller, uid: str) -> int:
     if not uid:
         return -1
     return (await caller.read(UserQuery(uid, 0))).owner
+
+
+async def _without_private_profiles(
+    caller: Caller, rows: list[tuple[int, Report, Evidence]]
+) -> list[tuple[int, Report, Evidence]]:
+    """Remove the reported profiles that the caller may not see. A report about a former member
+    has the profile from the time of the report."""
+    kept = {
+        report.target_uid: evidence.profile
+        for _, report, evidence in rows
+        if report.kind == USER and evidence.profile is not None and evidence.profile != NO_PROFILE
+    }
+    shown = await as_shown(caller, kept)
+    hidden = {uid for uid, one in shown.items() if one == NO_PROFILE}
+    return [
+        (number, report, replace(evidence, profile=NO_PROFILE))
+        if report.kind == USER and report.target_uid in hidden
+        else (number, report, evidence)
+        for number, report, evidence in rows
+    ]
 
 
 def _shown(report_id: int, report: Report, evidence: Evidence) -> ShownReport:

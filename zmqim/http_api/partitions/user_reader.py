@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from typing import Final
 
 from zmqim.chat.channels import addressee_of
@@ -11,6 +11,7 @@ from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, Profile, Profiles
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.private_profiles import shown_profiles
 from zmqim.ids import Channel
 
 USERS_AT_ONCE_MAX: Final = 2
@@ -27,13 +28,35 @@ async def rows_of_users(caller: Caller, uids: list[str]) -> list[UserRow]:
     return rows
 
 
-async def profiles_of(caller: Caller, uids: Iterable[str]) -> dict[str, Profile]:
-    """Return the profile of each uid. Raise `Problem` if a partition does not answer."""
+async def profiles_of(
+    caller: Caller, uids: Iterable[str], *, met: Collection[str] = ()
+) -> dict[str, Profile]:
+    """Return the profile of each uid, as the caller may see it. `met` names people whom the call
+    has just found in a channel of its user. Raise `Problem` if a partition does not answer."""
+    stored = await stored_profiles(caller, uids)
+    others = {uid: one for uid, one in stored.items() if uid not in met}
+    return stored | await as_shown(caller, others)
+
+
+async def stored_profiles(caller: Caller, uids: Iterable[str]) -> dict[str, Profile]:
+    """Return the profile of each uid, whoever calls. Never answer a user with these profiles."""
     queries = profile_queries(caller, uids)
     pages = await caller.read_each(queries)
     if any(isinstance(page, Problem) for page in pages):
-        raise Problem(503, "unavailable", "some names could not be read", hint="try again")
+        raise _unread_names()
     return profiles_in(queries, pages)
+
+
+async def as_shown(caller: Caller, profiles: dict[str, Profile]) -> dict[str, Profile]:
+    """Return all profiles as the caller may see them, or raise `Problem`."""
+    shown = await shown_profiles(caller, profiles)
+    if len(shown) < len(profiles):
+        raise _unread_names()
+    return shown
+
+
+def _unread_names() -> Problem:
+    return Problem(503, "unavailable", "some names could not be read", hint="try again")
 
 
 def profile_queries(caller: Caller, uids: Iterable[str]) -> list[ProfilesQuery]:

@@ -62,7 +62,9 @@ class ProfilesRequest(JsonObject):
     """Body of /user/profiles."""
 
     uids: NamedUids
-    login_uid: Annotated[OptionalText, about("The user who asks. All get the same answer.")] = ""
+    login_uid: Annotated[OptionalText, about("The user who asks. A backend gets all profiles.")] = (
+        ""
+    )
 
 
 class UserProfile(Struct):
@@ -121,7 +123,9 @@ async def set_profile(data: ProfileRequest, caller: GivenCaller) -> Ok:
     example=Example({"uids": ["demo-alice"]}, [_PROFILE], "One row for each uid."),
 )
 async def read_profiles(data: ProfilesRequest, caller: GivenCaller) -> list[UserProfile]:
-    """Return the profiles of users, in the order of `uids`. An unknown user has an empty one."""
+    """Return the profiles of users, in the order of `uids`. An unknown user has an empty one. With
+    `private_profiles`, a user also gets an empty one for each person who shares no channel with the
+    user."""
     check_uids(data.uids)
     found = await profiles_of(caller, data.uids)
     return [

@@ -10,6 +10,7 @@ from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.changes.model import ChangesQuery
 from zmqim.chat.features.commands.model import CommandsQuery
+from zmqim.chat.features.contacts.model import ContactsQuery
 from zmqim.chat.features.conversations.model import ConversationsQuery, HeadsQuery
 from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.messages.model import MessagesQuery
@@ -121,6 +122,7 @@ Bundled = (
     | MessagesQuery
     | ConversationsQuery
     | SettingsQuery
+    | ContactsQuery
 )
 
 
@@ -137,6 +139,8 @@ def items_in(query: Bundled) -> int:
         return 1
     if isinstance(query, SettingsQuery):
         return max(len(query.channels), 1)
+    if isinstance(query, ContactsQuery):
+        return max(len(query.channels), len(query.uids))
     return len(query.uids if isinstance(query, ProfilesQuery | LastSeenQuery) else query.channels)
 
 

@@ -1,0 +1,1 @@
+"""The people with whom a user shares a channel."""

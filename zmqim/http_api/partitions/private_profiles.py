@@ -1,0 +1,107 @@
+"""Applies `private_profiles` of `[me]`. Each profile that a user gets passes `shown_profiles`.
+
+No row says who knows whom, because a group of 10,000 members would need 100 million such rows. So
+each call asks the user's channels: first the direct chats, and then the groups.
+"""
+
+from __future__ import annotations
+
+from collections import deque
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from zmqim.chat.channels import person_channel_id
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.contacts.model import ContactsQuery
+from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery
+from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
+from zmqim.gateway.budgets.prices import ROW_WORK
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.ids import Channel
+from zmqim.limits import CONVERSATIONS_PAGE_MAX, HEADS_PER_QUERY_MAX
+
+SEARCHED_CONVERSATIONS_MAX = 10_000
+"""Maximum number of a user's conversations among which a call looks for shared groups, with
+`private_profiles`. When reached: the people of further groups have empty profiles."""
+SEARCHED_ROWS_MAX = 50_000
+"""Number of rows after which such a call asks no further group. It begins with the groups that the
+user has read last. When reached: the people of the other groups have empty profiles."""
+_QUERIES_PER_TRIP: Final = 32
+_PERSON: Final = int(ChannelType.PERSON)
+_NO_GROUPS: Final = (_PERSON, int(ChannelType.TEMPORARY))
+
+
+async def shown_profiles(
+    caller: Caller, profiles: Mapping[str, Profile], chats: Iterable[Channel] | None = None
+) -> dict[str, Profile]:
+    """Return the profiles as the caller sees them: empty for people who share no channel with the
+    user. Leave a person out if a silent partition may have the shared channel.
+
+    With `chats`, only these conversations of two count. Without, name at most NAMED_UIDS_MAX uids.
+    """
+    if caller.user is None or not caller.topology.me.private_profiles:
+        return dict(profiles)
+    others = {uid for uid, one in profiles.items() if one != NO_PROFILE} - {caller.uid}
+    search = _Search(caller, others)
+    if chats is not None:
+        await search.in_chats(chats)
+    else:
+        await search.in_chats((_PERSON, person_channel_id(caller.uid, uid)) for uid in others)
+        await search.in_groups()
+    if search.has_failed:
+        return {uid: one for uid, one in profiles.items() if uid not in search.strangers}
+    return {**profiles, **dict.fromkeys(search.strangers, NO_PROFILE)}
+
+
+class _Search:
+    """Looks for people in the channels of the calling user."""
+
+    def __init__(self, caller: Caller, uids: set[str]) -> None:
+        self.strangers = set(uids)
+        """The people who were in no channel so far."""
+        self.has_failed = False
+        self._caller = caller
+        self._rows = 0
+
+    async def in_chats(self, chats: Iterable[Channel]) -> None:
+        parts = self._caller.split_channels(chats, HEADS_PER_QUERY_MAX)
+        while parts and self.strangers:
+            parts = await self._ask(parts, [])
+
+    async def in_groups(self) -> None:
+        if not self.strangers:
+            return
+        parts = deque(self._caller.split_channels(await self._groups(), HEADS_PER_QUERY_MAX))
+        while parts and self.strangers and self._rows < SEARCHED_ROWS_MAX:
+            some = [parts.popleft() for _ in range(min(len(parts), _QUERIES_PER_TRIP))]
+            rows_before = self._rows
+            parts += await self._ask(some, sorted(self.strangers))
+            await self._caller.pause((self._rows - rows_before) * ROW_WORK)
+
+    async def _groups(self) -> list[Channel]:
+        """Return the user's groups, with the last read first: that group is on the screen."""
+        rows: list[ConversationRow] = []
+        uid, after = self._caller.uid, b""
+        for _ in range(0, SEARCHED_CONVERSATIONS_MAX, CONVERSATIONS_PAGE_MAX):
+            query = ConversationsQuery(uid, after, CONVERSATIONS_PAGE_MAX, skips_parked=True)
+            page = await self._caller.read(query)
+            rows += [one for one in page.rows if one.present and one.channel_type not in _NO_GROUPS]
+            if not (after := page.next):
+                break
+        rows.sort(key=lambda one: one.hlc, reverse=True)
+        return [(one.channel_type, one.channel_id) for one in rows]
+
+    async def _ask(self, parts: list[list[Channel]], uids: list[str]) -> list[list[Channel]]:
+        """Ask about each part. Return the channels that the answers have not reached."""
+        caller, left = self._caller, []
+        queries = [ContactsQuery(caller.uid, one, uids, caller.chat.friends_only) for one in parts]
+        for part, found in zip(parts, await caller.read_each(queries), strict=True):
+            if isinstance(found, Problem):
+                self.has_failed = True
+                continue
+            self.strangers.difference_update(found.uids)
+            self._rows += found.work
+            if found.channel_count < len(part):
+                left.append(part[found.channel_count :])
+        return left
