@@ -1,5 +1,5 @@
 // Reads Markdown line by line, and builds its blocks: paragraphs, headings, code, quotes, lists and
-// tables. The rules follow https://spec.commonmark.org/ and GitHub's tables.
+// tables. The rules follow CommonMark and GitHub's tables.
 //
 // Quotes and list items are containers. The innermost container has at most one leaf, the block
 // that the next line may continue. The last line of a text can still grow, so it is only previewed.

@@ -1,5 +1,4 @@
-// Decides which runs of `*`, `_` and `~` are emphasis, by the rules of CommonMark:
-// https://spec.commonmark.org/0.31.2/#emphasis-and-strong-emphasis
+// Decides which runs of `*`, `_` and `~` are emphasis, by the rules of CommonMark 0.31.
 
 const SPACE = /\s/;
 const PUNCTUATION = /[\p{P}\p{S}]/u;

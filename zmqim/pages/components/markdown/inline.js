@@ -9,6 +9,7 @@ import { pairRuns, runAt } from "./emphasis.js";
 /** Maximum depth of emphasis and links. When reached: deeper text gets no element of its own. */
 const DEPTH_MAX = 12;
 
+const SCHEME = /^https?:\/\//i;
 const MARK = /\\[!-/:-@[-`{-~\n]|\n|<br ?\/?>|`+|\*+|_+|~{2,}|!?\[|\]|<https?:\/\/[^\s<>]+>|\bhttps?:\/\/|&#?\w{1,8};/gi;
 /** The address and the title behind a label. An address may have one level of parentheses. */
 const TARGET = /\(\s*(?:<([^<>\n]*)>|((?:[^\s()]|\([^\s()]*\))+))(?:\s+(?:"[^"]*"|'[^']*'))?\s*\)/y;
@@ -164,12 +165,12 @@ function nest(pieces) {
 /** A label can lie about its address. So the host follows, unless the label begins with it. */
 function showHost(link, { host, href }) {
   if (!link.textContent.trim()) link.replaceChildren(href);
-  const [shown] = link.textContent.replace(/^https?:\/\//i, "").split(/[/?#]/, 1);
+  const [shown] = link.textContent.replace(SCHEME, "").split(/[/?#]/, 1);
   if (shown.toLowerCase() !== host) link.after(element("span", { class: "md-host", dir: "ltr" }, ` (${host})`));
 }
 
 /** Return the URL, or null unless the text is an address with http or https. */
-const webAddress = (text) => (/^https?:\/\//i.test(text) && URL.canParse(text) ? new URL(text) : null);
+const webAddress = (text) => (SCHEME.test(text) && URL.canParse(text) ? new URL(text) : null);
 
 const unescaped = (text) => text.replace(/\\([!-/:-@[-`{-~])|&#?\w{1,8};/g, (found, letter) => letter ?? letterOf(found));
 
