@@ -27,7 +27,15 @@ GROUPS = {
         "store/stopped",
     ),
     "chat": ("chat",),
-    "machine": ("chat/machine", "chat/machine/rows", "chat/features/*", "chat/views"),
+    "machine": (
+        "chat/machine",
+        "chat/machine/rows",
+        "chat/features/*",
+        "chat/rules",
+        "chat/reading",
+        "chat/answers",
+        "chat/views",
+    ),
     "storage": (
         "storage",
         "storage/partition",

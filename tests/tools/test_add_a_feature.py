@@ -48,11 +48,13 @@ def follow_page(root, steps):
             path.write_text(path.read_text().replace(old, new))
 
 
-@pytest.mark.parametrize(("steps", "fifth"), [(STARS, "stored_message.py"), (MUTES, "releases.py")])
-def test_a_feature_takes_five_source_files(steps, fifth):
+@pytest.mark.parametrize(
+    ("steps", "new", "old"), [(STARS, 5, "stored_message.py"), (MUTES, 4, "releases.py")]
+)
+def test_a_feature_takes_a_few_new_source_files_and_changes_one(steps, new, old):
     changed = {name.rpartition("/")[2] for verb, name, _ in steps if verb == "Add to"}
-    assert changed == {fifth}
-    assert sum(verb == "Create" and name.startswith("zmqim/") for verb, name, _ in steps) == 4
+    assert changed == {old}
+    assert sum(verb == "Create" and name.startswith("zmqim/") for verb, name, _ in steps) == new
 
 
 @pytest.mark.slow

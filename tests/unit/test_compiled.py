@@ -22,7 +22,7 @@ PACKAGE = Path(zmqim.__file__).parent
 HOT = (
     "bus/endpoint.py",
     "bus/sockets.py",
-    "chat/features/messages/rows.py",
+    "chat/features/history/rows.py",
     "chat/features/sealing/rows.py",
     "chat/machine/state.py",
     "gateway/outbound/pusher.py",

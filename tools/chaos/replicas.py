@@ -25,8 +25,8 @@ from xxhash import xxh3_128
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.features.deletions.retention import Retention
 from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.history.rows import MessageRows
 from zmqim.chat.features.members.model import HeadRow
-from zmqim.chat.features.messages.rows import MessageRows
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.machine.rows.heads import Heads
 from zmqim.chat.machine.rows.keys import Keys

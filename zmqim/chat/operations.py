@@ -14,13 +14,8 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Operation, decoder_for
-from zmqim.chat.features.commands.model import (
-    AcknowledgeCommands,
-    BindCommands,
-    CommandPlace,
-    NoteCommands,
-)
-from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
+from zmqim.chat.features.commands.model import AcknowledgeCommands, CommandPlace, NoteCommands
+from zmqim.chat.features.conversations.model import BindCommands, DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import DeleteMessages, Erased, EraseUser, Expire
 from zmqim.chat.features.followers.model import Follow, FollowerChange, FollowerMoved, Unfollow
 from zmqim.chat.features.members.model import (

@@ -14,13 +14,14 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Query, decoder_for
+from zmqim.chat.features.bundles.model import PartQuery, Together
 from zmqim.chat.features.commands.model import CommandsQuery, CommandsWanted, PendingQuery
 from zmqim.chat.features.conversations.model import ConversationsQuery, HeadsQuery, HeadWanted
 from zmqim.chat.features.deletions.model import ErasureQuery
 from zmqim.chat.features.followers.model import FollowQuery
 from zmqim.chat.features.members.model import ChannelQuery, ListQuery, MembershipQuery, MembersQuery
 from zmqim.chat.features.messages.model import MessagesBy, MessagesQuery
-from zmqim.chat.features.partition.model import OutboxQuery, PartQuery, Probe, Together
+from zmqim.chat.features.partition.model import OutboxQuery, Probe
 from zmqim.chat.features.streams.model import EventsQuery
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.chat.refusal_codes import undecodable

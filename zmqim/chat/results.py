@@ -15,6 +15,7 @@ from typing import Final, TypeVar
 import msgspec
 
 from zmqim.chat.encoding import Done, Result, Value, decoder_for
+from zmqim.chat.features.bundles.model import Answers
 from zmqim.chat.features.commands.model import CommandsOf, CommandsPage, PendingCommands
 from zmqim.chat.features.conversations.model import (
     ConversationsPage,
@@ -28,23 +29,18 @@ from zmqim.chat.features.deletions.model import Erasure
 from zmqim.chat.features.followers.model import FollowedPage
 from zmqim.chat.features.members.model import ChannelRow, MembersPage
 from zmqim.chat.features.messages.model import (
+    LaneView,
     MessageRow,
     MessagesFound,
     MessagesPage,
     PackedMessages,
     Sent,
     Strangers,
+    StreamView,
     decode_message,
 )
-from zmqim.chat.features.partition.model import Answers, Rejected
-from zmqim.chat.features.streams.model import (
-    EventAppended,
-    EventRefused,
-    EventsPage,
-    EventView,
-    LaneView,
-    StreamView,
-)
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.streams.model import EventAppended, EventRefused, EventsPage, EventView
 from zmqim.chat.features.users.model import UserRow
 from zmqim.chat.schema.catalog import RESULTS
 from zmqim.errors import WireError

@@ -14,10 +14,10 @@ from typing import Final, NamedTuple, TypeVar
 import msgspec
 
 from zmqim.chat.features.changes.model import EDIT, TALLY
-from zmqim.chat.features.changes.states import StatesPage, states_from
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys, install_of, key_above
+from zmqim.chat.reading.states import StatesPage, states_from
 from zmqim.errors import DamagedData
 from zmqim.limits import MB
 from zmqim.repair.records import ABOVE_KEYS, KEY_BYTES, ChannelName, Gap, Parts, Record, key_behind

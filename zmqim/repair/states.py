@@ -10,10 +10,10 @@ from msgspec.structs import asdict, replace
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.rows import Changes
-from zmqim.chat.features.changes.states import StatesPage
 from zmqim.chat.features.files.model import FileRow
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.reading.states import StatesPage
 from zmqim.errors import ZmqimError
 from zmqim.gateway.stored_message import StoredMessage, stored_messages
 from zmqim.node.control import ask

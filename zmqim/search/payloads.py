@@ -7,8 +7,7 @@ from typing import Any, Final
 
 import orjson
 
-from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage
-from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage, StreamView
 from zmqim.wkproto.packets import Setting
 
 SEARCHED_LANE: Final = "main"

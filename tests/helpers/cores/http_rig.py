@@ -36,11 +36,11 @@ from zmqim.chat.features.long_changes.model import (
     WorkQuery,
 )
 from zmqim.chat.features.receipts.model import ReadMark
-from zmqim.chat.features.threads.replies import marked_if_reply
 from zmqim.chat.later_rules import for_friends_only, needs_later_rules, unguarded
 from zmqim.chat.operations import OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import OutboxQuery, Together, decode_query
 from zmqim.chat.results import Answers, Result, Sent, decode_result
+from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.errors import DeadlinePassed, WireError
 from zmqim.gateway.budgets.port import BudgetPort
 from zmqim.gateway.plugin import (

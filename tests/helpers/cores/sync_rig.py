@@ -8,7 +8,7 @@ from typing import Any
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.features.parking.model import LIST_TYPE
+from zmqim.chat.features.conversations.model import LIST_TYPE
 from zmqim.chat.operations import AddMembers, Operation, SendMessage
 from zmqim.chat.results import Rejected, Result
 from zmqim.store.memory import MemoryRowStore

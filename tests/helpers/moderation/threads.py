@@ -5,9 +5,9 @@ from collections import defaultdict
 import msgspec
 from helpers.moderation.facts import USERS
 
-from zmqim.chat.features.conversations.blocked import packed_blocks
 from zmqim.chat.features.conversations.model import HeadsQuery, HeadWanted
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesQuery, decode_send
+from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.threads.model import ThreadsQuery, root_in
 from zmqim.chat.machine.reading import answer
 

@@ -19,8 +19,8 @@ from zmqim.chat.codes import MessageFlag
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.commands.rows import Commands
 from zmqim.chat.features.conversations.rows import Conversations
-from zmqim.chat.features.conversations.unread import Senders
-from zmqim.chat.features.messages.rows import MessageRows
+from zmqim.chat.features.history.rows import MessageRows
+from zmqim.chat.features.history.senders import Senders
 from zmqim.chat.features.streams.events import Appended, Streams
 from zmqim.chat.features.streams.model import LaneRow
 from zmqim.chat.features.streams.rows import Stream, StreamRows

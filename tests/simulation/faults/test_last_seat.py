@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, seeds
 
-from zmqim.chat.features.joining import apply
+from zmqim.chat.features.groups import links
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Simulation, run
 from zmqim.sim.users.people.clients import Manners
@@ -41,6 +41,6 @@ def test_one_of_two_people_gets_the_last_seat(seed):
 @pytest.mark.slow
 @pytest.mark.plain_source
 def test_a_seat_that_two_people_get_is_found(monkeypatch):
-    monkeypatch.setattr(apply, "_is_dead", lambda link, _: link.uses > link.uses_max)
+    monkeypatch.setattr(links, "_is_dead", lambda link, _: link.uses > link.uses_max)
     reports = (run(seed, plan=PLAN) for seed in SEEDS[:4])
     assert any(one.startswith("I-32 ") for report in reports for one in report.violations)

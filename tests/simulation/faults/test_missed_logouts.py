@@ -44,7 +44,7 @@ def test_a_new_slave_token_and_the_logout_of_another_flag_end_no_session() -> No
 
 @pytest.mark.parametrize(
     "left_out",
-    ["chat.features.users.apply.count_ending", "gateway.sessions.rechecks.Rechecks._go_on"],
+    ["chat.rules.users.count_ending", "gateway.sessions.rechecks.Rechecks._go_on"],
 )
 def test_a_planted_mistake_is_found(left_out: str, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(f"zmqim.{left_out}", lambda *_: None)

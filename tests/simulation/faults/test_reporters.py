@@ -6,8 +6,8 @@ import msgspec
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, seeds
 
-from zmqim.chat.features.reports import apply
 from zmqim.chat.features.reports.rows import report_at
+from zmqim.chat.rules import reports as apply
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND

@@ -5,8 +5,9 @@ from dataclasses import replace
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, seeds
 
-from zmqim.chat.features.groups import apply, rows
-from zmqim.chat.features.members import apply as members
+from zmqim.chat.features.groups import rows
+from zmqim.chat.rules import groups as apply
+from zmqim.chat.rules import members
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND

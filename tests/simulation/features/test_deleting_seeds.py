@@ -12,9 +12,9 @@ import pytest
 from helpers.cores.seeds import first_catch
 from helpers.mutants.reading_mutants import streaming_while_deleting
 
-from zmqim.chat.features.conversations.erased import ErasedMessages
 from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.deletions.rows import Deletions
+from zmqim.chat.features.owners.erased import ErasedMessages
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.segments.segment import Segment

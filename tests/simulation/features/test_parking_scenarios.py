@@ -11,7 +11,8 @@ from helpers.cores.served_cluster import ServedCluster
 from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind
-from zmqim.chat.features.parking.model import LIST_TYPE, ParkLists, SeenList
+from zmqim.chat.features.conversations.model import LIST_TYPE
+from zmqim.chat.features.parking.model import ParkLists, SeenList
 from zmqim.chat.features.parking.rows import Parking
 from zmqim.chat.operations import decode_operation
 from zmqim.http_api.conversations.parking import UNPARKED_LISTS_MAX

@@ -50,7 +50,7 @@ def test_a_recalled_reply_that_stays_in_its_thread_is_noticed(monkeypatch):
 
 @pytest.mark.plain_source
 def test_pages_that_overlook_a_clear_are_noticed(monkeypatch):
-    monkeypatch.setattr("zmqim.chat.features.threads.reading.first_shown", lambda *_: 1)
+    monkeypatch.setattr("zmqim.chat.reading.threads.first_shown", lambda *_: 1)
     assert first_catch("has the roots", PLAN) == {"I-81"}
 
 

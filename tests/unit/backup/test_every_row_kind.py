@@ -12,8 +12,8 @@ from xxhash import xxh3_128_digest
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.features.changes.model import COUNTER, EPOCH
-from zmqim.chat.features.commands.model import BindCommands, NoteCommands
-from zmqim.chat.features.conversations.model import CONVERSATION
+from zmqim.chat.features.commands.model import NoteCommands
+from zmqim.chat.features.conversations.model import CONVERSATION, LIST_TYPE, PARKED, BindCommands
 from zmqim.chat.features.deletions.model import (
     DELETION,
     USER_INDEX,
@@ -35,7 +35,7 @@ from zmqim.chat.features.owners.model import (
     BeginErasure,
     EndErasure,
 )
-from zmqim.chat.features.parking.model import LIST_TYPE, PARKED, ParkLists, SeenList
+from zmqim.chat.features.parking.model import ParkLists, SeenList
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX
 from zmqim.chat.features.streams.model import STREAM_NAME, AppendEvent
 from zmqim.chat.features.users.model import SetToken

@@ -6,8 +6,8 @@ from helpers.disks.old_cluster import ALL, OldCluster, restored, write_backup
 
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import MessageFlag
-from zmqim.chat.features.conversations.model import decode_conversation
-from zmqim.chat.features.parking.model import LIST_TYPE, ParkLists, SeenList, WatchLists
+from zmqim.chat.features.conversations.model import LIST_TYPE, decode_conversation
+from zmqim.chat.features.parking.model import ParkLists, SeenList, WatchLists
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.operations import AddMembers, SendMessage
 from zmqim.chat.queries import CommandsQuery

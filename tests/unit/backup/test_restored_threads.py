@@ -7,12 +7,12 @@ from msgspec.msgpack import decode
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.controls.model import Expel
-from zmqim.chat.features.controls.removal import RECALLED_REACTIONS_MAX
 from zmqim.chat.features.messages.model import MessagesQuery, SendMessage
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.threads.model import ReadThread, ThreadsQuery, ThreadView
-from zmqim.chat.features.threads.replies import marked_if_reply
+from zmqim.chat.rules.expulsion import RECALLED_REACTIONS_MAX
+from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.releases import CURRENT
 
 KEY = route_key_of_channel(GROUP, "g")

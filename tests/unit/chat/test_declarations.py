@@ -5,6 +5,7 @@ from __future__ import annotations
 import dataclasses
 import re
 from importlib import import_module
+from importlib.util import find_spec
 from itertools import permutations
 from pkgutil import iter_modules, walk_packages
 from typing import get_args
@@ -15,14 +16,16 @@ from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat import features
 from zmqim.chat.encoding import Operation, Query, Result
 from zmqim.chat.features.access.model import AccessQuery
+from zmqim.chat.features.bundles.model import Together
 from zmqim.chat.features.files.ids import make_file_id
 from zmqim.chat.features.files.model import FileQuery
 from zmqim.chat.features.members.model import AddMembers
 from zmqim.chat.features.messages.model import SendMessage
-from zmqim.chat.features.partition.model import OUTBOX, Together
+from zmqim.chat.features.partition.model import OUTBOX
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.features.reports.model import ReportsQuery
-from zmqim.chat.machine.rule_book import ALL_RULES, READER_OF, RULE_OF
+from zmqim.chat.machine.reading import ANSWER_OF
+from zmqim.chat.machine.rule_book import ALL_RULES, RULE_OF
 from zmqim.chat.queries import HeadsQuery, HeadWanted, ListQuery, Probe, UserQuery
 from zmqim.chat.schema.catalog import FEATURES, OPERATIONS, QUERIES, RESULTS, ROW_KINDS
 from zmqim.chat.schema.feature import Feature, OperationKind, QueryKind, Route
@@ -42,8 +45,10 @@ def structs_of(base):
 
 @pytest.mark.parametrize("name", [one.name for one in iter_modules(features.__path__)])
 def test_each_feature_is_in_the_catalog_and_in_the_rule_book(name):
-    assert import_module(f"zmqim.chat.features.{name}.model").FEATURE in FEATURES
-    assert import_module(f"zmqim.chat.features.{name}.apply").RULES in ALL_RULES
+    if find_spec(model := f"zmqim.chat.features.{name}.model"):
+        assert import_module(model).FEATURE in FEATURES
+    if find_spec(rules := f"zmqim.chat.rules.{name}"):
+        assert import_module(rules).RULES in ALL_RULES
 
 
 def test_each_row_kind_is_declared_under_a_tag_of_its_own():
@@ -70,7 +75,7 @@ def test_an_operation_that_version_0_2_lacks_waits_for_newer_replicas():
 
 
 def test_each_query_and_result_is_declared():
-    assert structs_of(Query) == set(QUERIES) == {Together, *READER_OF}
+    assert structs_of(Query) == set(QUERIES) == {Together, *ANSWER_OF}
     undeclared = structs_of(Result) - set(RESULTS)
     assert [one for one in undeclared if not one.__name__.startswith("Packed")] == []
 
@@ -79,7 +84,7 @@ def test_each_rule_returns_the_result_that_its_request_declares():
     for struct in ROUTES:
         declared = declared_result(struct)
         assert set(get_args(declared) or [declared]) <= set(RESULTS), struct
-    for struct, rule in (RULE_OF | READER_OF).items():
+    for struct, rule in (RULE_OF | ANSWER_OF).items():
         declared = declared_result(struct)
         allowed = {one.__name__ for one in get_args(declared) or [declared]}
         allowed |= {"Change", "Rejected", "Decision", "PackedConversations"}

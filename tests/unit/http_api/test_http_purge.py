@@ -11,7 +11,6 @@ from zmqim.background.erasure import runner
 from zmqim.background.erasure.run import JobRun
 from zmqim.background.erasure.runner import ErasureJobs
 from zmqim.bus.messages import OutcomeCode
-from zmqim.chat.features.erasure_jobs import apply as rules
 from zmqim.chat.features.erasure_jobs.model import (
     ERASURE,
     ErasureJobQuery,
@@ -19,6 +18,7 @@ from zmqim.chat.features.erasure_jobs.model import (
     MadeGroupsQuery,
     StartErasureJob,
 )
+from zmqim.chat.rules import erasure_jobs as rules
 from zmqim.gateway.partitions.asker import Asker
 
 ONE, OTHER = b"1" * 16, b"2" * 16

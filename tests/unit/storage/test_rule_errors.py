@@ -19,7 +19,8 @@ from helpers.cores.storage_world import (
 from zmqim.bus.messages import STOPPED, ItemKind, Outcome, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import encode
-from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF, READER_OF, RULE_OF
+from zmqim.chat.machine.reading import ANSWER_OF
+from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF, RULE_OF
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.operations import AddMembers
@@ -192,7 +193,7 @@ def test_a_rule_that_raises_before_the_log_fails_only_its_request(
 ) -> None:
     world = StorageWorld(core_class=Logging)
     world.add(BAD, "ann")
-    monkeypatch.setitem(READER_OF, MembersQuery, lambda state, *_: raises(state))
+    monkeypatch.setitem(ANSWER_OF, MembersQuery, lambda state, *_: raises(state))
     monkeypatch.setitem(LOOK_AHEAD_OF, AddMembers, lambda state, _: raises(state))
     read = world.item(KEY, ItemKind.READ, encode(MembersQuery(GROUP, BAD)))
     refusals = world.outcomes(read) + add_together(world, "bob")

@@ -23,9 +23,9 @@ from helpers.wukongim.node_folder import (
 from helpers.wukongim.pebble_files import SET
 
 from zmqim.chat.channels import SYSTEM_UIDS, person_channel_id, uid_list_id
+from zmqim.chat.features.history.rows import MessageRows
 from zmqim.chat.features.members.model import ListQuery, MembersQuery
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, MessagesQuery, decode_send
-from zmqim.chat.features.messages.rows import MessageRows
 from zmqim.chat.machine.reading import answer
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.ids import seconds_of

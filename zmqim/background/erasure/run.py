@@ -27,9 +27,9 @@ from zmqim.chat.features.erasure_jobs.model import (
     LeaseErasureJob,
     MadeGroupsQuery,
 )
-from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.features.members.model import ChannelQuery
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.chat.schema.routing import Routed
 from zmqim.gateway.partitions.asker import Asker, request_id
 from zmqim.gateway.partitions.refusals import Problem

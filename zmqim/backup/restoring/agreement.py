@@ -36,7 +36,6 @@ from zmqim.chat.channels import (
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.features.commands.model import PendingRow
 from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
-from zmqim.chat.features.members.apply import derive_rule
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.messages.body import stamp_in
 from zmqim.chat.features.owners.floors import start_of
@@ -50,6 +49,7 @@ from zmqim.chat.machine.rows.keys import (
     PREFIX_BYTES,
 )
 from zmqim.chat.operations import DeriveConversations, DerivePersonRule
+from zmqim.chat.rules.members import derive_rule
 from zmqim.ring.partitions import partition_of
 
 _PAGE_ROWS: Final = 1_000

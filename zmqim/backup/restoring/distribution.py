@@ -21,7 +21,7 @@ from zmqim.backup.restoring.new_storages import Logged, NewPartition, NewStorage
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
 from zmqim.chat.channels import route_key_of_head, route_key_of_user
-from zmqim.chat.features.conversations.model import CONVERSATION
+from zmqim.chat.features.conversations.model import CONVERSATION, PARKED
 from zmqim.chat.features.deletions.model import DELETION, RETENTION
 from zmqim.chat.features.deletions.retention import Expiry, Retention, decode_bounds
 from zmqim.chat.features.deletions.rows import Deletions
@@ -33,7 +33,6 @@ from zmqim.chat.features.messages.body import is_marker, row_of, without_hash
 from zmqim.chat.features.messages.model import MESSAGE
 from zmqim.chat.features.owners.model import OWNER
 from zmqim.chat.features.owners.rows import decode_owner
-from zmqim.chat.features.parking.model import PARKED
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX, VERSION, OutboxRow
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import name_of

@@ -25,9 +25,9 @@ from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.deletions.retention import Retention
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.files.rows import Files
+from zmqim.chat.features.history.rows import MessageRows
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.members.rows import MemberSets
-from zmqim.chat.features.messages.rows import MessageRows
 from zmqim.chat.features.owners.rows import Owners
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.features.users.rows import Users

@@ -2,10 +2,19 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 from zmqim.chat.encoding import Query, Result
-from zmqim.chat.machine.rule_book import READER_OF
+from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.schema.folders import modules_in
 from zmqim.ids import stamp_from
+
+ANSWER_OF: Final[QueryRules] = {
+    struct: rule
+    for module in modules_in("zmqim.chat.answers")
+    for struct, rule in module.ANSWERS.items()
+}
 
 
 def answer(state: Tables, query: Query, wall_ms: int = 0) -> Result:
@@ -18,4 +27,4 @@ def answer(state: Tables, query: Query, wall_ms: int = 0) -> Result:
     part of a `Together` separately.
     """
     hlc = stamp_from(state.applied.hlc, wall_ms)
-    return READER_OF[type(query)](state, query, hlc)
+    return ANSWER_OF[type(query)](state, query, hlc)

@@ -1,21 +1,18 @@
-"""The rules of all features in `zmqim.chat.schema.catalog`. Gateways and routers need none."""
+"""The rules of the operations of all features. Gateways and routers need none."""
 
 from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.encoding import Operation, Query
-from zmqim.chat.machine.rules import Hook, Reader, Rule, Rules
+from zmqim.chat.encoding import Operation
+from zmqim.chat.machine.rules import Hook, Rule, Rules
 from zmqim.chat.machine.tables import Extras
-from zmqim.chat.schema.folders import modules_named
+from zmqim.chat.schema.folders import modules_in
 
-ALL_RULES: Final[list[Rules]] = [module.RULES for module in modules_named("apply")]
+ALL_RULES: Final[list[Rules]] = [module.RULES for module in modules_in("zmqim.chat.rules")]
 
 RULE_OF: Final[dict[type[Operation], Rule]] = {
     struct: rule for one in ALL_RULES for struct, rule in one.operations.items()
-}
-READER_OF: Final[dict[type[Query], Reader]] = {
-    struct: rule for one in ALL_RULES for struct, rule in one.queries.items()
 }
 LOOK_AHEAD_OF: Final[dict[type[Operation], Hook]] = {
     struct: hook for one in ALL_RULES for struct, hook in one.look_ahead.items()

@@ -22,25 +22,23 @@ class Change(NamedTuple):
 
 Rule = Callable[[Tables, Any], Change | Result | None]
 """Applies an operation. None stands for the result `Done`."""
-Reader = Callable[[Tables, Any, int], Result]
-"""Answers a query. The last argument is the present time as a stamp."""
+QueryRules = dict[type[Query], Callable[[Tables, Any, int], Result]]
+"""The functions that answer queries. The last argument is the present time as a stamp."""
 Hook = Callable[[Tables, Any], object]
 
 
 class Rules:
-    """The rules of one feature, by the classes of their operations and queries."""
+    """The rules of one feature, by the classes of their operations."""
 
     def __init__(
         self,
         *,
         operations: dict[type[Operation], Rule],
-        queries: dict[type[Query], Reader],
         before: dict[type[Operation], Hook] | None = None,
         look_ahead: dict[type[Operation], Hook] | None = None,
         extras: Extras | None = None,
     ) -> None:
         self.operations = operations
-        self.queries = queries
         self.before = before or {}
         """Each hook runs before the rule of another feature's operation, except for a SEND."""
         self.look_ahead = look_ahead or {}

@@ -19,11 +19,12 @@ import msgspec
 from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import Done, Operation, Result, encode
+from zmqim.chat.features.access.sending import held_back, note_send
 from zmqim.chat.features.announcements.model import Announce
-from zmqim.chat.features.controls.sending import held_back, note_send
 from zmqim.chat.features.conversations.rows import first_message_reports
-from zmqim.chat.features.long_changes.apply import must_wait
+from zmqim.chat.features.history.rows import next_message_id
 from zmqim.chat.features.long_changes.model import UNDER_WAY
+from zmqim.chat.features.members.rows import shared_floor
 from zmqim.chat.features.messages.addressees import addressee_reason, is_first_contact
 from zmqim.chat.features.messages.model import (
     DELETED_FLAG,
@@ -35,14 +36,11 @@ from zmqim.chat.features.messages.model import (
     decode_send,
 )
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
-from zmqim.chat.features.messages.rows import next_message_id
 from zmqim.chat.features.overview.mentions import MENTION_MARK, note_mentions
-from zmqim.chat.features.owners.floors import next_owner_reports, shared_floor
+from zmqim.chat.features.owners.floors import next_owner_reports
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
-from zmqim.chat.features.parking.apply import wake_reports
 from zmqim.chat.features.partition.model import HASHLESS_VERSION, Derived, OutboxRow, Rejected
-from zmqim.chat.features.threads.replies import checked_reply, note_reply
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
@@ -53,6 +51,9 @@ from zmqim.chat.machine.tables import NUMBER_MAX, Tables
 from zmqim.chat.notices import EventNotice, MessageNotice
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.refusal_codes import CODED_UNDER_WAY
+from zmqim.chat.rules.long_changes import must_wait
+from zmqim.chat.rules.parking import wake_reports
+from zmqim.chat.rules.replies import checked_reply, note_reply
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import ROUTE_FIELDS, Route, Sender
 from zmqim.errors import SegmentDamaged

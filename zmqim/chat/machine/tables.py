@@ -25,18 +25,18 @@ from zmqim.chat.features.commands.rows import Commands
 from zmqim.chat.features.controls.model import HIDDEN
 from zmqim.chat.features.controls.rows import number_of
 from zmqim.chat.features.conversations.activity import Activity
-from zmqim.chat.features.conversations.erased import ErasedMessages
 from zmqim.chat.features.conversations.rows import Conversations
-from zmqim.chat.features.conversations.unread import Senders
 from zmqim.chat.features.deletions.retention import Retention
 from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.files.endings import FileEndings
 from zmqim.chat.features.files.rows import Files
 from zmqim.chat.features.followers.rows import Followers
+from zmqim.chat.features.history.rows import MessageRows, size_of_messages
+from zmqim.chat.features.history.senders import Senders
 from zmqim.chat.features.long_changes.rows import LongChanges
 from zmqim.chat.features.members.rows import MemberSets, Membership
 from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
-from zmqim.chat.features.messages.rows import MessageRows, size_of_messages
+from zmqim.chat.features.owners.erased import ErasedMessages
 from zmqim.chat.features.owners.rows import Owners
 from zmqim.chat.features.parking.rows import Parking
 from zmqim.chat.features.partition.model import HASHLESS_VERSION

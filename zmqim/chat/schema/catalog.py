@@ -9,10 +9,10 @@ from zmqim.chat.encoding import Operation
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
 from zmqim.chat.schema.feature import ROUTE_FIELDS, Feature, Route
-from zmqim.chat.schema.folders import modules_named
+from zmqim.chat.schema.folders import models
 from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
 
-FEATURES: Final[list[Feature]] = [module.FEATURE for module in modules_named("model")]
+FEATURES: Final[list[Feature]] = [module.FEATURE for module in models()]
 
 ROW_KINDS: Final = {kind.tag: kind for feature in FEATURES for kind in feature.rows}
 OPERATIONS: Final = {kind.struct: kind for feature in FEATURES for kind in feature.operations}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from importlib import import_module
+from importlib.util import find_spec
 from pkgutil import iter_modules
 from types import ModuleType
 from typing import Final
@@ -49,8 +50,18 @@ _FIRST: Final = (
 """The order of the hooks, and of the rows in a backup. Other features follow by their names."""
 
 
-def modules_named(name: str) -> list[ModuleType]:
-    """Import the module `model` or `apply` of each feature."""
+def models() -> list[ModuleType]:
+    """Import the module `model` of each feature."""
+    return _imported(features.__name__ + ".{}.model")
+
+
+def modules_in(package: str) -> list[ModuleType]:
+    """Import the modules of `package` that have the name of a feature."""
+    return _imported(package + ".{}")
+
+
+def _imported(pattern: str) -> list[ModuleType]:
     folders = sorted(one.name for one in iter_modules(features.__path__) if one.ispkg)
-    found = {one: import_module(f"{features.__name__}.{one}.{name}") for one in folders}
-    return [found[one] for one in dict.fromkeys([*_FIRST, *folders])]
+    paths = {one: pattern.format(one) for one in folders}
+    found = {one: import_module(path) for one, path in paths.items() if find_spec(path)}
+    return [found[one] for one in dict.fromkeys([*_FIRST, *folders]) if one in found]

@@ -18,10 +18,10 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
-from zmqim.chat.features.messages.rows import is_id_before
+from zmqim.chat.features.history.rows import is_id_before
 from zmqim.chat.features.owners.model import of_channel
-from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.notices import PushedEvent, PushedEvents
+from zmqim.chat.reading.streams import key_shown
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
 from zmqim.gateway.tracking.tracker import Tracker

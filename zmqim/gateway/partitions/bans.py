@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.features.groups.model import GROUP_TYPE, RolesQuery
+from zmqim.chat.features.groups.model import RolesQuery
 from zmqim.chat.features.users.model import UserQuery, UserRow
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.ids import Channel
 

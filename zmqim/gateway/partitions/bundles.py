@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterable, Mapping, Sequence
 from typing import TypeVar, cast
 
-from zmqim.chat.features.partition.model import Answers, Bundled, PartQuery, Together, items_in
+from zmqim.chat.features.bundles.model import Answers, Bundled, PartQuery, Together, items_in
 from zmqim.chat.schema.routing import Routed
 from zmqim.limits import HEADS_PER_QUERY_MAX
 

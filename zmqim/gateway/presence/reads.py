@@ -15,8 +15,8 @@ from typing import Final
 
 from zmqim import limits
 from zmqim.chat.features.access.model import SIGHTED, AccessPage, AccessQuery
+from zmqim.chat.features.bundles.model import Answers
 from zmqim.chat.features.last_seen.model import LastSeenPage, LastSeenQuery
-from zmqim.chat.features.partition.model import Answers
 from zmqim.chat.schema.routing import Routed, routed
 from zmqim.gateway.partitions.bundles import in_bundles, pack
 from zmqim.gateway.partitions.refusals import Problem, outcome_of

@@ -12,8 +12,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.channels import named_in
-from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.parking.model import LIST_TYPE, LISTS_AT_ONCE_MAX, ListsQuery, QueueQuery
+from zmqim.chat.features.conversations.model import LIST_TYPE, ConversationRow
+from zmqim.chat.features.parking.model import LISTS_AT_ONCE_MAX, ListsQuery, QueueQuery
 from zmqim.chat.queries import CommandsWanted
 from zmqim.chat.results import CommandsOf, PendingCommands
 from zmqim.chat.views.command_list import Found, NextCommands, commands_wanted, left_channels

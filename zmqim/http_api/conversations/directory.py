@@ -12,8 +12,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.chat.features.conversations.model import ActivityQuery, ConversationRow
-from zmqim.chat.features.parking.model import LIST_TYPE
+from zmqim.chat.features.conversations.model import LIST_TYPE, ActivityQuery, ConversationRow
 from zmqim.chat.queries import (
     ConversationsQuery,
 )

@@ -12,8 +12,8 @@ import msgspec
 from msgspec import Meta, Struct
 
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.queries import MessagesBy
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example

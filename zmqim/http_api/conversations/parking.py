@@ -10,9 +10,8 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.conversations.model import LIST_TYPE, ConversationRow
 from zmqim.chat.features.parking.model import (
-    LIST_TYPE,
     LISTS_AT_ONCE_MAX,
     AcceptedLists,
     ParkLists,

@@ -15,15 +15,15 @@ from zmqim import limits
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.conversations.blocked import packed_blocks
 from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.profiles.model import BLOCKED_MAX, Profile, Profiles
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.queries import (
     HeadsQuery,
     HeadWanted,
     ListQuery,
 )
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS
 from zmqim.chat.results import (
     PackedHeads,
     decode_head,

@@ -6,9 +6,9 @@ from typing import Annotated
 
 from msgspec import Meta, Struct
 
-from zmqim.chat.features.conversations.blocked import packed_blocks
 from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.overview.model import SettingsQuery
+from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.threads.model import (
     COUNTED_REPLIES_MAX,
     FollowThread,

@@ -7,7 +7,7 @@ import hashlib
 from typing import Final, NamedTuple
 
 from zmqim.chat.channels import fault_of_name
-from zmqim.chat.features.groups.model import GROUP_TYPE
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.serving.signer import Signer
 

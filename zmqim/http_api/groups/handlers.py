@@ -29,10 +29,8 @@ from zmqim.chat.features.controls.model import (
 )
 from zmqim.chat.features.groups.model import (
     DAY_MS,
-    GROUP_TYPE,
     GROUPS_PER_DAY_MAX,
     KEY_BYTES,
-    MEMBER,
     ChangeGroup,
     ReserveGroup,
     RolesQuery,
@@ -43,6 +41,7 @@ from zmqim.chat.features.profiles.model import (
     NO_PROFILE,
     ConsentQuery,
 )
+from zmqim.chat.roles import GROUP_TYPE, MEMBER
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.partitions.bans import banned_heirs
 from zmqim.gateway.partitions.refusals import Decided, problem_of

@@ -5,8 +5,8 @@ from __future__ import annotations
 
 from hmac import compare_digest
 
-from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.joining.model import JoinRequestsQuery, LinksQuery
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.refusals import Decided, problem_of
 from zmqim.http_api.groups.codes import Code
 from zmqim.http_api.groups.link_shapes import DecideRequest

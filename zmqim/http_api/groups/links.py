@@ -6,7 +6,6 @@ import secrets
 from functools import partial
 from typing import Final, cast
 
-from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.joining.model import (
     CreateLink,
     DecideRequests,
@@ -18,6 +17,7 @@ from zmqim.chat.features.joining.model import (
     UseLink,
     WithdrawRequest,
 )
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.example import DONE, TEAM, Example

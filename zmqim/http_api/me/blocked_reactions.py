@@ -10,8 +10,8 @@ from collections.abc import Sequence
 
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.changes.model import ChangesQuery, PinsQuery
-from zmqim.chat.features.conversations.blocked import REACTIONS_KEY
 from zmqim.chat.features.messages.model import MessageRow, MessagesBy, MessagesQuery
+from zmqim.chat.reading.blocked import REACTIONS_KEY
 from zmqim.chat.schema.routing import Routed
 from zmqim.ids import Channel
 

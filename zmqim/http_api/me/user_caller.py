@@ -13,8 +13,8 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.access.model import Access, AccessQuery
-from zmqim.chat.features.conversations.blocked import packed_blocks
 from zmqim.chat.features.messages.model import MessagesQuery
+from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.search.model import SearchQuery
 from zmqim.chat.schema.routing import Routed
 from zmqim.gateway.partitions.asker import R, Read, Write

@@ -16,8 +16,8 @@ import msgspec
 
 from zmqim import limits
 from zmqim.chat.codes import Reason
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from zmqim.chat.queries import MessagesQuery
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
 from zmqim.chat.results import PackedMessages
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge

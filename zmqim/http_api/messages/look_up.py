@@ -11,8 +11,8 @@ import asyncio
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of
 from zmqim.chat.queries import MessagesBy
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL

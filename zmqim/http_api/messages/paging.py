@@ -16,9 +16,9 @@ from typing import Final, NamedTuple
 from msgspec import Raw
 from msgspec.structs import replace
 
-from zmqim.chat.features.streams.views import size_of
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesQuery
+from zmqim.chat.reading.streams import size_of
 from zmqim.chat.results import PackedMessages, StreamView, decode_message
 from zmqim.gateway.budgets.prices import SHOWN_MESSAGE_WORK
 from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX

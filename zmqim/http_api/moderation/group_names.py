@@ -6,8 +6,8 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.reports.model import EvidenceQuery, Found
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.http_api.moderation.shapes import AuditEntry, ShownReport
 from zmqim.http_api.partitions.caller import Caller
 

@@ -10,8 +10,8 @@ from xxhash import xxh3_64_hexdigest
 
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.members.model import ChannelQuery
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.budgets.allowances import ADDITIONS
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of

@@ -10,10 +10,9 @@ from typing import Any, Final, NamedTuple
 
 import msgspec
 
-from zmqim.chat.features.messages.model import MessageRow, MessagesBy, decode_send
+from zmqim.chat.features.messages.model import MessageRow, MessagesBy, StreamView, decode_send
 from zmqim.chat.features.search.model import Hit
-from zmqim.chat.features.streams.model import StreamView
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS, size_of
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of
 from zmqim.gateway.stored_message import channel_shown, stored_messages
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.caller import Caller

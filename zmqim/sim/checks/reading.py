@@ -8,7 +8,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 
-from zmqim.chat.features.streams.views import FINISH_KEY
+from zmqim.chat.reading.streams import FINISH_KEY
 from zmqim.sim.checks.deletions import may_be_too_old
 from zmqim.sim.checks.history import (
     Acknowledged,

@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-from zmqim.chat.features.news.entries import News
 from zmqim.chat.features.news.model import NewsPage, NewsQuery
 from zmqim.chat.machine.reading import answer
+from zmqim.chat.reading.news import News
 from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX
 from zmqim.raft.entry import OPERATION, decode_entry
 from zmqim.storage.partition.partition import Partition

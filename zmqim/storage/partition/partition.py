@@ -14,12 +14,12 @@ from typing import Final
 from zmqim.bus.messages import NoticeItem, RoutedItem
 from zmqim.bus.replication import SEGMENTS_LOG_VERSION
 from zmqim.chat.features.announcements.model import Announce
-from zmqim.chat.features.followers.changes import ChangedMessages, events_in
 from zmqim.chat.features.partition.model import OutboxRow
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Operation, SendMessage, decode_logged
 from zmqim.chat.queries import FollowQuery, Query
+from zmqim.chat.reading.changed_messages import ChangedMessages, events_in
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import SegmentDamaged

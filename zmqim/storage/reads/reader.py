@@ -10,10 +10,10 @@ from msgspec.structs import replace
 
 from zmqim.bus.messages import NoticeItem
 from zmqim.chat.encoding import Query, Result, encode
+from zmqim.chat.features.bundles.model import Answers, Together
 from zmqim.chat.features.followers.model import FollowQuery
 from zmqim.chat.features.gaps.model import GapQuery, ProgressQuery
 from zmqim.chat.features.news.model import NewsQuery
-from zmqim.chat.features.partition.model import Answers, Together
 from zmqim.chat.features.receipts.model import Announced, ReadsAnnounced
 from zmqim.chat.features.users.model import UserRow
 from zmqim.chat.machine.reading import answer

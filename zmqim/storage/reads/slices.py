@@ -13,10 +13,9 @@ from msgspec.structs import replace
 
 from zmqim.chat.encoding import Query, Result
 from zmqim.chat.features.conversations.model import HeadsPage, HeadsQuery, HeadView, HeadWanted
-from zmqim.chat.features.messages.model import MessageRow, MessagesPage, MessagesQuery
-from zmqim.chat.features.messages.rows import size_of_messages
-from zmqim.chat.features.streams.model import StreamView
-from zmqim.chat.features.streams.views import size_of
+from zmqim.chat.features.history.rows import size_of_messages
+from zmqim.chat.features.messages.model import MessageRow, MessagesPage, MessagesQuery, StreamView
+from zmqim.chat.reading.streams import size_of
 from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
 HEAD_ROWS: Final = 5

@@ -20,10 +20,8 @@ from zmqim.bus.messages import STOPPED, ItemKind, NoticeItem, Outcome, OutcomeCo
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.files.model import SweepFiles
-from zmqim.chat.features.messages.rows import TransientIds
-from zmqim.chat.features.receipts.apply import moves_nothing
+from zmqim.chat.features.history.rows import TransientIds
 from zmqim.chat.features.search.model import SearchQuery
-from zmqim.chat.features.threads.replies import marked_if_reply, unmarked
 from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
 from zmqim.chat.machine.rule_book import LOOK_AHEAD_OF
@@ -41,6 +39,8 @@ from zmqim.chat.queries import (
     decode_query,
 )
 from zmqim.chat.results import Done, Rejected, Sent
+from zmqim.chat.rules.receipts import moves_nothing
+from zmqim.chat.rules.replies import marked_if_reply, unmarked
 from zmqim.chat.schema.catalog import OPERATIONS, QUERIES
 from zmqim.chat.schema.feature import Content
 from zmqim.chat.tickets import NO_RESULT, Ticket, split_ticket, subject_of, with_ticket

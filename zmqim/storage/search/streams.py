@@ -10,8 +10,8 @@ from typing import Final
 
 from zmqim.chat.codes import StreamStatus
 from zmqim.chat.features.streams.rows import Stream
-from zmqim.chat.features.streams.views import view_of
 from zmqim.chat.machine.state import ChatState
+from zmqim.chat.reading.streams import view_of
 from zmqim.search.payloads import SEARCHED_LANE, streamed_text
 from zmqim.search.requests import Streamed, Unfinished
 

@@ -14,8 +14,8 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.changes.states import states_from
 from zmqim.chat.features.members.model import HeadRow
+from zmqim.chat.reading.states import states_from
 from zmqim.errors import SegmentDamaged
 from zmqim.process import Control
 from zmqim.segments.segment import Segment

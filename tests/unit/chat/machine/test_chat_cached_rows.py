@@ -11,7 +11,7 @@ from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.messages.rows import NEWEST_BYTES_MAX
+from zmqim.chat.features.history.rows import NEWEST_BYTES_MAX
 from zmqim.chat.machine.rows.keys import channel_digest
 from zmqim.chat.operations import (
     AddMembers,

@@ -8,7 +8,7 @@ from helpers.cores.chat_partition import PARTITIONS, Partition
 from zmqim.chat.channels import person_channel_id, route_key_of_user
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.conversations.unread import SENDERS_IN_HEAD
+from zmqim.chat.features.history.senders import SENDERS_IN_HEAD
 from zmqim.chat.operations import (
     AddMembers,
     DeriveConversations,

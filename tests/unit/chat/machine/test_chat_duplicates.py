@@ -7,7 +7,7 @@ from random import Random
 
 import pytest
 
-from zmqim.chat.features.messages.duplicates import ALL_FILTER_KEYS_MAX, PAGE_ROWS, DuplicateRows
+from zmqim.chat.features.history.duplicates import ALL_FILTER_KEYS_MAX, PAGE_ROWS, DuplicateRows
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.errors import DamagedData
 from zmqim.replicated.view import Row, RowView

@@ -9,9 +9,9 @@ from helpers.cores.chat_partition import Partition
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.messages import look_up
 from zmqim.chat.operations import AddMembers, RemoveMembers, SendMessage
 from zmqim.chat.queries import MessagesBy, decode_query
+from zmqim.chat.reading import look_up
 from zmqim.chat.results import MessagesFound, Sent
 from zmqim.errors import DamagedData, WireError
 from zmqim.limits import MESSAGES_BY_MAX, PULL_BYTES_MAX

@@ -11,7 +11,7 @@ from helpers.cores.chat_partition import HLC, PARTITION, Partition
 from zmqim.chat.channels import SYSTEM_UIDS, person_channel_id, route_key_of_channel
 from zmqim.chat.codes import ChannelType, ListAction, ListName, MessageFlag, Reason
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.messages.rows import MESSAGE_ID_EPOCH_MS, TransientIds, next_message_id
+from zmqim.chat.features.history.rows import MESSAGE_ID_EPOCH_MS, TransientIds, next_message_id
 from zmqim.chat.machine.rows import keys as keys_module
 from zmqim.chat.machine.rows.request_memory import REQUEST_MEMORY_MS
 from zmqim.chat.notices import MembersNotice, MessageNotice, UserNotice
@@ -234,7 +234,7 @@ def test_a_page_stops_at_its_size_limit_but_has_at_least_one_message(
     partition = _ten()
     size = len(encode(send("1")))
     for bytes_max, count in ((2 * size, 2), (1, 1)):
-        monkeypatch.setattr("zmqim.chat.features.messages.apply.PULL_BYTES_MAX", bytes_max)
+        monkeypatch.setattr("zmqim.chat.answers.messages.PULL_BYTES_MAX", bytes_max)
         page = history(partition, pull_mode=mode, start=mode)
         wanted = expected[-count:] if mode == 0 else expected[:count]
         assert [row.sequence for row in page.messages] == wanted

@@ -7,7 +7,6 @@ import pytest
 from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.features.controls.model import REACTIONS_LEFT, Expel
-from zmqim.chat.features.controls.removal import RECALLED_REACTIONS_MAX
 from zmqim.chat.features.deletions.model import DeleteMessages, Expire
 from zmqim.chat.features.devices.model import DEVICES, DeviceRow, PutDevice
 from zmqim.chat.features.members.model import AddMembers
@@ -24,7 +23,8 @@ from zmqim.chat.features.threads.model import (
     ThreadsQuery,
     root_in,
 )
-from zmqim.chat.features.threads.replies import marked_if_reply
+from zmqim.chat.rules.expulsion import RECALLED_REACTIONS_MAX
+from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.releases import CURRENT, V0_5
 
 

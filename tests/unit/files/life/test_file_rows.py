@@ -6,7 +6,6 @@ from helpers.cores.file_partition import GROUP, WAIT_MS, FilePartition, rows_of_
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.features.changes.model import RecallMessage
-from zmqim.chat.features.changes.states import states_from
 from zmqim.chat.features.controls.model import Expel, SetControls
 from zmqim.chat.features.deletions.model import DeleteMessages, ErasureQuery, Expire
 from zmqim.chat.features.files import model as files
@@ -17,6 +16,7 @@ from zmqim.chat.features.long_changes.model import Disband
 from zmqim.chat.features.members.model import AddMembers, RemoveMembers, UpsertChannel
 from zmqim.chat.features.owners.model import SENDER_ERASED, BeginErasure
 from zmqim.chat.features.profiles.model import ProfilePatch, SetProfile
+from zmqim.chat.reading.states import states_from
 from zmqim.errors import WireError
 
 ENDS = {

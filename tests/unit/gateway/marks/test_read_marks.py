@@ -13,7 +13,6 @@ from zmqim.chat.features.changes.model import EditMessage, React, RecallMessage
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.owners.model import ForgetUser
 from zmqim.chat.features.partition.model import RaiseVersion
-from zmqim.chat.features.receipts.apply import moves_nothing
 from zmqim.chat.features.receipts.model import (
     MarkRead,
     NoteRead,
@@ -24,6 +23,7 @@ from zmqim.chat.features.receipts.model import (
 from zmqim.chat.notices import decode_notice, decode_pushed
 from zmqim.chat.operations import AddMembers, OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import decode_query
+from zmqim.chat.rules.receipts import moves_nothing
 from zmqim.gateway.marks.gatherer import GATHER_MS, REST_MS_MAX, USER_OPEN_MARKS_MAX
 from zmqim.gateway.wheel import TICK_MS
 from zmqim.wkproto.packets import Event

@@ -11,7 +11,7 @@ from helpers.cores.http_rig import TOPOLOGY, HttpRig
 from helpers.real.webhook_application import Application, hooked
 
 from zmqim.background.webhooks.letters import letter_of, letters_of
-from zmqim.chat.features.messages import look_up
+from zmqim.chat.reading import look_up
 from zmqim.errors import NotRunning
 from zmqim.http_api.cluster.gateways import address_of
 from zmqim.topology import parse, shipped

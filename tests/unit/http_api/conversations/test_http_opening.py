@@ -8,8 +8,9 @@ import pytest
 from helpers.clients.me_rig import ALL_FEATURES, MeRig
 
 from zmqim.bus.messages import ItemKind
+from zmqim.chat.features.bundles.model import Answers, Together
 from zmqim.chat.features.overview.model import SettingsQuery
-from zmqim.chat.features.partition.model import Answers, RaiseVersion, Together
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.receipts.model import TICKS
 from zmqim.chat.operations import AddMembers, RemoveMembers
 from zmqim.chat.queries import decode_query

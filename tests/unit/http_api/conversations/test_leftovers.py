@@ -73,7 +73,7 @@ def test_an_erasure_drops_the_conversations_in_which_nobody_else_wrote(rig):
 
 
 def test_an_erasure_reads_all_pages_and_drops_each_channel_once(rig, monkeypatch):
-    monkeypatch.setattr("zmqim.chat.features.leftovers.finding._WORK_MAX", 0)
+    monkeypatch.setattr("zmqim.chat.reading.leftovers._WORK_MAX", 0)
     for number in range(5):
         rig.say("eve", f"bob|{number}")
     rig.done("/user/erase", uid="eve")

@@ -8,11 +8,10 @@ from helpers.cores.sync_rig import SyncRig
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.chat.features.conversations.model import LIST_TYPE, PARKED
 from zmqim.chat.features.deletions.model import DropHashes, Expire
 from zmqim.chat.features.parking.model import (
     LIST_STATE,
-    LIST_TYPE,
-    PARKED,
     QUEUED,
     WATCHER,
     ParkLists,

@@ -11,8 +11,8 @@ from helpers.cores.sync_rig import SyncRig
 from zmqim.chat.codes import EventType
 from zmqim.chat.features.changes.model import React
 from zmqim.chat.features.conversations.activity import Activity
+from zmqim.chat.features.conversations.model import LIST_TYPE
 from zmqim.chat.features.deletions.model import DropHashes, EraseUser
-from zmqim.chat.features.parking.model import LIST_TYPE
 from zmqim.chat.operations import (
     STREAM_SETTING,
     AddMembers,

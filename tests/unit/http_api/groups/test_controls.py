@@ -10,11 +10,11 @@ from helpers.cores.search_rig import SearchRig
 
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.features.changes.model import Actor, React, RecallMessage, Refusal
-from zmqim.chat.features.controls import apply as controls
 from zmqim.chat.features.controls.model import HIDDEN, LAST_SEND, MUTED
 from zmqim.chat.features.messages.model import SendMessage, Sent
 from zmqim.chat.features.news.model import UnreadQuery, UnreadWanted
 from zmqim.chat.notices import decode_detailed
+from zmqim.chat.rules import controls
 
 OK, LOW = 200, "role_too_low"
 SEARCH = "/plugins/wk.plugin.search/usersearch"

@@ -3,8 +3,8 @@
 import pytest
 from helpers.clients.group_rig import GroupRig
 
-from zmqim.chat.features.groups import apply as rules
 from zmqim.chat.features.groups.model import DAY_MS
+from zmqim.chat.rules import groups as rules
 
 
 @pytest.fixture

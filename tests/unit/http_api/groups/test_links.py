@@ -5,11 +5,10 @@ import json
 import pytest
 from helpers.clients.group_rig import GroupRig
 
-from zmqim.chat.features.groups import apply as groups
-from zmqim.chat.features.joining import apply as joining
 from zmqim.chat.features.joining.model import ENTRANCE, JOIN_REQUEST, SEATS, UseLink
 from zmqim.chat.features.joining.rows import EACH_TOLD_MAX
 from zmqim.chat.features.owners.model import BeginErasure
+from zmqim.chat.rules import groups, joining
 from zmqim.gateway.plugin import HookVerdict
 from zmqim.http_api.groups.codes import Code, read_code
 

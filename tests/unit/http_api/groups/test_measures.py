@@ -5,10 +5,10 @@ from helpers.clients.group_rig import GroupRig
 from helpers.clients.public_rig import PublicRig
 
 from zmqim.chat.features.changes.model import React
-from zmqim.chat.features.controls.removal import RECALLED_REACTIONS_MAX
-from zmqim.chat.features.conversations.unread import SENDERS_IN_HEAD
+from zmqim.chat.features.history.rows import RED_DOT
+from zmqim.chat.features.history.senders import SENDERS_IN_HEAD
 from zmqim.chat.features.messages.model import SendMessage
-from zmqim.chat.features.messages.rows import RED_DOT
+from zmqim.chat.rules.expulsion import RECALLED_REACTIONS_MAX
 from zmqim.releases import V0_5
 
 OK = 200

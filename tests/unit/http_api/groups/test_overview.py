@@ -10,11 +10,11 @@ from helpers.clients.me_rig import ALL_FEATURES
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.overview import apply as settings
-from zmqim.chat.features.profiles import apply as profiles
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.queries import Together, decode_query
 from zmqim.chat.results import Answers, decode_result
+from zmqim.chat.rules import overview as settings
+from zmqim.chat.rules import profiles
 from zmqim.gateway.plugin import Answer
 
 BOB = {"channel_id": "bob", "channel_type": 1}

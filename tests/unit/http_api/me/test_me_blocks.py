@@ -10,10 +10,10 @@ from helpers.clients.me_rig import ALL_FEATURES, MeRig
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.conversations import blocked
-from zmqim.chat.features.conversations.blocked import HIDDEN_LOOK_MAX
 from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.reading import blocked
+from zmqim.chat.reading.blocked import HIDDEN_LOOK_MAX
 from zmqim.gateway.plugin import Answer
 from zmqim.http_api.me import presence
 from zmqim.releases import CURRENT

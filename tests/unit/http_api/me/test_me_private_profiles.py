@@ -6,7 +6,7 @@ import pytest
 from helpers.clients.me_rig import ALL_FEATURES, MeRig, outcome
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.features.contacts.apply import CONTACT_ROWS_MAX
+from zmqim.chat.answers.contacts import CONTACT_ROWS_MAX
 from zmqim.chat.features.contacts.model import ContactsQuery
 from zmqim.chat.queries import Together, decode_query
 from zmqim.gateway.plugin import Answer

@@ -12,7 +12,7 @@ from helpers.cores.http_rig import HttpRig
 from zmqim import limits
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.channels import person_channel_id
-from zmqim.chat.features.messages import look_up as partition_look_up
+from zmqim.chat.reading import look_up as partition_look_up
 from zmqim.http_api.messages import look_up
 from zmqim.http_api.messages.shapes import SYNC_BATCH_ITEMS_MAX
 

@@ -8,7 +8,7 @@ NAMED = {"channel_id": "g", "channel_type": 2, "client_msg_no": "1"}
 
 @pytest.mark.parametrize("steps_max", [1, 100])
 def test_a_reader_gets_the_own_message_or_else_the_oldest(monkeypatch, steps_max):
-    monkeypatch.setattr("zmqim.chat.features.messages.look_up.LOOK_UP_STEPS_MAX", steps_max)
+    monkeypatch.setattr("zmqim.chat.reading.look_up.LOOK_UP_STEPS_MAX", steps_max)
     with HttpRig() as rig:
         for uid in "bob", "cid", "ada":
             rig.done("/message/send", **NAMED, from_uid=uid, payload="aGk=")

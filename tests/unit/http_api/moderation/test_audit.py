@@ -8,7 +8,8 @@ from helpers.clients.me_rig import MeRig
 from helpers.clients.report_rig import ReportRig
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.features.audit import apply, model
+from zmqim.chat.answers import audit as answers
+from zmqim.chat.features.audit import model
 from zmqim.chat.features.audit.model import Action, RecordAction
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.reports.model import REPORTS_KEY
@@ -115,7 +116,7 @@ def test_a_call_does_not_depend_on_the_partition_of_the_audit_log(rig, monkeypat
 
 def test_users_push_out_no_entry_of_a_key(rig, monkeypatch):
     monkeypatch.setattr(model, "AUDIT_ENTRIES_MAX", 3)
-    monkeypatch.setattr(apply, "SEARCHED_ENTRIES_MAX", 2)
+    monkeypatch.setattr(answers, "SEARCHED_ENTRIES_MAX", 2)
     rig.done("/user/send_ban", uid="spammer", send_ban=1)
     for actor in "abcde":
         rig.port.partition.apply(RecordAction(Action("role", "/group/set_role", actor=actor)))
@@ -132,7 +133,7 @@ def mute_in(rig, group, actor):
 def test_a_busy_user_neither_hides_nor_pushes_out_the_entries_of_another_group(rig, monkeypatch):
     monkeypatch.setattr(model, "AUDIT_ENTRIES_MAX", 5)
     monkeypatch.setattr(model, "OWN_ENTRIES", 2)
-    monkeypatch.setattr(apply, "SEARCHED_ENTRIES_MAX", 2)
+    monkeypatch.setattr(answers, "SEARCHED_ENTRIES_MAX", 2)
     mute_in(rig, "quiet", "ann")
     for _ in range(20):
         mute_in(rig, "busy", "eve")

@@ -8,7 +8,6 @@ from helpers.clients.me_rig import ALL_FEATURES, MeRig
 from helpers.clients.report_rig import DAY_MS, ReportRig, erase_account, pass_days, text_of
 
 from zmqim.background.webhooks.events import announced_body
-from zmqim.chat.features.followers.changes import events_in
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.reports import model
@@ -20,6 +19,7 @@ from zmqim.chat.features.reports.model import (
     ResolveReport,
     server_report,
 )
+from zmqim.chat.reading.changed_messages import events_in
 from zmqim.commands.doctor import check_evidence
 from zmqim.releases import V0_6
 

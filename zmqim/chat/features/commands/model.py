@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
+from zmqim.chat.features.conversations.model import BindCommands
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -62,20 +63,6 @@ class AcknowledgeCommands(Operation[Done], tag=43, frozen=True):
     upto: int
     request_id: bytes = b""
     pushed: list[CommandPlace] = msgspec.field(default_factory=list)
-
-
-class BindCommands(Operation[Done], tag=44, frozen=True):
-    """Subscribe `uid` to the commands of a channel above `sequence`, or end this subscription.
-
-    Members need no subscription.
-    """
-
-    uid: str
-    channel_type: int
-    channel_id: str
-    bound: bool
-    sequence: int = 0
-    request_id: bytes = b""
 
 
 class CommandsWanted(Value, frozen=True):

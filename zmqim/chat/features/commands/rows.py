@@ -18,8 +18,8 @@ from zmqim.chat.features.commands.model import (
     PendingCommand,
     PendingRow,
 )
+from zmqim.chat.features.conversations.model import LIST_TYPE
 from zmqim.chat.features.conversations.rows import Conversations
-from zmqim.chat.features.parking.model import LIST_TYPE
 from zmqim.chat.features.parking.rows import Parking
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.machine.rows.keys import Keys

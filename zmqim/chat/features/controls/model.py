@@ -7,7 +7,6 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Operation, Query, Result, Value
-from zmqim.chat.features.groups.model import ADMIN, MEMBER, check_group_type
 from zmqim.chat.features.profiles.model import (
     NO_PATCH,
     Decision,
@@ -15,6 +14,7 @@ from zmqim.chat.features.profiles.model import (
     check_named,
     check_patch,
 )
+from zmqim.chat.roles import ADMIN, MEMBER, check_group_type
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 from zmqim.errors import WireError

@@ -6,12 +6,12 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Directed, Done, Operation, Query, Result, Value
-from zmqim.chat.features.groups.model import MEMBER
-from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.messages.model import MessageRow, StreamView
 from zmqim.chat.features.profiles.model import Profile
-from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.features.threads.model import ThreadBadges
+from zmqim.chat.roles import MEMBER
 from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -20,6 +20,15 @@ from zmqim.limits import HEADS_PER_QUERY_MAX, MEMBERS_PER_ENTRY_MAX
 CONVERSATION: Final = RowKind(
     b"N", (Part.USER, Part.CHANNEL), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
 )
+LIST_TYPE: Final = int(ChannelType.TEMPORARY)
+PARKED: Final = RowKind(
+    b"kp",
+    (Part.USER, Part.CHANNEL),
+    Backup.CONVERTED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+)
+"""A `ConversationRow` that is set aside."""
 
 
 class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
@@ -266,6 +275,20 @@ def _check_cursor(operation: MoveCursor) -> None:
 
 def _check_heads(query: HeadsQuery) -> None:
     check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
+
+
+class BindCommands(Operation[Done], tag=44, frozen=True):
+    """Subscribe `uid` to the commands of a channel above `sequence`, or end this subscription.
+
+    Members need no subscription.
+    """
+
+    uid: str
+    channel_type: int
+    channel_id: str
+    bound: bool
+    sequence: int = 0
+    request_id: bytes = b""
 
 
 FEATURE: Final = Feature(

@@ -19,15 +19,16 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in, route_key_of_user
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.commands.model import BindCommands
 from zmqim.chat.features.conversations.model import (
     CONVERSATION,
+    LIST_TYPE,
+    PARKED,
+    BindCommands,
     ConversationRow,
     DeriveConversations,
     MoveCursor,
     decode_conversation,
 )
-from zmqim.chat.features.parking.model import LIST_TYPE, PARKED
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.later_rules import LATER_RULES_VERSION

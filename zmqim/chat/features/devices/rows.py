@@ -8,7 +8,14 @@ import msgspec
 
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.encoding import encode, encode_extended
-from zmqim.chat.features.devices.model import DEVICES, DeviceRow, ReleaseToken, key_of
+from zmqim.chat.features.devices.model import (
+    CLAIM,
+    DEVICES,
+    Claim,
+    DeviceRow,
+    ReleaseToken,
+    key_of,
+)
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.machine.tables import Tables
@@ -16,6 +23,7 @@ from zmqim.chat.machine.tables import Tables
 _FIELDS_OF_0_5: Final = 14
 
 decode_devices: Final = msgspec.msgpack.Decoder(list[DeviceRow]).decode
+_decode_claim: Final = msgspec.msgpack.Decoder(Claim).decode
 
 
 def devices_of(state: Tables, uid: str) -> list[DeviceRow]:
@@ -46,3 +54,8 @@ def end_devices(state: Tables, uid: str, device_flag: int) -> list[Derived]:
     if ended:
         store_devices(state, uid, [one for one in devices if one not in ended])
     return [release_of(one) for one in ended]
+
+
+def claim_of(state: Tables, key: str) -> Claim:
+    body = state.rows.get(CLAIM, (key,))
+    return Claim() if body is None else _decode_claim(body)

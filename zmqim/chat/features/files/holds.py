@@ -15,9 +15,9 @@ from zmqim.chat.features.files.model import (
     evidence_owner,
 )
 from zmqim.chat.features.files.rows import number_in, place_of
-from zmqim.chat.features.reports.model import DAY_MS
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import HLC_COUNTER_BITS, ms_of, without_era
+from zmqim.limits import DAY_MS
 from zmqim.releases import V0_6
 
 

@@ -6,7 +6,6 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.features.profiles.model import (
     NO_PATCH,
@@ -17,6 +16,7 @@ from zmqim.chat.features.profiles.model import (
     check_named,
     check_patch,
 )
+from zmqim.chat.roles import ADMIN, MEMBER, OWNER, check_group_type
 from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -32,10 +32,6 @@ GROUPS_PER_DAY_MAX = 100
 DAY_MS: Final = 86_400_000
 KEY_BYTES: Final = 16
 
-GROUP_TYPE: Final = int(ChannelType.GROUP)
-OWNER: Final = "owner"
-ADMIN: Final = "admin"
-MEMBER: Final = "member"
 KINDS: Final = ("create", "add", "remove", "leave", "update", "set_role", "disband")
 
 GROUP: Final = RowKind(
@@ -129,12 +125,6 @@ class Roles(Result, tag=106, frozen=True):
     """The last sequence that the channel hides from the user of the query."""
     heirs: tuple[str, ...] = ()
     """With `with_heirs`: the users who are in line for the group if the user of the query goes."""
-
-
-def check_group_type(request: Value) -> None:
-    """Reject an operation or a query about another type of channel."""
-    if getattr(request, "channel_type", 0) != GROUP_TYPE:
-        raise WireError("a group has the channel_type 2")
 
 
 def _check_change(change: ChangeGroup) -> None:

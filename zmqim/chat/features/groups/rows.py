@@ -16,20 +16,35 @@ from zmqim.chat.features.announcements.model import (
 from zmqim.chat.features.controls.rows import controls_of, hide_history, muted_until
 from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.groups.heirs import note_succession
-from zmqim.chat.features.groups.model import GROUP, GROUP_TYPE, MEMBER, OWNER, ChangeGroup, GroupRow
-from zmqim.chat.features.joining.rows import end_entrance, end_links, note_added, note_join
+from zmqim.chat.features.groups.model import GROUP, ChangeGroup, GroupRow
+from zmqim.chat.features.joining.rows import (
+    end_entrance,
+    end_links,
+    note_added,
+    note_join,
+)
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.partition.model import Derived
-from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, NO_PROFILE
+from zmqim.chat.features.profiles.model import (
+    NAMED_UIDS_MAX,
+    NO_PROFILE,
+    Decision,
+)
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.roles import GROUP_TYPE, MEMBER, OWNER
 from zmqim.ids import ms_of
 from zmqim.releases import V0_5, V0_6
 
 _HEIRS_MAX: Final = 200
 """Number of members among whom a group looks for its next owner. All replicas must use the same."""
 _decode: Final = msgspec.msgpack.Decoder(GroupRow).decode
+NO_GROUP: Final[Decision] = Decision("channel_not_found", "the group does not exist")
+NO_MEMBER: Final[Decision] = Decision(
+    "channel_not_accessible", "the user is not a member of the group"
+)
+NO_ADMIN: Final = Decision("role_too_low", "only an owner or an admin of the group may do this")
 
 
 def group_of(state: Tables, channel: Channel) -> GroupRow | None:
@@ -173,3 +188,12 @@ def _pass_on(
     note_succession(state, channel, has_heir=True)
     change = ChangeGroup(GROUP_TYPE, channel.head.channel_id, "", "set_role", [heir], role=OWNER)
     return [record(state, channel, group, change)]
+
+
+def missing_role(state: Tables, channel: Channel, group: GroupRow, uid: str) -> Decision | None:
+    """Return why `uid` may not read what owners, admins and backends read, or None."""
+    if not channel.exists:
+        return NO_GROUP
+    if uid and not state.sets.is_member(channel, uid):
+        return NO_MEMBER
+    return NO_ADMIN if uid and acting_role(state, channel, group, uid) == MEMBER else None

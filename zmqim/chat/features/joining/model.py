@@ -7,8 +7,8 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Operation, Query, Result, Value
-from zmqim.chat.features.groups.model import check_group_type
 from zmqim.chat.features.profiles.model import Decision, check_named
+from zmqim.chat.roles import check_group_type
 from zmqim.chat.schema.checks import check_count, check_ids
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind

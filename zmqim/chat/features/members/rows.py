@@ -11,10 +11,11 @@ from collections.abc import Collection, Iterable
 from functools import partial
 from typing import Final, NamedTuple
 
+from zmqim.chat.codes import ListName
 from zmqim.chat.features.members.pages import MemberPages, Page
 from zmqim.chat.features.members.recent_changes import RecentChanges
-from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.keys import MEMBER_TAG, Keys
+from zmqim.chat.machine.rows.heads import Channel, Head
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG, Keys
 from zmqim.replicated.view import RowView
 
 _MEMBERSHIP: Final = struct.Struct(">?QQQ")
@@ -142,3 +143,13 @@ class MemberSets:
         if changed and tag == MEMBER_TAG:
             self.recent.note(channel, now.version, changed)
         return changed
+
+
+def list_tag(which: int) -> bytes:
+    """Return the key tag of a deny or allow list."""
+    return DENY_TAG if which == ListName.DENY else ALLOW_TAG
+
+
+def shared_floor(head: Head) -> int:
+    """Return the sequence after which all messages are between the present owners of the uids."""
+    return max([floor[0] for floor in head.floors.values()]) if head.floors else 0

@@ -8,8 +8,8 @@ from __future__ import annotations
 
 from zmqim.chat.channels import addressee_of
 from zmqim.chat.codes import ChannelType, Reason, Stranger
+from zmqim.chat.features.members.rows import shared_floor
 from zmqim.chat.features.messages.model import SendMessage
-from zmqim.chat.features.owners.floors import shared_floor
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
 from zmqim.chat.machine.tables import Tables

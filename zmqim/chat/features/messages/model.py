@@ -6,8 +6,7 @@ from typing import Annotated, Final, TypeVar
 
 import msgspec
 
-from zmqim.chat.encoding import Directed, Operation, Query, Result
-from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.encoding import Directed, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -251,6 +250,33 @@ class MessagesFound(Result, tag=10, frozen=True):
     streams: list[StreamView] = msgspec.field(default_factory=list)
     """Streams of these messages, if the query asked for them."""
     epoch: int = 0
+
+
+class LaneView(Value, frozen=True):
+    """One lane of a stream. `last` is the number of the lane's last event.
+
+    `snapshot` is the lane's content as JSON text, if the query asked for it.
+    """
+
+    event_key: str
+    status: int
+    last: int
+    snapshot: bytes = b""
+    end_reason: int = 0
+    error: str = ""
+
+
+class StreamView(Value, frozen=True):
+    """The stream of the message `sequence`. `last` is the number of the stream's last event.
+
+    The rows of reports hold this struct, so it cannot get new fields. After a stop, a last lane
+    with STOP_KEY has the uid as its `error`.
+    """
+
+    sequence: int
+    last: int
+    finished: bool
+    lanes: list[LaneView]
 
 
 FEATURE: Final = Feature(

@@ -13,9 +13,8 @@ from typing import Final
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, is_topic, members_channel, named_in, peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
-from zmqim.chat.features.members.rows import MemberSets
+from zmqim.chat.features.members.rows import MemberSets, shared_floor
 from zmqim.chat.features.messages.model import SendMessage
-from zmqim.chat.features.owners.floors import shared_floor
 from zmqim.chat.machine.rows.heads import Channel, Head, Heads
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
 

@@ -44,8 +44,3 @@ def _starts(head: Head) -> dict[str, tuple[int, int]]:
 def start_of(head: Head, uid: str) -> tuple[int, int]:
     """Return the sequences after which a message or a command gives `uid` the conversation."""
     return max(head.floors.get(uid, (0, 0)), head.floors.get(DROPPED, (0, 0)))
-
-
-def shared_floor(head: Head) -> int:
-    """Return the sequence after which all messages are between the present owners of the uids."""
-    return max([floor[0] for floor in head.floors.values()]) if head.floors else 0

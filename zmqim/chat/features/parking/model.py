@@ -16,28 +16,22 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
-from zmqim.chat.features.conversations.model import ConversationRow, ConversationsPage
+from zmqim.chat.features.conversations.model import (
+    PARKED,
+    ConversationRow,
+    ConversationsPage,
+)
 from zmqim.chat.schema.checks import check_count, check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 
-LIST_TYPE: Final = int(ChannelType.TEMPORARY)
 LISTS_AT_ONCE_MAX: Final = 250
 """Maximum number of lists per request, and per page of a user's queue. When reached: the gateway
 sends another request."""
 
-PARKED: Final = RowKind(
-    b"kp",
-    (Part.USER, Part.CHANNEL),
-    Backup.CONVERTED,
-    with_message=Fate.KEPT,
-    with_user=Fate.DELETED,
-)
-"""A `ConversationRow` that is set aside."""
 LIST_STATE: Final = RowKind(
     b"km", (Part.USER, Part.TEXT), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.DELETED
 )

@@ -13,11 +13,10 @@ import msgspec
 from lru import LRU
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.conversations.model import LIST_TYPE, ConversationRow
 from zmqim.chat.features.conversations.rows import Conversations
 from zmqim.chat.features.parking.model import (
     LIST_STATE,
-    LIST_TYPE,
     LISTS_AT_ONCE_MAX,
     QUEUED,
     ListState,

@@ -6,21 +6,10 @@ from typing import Final, NamedTuple
 
 import msgspec
 
-from zmqim.chat.encoding import Done, Operation, Query, Result, Value
-from zmqim.chat.features.access.model import AccessQuery
-from zmqim.chat.features.changes.model import ChangesQuery
-from zmqim.chat.features.commands.model import CommandsQuery
-from zmqim.chat.features.contacts.model import ContactsQuery
-from zmqim.chat.features.conversations.model import ConversationsQuery, HeadsQuery
-from zmqim.chat.features.last_seen.model import LastSeenQuery
-from zmqim.chat.features.messages.model import MessagesQuery
-from zmqim.chat.features.overview.model import SettingsQuery
-from zmqim.chat.features.profiles.model import ProfilesQuery
+from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
-from zmqim.errors import WireError
-from zmqim.limits import HEADS_PER_QUERY_MAX
 
 APPLIED: Final = RowKind(b"A", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT)
 """The last applied entry: index, term, clock, last message id, counters."""
@@ -112,67 +101,11 @@ class OutboxQuery(Query[Done], tag=7, frozen=True):
     upto: int
 
 
-Bundled = (
-    HeadsQuery
-    | CommandsQuery
-    | ProfilesQuery
-    | AccessQuery
-    | LastSeenQuery
-    | ChangesQuery
-    | MessagesQuery
-    | ConversationsQuery
-    | SettingsQuery
-    | ContactsQuery
-)
-
-
-class PartQuery(Value, frozen=True):
-    """One part of a `Together`: a query about channels or users of one partition."""
-
-    partition: int
-    query: Bundled
-
-
-def items_in(query: Bundled) -> int:
-    """Return the number of channels or users in a part."""
-    if isinstance(query, ChangesQuery | MessagesQuery | ConversationsQuery):
-        return 1
-    if isinstance(query, SettingsQuery):
-        return max(len(query.channels), 1)
-    if isinstance(query, ContactsQuery):
-        return max(len(query.channels), len(query.uids))
-    return len(query.uids if isinstance(query, ProfilesQuery | LastSeenQuery) else query.channels)
-
-
-class Together(Query["Answers"], tag=24, frozen=True):
-    """Queries for several partitions in one request to a storage.
-
-    The storage answers the parts for partitions that it leads, in their order.
-    """
-
-    parts: list[PartQuery]
-
-
 class Rejected(Result, tag=2, frozen=True):
     """The operation was rejected and changed nothing. `reason` is a `Reason`."""
 
     reason: int
     text: str = ""
-
-
-class Answers(Result, tag=24, frozen=True):
-    """One encoded result for each part of a `Together`, or b"" for a part without an answer."""
-
-    results: list[bytes]
-    storage: str = ""
-    """The name of the storage that has answered."""
-
-
-def _check_parts(query: Together) -> None:
-    counts = [items_in(part.query) for part in query.parts]
-    # A part without channels would not count towards the maximum.
-    if sum(counts) > HEADS_PER_QUERY_MAX or not all(counts):
-        raise WireError(f"no channel in a part, or more than {HEADS_PER_QUERY_MAX} in all")
 
 
 FEATURE: Final = Feature(
@@ -188,7 +121,6 @@ FEATURE: Final = Feature(
     queries=[
         QueryKind(Probe, Route.ANY, no_check),
         QueryKind(OutboxQuery, Route.ANY, no_check, is_small=True),
-        QueryKind(Together, Route.ANY, _check_parts),
     ],
-    results=[Rejected, Done, Answers],
+    results=[Rejected, Done],
 )

@@ -17,7 +17,7 @@ from zmqim.chat.channels import is_topic, members_channel, named_in, route_key_o
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import MoveCursor
-from zmqim.chat.features.conversations.unread import SENDERS_IN_HEAD
+from zmqim.chat.features.history.senders import SENDERS_IN_HEAD
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.receipts.model import (
     READ_EVENT,

@@ -13,9 +13,8 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Operation, Query, Result, Value, encode
 from zmqim.chat.features.files.ids import file_id_in
 from zmqim.chat.features.files.model import HOLD, HoldFiles
-from zmqim.chat.features.messages.model import MessageRow, decode_send
+from zmqim.chat.features.messages.model import MessageRow, StreamView, decode_send
 from zmqim.chat.features.profiles.model import Decision, Profile
-from zmqim.chat.features.streams.model import StreamView
 from zmqim.chat.schema.checks import ID_CHARACTERS_MAX, check_channel_type, check_count, check_ids
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind

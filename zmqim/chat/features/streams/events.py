@@ -26,10 +26,10 @@ from zmqim.chat.codes import PUBLIC, EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import UPDATED_EVENT, details_have_content
 from zmqim.chat.features.controls.rows import hidden_from
+from zmqim.chat.features.history.rows import MessageRows
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.features.messages.permissions import is_friend, judge
-from zmqim.chat.features.messages.rows import MessageRows
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.streams.model import (
     STOP_KEY,

@@ -181,33 +181,6 @@ class EventsQuery(Query["EventsPage"], tag=50, frozen=True):
     """As in `MessagesQuery`."""
 
 
-class LaneView(Value, frozen=True):
-    """One lane of a stream. `last` is the number of the lane's last event.
-
-    `snapshot` is the lane's content as JSON text, if the query asked for it.
-    """
-
-    event_key: str
-    status: int
-    last: int
-    snapshot: bytes = b""
-    end_reason: int = 0
-    error: str = ""
-
-
-class StreamView(Value, frozen=True):
-    """The stream of the message `sequence`. `last` is the number of the stream's last event.
-
-    The rows of reports hold this struct, so it cannot get new fields. After a stop, a last lane
-    with STOP_KEY has the uid as its `error`.
-    """
-
-    sequence: int
-    last: int
-    finished: bool
-    lanes: list[LaneView]
-
-
 class EventAppended(Result, tag=50, frozen=True):
     """The event is committed. `sequence` is its number among the events of the message.
 

@@ -7,8 +7,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
-from zmqim.chat.features.messages.model import MessageRow
-from zmqim.chat.features.streams.model import StreamView
+from zmqim.chat.features.messages.model import MessageRow, StreamView
 from zmqim.chat.schema.checks import check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import shown_sender
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.rows import Changes, body_of_number
-from zmqim.chat.features.conversations.unread import Senders
+from zmqim.chat.features.history.senders import Senders
 from zmqim.chat.features.threads.model import (
     ADDED_THREADS_MAX,
     COUNTED_REPLIES_MAX,

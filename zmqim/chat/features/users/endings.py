@@ -6,11 +6,15 @@ grows. So a session or an access token is over once the count differs from the c
 
 from __future__ import annotations
 
-from zmqim.chat.features.users.model import ENDINGS
+from zmqim.chat.features.users.model import (
+    ENDINGS,
+    LOGOUT,
+)
 from zmqim.chat.features.users.rows import EVERY_FLAG, is_flag
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import UserNotice
+from zmqim.ids import HLC_COUNTER_BITS
 
 
 def count_ending(state: Tables, notice: UserNotice | None) -> None:
@@ -33,3 +37,9 @@ def endings_of(state: Tables, uid: str, flag: int) -> int:
 
 def _count(state: Tables, uid: str, flag: int) -> int:
     return int.from_bytes(state.rows.get(ENDINGS, (uid, flag + 1)) or b"", "big")
+
+
+def time_of_logout(state: Tables, uid: str, number: int) -> int:
+    ms = int.from_bytes(state.rows.get(LOGOUT, (uid, number)) or b"", "big")
+    # A logout in a wrong future would refuse each JWT until then.
+    return state.version.latest_ms(ms << HLC_COUNTER_BITS) if state.version.era else ms

@@ -14,9 +14,9 @@ from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, Reason
 from zmqim.chat.features.streams.model import MAIN_KEY, STOPPED_BY
-from zmqim.chat.features.streams.views import key_shown
 from zmqim.chat.operations import AppendEvent
 from zmqim.chat.queries import EventsQuery, MessagesBy
+from zmqim.chat.reading.streams import key_shown
 from zmqim.chat.results import EventAppended, EventRefused, EventsPage, EventView, Rejected
 from zmqim.gateway.outbound.stream_events import STATUS_NAMES, TYPE_NAMES
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL

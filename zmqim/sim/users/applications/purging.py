@@ -21,11 +21,12 @@ from zmqim.chat.features.erasure_jobs.model import (
     OpenJobsQuery,
     StartErasureJob,
 )
-from zmqim.chat.features.groups.model import GROUP_TYPE, ChangeGroup
+from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.operations import DELETED_FLAG, ClearToken, SendMessage, SetUser, decode_send
 from zmqim.chat.queries import ConversationsQuery, MessagesQuery, UserQuery
 from zmqim.chat.results import Result
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.http_api.messages.send import commit
 from zmqim.http_api.partitions.outbox import wait_for_outbox

@@ -5,8 +5,9 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.encoding import Result, Value
-from zmqim.chat.features.groups.model import GROUP_TYPE, ChangeGroup, Roles, RolesQuery
+from zmqim.chat.features.groups.model import ChangeGroup, Roles, RolesQuery
 from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.sim.checks.changing_calls import Action, Request
 from zmqim.sim.checks.group_roles import ROLES, Move
 from zmqim.sim.users.applications.rival_backends import RivalBackends

@@ -6,8 +6,8 @@ from itertools import count
 from typing import Final
 
 from zmqim.chat.encoding import Result, Value
-from zmqim.chat.features.groups.model import GROUP_TYPE
 from zmqim.chat.features.joining.model import CreateLink, Links, Preview, UseLink
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.sim.checks.changing_calls import Action, Request
 from zmqim.sim.users.applications.rival_admins import BYSTANDER, RivalAdmins
 from zmqim.sim.users.calls import Steps

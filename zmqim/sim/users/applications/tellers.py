@@ -14,9 +14,9 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import EventType, StreamStatus
 from zmqim.chat.encoding import Done
 from zmqim.chat.features.streams.model import StopStream
-from zmqim.chat.features.streams.views import WITH_SNAPSHOTS
 from zmqim.chat.operations import DELETED_FLAG, STREAM_SETTING, AppendEvent, decode_send
 from zmqim.chat.queries import EventsQuery, MessagesQuery
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS
 from zmqim.chat.results import (
     EventAppended,
     EventRefused,

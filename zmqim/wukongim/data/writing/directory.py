@@ -13,8 +13,8 @@ from zmqim.chat.channels import SYSTEM_UIDS, is_valid_uid, members_channel, name
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.conversations.model import ConversationRow, DeriveConversations
-from zmqim.chat.features.members.apply import list_tag
 from zmqim.chat.features.members.model import AddMembers, ChangeList, UpsertChannel
+from zmqim.chat.features.members.rows import list_tag
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.users.model import SetToken, SetUser
 from zmqim.chat.machine.rows.keys import MEMBER_TAG

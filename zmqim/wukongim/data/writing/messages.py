@@ -11,9 +11,9 @@ from xxhash import xxh3_128
 
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.history.rows import RED_DOT, next_message_id
 from zmqim.chat.features.messages.body import marker_of, pack_numbers
 from zmqim.chat.features.messages.model import SendMessage
-from zmqim.chat.features.messages.rows import RED_DOT, next_message_id
 from zmqim.errors import DamagedData
 from zmqim.ids import HLC_COUNTER_BITS
 from zmqim.limits import MB

@@ -1,0 +1,87 @@
+"""Reads the feed of a channel's changes, and its pins."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.changes.model import (
+    CHANGES_VERSION,
+    PIN,
+    PINS_MAX,
+    UPDATES_MAX,
+    ChangesPage,
+    ChangesQuery,
+    Cursor,
+    PinsQuery,
+)
+from zmqim.chat.features.history.rows import is_deleted, size_of_messages
+from zmqim.chat.features.messages.model import MessageRow, MessagesFound, StreamView
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import without_blocked_reactions
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of, with_streams
+from zmqim.limits import PULL_BYTES_MAX
+
+
+def read_pins(state: Tables, query: PinsQuery, hlc: int) -> MessagesFound:
+    """Return the pinned messages. A removed member gets none."""
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    reader = Reader(state, channel, query.login_uid, hlc, query.past_removal, query.blocked)
+    pins = [] if reader.is_removed else state.rows.scan(PIN, (channel.chan16,), PINS_MAX)
+    pinned = [reader.message(key[1]) for key, _ in pins]
+    shown = reader.shown([one for one in pinned if one is not None and not is_deleted(one)])[0]
+    # If the streams are too large, the last messages come without theirs.
+    streams = (
+        with_streams(state, channel, shown, reader.uid, WITH_SNAPSHOTS, hlc)[1] if shown else []
+    )
+    return MessagesFound(shown, streams=streams, epoch=state.changes.epoch)
+
+
+def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
+    """Return a page of the feed. Its cost does not depend on the length of the history."""
+    channel, changes = state.heads.find(query.channel_type, query.channel_id), state.changes
+    reader = Reader(state, channel, query.login_uid, hlc, query.past_removal)
+    if reader.is_removed:
+        return ChangesPage(is_removed=True)
+    if state.version.number < CHANGES_VERSION:
+        return ChangesPage()
+    membership = state.membership(reader.uid, query.channel_type, query.channel_id)
+    joined = 0 if membership is None else membership.version
+    end = Cursor(changes.epoch, joined, changes.erasures, changes.counter(channel.chan16).change)
+    start = query.cursor
+    if start is None or _needs_reset(state, channel, start, end):
+        return ChangesPage(end, reset=True, epoch=end.epoch)
+    limit = max(1, min(query.limit, UPDATES_MAX))
+    messages: list[MessageRow] = []
+    streams: list[StreamView] = []
+    size, cursor = 0, end
+    found = changes.after(channel.chan16, start.change, limit + 1)
+    for count, (change, sequence) in enumerate(found):
+        if count == limit or size > PULL_BYTES_MAX // 2:
+            cursor = replace(end, change=change - 1)
+            break
+        if message := reader.message(sequence):
+            shown, views = reader.shown([message], WITH_SNAPSHOTS)
+            size += size_of_messages(shown) + sum([size_of(view) for view in views])
+            messages += shown
+            streams += views
+    messages = without_blocked_reactions(state, channel, messages, reader.uid, query.blocked)
+    return ChangesPage(cursor, messages, streams, more=cursor != end, epoch=end.epoch)
+
+
+def _needs_reset(state: Tables, channel: Channel, start: Cursor, end: Cursor) -> bool:
+    """Return True if messages may have changed since `start` that have no row in the feed."""
+    if (start.epoch, start.membership) != (end.epoch, end.membership):
+        return True
+    if not state.changes.counter(channel.chan16).cleared_at <= start.change <= end.change:
+        return True
+    # No row leads from a user to the user's messages. So each feed looks for erased senders itself.
+    erased = state.changes.erased_after(start.erasures)
+    return erased is None or any(state.senders.last(channel, uid) for uid in erased)
+
+
+ANSWERS: Final[QueryRules] = {ChangesQuery: read_changes, PinsQuery: read_pins}

@@ -1,0 +1,69 @@
+"""Answers the queries about commands."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.commands.model import (
+    CommandsOf,
+    CommandsPage,
+    CommandsQuery,
+    CommandsWanted,
+    PendingCommands,
+    PendingQuery,
+)
+from zmqim.chat.features.history.rows import size_of_messages
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.parking.watching import can_watch
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
+
+
+def _pending(state: Tables, query: PendingQuery, hlc: int) -> PendingCommands:
+    row = state.commands.pending(query.uid)
+    return PendingCommands(row.last_number, row.commands)
+
+
+def _commands(state: Tables, query: CommandsQuery, hlc: int) -> CommandsPage:
+    found: list[CommandsOf] = []
+    room = PULL_BYTES_MAX
+    for wanted in query.channels:
+        channel = state.heads.find(wanted.channel_type, wanted.channel_id, command=True)
+        last = channel.head.last_sequence
+        messages = _commands_of(state, channel, wanted, max(1, min(query.limit, PULL_MESSAGES_MAX)))
+        room -= size_of_messages(messages)
+        if room < 0 and found:
+            break
+        if query.for_parking:
+            oldest = messages[0].hlc if messages else 0
+            found.append(CommandsOf(last, [], oldest, can_watch(state, wanted.channel_id)))
+        else:
+            found.append(CommandsOf(last, messages))
+    return CommandsPage(found)
+
+
+def _commands_of(
+    state: Tables, channel: Channel, wanted: CommandsWanted, limit: int
+) -> list[MessageRow]:
+    membership = state.membership(wanted.uid, wanted.channel_type, wanted.channel_id)
+    if membership is not None and not membership.present:
+        return []  # A removed member gets no commands, not even earlier ones.
+    end = channel.head.last_sequence
+    found: list[MessageRow] = []
+    start = max(wanted.above + 1, state.visible_from(wanted.uid, channel))
+    room = PULL_BYTES_MAX
+    for first, last in (*wanted.taken, (end + 1, end)):
+        stop = min(first - 1, end, start + limit - len(found) - 1)
+        if start <= stop:
+            messages = state.messages.run(channel, start, stop, down=False, bytes_max=room)
+            found += messages
+            room -= size_of_messages(messages)
+            if len(messages) <= stop - start or room <= 0:
+                break
+        start = max(start, last + 1)
+    return found
+
+
+ANSWERS: Final[QueryRules] = {CommandsQuery: _commands, PendingQuery: _pending}

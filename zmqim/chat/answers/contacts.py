@@ -1,0 +1,84 @@
+"""Decides with whom a user shares a channel.
+
+Only the channel's own rows count. A user's conversation row proves nothing, because the user makes
+such a row alone, for example by marking a conversation with any uid.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import members_channel, named_in, peer_of
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.contacts.model import Contacts, ContactsQuery
+from zmqim.chat.features.members.rows import shared_floor
+from zmqim.chat.features.messages.permissions import MEMBER_TYPES, is_friend
+from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.reader import Reader
+
+CONTACT_ROWS_MAX: Final = 1_000
+"""Number of rows after which one query for shared channels begins no further channel. When reached:
+the gateway asks again about the other channels."""
+
+
+def _contacts(state: Tables, query: ContactsQuery, hlc: int) -> Contacts:
+    found: list[str] = []
+    wanted, count, work_before = set(query.uids), 0, state.view.work
+    for kind, name in query.channels:
+        channel = state.heads.find(kind, name)
+        if kind in MEMBER_TYPES:
+            some = _in_group(state, channel, query.uid, wanted, hlc)
+        else:
+            some = {peer_of(name, query.uid)} if _is_chat(state, channel, query) else set()
+        found += sorted(some)
+        wanted -= some
+        count += 1
+        if state.view.work - work_before >= CONTACT_ROWS_MAX:
+            break
+    return Contacts(found, count, state.view.work - work_before)
+
+
+def _is_chat(state: Tables, channel: Channel, query: ContactsQuery) -> bool:
+    """Return True if a channel of two has a stored message, or the other user's consent."""
+    head, uid = channel.head, query.uid
+    if uid not in named_in(head.channel_type, head.channel_id):
+        return False
+    if head.channel_type == ChannelType.AGENT and query.friends_only:
+        # Friends only refuses no message here, so the user's own message proves nothing.
+        return state.senders.last(channel, peer_of(head.channel_id, uid)) > shared_floor(head)
+    return head.last_sequence > shared_floor(head) or is_friend(head, uid)
+
+
+def _in_group(state: Tables, channel: Channel, uid: str, wanted: set[str], hlc: int) -> set[str]:
+    """Return the members and the authors among `wanted`, if `uid` belongs to the channel."""
+    kind, name = channel.head.channel_type, channel.head.channel_id
+    if not wanted or kind == ChannelType.TEMPORARY:  # Its members must not learn of each other.
+        return set()
+    audience, named = state.heads.find(*members_channel(kind, name)), named_in(kind, name)
+    if uid not in named and not state.sets.is_member(audience, uid):
+        return set()
+    found = _members_among(state, audience, wanted) | wanted.intersection(named)
+    first = Reader(state, channel, uid, hlc).first
+    for other in wanted - found:
+        # After an erasure the uid can have a new owner, who has not written the old messages.
+        if state.senders.last(channel, other) >= first and state.owners.fence(other) == NO_FENCE:
+            found.add(other)
+    return found
+
+
+def _members_among(state: Tables, channel: Channel, wanted: set[str]) -> set[str]:
+    """Return the members among `wanted`. A small channel costs only its own rows."""
+    if not channel.head.member_count:
+        return set()
+    if channel.head.member_count < len(wanted):
+        rows = state.sets.rows(MEMBER_TAG, channel, "", len(wanted))
+        if len(rows) < len(wanted):  # Otherwise former members have filled the page.
+            return {uid for uid, is_present in rows if is_present and uid in wanted}
+    return {uid for uid in wanted if state.sets.holds(MEMBER_TAG, channel, uid)}
+
+
+ANSWERS: Final[QueryRules] = {ContactsQuery: _contacts}

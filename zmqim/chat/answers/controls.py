@@ -1,0 +1,34 @@
+"""Answers the query about a group's controls and mutes."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.controls.model import (
+    ControlsPage,
+    ControlsQuery,
+)
+from zmqim.chat.features.controls.rows import controls_of, muted_until, mutes_in
+from zmqim.chat.features.groups.rows import NO_GROUP, NO_MEMBER, is_admin
+from zmqim.chat.features.joining.rows import requests_in
+from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.roles import GROUP_TYPE
+from zmqim.ids import ms_of
+
+
+def _page(state: Tables, query: ControlsQuery, hlc: int) -> ControlsPage | Decision:
+    channel, uid, now = state.heads.find(GROUP_TYPE, query.channel_id), query.uid, ms_of(hlc)
+    if not channel.exists:
+        return NO_GROUP
+    if uid and not state.sets.is_member(channel, uid):
+        return NO_MEMBER
+    if uid and not is_admin(state, channel, uid):
+        until = muted_until(state.rows, channel, uid, now)
+        return ControlsPage(controls_of(channel), {uid: until} if until else {}, 0)
+    muted = {one: end for one, end in mutes_in(state.rows, channel).items() if end > now}
+    return ControlsPage(controls_of(channel), muted, len(requests_in(state, channel)))
+
+
+ANSWERS: Final[QueryRules] = {ControlsQuery: _page}

@@ -1,0 +1,191 @@
+"""Answers the queries about conversations, and about the latest state of their channels."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import named_in, peers_of
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.conversations.model import (
+    EMPTY_HEAD,
+    ActiveChannels,
+    ActivityQuery,
+    ConversationsQuery,
+    HeadsPage,
+    HeadsQuery,
+    HeadView,
+    HeadWanted,
+    PackedConversations,
+    Summary,
+)
+from zmqim.chat.features.conversations.unread import floor_leaving
+from zmqim.chat.features.history.rows import announces_stream, size_of_messages
+from zmqim.chat.features.messages.model import StreamView
+from zmqim.chat.later_rules import LATER_RULES_VERSION
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import (
+    blocks_in,
+    is_from_blocked,
+    last_shown,
+    without_blocked_reactions,
+)
+from zmqim.chat.reading.leftovers import dead_channel
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.streams import last_event_hlc, size_of, with_streams
+from zmqim.chat.reading.summaries import summary_of
+from zmqim.chat.reading.threads import FollowedThreads
+from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
+
+_PERSON: Final = int(ChannelType.PERSON)
+_AGENT: Final = int(ChannelType.AGENT)
+
+
+def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> PackedConversations:
+    limit = max(1, min(query.limit, CONVERSATIONS_PAGE_MAX))
+    promise, epoch = state.applied.hlc, state.changes.epoch
+    can_park = state.version.number >= LATER_RULES_VERSION
+    if can_park and not query.skips_parked:
+        rows, following = state.conversations.page(query.uid, query.after, limit)
+        return PackedConversations(rows, following, promise, epoch)
+    rows, following = state.conversations.unparked_page(query.uid, query.after, limit)
+    has_queue = can_park and state.parking.first_stamp(query.uid) > 0
+    return PackedConversations(rows, following, promise, epoch, can_park, has_queue)
+
+
+def _activity(state: Tables, query: ActivityQuery, hlc: int) -> ActiveChannels:
+    state.note_activity()
+    channels = state.activity.since(query.since)
+    fits = channels is not None and len(channels) <= query.limit
+    return ActiveChannels(channels if fits else None, state.applied.hlc)
+
+
+def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
+    heads: list[HeadView] = []
+    room = PULL_BYTES_MAX
+    for wanted in query.channels:
+        if wanted.since and _is_unchanged(state, wanted):
+            heads.append(EMPTY_HEAD)
+            continue
+        view, size = _head(state, query, wanted, hlc)
+        if 0 < query.bytes_each < size:
+            view, size = replace(view, messages=[], streams=[], omits_messages=True), 0
+        if query.with_cards:
+            summary = summary_of(state, query.uid, wanted, query.blocked, hlc)
+            if summary.role and state.threads.are_used:
+                summary = _with_threads(state, query, wanted, summary, hlc)
+            view = replace(view, card=summary)
+            if summary.profile is not None:
+                size += len(summary.profile.avatar) + len(summary.profile.extra)
+        room -= size
+        if room < 0 and heads:
+            break
+        heads.append(view)
+    return HeadsPage(heads, state.applied.hlc)
+
+
+def _with_threads(
+    state: Tables, query: HeadsQuery, wanted: HeadWanted, summary: Summary, hlc: int
+) -> Summary:
+    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+    blocked = blocks_in(wanted.channel_type, query.blocked)
+    badges = FollowedThreads(state, channel, query.uid, wanted.above, blocked, hlc).badges()
+    return summary if badges is None else replace(summary, threads=badges)
+
+
+def _is_unchanged(state: Tables, wanted: HeadWanted) -> bool:
+    """Return True if all stamps in the channel's `HeadView` are surely below `wanted.since`."""
+    channel, since = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.since
+    newest = state.messages.newest(channel)
+    if newest is None or newest.hlc >= since or newest.announces_stream:
+        return False
+    if state.changes.counter(channel.chan16).hlc >= since:
+        return False
+    last = newest.sequence
+    if last == 1 or wanted.messages <= 1:
+        return True
+    start, stop = state.keys.streams(channel.chan16, max(last - wanted.messages + 1, 1), last)
+    return not state.view.scan(start, stop, limit=1)
+
+
+def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
+    """Return the channel as the person sees it, and the size of its messages and streams."""
+    if wanted.channel_type == _AGENT and query.uid and query.uid not in peers_of(wanted.channel_id):
+        return EMPTY_HEAD, 0  # Version 0.2 let a third user activate this channel.
+    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+    last = channel.head.last_sequence
+    sent = state.threads.last_outside(channel, query.uid)
+    reader = Reader(state, channel, query.uid, hlc, query.past_removal, query.blocked)
+    uid, visible, hidden, blocked = reader.uid, reader.last, reader.hidden_upto, reader.blocks
+    leaving = wanted.leaving
+    counts_all = query.counts_all
+    read_to = 0 if leaving < 0 else _read_to(reader, channel, leaving, counts_all)
+    if visible < last or (state.owners.has_fences and _is_dead_for(state, channel, uid)):
+        # The channel has left the list, but the person's own row may not know that.
+        return HeadView(0, 0, 0, sent, [], read_to, is_removed=True), 0
+    unread = reader.unread(max(wanted.floor, sent, hidden), counts_all)
+    newest = state.messages.newest(channel)
+    if newest is None or last == hidden:
+        return HeadView(0, 0, unread, sent, []), 0
+    top = last_shown(channel, blocked)
+    first, mode = max(wanted.above + 1, top - wanted.messages + 1, hidden + 1), wanted.streams
+    if first == last:
+        messages, size, announced = [newest.row], newest.size, newest.announces_stream
+    else:
+        messages = state.messages.run(channel, first, top, down=True, bytes_max=PULL_BYTES_MAX)
+        size = size_of_messages(messages)
+        announced = mode != 0 and any(announces_stream(message) for message in messages)
+    if blocked:
+        messages = [message for message in messages if not is_from_blocked(message, blocked)]
+        size = size_of_messages(messages)
+    shown = state.with_extras(channel, messages, uid, down=True)
+    if shown is not messages:
+        shown = without_blocked_reactions(state, channel, shown, uid, blocked)
+        messages, size = shown, size_of_messages(shown)
+    streams: list[StreamView] = []
+    streams_hlc = 0
+    if mode != 0 and (announced or newest.announces_stream):
+        streams_hlc = last_event_hlc(state, channel, messages or [newest.row])
+        messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
+        size = size_of_messages(messages) + sum([size_of(stream) for stream in streams])
+    view = HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc)
+    if blocked and wanted.messages and not messages:
+        view = replace(view, omits_messages=True)
+    return _with_changes(state, channel, uid, view), size
+
+
+def _read_to(reader: Reader, channel: Channel, leaving: int, counts_all: bool) -> int:
+    def unread(floor: int) -> int:
+        return reader.unread(floor, counts_all)
+
+    head = channel.head
+    if unread(reader.last) + leaving >= (head.last_sequence if counts_all else head.red_count):
+        return 0
+    return floor_leaving(unread, leaving, reader.first, reader.last)
+
+
+def _is_dead_for(state: Tables, channel: Channel, uid: str) -> bool:
+    """Return True if an erasure has taken the channel out of the person's list."""
+    head = channel.head
+    if head.channel_type == _PERSON or uid not in named_in(head.channel_type, head.channel_id):
+        return False
+    return dead_channel(state, channel) is not None
+
+
+def _with_changes(state: Tables, channel: Channel, uid: str, view: HeadView) -> HeadView:
+    counter = state.changes.counter(channel.chan16)
+    if not counter.change or state.removed_at(uid, channel):
+        return view
+    last = state.changes.state(channel.chan16, view.last_sequence)
+    is_updated = last.edit_index > 0 or last.revoker is not None
+    return replace(view, change=counter.change, change_hlc=counter.hlc, is_last_updated=is_updated)
+
+
+ANSWERS: Final[QueryRules] = {
+    ConversationsQuery: _conversations,
+    HeadsQuery: _heads,
+    ActivityQuery: _activity,
+}

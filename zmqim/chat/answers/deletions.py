@@ -1,0 +1,25 @@
+"""Answers the query about the progress of an erasure."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.deletions.model import (
+    Erasure,
+    ErasureQuery,
+)
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _erasure(state: Tables, query: ErasureQuery, hlc: int) -> Erasure:
+    uid, owners = query.uid, state.owners
+    return Erasure(
+        state.deletions.is_erasing(uid) or state.file_endings.is_erasing(uid),
+        state.users.was_erased(uid),
+        owners.fence(uid),
+        owners.owner(uid).number,
+    )
+
+
+ANSWERS: Final[QueryRules] = {ErasureQuery: _erasure}

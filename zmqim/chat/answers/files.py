@@ -1,0 +1,97 @@
+"""Answers the queries about files."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.access.rights import access_of
+from zmqim.chat.features.files.holds import is_held
+from zmqim.chat.features.files.model import (
+    BY_MESSAGE,
+    BY_UPLOADER,
+    FILE,
+    FILES_PAGE_MAX,
+    CleanUp,
+    CleanUpQuery,
+    FileQuery,
+    FileRow,
+    FilesPage,
+    FilesQuery,
+    MessageFilesQuery,
+    UploadsQuery,
+    Usage,
+    UsageQuery,
+    decode_file,
+)
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _clean_up(state: Tables, query: CleanUpQuery, hlc: int) -> CleanUp:
+    endings = state.file_endings
+    return CleanUp(endings.removals(hlc, FILES_PAGE_MAX), endings.needs_sweep(hlc))
+
+
+def _file(state: Tables, query: FileQuery, hlc: int) -> FilesPage:
+    row = state.files.get(query.file_id)
+    if row is None or not _is_served(state, row, hlc):
+        return FilesPage([])
+    if is_held(row, hlc) and not query.with_held:
+        return FilesPage([])
+    return FilesPage([row] if not query.uid or _may_read(state, query.uid, row) else [])
+
+
+def _of_message(state: Tables, query: MessageFilesQuery, hlc: int) -> FilesPage:
+    chan16 = state.heads.find(query.channel_type, query.channel_id).chan16
+    rows = state.files.listed(BY_MESSAGE, (chan16, query.sequence))
+    return FilesPage([row for row in rows if _is_served(state, row, hlc)])
+
+
+def _is_served(state: Tables, row: FileRow, hlc: int) -> bool:
+    return row.is_stored and not state.file_endings.has_ended(row, hlc)
+
+
+def _may_read(state: Tables, uid: str, row: FileRow) -> bool:
+    to = row.attachment
+    if row.is_avatar or uid == to.uid:
+        return True
+    if not access_of(state, uid, to.channel_type, to.channel_id).has_joined:
+        return False
+    channel = state.heads.find(to.channel_type, to.channel_id)
+    if channel.chan16 != row.chan16:
+        channel = state.heads.find(to.channel_type, to.channel_id, True)
+    elif to.channel_type == ChannelType.TEMPORARY:
+        return False  # Users get only the commands of such a channel.
+    return state.hidden_upto(uid, channel) < row.sequence <= state.visible_to(uid, channel)
+
+
+def _files(state: Tables, query: FilesQuery, hlc: int) -> FilesPage:
+    limit = max(1, min(query.limit, FILES_PAGE_MAX))
+    rows = [decode_file(body) for _, body in state.rows.scan(FILE, (), limit, (query.after,))]
+    shown = [row for row in rows if query.every or _is_served(state, row, hlc)]
+    return FilesPage(shown, rows[-1].file_id if len(rows) == limit else "")
+
+
+def _uploads(state: Tables, query: UploadsQuery, hlc: int) -> FilesPage:
+    created, _, file_id = query.after.partition(":")
+    after = (int(created), file_id) if query.after else ()
+    keys = [key for key, _ in state.rows.scan(BY_UPLOADER, (query.uid,), FILES_PAGE_MAX, after)]
+    rows = [state.files.get(key[2]) for key in keys]
+    shown = [row for row in rows if row is not None and _is_served(state, row, hlc)]
+    shown = [row for row in shown if not is_held(row, hlc)]
+    return FilesPage(shown, f"{keys[-1][1]}:{keys[-1][2]}" if len(keys) == FILES_PAGE_MAX else "")
+
+
+def _usage(state: Tables, query: UsageQuery, hlc: int) -> Usage:
+    return Usage(state.partition, state.files.usage(query.uid))
+
+
+ANSWERS: Final[QueryRules] = {
+    FileQuery: _file,
+    FilesQuery: _files,
+    UploadsQuery: _uploads,
+    UsageQuery: _usage,
+    CleanUpQuery: _clean_up,
+    MessageFilesQuery: _of_message,
+}

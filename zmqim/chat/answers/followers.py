@@ -1,0 +1,24 @@
+"""Answers a follower. The storage adds the messages to a `FollowedPage`, because it has the log."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.followers.model import (
+    FollowedPage,
+    FollowQuery,
+)
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _position_of_follower(state: Tables, query: FollowQuery, hlc: int) -> FollowedPage:
+    position = state.followers.position(query.name)
+    if position is None:
+        return FollowedPage(-1)
+    # Two gateways may follow under one name for a moment. If the other one moved the position, it
+    # has handled all messages up to there, so none is missed.
+    return FollowedPage(position, max(position, query.after))
+
+
+ANSWERS: Final[QueryRules] = {FollowQuery: _position_of_follower}

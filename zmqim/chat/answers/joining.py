@@ -1,0 +1,77 @@
+"""Answers the queries about links and requests to join."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.deletions.model import USER_INDEX
+from zmqim.chat.features.groups.links import (
+    channel_and_group,
+    link_with,
+    live_entrance,
+    preview_for,
+)
+from zmqim.chat.features.groups.rows import missing_role
+from zmqim.chat.features.joining.model import (
+    JOIN_REQUEST,
+    REQUESTS_PAGE_MAX,
+    JoinRequests,
+    JoinRequestsQuery,
+    Links,
+    LinksQuery,
+    OwnRequests,
+    OwnRequestsQuery,
+    Preview,
+    PreviewQuery,
+)
+from zmqim.chat.features.joining.rows import (
+    decode_request,
+)
+from zmqim.chat.features.members.model import HEAD, decode_head_row
+from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _links(state: Tables, query: LinksQuery, hlc: int) -> Links | Decision:
+    channel, group = channel_and_group(state, query.channel_id)
+    refusal = missing_role(state, channel, group, query.uid)
+    return refusal or Links(live_entrance(state, channel, hlc).links)
+
+
+def _requests(state: Tables, query: JoinRequestsQuery, hlc: int) -> JoinRequests | Decision:
+    channel, group = channel_and_group(state, query.channel_id)
+    if (refusal := missing_role(state, channel, group, query.uid)) is not None:
+        return refusal
+    limit = max(1, min(query.limit, REQUESTS_PAGE_MAX))
+    rows = state.rows.scan(JOIN_REQUEST, (channel.chan16,), limit + 1, (query.after_uid,))
+    found = [(key[1], decode_request(body)) for key, body in rows[:limit]]
+    return JoinRequests(found, len(rows) > limit)
+
+
+def _preview(state: Tables, query: PreviewQuery, hlc: int) -> Preview | Decision:
+    channel, group = channel_and_group(state, query.channel_id)
+    link = link_with(state, channel, group, live_entrance(state, channel, hlc), query.digest)
+    return preview_for(state, channel, group, link, query.uid)
+
+
+def _own_requests(state: Tables, query: OwnRequestsQuery, hlc: int) -> OwnRequests:
+    tag = JOIN_REQUEST.tag
+    index = state.rows.scan(USER_INDEX, (query.uid,), REQUESTS_PAGE_MAX, (max(query.after, tag),))
+    keys: list[bytes] = [values[1] for values, _ in index if values[1].startswith(tag)]
+    found: dict[str, int] = {}
+    for key in keys:
+        chan16 = JOIN_REQUEST.values_of(key)[0]
+        head = state.rows.get(HEAD, (chan16,))
+        body = state.rows.get(JOIN_REQUEST, (chan16, query.uid))
+        if head is not None and body is not None:
+            found[decode_head_row(head).channel_id] = decode_request(body).asked_at
+    return OwnRequests(found, keys[-1] if len(keys) == REQUESTS_PAGE_MAX else b"")
+
+
+ANSWERS: Final[QueryRules] = {
+    LinksQuery: _links,
+    PreviewQuery: _preview,
+    JoinRequestsQuery: _requests,
+    OwnRequestsQuery: _own_requests,
+}

@@ -1,0 +1,80 @@
+"""Reads the lists of users and channels."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import SYSTEM_UIDS
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.listings.model import (
+    LISTING_ROWS_MAX,
+    MEMBER_LISTING_ROWS_MAX,
+    ChannelsQuery,
+    Listed,
+    Listing,
+    UsersQuery,
+)
+from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
+from zmqim.chat.features.users.model import USER
+from zmqim.chat.machine.rows.keys import MEMBER_TAG, key_above
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _scan(
+    state: Tables, tag: bytes, prefix: bytes, after: bytes, count: int
+) -> tuple[list[tuple[bytes, bytes]], bytes]:
+    """Return (key after the tag, body) of the next rows, and `Listing.read_upto`."""
+    count = max(1, count)
+    base = state.keys.prefix + tag
+    start, stop = base + max(prefix, after + b"\0"), key_above(base + prefix)
+    if start >= stop:
+        return [], b""
+    rows = [(key[len(base) :], body) for key, body in state.view.scan(start, stop, limit=count + 1)]
+    return rows[:count], rows[count - 1][0] if len(rows) > count else b""
+
+
+def _users(state: Tables, query: UsersQuery, hlc: int) -> Listing:
+    count = min(query.rows, LISTING_ROWS_MAX)
+    rows, read_upto = _scan(state, USER.tag, query.prefix.encode(), query.after, count)
+    listed = []
+    for key, _ in rows:
+        uid = key.decode()
+        user = state.users.find(uid)
+        if user is not None:  # An erased user keeps a row.
+            listed.append(Listed(key, uid, user.ban, user.send_ban))
+    return Listing(listed, read_upto)
+
+
+def _is_internal(head: HeadRow) -> bool:
+    """Return True for the heads of commands, of a user's lists and of the system uids."""
+    has_only_lists = head.channel_type == ChannelType.PERSON and not head.last_sequence
+    return head.command or has_only_lists or (head.channel_type, head.channel_id) == SYSTEM_UIDS
+
+
+def _channels(state: Tables, query: ChannelsQuery, hlc: int) -> Listing:
+    count = min(query.rows, MEMBER_LISTING_ROWS_MAX if query.member else LISTING_ROWS_MAX)
+    rows, read_upto = _scan(state, HEAD.tag, b"", query.after, count)
+    listed = []
+    for key, body in rows:
+        head = decode_head_row(body)
+        if _is_internal(head) or query.channel_type not in (0, head.channel_type):
+            continue
+        if query.member and not state.view.get(state.keys.member(MEMBER_TAG, key, query.member)):
+            continue
+        listed.append(
+            Listed(
+                key,
+                head.channel_id,
+                head.ban,
+                head.send_ban,
+                head.channel_type,
+                head.disband,
+                head.member_count,
+                head.last_sequence,
+            )
+        )
+    return Listing(listed, read_upto)
+
+
+ANSWERS: Final[QueryRules] = {UsersQuery: _users, ChannelsQuery: _channels}

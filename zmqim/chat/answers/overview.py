@@ -1,0 +1,29 @@
+"""Answers the query for the settings of conversations."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.overview.model import (
+    SETTINGS,
+    SETTINGS_MAX,
+    SettingsPage,
+    SettingsQuery,
+)
+from zmqim.chat.features.overview.rows import decode_settings, settings_of
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _page(state: Tables, query: SettingsQuery, hlc: int) -> SettingsPage:
+    uid = query.uid
+    if not query.channels:
+        rows = state.rows.scan(SETTINGS, (uid,), SETTINGS_MAX)
+        return SettingsPage([(key[1], key[2], decode_settings(body)) for key, body in rows], [])
+    return SettingsPage(
+        [(kind, name, settings_of(state, uid, kind, name)) for kind, name in query.channels],
+        [state.conversations.get(uid, kind, name) for kind, name in query.channels],
+    )
+
+
+ANSWERS: Final[QueryRules] = {SettingsQuery: _page}

@@ -1,0 +1,22 @@
+"""Answers the queries about parking."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.conversations.model import LIST_TYPE, ConversationsPage
+from zmqim.chat.features.parking.model import ListsQuery, QueuePage, QueueQuery
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _queue(state: Tables, query: QueueQuery, hlc: int) -> QueuePage:
+    return state.parking.page(query)
+
+
+def _lists(state: Tables, query: ListsQuery, hlc: int) -> ConversationsPage:
+    rows = [state.conversations.get(query.uid, LIST_TYPE, one) for one in query.channel_ids]
+    return ConversationsPage(rows, b"", state.applied.hlc, state.changes.epoch)
+
+
+ANSWERS: Final[QueryRules] = {QueueQuery: _queue, ListsQuery: _lists}

@@ -1,0 +1,53 @@
+"""Answers the queries about read marks and receipts."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import named_in
+from zmqim.chat.features.receipts.model import (
+    AnnounceRead,
+    AnnounceReads,
+    Positions,
+    PositionsQuery,
+    PrepareMark,
+    ReadableQuery,
+    TickQuery,
+)
+from zmqim.chat.features.receipts.ticks import tick_of
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.read_events import announce_read, announce_reads, prepare_mark
+
+
+def _readable(state: Tables, query: ReadableQuery, hlc: int) -> Positions:
+    sequences: list[int] = []
+    for mark in query.marks:
+        uid, kind, name = mark.uid, mark.channel_type, mark.channel_id
+        has_joined = uid in named_in(kind, name) or state.membership(uid, kind, name) is not None
+        sequences.append(state.visible_to(uid, state.heads.find(kind, name)) if has_joined else 0)
+    return Positions(sequences)
+
+
+def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
+    kind, name = query.channel_type, query.channel_id
+    if query.in_channel:
+        channel = state.heads.find(kind, name)
+        floors = [
+            max(state.threads.last_outside(channel, uid), state.hidden_upto(uid, channel))
+            for uid in query.uids
+        ]
+        return Positions([], floors, [state.hidden_upto(uid, channel) for uid in query.uids])
+    rows = [state.conversations.get(uid, kind, name) for uid in query.uids]
+    floors = [max(row.read, row.deleted, row.joined) for row in rows]
+    return Positions([row.read for row in rows], floors)
+
+
+ANSWERS: Final[QueryRules] = {
+    TickQuery: tick_of,
+    PositionsQuery: _positions,
+    ReadableQuery: _readable,
+    AnnounceReads: announce_reads,
+    AnnounceRead: announce_read,
+    PrepareMark: prepare_mark,
+}

@@ -1,0 +1,31 @@
+"""Answers the query for the events of a stream."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.messages.model import decode_send
+from zmqim.chat.features.streams.model import EventsPage, EventsQuery
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.look_up import streams_named
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.streams import events_of
+from zmqim.ids import expiry_of
+
+
+def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
+    """Return the events of the first message with this client_msg_no that the reader can see."""
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    reader = Reader(state, channel, query.uid, hlc, query.past_removal)
+    query = replace(query, uid=reader.uid)
+    for stream in streams_named(state, channel, query):
+        if message := reader.news(stream.sequence):
+            until_ms = expiry_of(message.hlc, decode_send(message.operation).expire)
+            return events_of(state, channel, stream, query, hlc, until_ms)
+    return EventsPage([], False)
+
+
+ANSWERS: Final[QueryRules] = {EventsQuery: _events}

@@ -1,0 +1,81 @@
+"""Answers the queries about threads."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.deletions.model import USER_INDEX
+from zmqim.chat.features.members.model import HEAD, decode_head_row
+from zmqim.chat.features.overview.mentions import is_member
+from zmqim.chat.features.threads.model import (
+    PARTICIPANT,
+    OwnFollows,
+    OwnFollowsPage,
+    OwnFollowsQuery,
+    ThreadFollowers,
+    ThreadFollowersQuery,
+    ThreadsPage,
+    ThreadsQuery,
+    ThreadView,
+)
+from zmqim.chat.features.threads.rows import decode_participant
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import blocks_in
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS
+from zmqim.chat.reading.threads import FollowedThreads, first_shown, last_reply
+
+_PAGE_ROWS: Final = 100
+
+
+def _threads(state: Tables, query: ThreadsQuery, hlc: int) -> ThreadsPage:
+    channel, uid = state.heads.find(query.channel_type, query.channel_id), query.uid
+    if not is_member(state, channel, uid):
+        return ThreadsPage([], [], [], state.changes.epoch)
+    blocked, first = blocks_in(query.channel_type, query.blocked), first_shown(state, channel, uid)
+    followed = FollowedThreads(state, channel, uid, query.deleted, blocked, hlc)
+    lasts = [(last_reply(state, channel, root, hlc), root) for root in followed.follows]
+    views: list[ThreadView] = []
+    for last, root in sorted(lasts, reverse=True):
+        if last >= first and last > query.deleted:
+            read, unread = followed.follows[root].read, len(list(followed.unread(root)))
+            mention = followed.last_mention(root) if unread else 0
+            views.append(ThreadView(root, last, read, unread, mention))
+    shown = sorted([view.root for view in views if view.root >= first])
+    roots = [state.messages.get(channel, root) for root in shown]
+    roots, streams = Reader(state, channel, uid, hlc, False, blocked).shown(
+        roots, WITH_SNAPSHOTS, True
+    )
+    return ThreadsPage(views, roots, streams, state.changes.epoch)
+
+
+def _followers(state: Tables, query: ThreadFollowersQuery, hlc: int) -> ThreadFollowers:
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    rows = state.rows.scan(PARTICIPANT, (channel.chan16,), _PAGE_ROWS, (query.after,))
+    uids: dict[int, list[str]] = {root: [] for root in query.roots}
+    for key, body in rows:
+        for root in decode_participant(body).follows:
+            if root in uids:
+                uids[root].append(key[1])
+    return ThreadFollowers(uids, rows[-1][0][1] if len(rows) == _PAGE_ROWS else "")
+
+
+def _own_follows(state: Tables, query: OwnFollowsQuery, hlc: int) -> OwnFollowsPage:
+    rows, tag = state.rows, PARTICIPANT.tag
+    index = rows.scan(USER_INDEX, (query.uid,), _PAGE_ROWS, (max(query.after, tag),))
+    keys: list[bytes] = [values[1] for values, _ in index if values[1].startswith(tag)]
+    found: list[OwnFollows] = []
+    for key in keys:
+        chan16 = PARTICIPANT.values_of(key)[0]
+        head = decode_head_row(rows.get(HEAD, (chan16,)) or b"")
+        row = decode_participant(rows.get(PARTICIPANT, (chan16, query.uid)) or b"")
+        found.append(OwnFollows(head.channel_type, head.channel_id, row.follows))
+    return OwnFollowsPage(found, keys[-1] if len(keys) == _PAGE_ROWS else b"")
+
+
+ANSWERS: Final[QueryRules] = {
+    ThreadsQuery: _threads,
+    ThreadFollowersQuery: _followers,
+    OwnFollowsQuery: _own_follows,
+}

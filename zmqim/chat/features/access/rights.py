@@ -1,0 +1,36 @@
+"""Finds a user's place in a channel. `zmqim.http_api.me.policy` decides what follows from it."""
+
+from __future__ import annotations
+
+from zmqim.chat.channels import named_in, peer_of
+from zmqim.chat.codes import Reason
+from zmqim.chat.features.access.model import Access
+from zmqim.chat.features.access.sending import silenced
+from zmqim.chat.features.members.rows import shared_floor
+from zmqim.chat.features.messages.addressees import is_stranger
+from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
+from zmqim.chat.machine.tables import Tables
+
+
+def access_of(state: Tables, uid: str, channel_type: int, channel_id: str, hlc: int = 0) -> Access:
+    """Return the place of a user in a channel. A query passes its time as `hlc`."""
+    channel = state.heads.find(channel_type, channel_id)
+    send = SendMessage(channel_type, channel_id, uid, "", b"")
+    reason = int(judge(state.heads, channel, send, state.sets))
+    if channel.head.controls is not None and reason == Reason.SUCCESS:
+        refusal = silenced(state, channel, uid, hlc or state.applied.hlc)
+        reason = reason if refusal is None else int(refusal.reason)
+    if uid in named_in(channel_type, channel_id):
+        peer = peer_of(channel_id, uid)
+        has_written = channel.exists and state.senders.last(channel, peer) > shared_floor(
+            channel.head
+        )
+        is_allowed = peer == uid or is_friend(channel.head, uid)
+        is_first = are_strangers(channel.head, send)
+        return Access(True, True, reason, has_written, is_allowed, is_first)
+    membership = state.membership(uid, channel_type, channel_id)
+    if membership is None:
+        is_first = reason == Reason.SUCCESS and is_stranger(state, channel, uid)
+        return Access(False, False, reason, is_stranger=is_first)
+    return Access(True, membership.present, reason)

@@ -1,0 +1,32 @@
+"""Finds the groups that 0.4 has left without a member."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.groups.rows import group_of
+from zmqim.chat.features.profiles.model import NO_PROFILE
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.tables import Tables
+from zmqim.releases import V0_5
+
+FORMER_MEMBERS_READ: Final = 1_000
+"""Number of former members among whom a group looks for a reader. All replicas must use the
+same."""
+
+
+def is_abandoned(state: Tables, channel: Channel) -> bool:
+    """Return True for a group that `end_group` would have ended, if 0.4 had had this rule."""
+    head = channel.head
+    if head.member_count or not head.member_version or state.version.number < V0_5.log_version:
+        return False
+    if (group := group_of(state, channel)) is None:
+        return False
+    if head.disband:
+        return group.profile != NO_PROFILE
+    former = state.sets.rows(MEMBER_TAG, channel, "", FORMER_MEMBERS_READ)
+    rows = [state.sets.get(MEMBER_TAG, channel, uid) for uid, _ in former]
+    # Only an erasure removes a member and leaves no row with its version.
+    was_erasure = all(row is None or row.version < head.member_version for row in rows)
+    return group.is_owned and was_erasure and len(former) < FORMER_MEMBERS_READ

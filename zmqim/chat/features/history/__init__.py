@@ -1,0 +1,1 @@
+"""The stored messages of channels: rows and segments together, without deleted content."""

@@ -1,0 +1,66 @@
+"""Finds the changed messages and the events for a page of a follower."""
+
+from __future__ import annotations
+
+from zmqim.chat.features.announcements.model import Announce
+from zmqim.chat.features.changes.model import MessageChange
+from zmqim.chat.features.deletions.model import DeleteMessages
+from zmqim.chat.features.history.rows import size_of_messages
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.operations import decode_logged
+from zmqim.chat.reading.reader import message_at
+from zmqim.errors import SegmentDamaged
+from zmqim.limits import FOLLOWED_MESSAGES_MAX, FOLLOWED_PAGE_BYTES_MAX
+
+
+class ChangedMessages:
+    """The present state of the messages that some log entries changed, each message once."""
+
+    def __init__(self, state: Tables) -> None:
+        self.rows: list[MessageRow] = []
+        self._state = state
+        self._places: set[tuple[bytes, int]] = set()
+        self._size = 0
+
+    @property
+    def is_full(self) -> bool:
+        return len(self.rows) >= FOLLOWED_MESSAGES_MAX or self._size >= FOLLOWED_PAGE_BYTES_MAX
+
+    def add(self, hlc: int, payload: bytes) -> None:
+        """Add the messages of an applied entry. Skip damage that no storage can repair."""
+        operation = decode_logged(payload)
+        if not isinstance(operation, (MessageChange, DeleteMessages)):
+            return
+        try:
+            self._add(hlc, operation)
+        except SegmentDamaged as fault:
+            if not self._state.sealed.is_known(fault):
+                raise
+
+    def _add(self, hlc: int, operation: MessageChange | DeleteMessages) -> None:
+        state = self._state
+        channel = state.heads.find(operation.channel_type, operation.channel_id)
+        last = channel.head.last_sequence
+        if isinstance(operation, DeleteMessages):
+            sequences = [one for one in operation.sequences if 0 < one <= last]
+        else:
+            found = state.messages.sequence_of_id(channel, operation.message_id, last)
+            sequences = [] if found is None else [found]
+        for sequence in sequences:
+            place = channel.chan16, sequence
+            # An entry that was refused, or that changed nothing, has left an older stamp.
+            if place in self._places or state.changes.state(channel.chan16, sequence).hlc < hlc:
+                continue
+            self._places.add(place)
+            message = message_at(state, channel, sequence, hlc)
+            if message is not None:
+                shown = state.with_extras(channel, [message], "")
+                self.rows += shown
+                self._size += size_of_messages(shown)
+
+
+def events_in(payload: bytes) -> list[Announce]:
+    """Return the event of a log entry, if the entry has one."""
+    operation = decode_logged(payload)
+    return [operation] if isinstance(operation, Announce) else []

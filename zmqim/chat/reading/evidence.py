@@ -1,0 +1,54 @@
+"""Reads the thing that a user reports, in the partition of its channel."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.access.rights import access_of
+from zmqim.chat.features.groups.rows import group_of
+from zmqim.chat.features.history.rows import is_deleted
+from zmqim.chat.features.messages.model import MessagesBy, decode_send
+from zmqim.chat.features.reports.model import EVIDENCE_BYTES_MAX, Evidence, EvidenceQuery, Found
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.look_up import messages_by
+from zmqim.chat.reading.reader import message_at
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS
+
+_NO_MESSAGE: Final = Found(code="message_not_found", text="the channel has no such message")
+
+
+def read_evidence(state: Tables, query: EvidenceQuery, hlc: int) -> Found:
+    """Return the reported version, or the reason why the user cannot report it."""
+    kind, name = query.channel_type, query.channel_id
+    is_open = kind != ChannelType.TEMPORARY and access_of(state, query.uid, kind, name).has_joined
+    if query.uid and not is_open:
+        return Found(code="channel_not_accessible", text="the user is not a member of the channel")
+    if query.message_id:
+        return _message(state, query, hlc)
+    if query.target_uid:
+        if access_of(state, query.target_uid, kind, name).has_joined:
+            return Found()
+        return Found(code="not_a_member", text=f"{query.target_uid} was never in the channel")
+    channel = state.heads.find(kind, name)
+    if not channel.exists:
+        return Found(code="channel_not_found", text="the group does not exist")
+    group = group_of(state, channel)
+    return Found(Evidence(profile=None if group is None else group.profile))
+
+
+def _message(state: Tables, query: EvidenceQuery, hlc: int) -> Found:
+    kind, name = query.channel_type, query.channel_id
+    search = MessagesBy(kind, name, query.uid, [], [query.message_id], streams=WITH_SNAPSHOTS)
+    found = messages_by(state, search, hlc)
+    if not found.messages:
+        return _NO_MESSAGE
+    message, channel = found.messages[0], state.heads.find(kind, name)
+    if is_deleted(message) or message_at(state, channel, message.sequence, hlc) is None:
+        return _NO_MESSAGE
+    evidence = Evidence(message, found.streams[0] if found.streams else None)
+    if len(encode(evidence)) > EVIDENCE_BYTES_MAX:
+        evidence = Evidence(message)
+    # Each erasure that this partition knows has left the message, so it is of a later owner.
+    return Found(evidence, max(state.owners.fence(decode_send(message.operation).from_uid), 0))

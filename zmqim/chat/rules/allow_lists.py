@@ -1,0 +1,44 @@
+"""Takes an erased uid off the allow lists of channels and of other users.
+
+An empty allow list stops nobody. So the system account takes the place of a list's last uid. That
+gives nobody a right, because no list applies to the system account.
+"""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import SYSTEM_UID
+from zmqim.chat.codes import ChannelType, ListAction, ListName
+from zmqim.chat.features.members.model import ChangeList
+from zmqim.chat.features.owners.model import LeaveAllowList
+from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import ALLOW_TAG
+from zmqim.chat.machine.rules import Change
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.members import change_list
+
+
+def leave_allow_list(state: Tables, leave: LeaveAllowList) -> Change | None:
+    """Remove the uid, and keep out all users whom the list has stopped so far."""
+    kind, name = leave.channel_type, leave.channel_id
+    channel = state.heads.find(kind, name)
+    entry = state.sets.get(ALLOW_TAG, channel, leave.uid)
+    if entry is None or not entry.present or entry.version > leave.begun_at:
+        return None
+    changes = [ChangeList(kind, name, int(ListName.ALLOW), int(ListAction.REMOVE), [leave.uid])]
+    if channel.head.allow_count == 1 and _stops_others(state, channel):
+        changes.insert(0, replace(changes[0], action=int(ListAction.ADD), uids=[SYSTEM_UID]))
+    rules: list[Derived] = []
+    for change in changes:
+        made = change_list(state, change)
+        assert isinstance(made, Change), "a partition serves each channel that has a list"
+        rules.extend(made.derived)
+    return Change(None, rules)
+
+
+def _stops_others(state: Tables, channel: Channel) -> bool:
+    """Return True if a list of one uid stops anybody. A person's list stops only former entries."""
+    is_personal = channel.head.channel_type == ChannelType.PERSON
+    return not is_personal or len(state.sets.rows(ALLOW_TAG, channel, "", 2)) > 1

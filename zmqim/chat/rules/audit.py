@@ -1,0 +1,37 @@
+"""Rules of the audit log."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.audit import model
+from zmqim.chat.features.audit.model import (
+    BY_USER,
+    ENTRY,
+    RecordAction,
+)
+from zmqim.chat.features.audit.rows import (
+    add_entry,
+    delete_entry,
+    entry_count,
+    oldest_of_user,
+    sort_of,
+)
+from zmqim.chat.features.reports.model import MODERATION
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _record(state: Tables, record: RecordAction) -> None:
+    action, sort = record.action, sort_of(record.action)
+    add_entry(state, action)
+    if entry_count(state, sort) <= model.AUDIT_ENTRIES_MAX:
+        return
+    own = oldest_of_user(state, action.actor, model.OWN_ENTRIES + 1) if sort == BY_USER else []
+    if len(own) > model.OWN_ENTRIES:
+        delete_entry(state, sort, own[0])
+    else:
+        delete_entry(state, sort, state.rows.scan(ENTRY, (MODERATION, sort), 1)[0][0][-1])
+
+
+RULES: Final[Rules] = Rules(operations={RecordAction: _record})

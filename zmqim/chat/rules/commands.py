@@ -1,0 +1,32 @@
+"""Rules of commands."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.commands.model import AcknowledgeCommands, NoteCommands
+from zmqim.chat.features.conversations.model import BindCommands
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _note(state: Tables, operation: NoteCommands) -> Rejected | None:
+    return state.commands.note(operation)
+
+
+def _acknowledge(state: Tables, operation: AcknowledgeCommands) -> None:
+    uid = operation.uid
+    # A gateway stores the RECVACKs of a master device a little later, maybe after an erasure.
+    if operation.pushed and state.owners.owner(uid).number and state.users.is_gone(uid):
+        return
+    state.commands.acknowledge(operation)
+
+
+def _bind(state: Tables, operation: BindCommands) -> None:
+    state.conversations.bind(operation)
+
+
+RULES: Final[Rules] = Rules(
+    operations={NoteCommands: _note, AcknowledgeCommands: _acknowledge, BindCommands: _bind}
+)

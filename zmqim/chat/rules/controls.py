@@ -1,0 +1,99 @@
+"""Rules of a group's controls and of mutes."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.controls.model import (
+    MUTED,
+    MUTED_MAX,
+    RIGHTS,
+    Expel,
+    MuteMembers,
+    SetControls,
+)
+from zmqim.chat.features.controls.rows import controls_of, mutes_in, put_number
+from zmqim.chat.features.groups.model import ChangeGroup, GroupRow
+from zmqim.chat.features.groups.rows import group_of, record
+from zmqim.chat.features.profiles.model import ACCEPTED, UNCHANGED, Decision
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.roles import ADMIN, GROUP_TYPE, MEMBER, OWNER
+from zmqim.chat.rules.expulsion import expel_members
+from zmqim.chat.rules.groups import change_group, refusal_of
+from zmqim.chat.rules.measures import ever_joined
+from zmqim.ids import ms_of
+from zmqim.releases import V0_6
+
+_RANKS: Final = (MEMBER, ADMIN, OWNER)
+
+
+def _set(state: Tables, wanted: SetControls) -> Change | Decision:
+    change = ChangeGroup(GROUP_TYPE, wanted.channel_id, wanted.uid, "update", patch=wanted.patch)
+    made = change_group(state, change)
+    if isinstance(made, Decision) and made.code:
+        return made
+    channel = state.heads.find(GROUP_TYPE, wanted.channel_id)
+    old = controls_of(channel)
+    roles = dict.fromkeys(old.for_admins, ADMIN) | wanted.rights
+    new = replace(old, for_admins=tuple([one for one in RIGHTS if roles.get(one) == ADMIN]))
+    if wanted.slow_seconds is not None:
+        new = replace(new, slow_seconds=wanted.slow_seconds)
+    if wanted.hides_history is not None:
+        new = replace(new, hides_history=wanted.hides_history)
+    if new == old:
+        return made
+    state.heads.changed(channel)
+    channel.head.controls = new
+    if isinstance(made, Change):  # The change of the profile has its event.
+        return made
+    group = group_of(state, channel) or GroupRow()
+    return Change(None, [record(state, channel, group, change)], ACCEPTED)
+
+
+def _mute(state: Tables, mute: MuteMembers) -> Change | Decision:
+    channel = state.heads.find(GROUP_TYPE, mute.channel_id)
+    group = group_of(state, channel) or GroupRow()
+    change = ChangeGroup(GROUP_TYPE, mute.channel_id, mute.uid, "mute", mute.uids)
+    refusal = refusal_of(state, channel, group, change) or _out_of_reach(
+        state, channel, group, mute
+    )
+    if refusal is not None:
+        return refusal
+    now = ms_of(state.applied.hlc)
+    until = now + mute.seconds * 1_000 if mute.seconds else 0
+    stored = mutes_in(state.rows, channel)
+    wanted = stored | dict.fromkeys(mute.uids, until)
+    kept = {uid: end for uid, end in wanted.items() if end > now}
+    if len(kept) > MUTED_MAX:
+        return Decision("too_many_muted", f"a group has at most {MUTED_MAX} muted users")
+    running = {uid: end for uid, end in stored.items() if end > now}
+    if kept == running and state.version.number >= V0_6.log_version:
+        return UNCHANGED
+    for uid in wanted:
+        if kept.get(uid) != stored.get(uid):
+            put_number(state.rows, MUTED, channel, uid, kept.get(uid, 0))
+    state.heads.changed(channel)
+    channel.head.controls = replace(controls_of(channel), muted_until=max([0, *kept.values()]))
+    channel.muted = None
+    return Change(None, [record(state, channel, group, change, {"until": until})], ACCEPTED)
+
+
+def _out_of_reach(
+    state: Tables, channel: Channel, group: GroupRow, mute: MuteMembers
+) -> Decision | None:
+    own = _RANKS.index(group.roles.get(mute.uid, MEMBER))
+    for uid in mute.uids:
+        if not ever_joined(state, channel, uid):
+            return Decision("not_a_member", f"{uid} never was a member of the group")
+        if mute.uid and _RANKS.index(group.roles.get(uid, MEMBER)) >= own:
+            return Decision("role_too_low", f"only a higher role than that of {uid} may do this")
+    return None
+
+
+RULES: Final[Rules] = Rules(
+    operations={SetControls: _set, MuteMembers: _mute, Expel: expel_members}
+)

@@ -1,0 +1,40 @@
+"""Rules of conversations, and the latest state of their channels."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.features.conversations.model import (
+    DeriveConversations,
+    MoveCursor,
+)
+from zmqim.chat.features.owners.rows import erased_upto
+from zmqim.chat.features.receipts.ticks import read_reports
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _derive(state: Tables, operation: DeriveConversations) -> None:
+    state.conversations.derive(state.applied.hlc, state.owners.without_erased(operation))
+
+
+def _move(state: Tables, operation: MoveCursor) -> Change:
+    if state.owners.has_fences and (operation.listed or operation.deleted):
+        _end_hiding(state, operation.uid, operation.channel_type, operation.channel_id)
+    row = state.conversations.get(operation.uid, operation.channel_type, operation.channel_id)
+    state.conversations.move(state.applied.hlc, operation)
+    return Change(None, read_reports(state, [operation] if operation.read > row.read else []))
+
+
+def _end_hiding(state: Tables, uid: str, channel_type: int, channel_id: str) -> None:
+    """Let the next owner of a uid decide about a conversation that the erasure has hidden."""
+    row = state.conversations.get(uid, channel_type, channel_id)
+    erased_at = erased_upto(state.owners.owner(uid), channel_type, channel_id)
+    if row.present and 0 < row.version <= erased_at:
+        # With version 0 this happens only once. `without_erased` still stops the earlier reports.
+        state.conversations.put(uid, replace(row, version=0, deleted=0))
+
+
+RULES: Final[Rules] = Rules(operations={DeriveConversations: _derive, MoveCursor: _move})

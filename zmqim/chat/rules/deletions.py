@@ -1,0 +1,89 @@
+"""Rules of deletion, erasure and retention. They also carry out the declared fates of all rows."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import route_key_of_user
+from zmqim.chat.features.deletions.model import (
+    DeleteMessages,
+    DropHashes,
+    Erased,
+    EraseUser,
+    Expire,
+)
+from zmqim.chat.features.users.endings import count_ending
+from zmqim.chat.features.users.model import ClearToken
+from zmqim.chat.features.users.rows import EVERY_FLAG
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import UserNotice
+from zmqim.chat.rules.deleted_changes import count_deletion, count_erasure
+from zmqim.ring.partitions import partition_of
+
+
+def erase_messages(state: Tables, uid: str, keeps_measures: bool = False) -> None:
+    """Delete the messages and files of `uid` here, and the rows of channels that go with `uid`."""
+    count_erasure(state, uid)
+    state.deletions.erase(state.applied.hlc, uid)
+    state.file_endings.end_uploads(uid, state.applied.hlc)
+    state.heads.forget_newest()
+    state.rows.delete_naming(uid, keeps_measures)
+
+
+def erase_rows(state: Tables, uid: str, keeps_measures: bool = False) -> UserNotice:
+    """Delete the rows of a user of this partition. Return the notice that ends the sessions."""
+    notice = state.users.clear_token(state.applied.index, ClearToken(uid, EVERY_FLAG))
+    count_ending(state, notice)
+    state.users.forget(uid)
+    state.note_hiding(uid)
+    state.conversations.uncache(uid)
+    state.rows.delete_of_user(uid, keeps_measures)
+    return notice
+
+
+def _delete_messages(state: Tables, operation: DeleteMessages) -> Change:
+    channel = state.heads.find(operation.channel_type, operation.channel_id)
+    hlc, last = state.applied.hlc, channel.head.last_sequence
+    sequences = [one for one in operation.sequences if 0 < one <= last]
+    state.deletions.delete(hlc, channel.chan16, sequences)
+    state.file_endings.end_messages(channel.chan16, sequences, hlc)
+    upto = min(operation.upto, last)
+    if upto > 0:
+        state.deletions.delete_beginning(hlc, channel.chan16, upto)
+        state.file_endings.end_beginning(channel.chan16, upto)
+    channel.newest = None
+    return Change(count_deletion(state, channel, operation))
+
+
+def _erase_user(state: Tables, operation: EraseUser) -> Change | None:
+    erase_messages(state, operation.uid)
+    if partition_of(route_key_of_user(operation.uid), state.partitions) != state.partition:
+        return None
+    return Change(erase_rows(state, operation.uid))
+
+
+def _erased(state: Tables, operation: Erased) -> None:
+    state.sealed.erase(operation.upto)
+    for place in operation.streams:
+        state.rows.delete_of_message(place)
+
+
+def _expire(state: Tables, operation: Expire) -> None:
+    state.retention.expire(operation.bounds)
+    state.heads.forget_newest()
+
+
+def _drop_hashes(state: Tables, operation: DropHashes) -> None:
+    """Do nothing more, because each operation raises the partition to its declared version."""
+
+
+RULES: Final[Rules] = Rules(
+    operations={
+        DeleteMessages: _delete_messages,
+        EraseUser: _erase_user,
+        Erased: _erased,
+        Expire: _expire,
+        DropHashes: _drop_hashes,
+    }
+)

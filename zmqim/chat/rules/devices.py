@@ -1,0 +1,98 @@
+"""Rules of devices and of the claims of their tokens."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.devices.model import (
+    CLAIM,
+    DEVICES_MAX,
+    Claim,
+    ClaimToken,
+    DeviceRow,
+    DropDevice,
+    MarkDevice,
+    PutDevice,
+    ReleaseToken,
+    key_of,
+)
+from zmqim.chat.features.devices.rows import (
+    claim_of,
+    devices_of,
+    release_of,
+    store_devices,
+)
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.users.endings import endings_of
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
+from zmqim.releases import V0_6
+
+_LOGIN_ENDED: Final = Rejected(Reason.AUTH_FAILED, "the user was logged out during the call")
+
+
+def _claim(state: Tables, operation: ClaimToken) -> None:
+    state.rows.put(CLAIM, (operation.uid,), encode(Claim(operation.owner, state.applied.index)))
+
+
+def _release(state: Tables, operation: ReleaseToken) -> None:
+    if claim_of(state, operation.key).serial == operation.serial:
+        state.rows.delete_one(CLAIM, (operation.key,))
+
+
+def _place_of(devices: list[DeviceRow], key: str) -> int | None:
+    keys = [key_of(one.service, one.token) for one in devices]
+    return keys.index(key) if key in keys else None
+
+
+def _put(state: Tables, operation: PutDevice) -> Change:
+    uid, ms = operation.uid, ms_of(state.applied.hlc)
+    new = replace(operation.device, first_ms=ms, last_ms=ms, owed_ms=0)
+    if state.version.number < V0_6.log_version:
+        new = replace(new, shows_threads=False)
+    devices = devices_of(state, uid)
+    place = _place_of(devices, key_of(new.service, new.token))
+    if endings_of(state, uid, new.device_flag) != operation.endings:
+        return Change(None, [release_of(new)] if place is None else [], _LOGIN_ENDED)
+    if place is not None:
+        old = devices.pop(place)
+        serial = max(old.serial, new.serial)
+        new = replace(new, serial=serial, first_ms=old.first_ms, owed_ms=old.owed_ms)
+    devices.append(new)
+    store_devices(state, uid, devices[-DEVICES_MAX:])
+    return Change(None, [release_of(one) for one in devices[:-DEVICES_MAX]])
+
+
+def _drop(state: Tables, operation: DropDevice) -> Change | None:
+    devices = devices_of(state, operation.uid)
+    place = _place_of(devices, operation.key)
+    if place is None or operation.serial not in (0, devices[place].serial):
+        return None
+    ended = devices.pop(place)
+    store_devices(state, operation.uid, devices)
+    return Change(None, [release_of(ended)])
+
+
+def _mark(state: Tables, operation: MarkDevice) -> None:
+    devices = devices_of(state, operation.uid)
+    place = _place_of(devices, operation.key)
+    if place is not None:
+        old, ms = devices[place], operation.owed_ms
+        devices[place] = replace(old, owed_ms=min(ms, old.owed_ms or ms))
+        store_devices(state, operation.uid, devices)
+
+
+RULES: Final[Rules] = Rules(
+    operations={
+        ClaimToken: _claim,
+        ReleaseToken: _release,
+        PutDevice: _put,
+        DropDevice: _drop,
+        MarkDevice: _mark,
+    }
+)

@@ -1,0 +1,62 @@
+"""Rules of erasure jobs. `zmqim.background.erasure` does their work."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.erasure_jobs.model import (
+    OPEN_JOB,
+    WAITING,
+    ErasureJob,
+    LeaseErasureJob,
+    StartErasureJob,
+)
+from zmqim.chat.features.erasure_jobs.rows import open_job
+from zmqim.chat.features.users.endings import count_ending
+from zmqim.chat.features.users.model import SetUser, User
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ms_of
+
+
+def _start(state: Tables, start: StartErasureJob) -> Change:
+    uid = start.uid
+    job = open_job(state, uid)
+    if job is None or (start.is_purge and not job.is_purge):
+        # The run of a plain erasure loses its job, but may work until its lease ends.
+        renewed = 0 if job is None else job.renewed
+        job = ErasureJob(WAITING, start.is_purge, ms_of(state.applied.hlc), renewed=renewed)
+        state.rows.put(OPEN_JOB, (uid,), encode(job))
+    if not start.is_purge:
+        return Change(result=job)
+    user = state.users.find(uid) or User()
+    ban = SetUser(uid, True, user.send_ban, user.allow_stranger)
+    notice = state.users.set_bans(state.applied.index, ban)
+    count_ending(state, notice)
+    return Change(notice, result=job)
+
+
+def _lease(state: Tables, lease: LeaseErasureJob) -> ErasureJob:
+    job = open_job(state, lease.uid)
+    if job is None:
+        return ErasureJob()
+    if lease.runner != job.runner and (lease.step != WAITING or lease.renewed != job.renewed):
+        return job
+    job = replace(
+        job,
+        step=lease.step,
+        groups=max(job.groups, lease.groups),
+        channels=max(job.channels, lease.channels),
+        problem=lease.problem,
+        runner=lease.runner,
+        renewed=state.applied.index,
+        number=max(job.number, lease.number),
+    )
+    state.rows.put(OPEN_JOB, (lease.uid,), encode(job))
+    return job
+
+
+RULES: Final[Rules] = Rules(operations={StartErasureJob: _start, LeaseErasureJob: _lease})

@@ -1,0 +1,41 @@
+"""Ends a group whose last member was erased.
+
+A backend may remove all members and add others, so an empty group alone is no reason to end it.
+"""
+
+from __future__ import annotations
+
+from zmqim.chat.features.groups.abandoned import FORMER_MEMBERS_READ
+from zmqim.chat.features.groups.rows import forget_if_ended, group_of, put_group
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.avatars import end_avatar
+from zmqim.releases import V0_5
+
+
+def end_group(state: Tables, channel: Channel) -> None:
+    """End a group that had an owner and has no member: disband it, and delete its profile. Delete
+    its messages too, unless a former member may still read them."""
+    head = channel.head
+    if head.member_count or state.version.number < V0_5.log_version:
+        return
+    if (group := group_of(state, channel)) is None or not (group.is_owned or head.disband):
+        return
+    state.heads.changed(channel)
+    head.disband = True
+    end_avatar(state, channel)
+    forget_if_ended(state, channel, group)
+    put_group(state, channel, group)
+    if head.last_sequence and not _has_reader(state, channel):
+        state.deletions.delete_beginning(state.applied.hlc, channel.chan16, head.last_sequence)
+        state.file_endings.end_beginning(channel.chan16, head.last_sequence)
+        channel.newest = None
+
+
+def _has_reader(state: Tables, channel: Channel) -> bool:
+    """Return False if all former members are surely erased."""
+    former = state.sets.rows(MEMBER_TAG, channel, "", FORMER_MEMBERS_READ)
+    if len(former) == FORMER_MEMBERS_READ:
+        return True
+    return any(state.sets.of_member(channel, uid) is not None for uid, _ in former)

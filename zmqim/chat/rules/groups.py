@@ -1,0 +1,240 @@
+"""Rules of groups. They decide the rights in a group at the moment of each change."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.features.controls.model import ADD
+from zmqim.chat.features.controls.rows import controls_of, muted_until
+from zmqim.chat.features.erasure_jobs.rows import note_maker
+from zmqim.chat.features.groups.heirs import has_heir, note_succession
+from zmqim.chat.features.groups.model import (
+    DAY_MS,
+    GROUP_MEMBERS_MAX,
+    GROUP_ROLES_MAX,
+    GROUPS_PER_DAY_MAX,
+    RESERVATIONS,
+    ChangeGroup,
+    GroupRow,
+    Reservation,
+    Reserved,
+    ReserveGroup,
+)
+from zmqim.chat.features.groups.rows import (
+    NO_ADMIN,
+    NO_GROUP,
+    NO_MEMBER,
+    acting_role,
+    group_of,
+    put_group,
+    record,
+)
+from zmqim.chat.features.joining.rows import end_entrance, is_barred
+from zmqim.chat.features.members.model import AddMembers, RemoveMembers
+from zmqim.chat.features.partition.model import Derived, Rejected
+from zmqim.chat.features.profiles.model import ACCEPTED, NO_PROFILE, UNCHANGED, Decision
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import DENY_TAG
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.roles import ADMIN, GROUP_TYPE, MEMBER, OWNER
+from zmqim.chat.rules.avatars import choose_avatar, end_avatar
+from zmqim.chat.rules.measures import ever_joined
+from zmqim.chat.rules.members import add_members, remove_members
+from zmqim.ids import HLC_COUNTER_BITS, ms_of
+from zmqim.releases import V0_6
+
+_DISBANDED: Final = Decision("group_closed", "the group is disbanded")
+_LAST_OWNER: Final = Decision("last_owner", "the group would have no owner")
+_decode_reservations: Final = msgspec.msgpack.Decoder(list[Reservation]).decode
+
+
+def change_group(state: Tables, change: ChangeGroup) -> Change | Decision:
+    """Make a change if its user has the right."""
+    channel = state.heads.find(GROUP_TYPE, change.channel_id)
+    if change.kind == "create":
+        return _create(state, channel, change)
+    group = group_of(state, channel) or GroupRow()
+    if change.kind == "leave" and channel.exists:
+        return _leave(state, channel, group, change)
+    refusal = refusal_of(state, channel, group, change)
+    if refusal is None:
+        return _RULE_OF_KIND[change.kind](state, channel, group, change)
+    return unchanged(state) if refusal is _DISBANDED and change.kind == "disband" else refusal
+
+
+def unchanged(state: Tables) -> Decision:
+    """Return the result of a measure without an effect."""
+    return UNCHANGED if state.version.number >= V0_6.log_version else ACCEPTED
+
+
+def refusal_of(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Decision | None:
+    """Return why the group refuses a change, or None. A further kind needs an owner or an admin."""
+    if not channel.exists:
+        return NO_GROUP
+    refusal = _missing_right(state, channel, group, change) if change.uid else None
+    return refusal or (_DISBANDED if channel.head.disband else None)
+
+
+def _missing_right(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Decision | None:
+    if not state.sets.is_member(channel, change.uid):
+        return NO_MEMBER
+    if channel.head.ban:
+        return Decision("group_closed", "the group is banned")
+    if muted_until(state.rows, channel, change.uid, ms_of(state.applied.hlc)):
+        return Decision("muted", "the user is muted in the group")
+    role = acting_role(state, channel, group, change.uid)
+    removes_role = change.kind == "remove" and any(uid in group.roles for uid in change.uids)
+    needs_owner = removes_role or change.kind in ("set_role", "disband")
+    if role == OWNER or (role == ADMIN and not needs_owner):
+        return None
+    if needs_owner:
+        return Decision("role_too_low", "only an owner of the group may do this")
+    if change.kind == "add" and ADD not in controls_of(channel).for_admins:
+        return _add_by_member(state, channel, change)
+    return NO_ADMIN
+
+
+def _add_by_member(state: Tables, channel: Channel, change: ChangeGroup) -> Decision | None:
+    """Keep a plain member from undoing a departure, a removal or a decline."""
+    if state.sets.holds(DENY_TAG, channel, change.uid):
+        return NO_ADMIN
+    for uid in change.uids:
+        is_former = ever_joined(state, channel, uid) and not state.sets.is_member(channel, uid)
+        if is_former or is_barred(state, channel, uid):
+            return Decision("cannot_add", f"only an owner or an admin may bring {uid} back")
+    return None
+
+
+def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | Decision:
+    if channel.exists:  # The id is random, so this is a repeat.
+        return _DISBANDED if channel.head.disband else ACCEPTED
+    state.heads.changed(channel)
+    note_succession(state, channel, has_heir=False)
+    note_maker(state, channel, change.owner)
+    group = GroupRow(change.patch.applied_to(NO_PROFILE), {change.owner: OWNER}, is_owned=True)
+    return add_to_group(state, channel, group, replace(change, uids=[change.owner, *change.uids]))
+
+
+def add_to_group(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Change | Decision:
+    """Add members to an open group, without a check of the user's role."""
+    uids = [uid for uid in dict.fromkeys(change.uids) if not state.sets.is_member(channel, uid)]
+    if change.uid and uids:
+        if channel.head.member_count + len(uids) > GROUP_MEMBERS_MAX:
+            return Decision("group_full", f"a group has at most {GROUP_MEMBERS_MAX} members")
+        for uid in uids:
+            if state.sets.holds(DENY_TAG, channel, uid):
+                return Decision("cannot_add", f"{uid} is on the group's blacklist")
+    put_group(state, channel, group)
+    made = add_members(state, AddMembers(GROUP_TYPE, change.channel_id, uids), change)
+    assert not isinstance(made, Rejected), "an open group takes members"
+    return Change(made.notice, made.derived, ACCEPTED)
+
+
+def _remove(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Change | Decision:
+    owners = {uid for uid, role in group.roles.items() if role == OWNER}
+    is_last = bool(owners) and owners.issubset(change.uids)
+    if is_last and not (change.kind == "leave" and has_heir(state, channel)):
+        return _LAST_OWNER
+    put_group(state, channel, group)
+    made = remove_members(state, RemoveMembers(GROUP_TYPE, change.channel_id, change.uids), change)
+    return Change(made.notice, made.derived, unchanged(state) if made.notice is None else ACCEPTED)
+
+
+def _leave(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Change | Decision:
+    if not state.sets.is_member(channel, change.uid):
+        return ACCEPTED
+    if not group.is_owned:
+        return Decision("role_too_low", "only the backend changes a group without an owner")
+    head, uids = channel.head, [change.uid]
+    if head.member_count > 1 and not (head.disband or head.ban):
+        return _remove(state, channel, group, replace(change, uids=uids))
+    # Nobody can name a new owner here, so the last owner may go.
+    events: list[Derived] = []
+    if head.member_count == 1 and not head.disband:
+        events += _disband(state, channel, group, replace(change, kind="disband")).derived
+    made = remove_members(state, RemoveMembers(GROUP_TYPE, change.channel_id, uids), change)
+    return Change(made.notice, [*events, *made.derived], ACCEPTED)
+
+
+def _update(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Change | Decision:
+    profile = change.patch.applied_to(group.profile)
+    if profile == group.profile:
+        return ACCEPTED
+    group.profile = profile
+    choose_avatar(state, GROUP_TYPE, change.channel_id, profile.avatar)
+    return Change(None, [record(state, channel, group, change)], ACCEPTED)
+
+
+def _set_role(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
+) -> Change | Decision:
+    roles = dict(group.roles)
+    for uid in change.uids:
+        if not state.sets.is_member(channel, uid):
+            return Decision("not_a_member", f"{uid} is not a member of the group")
+        if change.role == MEMBER:
+            roles.pop(uid, None)
+        else:
+            roles[uid] = change.role
+    if roles == group.roles:
+        return unchanged(state)
+    if OWNER not in roles.values():
+        return _LAST_OWNER
+    if len(roles) > GROUP_ROLES_MAX:
+        return Decision("group_full", f"a group has at most {GROUP_ROLES_MAX} owners and admins")
+    if change.uid and change.role == OWNER:
+        note_succession(state, channel, has_heir=True)
+    group.roles, group.is_owned = roles, True
+    return Change(None, [record(state, channel, group, change)], ACCEPTED)
+
+
+def _disband(state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup) -> Change:
+    state.heads.changed(channel)
+    channel.head.disband = True
+    event = record(state, channel, group, change)
+    end_avatar(state, channel)
+    end_entrance(state, channel)
+    return Change(None, [event], ACCEPTED)
+
+
+def _reserve(state: Tables, reserve: ReserveGroup) -> Reserved:
+    now = state.applied.hlc >> HLC_COUNTER_BITS  # With its era, so a rewind ends all waits.
+    body = state.rows.get(RESERVATIONS, (reserve.uid,))
+    stored = [] if body is None else _decode_reservations(body)
+    recent = [one for one in stored if now - one.time_ms < DAY_MS]
+    for one in recent:
+        if one.key == reserve.key and now - one.time_ms < reserve.repeat_ms:
+            return Reserved(one.channel_id)
+    if reserve.is_limited and len(recent) >= GROUPS_PER_DAY_MAX:
+        return Reserved("", recent[0].time_ms + DAY_MS - now)
+    recent.append(Reservation(reserve.key, reserve.channel_id, now))
+    body = msgspec.msgpack.encode(recent[-GROUPS_PER_DAY_MAX:])
+    state.rows.put(RESERVATIONS, (reserve.uid,), body)
+    return Reserved(reserve.channel_id)
+
+
+_RULE_OF_KIND: Final = {
+    "add": add_to_group,
+    "remove": _remove,
+    "update": _update,
+    "set_role": _set_role,
+    "disband": _disband,
+}
+
+RULES: Final[Rules] = Rules(operations={ChangeGroup: change_group, ReserveGroup: _reserve})

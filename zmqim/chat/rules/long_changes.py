@@ -1,0 +1,211 @@
+"""Rules that begin and end a change of a whole set, and keep other changes out meanwhile."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim import limits
+from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
+from zmqim.chat.encoding import Done, Operation
+from zmqim.chat.features.long_changes.model import (
+    MEMBERS,
+    ChangeSet,
+    Disband,
+    DropUpload,
+    OpenWork,
+    Phase,
+    TakeStep,
+    UploadPart,
+    Waiting,
+    Work,
+    has_flags_last,
+)
+from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMembers, UpsertChannel
+from zmqim.chat.features.owners.model import BeginErasure
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.avatars import end_avatar
+from zmqim.chat.rules.long_steps import (
+    Step,
+    begin_next_phase,
+    is_allow_list_of_person,
+    removes_others,
+    tag_of,
+)
+from zmqim.chat.rules.members import (
+    add_members,
+    change_list,
+    remove_members,
+    upsert_channel,
+)
+from zmqim.chat.rules.send_bans import before_channel
+
+LONG_CHANGES_MAX = 1_000
+"""Maximum number of long lists that a partition receives or applies at the same time. When reached:
+the next call is refused as busy."""
+UPLOAD_PARTS_MAX = 4_000
+"""Maximum number of parts of a long list. No HTTP body has so many uids. When reached: the call is
+refused as busy."""
+
+_TOO_MANY: Final = Rejected(Reason.RATE_LIMITED, "too many long lists at once; nothing was changed")
+_DROPPED: Final = Rejected(Reason.RATE_LIMITED, "the list has waited too long; nothing was changed")
+
+
+def must_wait(state: Tables, operation: Operation) -> bool:
+    """Return True if the operation would get between the steps of a long change."""
+    under_way = state.long_changes.under_way
+    if not under_way or not isinstance(operation, Waiting):
+        return False
+    if isinstance(operation, BeginErasure):
+        own_lists = state.heads.find(int(ChannelType.PERSON), operation.uid).chan16
+        return own_lists in under_way or state.long_changes.names(operation.uid)
+    return state.heads.find(operation.channel_type, operation.channel_id).chan16 in under_way
+
+
+def _upload(state: Tables, part: UploadPart) -> Done | Rejected:
+    if not state.serves(part.channel_type):
+        return Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED)
+    channel = state.heads.find(part.channel_type, part.channel_id)
+    if not channel.exists and not part.creates:
+        return Done(0)
+    refusal = _refusal(state, channel, part.upload)
+    if refusal is not None:
+        return refusal
+    return Done(_append(state, channel, part.upload, part.uids))
+
+
+def _refusal(state: Tables, channel: Channel, upload: int) -> Rejected | None:
+    """Return why the upload can take no further part, or None."""
+    rows = state.long_changes
+    if not upload:
+        return _TOO_MANY if len(rows.uploads) + len(rows.under_way) >= LONG_CHANGES_MAX else None
+    parts = rows.uploads.get((channel.chan16, upload))
+    if parts is None:
+        return _DROPPED
+    return _TOO_MANY if parts >= UPLOAD_PARTS_MAX else None
+
+
+def _append(state: Tables, channel: Channel, upload: int, uids: list[str]) -> int:
+    """Store a part, and return the number of its upload."""
+    state.heads.changed(channel)
+    upload = upload or state.applied.index
+    state.long_changes.append(channel.chan16, upload, uids)
+    return upload
+
+
+def _change_set(state: Tables, change: ChangeSet) -> Change | OpenWork | Rejected:
+    channel = state.heads.find(change.channel_type, change.channel_id)
+    if not _fits_one_entry(state, channel, change):
+        return _begin(state, channel, change)
+    made = _change_at_once(state, change)
+    if isinstance(made, Rejected):
+        return made
+    _set_flags(state, change.flags)
+    return Change(made.notice, made.derived, OpenWork(state.applied.index, 0))
+
+
+def _fits_one_entry(state: Tables, channel: Channel, change: ChangeSet) -> bool:
+    if change.upload:
+        return False
+    size = _size(channel, change)
+    # The first and the last name on a person's allow list concern all whom the list ever named.
+    leaving = len(change.uids) if change.action == ListAction.REMOVE else 0
+    is_personal = is_allow_list_of_person(change)
+    if not removes_others(change) and not (is_personal and size <= leaving):
+        return True
+    if size > limits.MEMBERS_PER_ENTRY_MAX:
+        return False
+    rows_max = limits.MEMBERS_PER_ENTRY_MAX if is_personal else limits.MEMBER_ROWS_MAX
+    return len(state.sets.rows(tag_of(change), channel, "", rows_max + 1)) <= rows_max
+
+
+def _size(channel: Channel, change: ChangeSet) -> int:
+    head = channel.head
+    if change.which == MEMBERS:
+        return head.member_count
+    return head.deny_count if change.which == ListName.DENY else head.allow_count
+
+
+def _change_at_once(state: Tables, change: ChangeSet) -> Change | Rejected:
+    kind, name, uids = change.channel_type, change.channel_id, change.uids
+    if change.which != MEMBERS:
+        return change_list(state, ChangeList(kind, name, change.which, change.action, uids))
+    if change.action in (ListAction.REMOVE, ListAction.REMOVE_ALL):
+        return remove_members(state, RemoveMembers(kind, name, uids, removes_others(change)))
+    return add_members(state, AddMembers(kind, name, uids, removes_others(change), closed_too=True))
+
+
+def _begin(state: Tables, channel: Channel, change: ChangeSet) -> OpenWork | Rejected:
+    refusal = _refusal(state, channel, change.upload)
+    if refusal is not None:
+        return refusal
+    # An addition of nobody shows whether the channel has such a set, so that no step can fail.
+    tried = _change_at_once(state, replace(change, action=int(ListAction.ADD), uids=[]))
+    if isinstance(tried, Rejected):
+        return tried
+    flags = change.flags
+    if flags is not None and not has_flags_last(flags, removes_others(change)):
+        _set_flags(state, flags)
+        flags = None
+    upload = _append(state, channel, change.upload, change.uids)
+    index, size = state.applied.index, _size(channel, change)
+    work = Work(
+        replace(change, uids=[], upload=upload, flags=flags),
+        begun=index,
+        parts=state.long_changes.close(channel.chan16, upload),
+        size=size,
+        was_filled=size > 0,
+        ends_filled=bool(change.uids) or (size > 0 and not removes_others(change)),
+    )
+    begin_next_phase(work)
+    state.long_changes.save(channel.chan16, work)
+    return OpenWork(index, index)
+
+
+def _take_step(state: Tables, operation: TakeStep) -> Change | None:
+    work = state.long_changes.work(operation.chan16)
+    if work is None:
+        return None
+    channel = state.heads.find(work.change.channel_type, work.change.channel_id)
+    made = Step(state, channel, work).take()
+    if work.phase == Phase.DONE:
+        _set_flags(state, work.change.flags)
+        state.long_changes.finish(channel.chan16, work)
+    else:
+        state.long_changes.save(channel.chan16, work)
+    return made
+
+
+def _set_flags(state: Tables, flags: UpsertChannel | None) -> None:
+    if flags is not None:
+        before_channel(state, flags)
+        upsert_channel(state, flags)
+
+
+def _drop_upload(state: Tables, operation: DropUpload) -> None:
+    parts = state.long_changes.close(operation.chan16, operation.upload)
+    state.long_changes.delete_parts(operation.chan16, operation.upload, parts)
+
+
+def _disband(state: Tables, operation: Disband) -> None:
+    channel = state.heads.find(operation.channel_type, operation.channel_id)
+    if channel.exists:
+        state.heads.changed(channel)
+        channel.head.disband = True
+        state.shown_change = state.applied.index
+        end_avatar(state, channel)
+
+
+RULES: Final[Rules] = Rules(
+    operations={
+        UploadPart: _upload,
+        ChangeSet: _change_set,
+        TakeStep: _take_step,
+        DropUpload: _drop_upload,
+        Disband: _disband,
+    }
+)

@@ -1,0 +1,180 @@
+"""The steps of a long change. Each step changes at most MEMBERS_PER_ENTRY_MAX uids.
+
+Between two steps, each user has the rights from before the change or those from after it. For this
+an allow list is in force only if it has uids both before and after the change. Until the last step,
+the head's `allow_count` says only whether the list is in force.
+
+All replicas must cut the steps alike. So other values of MEMBERS_PER_ENTRY_MAX or MEMBER_ROWS_MAX
+need a new log version.
+"""
+
+from __future__ import annotations
+
+from zmqim import limits
+from zmqim.chat.codes import ChannelType, ListAction, ListName
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Phase, Work
+from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMembers
+from zmqim.chat.features.members.rows import Membership, list_tag
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.rules import Change
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.members import add_members, person_rule, remove_members
+
+
+def tag_of(change: ChangeSet) -> bytes:
+    """Return the key tag of the set that `change` changes."""
+    return MEMBER_TAG if change.which == MEMBERS else list_tag(change.which)
+
+
+def removes_others(change: ChangeSet) -> bool:
+    """Return True if no uid stays that `change` does not name."""
+    return change.action in (ListAction.SET, ListAction.REMOVE_ALL)
+
+
+def is_allow_list_of_person(change: ChangeSet) -> bool:
+    """Return True if `change` concerns the allow list of a user, not that of a channel."""
+    return change.which == ListName.ALLOW and change.channel_type == ChannelType.PERSON
+
+
+def begin_next_phase(work: Work) -> None:
+    """Move on to the next phase that the change needs."""
+    change = work.change
+    is_needed = {
+        Phase.COUNT: change.which == ListName.ALLOW and change.action == ListAction.REMOVE,
+        Phase.NAMED: True,
+        Phase.OTHERS: removes_others(change),
+        Phase.FORMER: is_allow_list_of_person(change) and work.was_filled != work.ends_filled,
+        Phase.DONE: True,
+    }
+    work.phase = min([int(one) for one in Phase if one > work.phase and is_needed[one]])
+    work.part, work.after = 0, ""
+
+
+class Step:
+    """One step. It changes the rows of the set, and notes its progress in `work`."""
+
+    def __init__(self, state: Tables, channel: Channel, work: Work) -> None:
+        self._state = state
+        self._channel = channel
+        self._work = work
+        self._tag = tag_of(work.change)
+
+    def take(self) -> Change:
+        work = self._work
+        if work.phase == Phase.COUNT:
+            made = self._count()
+        elif work.phase == Phase.NAMED:
+            made = self._change_named()
+        elif work.phase == Phase.OTHERS:
+            made = self._remove_others()
+        else:
+            made = self._tell_former()
+        self._note_size()
+        return made
+
+    def _count(self) -> Change:
+        work, sets = self._work, self._state.sets
+        work.counted += sum([sets.holds(self._tag, self._channel, uid) for uid in self._part()])
+        work.ends_filled = work.counted < work.size
+        self._leave_part()
+        return Change()
+
+    def _change_named(self) -> Change:
+        work, uids = self._work, self._part()
+        is_adding = work.change.action != ListAction.REMOVE
+        work.counted += len(uids) if is_adding else 0
+        self._leave_part()
+        return self._put(uids, is_adding)
+
+    def _remove_others(self) -> Change:
+        """Read on until some uids must leave. A set can have millions of tombstones."""
+        for _ in range(max(1, limits.MEMBER_ROWS_MAX // limits.MEMBERS_PER_ENTRY_MAX)):
+            leaving = self._next_others()
+            if leaving or self._work.phase != Phase.OTHERS:
+                return self._put(leaving, False)
+        return Change()
+
+    def _next_others(self) -> list[str]:
+        """Compare the next rows with the present part, and return the uids that the part lacks."""
+        work, part, rows = self._work, self._part(), self._next_rows()
+        if not rows or work.size == work.counted:
+            begin_next_phase(work)
+            return []
+        upto = rows[-1][0]
+        if work.part + 1 < work.parts and part[-1] <= upto:
+            upto = part[-1]
+            work.part += 1
+        work.after = upto
+        stays = frozenset(part)
+        return [uid for uid, present in rows if present and uid <= upto and uid not in stays]
+
+    def _tell_former(self) -> Change:
+        work, rows = self._work, self._next_rows()
+        if not rows:
+            begin_next_phase(work)
+            return Change()
+        work.after = rows[-1][0]
+        return self._rules(
+            [uid for uid, present in rows if not present and self._is_old(uid)], False
+        )
+
+    def _is_old(self, uid: str) -> bool:
+        """Return True if no step has changed the row of `uid`, and so none has sent its rule."""
+        row = self._state.sets.get(self._tag, self._channel, uid)
+        return row is not None and row.version < self._work.begun
+
+    def _note_size(self) -> None:
+        work, head = self._work, self._channel.head
+        self._state.heads.changed(self._channel)
+        if work.change.which == ListName.DENY:
+            head.deny_count = work.size
+        elif work.change.which == ListName.ALLOW:
+            is_in_force = work.phase == Phase.DONE or (work.was_filled and work.ends_filled)
+            head.allow_count = work.size if is_in_force else 0
+
+    def _part(self) -> list[str]:
+        work = self._work
+        return self._state.long_changes.part(self._channel.chan16, work.change.upload, work.part)
+
+    def _leave_part(self) -> None:
+        work = self._work
+        work.part += 1
+        if work.part == work.parts:
+            begin_next_phase(work)
+
+    def _next_rows(self) -> list[tuple[str, bool]]:
+        count = limits.MEMBERS_PER_ENTRY_MAX
+        return self._state.sets.rows(self._tag, self._channel, self._work.after, count)
+
+    def _put(self, uids: list[str], present: bool) -> Change:
+        """Add `uids` to the set, or remove them."""
+        state, channel, work = self._state, self._channel, self._work
+        if work.change.which == MEMBERS:
+            made = self._put_members(uids, present)
+            work.size = channel.head.member_count
+            return made
+        index = state.applied.index
+        if present:
+            changed = state.sets.add(self._tag, channel, uids, index)
+        else:
+            changed = state.sets.remove(self._tag, channel, uids, Membership(False, index))
+        work.size += len(changed) if present else -len(changed)
+        return self._rules(changed, present)
+
+    def _put_members(self, uids: list[str], present: bool) -> Change:
+        kind, name = self._work.change.channel_type, self._work.change.channel_id
+        if not present or not uids:
+            return remove_members(self._state, RemoveMembers(kind, name, uids))
+        made = add_members(self._state, AddMembers(kind, name, uids, closed_too=True))
+        assert isinstance(made, Change), "the change began only in a channel with members"
+        return made
+
+    def _rules(self, uids: list[str], present: bool) -> Change:
+        """Return the rules for the person channels, if the list belongs to a person."""
+        change, index = self._work.change, self._state.applied.index
+        if change.channel_type != ChannelType.PERSON:
+            return Change()
+        cause = ChangeList(change.channel_type, change.channel_id, change.which, change.action, [])
+        in_force = self._work.ends_filled
+        return Change(None, [person_rule(cause, uid, present, index, in_force) for uid in uids])

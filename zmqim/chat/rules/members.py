@@ -1,0 +1,246 @@
+"""Changes of channels, members and lists: the effect of each operation on the rows.
+
+**Lists of a person.** The lists are stored in the person's partition, under the channel (PERSON,
+uid). A change creates a `DerivePersonRule` for each person channel that the change concerns. The
+outbox sends these rules to the partitions of the person channels.
+
+**The allow list of a person.** While the list has a name, it stops every sender whom it named
+once and no longer names. So when the first name is added or the last one removed, everyone
+whom the list ever named gets a new rule. A person whom the list never named can send, because
+a SEND reads no other partition.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import (
+    SYSTEM_UIDS,
+    is_topic,
+    person_channel_id,
+    route_key_of_channel,
+)
+from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.controls.rows import controls_of, set_floor
+from zmqim.chat.features.conversations.rows import membership_reports
+from zmqim.chat.features.groups.model import ChangeGroup
+from zmqim.chat.features.groups.rows import after_members
+from zmqim.chat.features.leftovers.rows import lists_forgotten_upto
+from zmqim.chat.features.members.model import (
+    AddMembers,
+    ChangeList,
+    DerivePersonRule,
+    PersonRule,
+    RemoveMembers,
+    UpsertChannel,
+)
+from zmqim.chat.features.members.rows import Membership, list_tag
+from zmqim.chat.features.messages.permissions import MEMBER_TYPES
+from zmqim.chat.features.partition.model import Derived, Rejected
+from zmqim.chat.features.receipts.ticks import begin_ticks, note_leavers
+from zmqim.chat.machine.rows.heads import Channel, Heads
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import MembersNotice
+from zmqim.chat.rules.avatars import end_avatar
+
+
+def upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Change:
+    """Create a channel or change its flags."""
+    heads = state.heads
+    if not state.serves(operation.channel_type):
+        return _type_not_served(operation.channel_type)
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    heads.changed(channel)
+    head = channel.head
+    head.large = operation.large
+    head.ban = operation.ban
+    if head.disband != operation.disband:
+        state.shown_change = state.applied.index
+    head.disband = operation.disband or (head.disband and not operation.reopens)
+    head.send_ban = operation.send_ban
+    head.allow_stranger = operation.allow_stranger
+    if head.disband:
+        end_avatar(state, channel)
+    return Change()
+
+
+def add_members(
+    state: Tables, operation: AddMembers, cause: ChangeGroup | None = None
+) -> Rejected | Change:
+    """Add members. With `reset`, also remove all other members."""
+    heads, sets, index = state.heads, state.sets, state.applied.index
+    name = (operation.channel_type, operation.channel_id)
+    has_members = operation.channel_type in MEMBER_TYPES and not is_topic(*name)
+    if not (has_members and state.serves(operation.channel_type)) and name != SYSTEM_UIDS:
+        return Rejected(
+            Reason.CHANNEL_TYPE_NOT_SUPPORTED,
+            f"a channel of type {operation.channel_type} has no members of its own",
+        )
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    if channel.head.disband and not operation.closed_too:
+        return Rejected(Reason.DISBANDED, "the channel is disbanded")
+    heads.changed(channel)
+    begin_ticks(state, channel)
+    removed: list[str] = []
+    if operation.reset:
+        stays = frozenset(operation.uids)
+        leaving = [uid for uid in sets.everyone(MEMBER_TAG, channel) if uid not in stays]
+        removed = sets.remove(MEMBER_TAG, channel, leaving, _tombstone(heads, channel, index))
+    added = sets.add(MEMBER_TAG, channel, operation.uids, index)
+    if not added and not removed:
+        return Change()
+    reported = list(dict.fromkeys(operation.uids)) if operation.reset else added
+    notice = _members_changed(state, channel, reported, removed, len(added), operation.reset)
+    reports = membership_reports(heads, channel, index, added, removed, state.partitions)
+    return Change(notice, reports + after_members(state, channel, added, removed, cause))
+
+
+def remove_members(
+    state: Tables, operation: RemoveMembers, cause: ChangeGroup | None = None
+) -> Change:
+    """Remove some or all members."""
+    heads, sets, index = state.heads, state.sets, state.applied.index
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    everyone = operation.everyone
+    leaving = sets.everyone(MEMBER_TAG, channel) if everyone else operation.uids
+    removed = sets.remove(MEMBER_TAG, channel, leaving, _tombstone(heads, channel, index))
+    if not removed:
+        return Change()
+    heads.changed(channel)
+    notice = _members_changed(state, channel, [], removed, 0, everyone)
+    reports = membership_reports(heads, channel, index, [], removed, state.partitions)
+    return Change(notice, reports + after_members(state, channel, [], removed, cause))
+
+
+def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | None:
+    """Remove an erased user, who then counts as a user who never was a member."""
+    index = state.applied.index
+    removed = state.sets.remove(MEMBER_TAG, channel, [uid], Membership(False, index))
+    state.sets.forget(channel, uid)
+    if controls_of(channel).hidden_upto:
+        set_floor(state.rows, channel, uid, 0, state.version.number)
+    if not removed:
+        return None
+    state.heads.changed(channel)
+    return _members_changed(state, channel, [], removed, 0, False)
+
+
+def change_list(state: Tables, operation: ChangeList) -> Rejected | Change:
+    """Change a deny or allow list, and return the resulting rules for person channels."""
+    heads, sets, index = state.heads, state.sets, state.applied.index
+    if not state.serves(operation.channel_type):
+        return _type_not_served(operation.channel_type)
+    channel = heads.find(operation.channel_type, operation.channel_id)
+    heads.changed(channel)
+    head = channel.head
+    tag = list_tag(operation.which)
+    action = operation.action
+    wanted = () if action == ListAction.REMOVE_ALL else operation.uids
+    if action in (ListAction.SET, ListAction.REMOVE_ALL):
+        stays = frozenset(wanted)
+        leaving = [uid for uid in sets.everyone(tag, channel) if uid not in stays]
+    else:
+        leaving = operation.uids if action == ListAction.REMOVE else []
+    removed = sets.remove(tag, channel, leaving, Membership(False, index))
+    added: list[str] = []
+    if action in (ListAction.ADD, ListAction.SET):
+        added = sets.add(tag, channel, wanted, index)
+    before = head.deny_count if operation.which == ListName.DENY else head.allow_count
+    count = before + len(added) - len(removed)
+    if operation.which == ListName.DENY:
+        head.deny_count = count
+    else:
+        head.allow_count = count
+    if operation.channel_type != ChannelType.PERSON:
+        return Change()
+    concerned = [(uid, True) for uid in added] + [(uid, False) for uid in removed]
+    if operation.which == ListName.ALLOW and (before == 0) != (count == 0):
+        concerned = sets.ever(tag, channel)
+    rules = [person_rule(operation, uid, present, index, count > 0) for uid, present in concerned]
+    return Change(None, rules)
+
+
+def derive_rule(heads: Heads, operation: DerivePersonRule) -> None:
+    """Store a rule that the owner's partition sent, unless the stored rule is at least as new."""
+    channel = heads.find(ChannelType.PERSON, operation.channel_id)
+    heads.changed(channel)
+    rules = channel.head.rules
+    for rule in rules:
+        if rule.owner == operation.owner:
+            break
+    else:
+        rule = PersonRule(operation.owner)
+        rules.append(rule)
+    if operation.which == ListName.DENY:
+        if operation.version > rule.deny_version:
+            rule.deny, rule.deny_version = operation.present, operation.version
+    elif operation.version > rule.allow_version:
+        rule.allow, rule.allow_version = operation.present, operation.version
+        rule.restricts = operation.owner_restricts
+
+
+def person_rule(
+    operation: ChangeList, uid: str, present: bool, index: int, in_force: bool
+) -> Derived:
+    """Return the rule for the channel between `uid` and the owner of a list."""
+    owner = operation.channel_id
+    channel_id = person_channel_id(owner, uid)
+    rule = DerivePersonRule(
+        channel_id,
+        owner,
+        operation.which,
+        present,
+        index,
+        in_force and operation.which == ListName.ALLOW,
+    )
+    return Derived(route_key_of_channel(ChannelType.PERSON, channel_id), encode(rule))
+
+
+def _members_changed(
+    state: Tables, channel: Channel, added: list[str], removed: list[str], joined: int, reset: bool
+) -> MembersNotice:
+    note_leavers(state, channel, removed)
+    head, index = channel.head, state.applied.index
+    previous = head.member_version
+    head.member_version = index
+    head.member_count += joined - len(removed)
+    return MembersNotice(
+        head.channel_type,
+        head.channel_id,
+        index,
+        added,
+        [] if reset else removed,
+        reset,
+        head.member_count,
+        previous,
+    )
+
+
+def _tombstone(heads: Heads, channel: Channel, index: int) -> Membership:
+    head = channel.head
+    command = heads.find(head.channel_type, head.channel_id, command=True)
+    return Membership(False, index, head.last_sequence, command.head.last_sequence)
+
+
+def _type_not_served(channel_type: int) -> Rejected:
+    return Rejected(Reason.CHANNEL_TYPE_NOT_SUPPORTED, f"channel type {channel_type} is not served")
+
+
+def _derive_rule(state: Tables, operation: DerivePersonRule) -> None:
+    forgotten_upto = lists_forgotten_upto(state, operation.owner)
+    if not forgotten_upto or operation.version > forgotten_upto:
+        derive_rule(state.heads, operation)
+
+
+RULES: Final[Rules] = Rules(
+    operations={
+        UpsertChannel: upsert_channel,
+        AddMembers: add_members,
+        RemoveMembers: remove_members,
+        ChangeList: change_list,
+        DerivePersonRule: _derive_rule,
+    }
+)

@@ -1,0 +1,58 @@
+"""Rules of the settings of conversations."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.announcements.model import CONVERSATION_UPDATED, announcement
+from zmqim.chat.features.overview.model import (
+    DEFAULT_SETTINGS,
+    SETTINGS,
+    SETTINGS_MAX,
+    ChangeSettings,
+    Settings,
+)
+from zmqim.chat.features.overview.rows import settings_of
+from zmqim.chat.features.profiles.model import ACCEPTED, Decision
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _make_room(state: Tables, uid: str) -> bool:
+    """Return True if a further row fits. If necessary, drop the row of an unlisted channel."""
+    rows = state.rows.scan(SETTINGS, (uid,), SETTINGS_MAX)
+    if len(rows) < SETTINGS_MAX:
+        return True
+    for key, _ in rows:
+        if not state.conversations.get(uid, key[1], key[2]).present:
+            state.rows.delete_one(SETTINGS, tuple(key))
+            return True
+    return False
+
+
+def _change(state: Tables, change: ChangeSettings) -> Change | Decision:
+    uid, kind, name = change.uid, change.channel_type, change.channel_id
+    old = settings_of(state, uid, kind, name)
+    pinned = old.pinned if change.pinned is None else change.pinned
+    new = Settings(change.notify or old.notify, pinned)
+    if new == old:
+        return ACCEPTED
+    if new == DEFAULT_SETTINGS:
+        state.rows.delete_one(SETTINGS, (uid, kind, name))
+    elif old != DEFAULT_SETTINGS or _make_room(state, uid):
+        state.rows.put(SETTINGS, (uid, kind, name), encode(new))
+    else:
+        text = f"a user can pin or mute at most {SETTINGS_MAX} conversations"
+        return Decision("too_many_settings", text)
+    body: dict[str, object] = {
+        "kind": "settings",
+        "uid": uid,
+        "notify": new.notify,
+        "pinned": new.pinned,
+        "version": state.applied.index,
+    }
+    return Change(None, [announcement(kind, name, uid, CONVERSATION_UPDATED, body)], ACCEPTED)
+
+
+RULES: Final[Rules] = Rules(operations={ChangeSettings: _change})

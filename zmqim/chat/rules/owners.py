@@ -1,0 +1,178 @@
+"""Rules of the steps of an erasure. `zmqim.background.erasure.eraser` takes them in order."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import named_in
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.announcements.model import USER_ERASED, announcement
+from zmqim.chat.features.conversations.model import (
+    ConversationRow,
+    decode_conversation,
+)
+from zmqim.chat.features.conversations.rows import membership_reports
+from zmqim.chat.features.deletions.model import EraseUser
+from zmqim.chat.features.erasure_jobs.rows import after_erasure
+from zmqim.chat.features.groups.model import ChangeGroup
+from zmqim.chat.features.groups.rows import after_members, end_role
+from zmqim.chat.features.owners.model import (
+    FORMER_MEMBER,
+    NOT_BEGUN,
+    OWNER,
+    BeginErasure,
+    Begun,
+    EndErasure,
+    ForgetUser,
+    LeaveAllowList,
+    OwnerRow,
+    PrepareErasure,
+    of_channel,
+)
+from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.features.parking.model import WATCHER
+from zmqim.chat.features.profiles.model import PROFILE
+from zmqim.chat.features.threads.rows import ALL_ROWS
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.allow_lists import leave_allow_list
+from zmqim.chat.rules.deleted_changes import remove_erased_reactions
+from zmqim.chat.rules.deletions import erase_messages, erase_rows
+from zmqim.chat.rules.group_ending import end_group
+from zmqim.chat.rules.measures import blank_reservations, keeps_measures, restore_bans
+from zmqim.chat.rules.members import forget_member
+from zmqim.limits import CONVERSATIONS_PAGE_MAX
+from zmqim.releases import V0_5, V0_6
+
+
+def _prepare(state: Tables, operation: PrepareErasure) -> None:
+    """Do nothing more, because each operation raises the partition to its declared version."""
+
+
+def _begin(state: Tables, operation: BeginErasure) -> Begun:
+    uid = operation.uid
+    limit = operation.rows_max if 0 < operation.rows_max < ALL_ROWS else ALL_ROWS
+    if not state.threads.remove_erased(uid, limit):
+        return NOT_BEGUN
+    if state.version.number >= V0_6.log_version and not remove_erased_reactions(state, uid, limit):
+        return NOT_BEGUN
+    erase_messages(state, uid, keeps_measures(state, operation))
+    if operation.number > state.owners.fence(uid):
+        state.owners.set_fence(uid, operation.number)
+        state.owners.set_erased_at(uid, state.applied.hlc)
+        # The later steps make apps read the user's name again.
+        if state.version.number >= V0_6.log_version and state.rows.get(PROFILE, (uid,)):
+            state.rows.delete_one(PROFILE, (uid,))
+    return Begun(state.applied.index, state.applied.hlc)
+
+
+def _lift_fence(state: Tables, operation: EraseUser) -> None:
+    """Let every owner send, because the erasure of version 0.2 gives the next owner no number."""
+    if state.owners.fence(operation.uid) != NO_FENCE:
+        state.owners.set_fence(operation.uid, 0)
+
+
+def _forget(state: Tables, operation: ForgetUser) -> Change | None:
+    uid, kind, name = operation.uid, operation.channel_type, operation.channel_id
+    channel = state.heads.find(kind, name)
+    floor = channel.head.last_sequence, state.heads.find(kind, name, True).head.last_sequence
+    is_named = uid in named_in(kind, name)
+    if is_named and floor != (0, 0):
+        state.heads.changed(channel)
+        channel.head.floors[uid] = floor
+    member = state.sets.of_member(channel, uid)
+    if member is None or (member.present and member.version > operation.begun_at):
+        return None
+    heads, index, partitions = state.heads, state.applied.index, state.partitions
+    # A user whom the channel's id names gets the conversation from the floor.
+    uids = [uid] if member.present and not is_named else []
+    if member.present and operation.stays:
+        reports = membership_reports(heads, channel, index, uids, [], partitions)
+        return Change(None, reports + end_role(state, channel, uid, operation.banned))
+    state.rows.delete_one(WATCHER, (channel.chan16, uid))
+    # Another erasure at the same time may have reported that the member stays.
+    reports = membership_reports(heads, channel, index, [], uids, partitions)
+    notice = forget_member(state, channel, uid)
+    if kind == ChannelType.GROUP and keeps_measures(state, operation):
+        state.rows.put(FORMER_MEMBER, (channel.chan16, uid), b"")
+    removal = ChangeGroup(kind, name, "", "remove", banned=operation.banned)
+    events = after_members(state, channel, [], uids, removal)
+    if member.present:
+        end_group(state, channel)
+    return Change(notice, reports + events)
+
+
+def _end(state: Tables, operation: EndErasure) -> Change:
+    uid = operation.uid
+    owner = _latest(state.owners.owner(uid), operation)
+    rows = _rows_of_next_owner(state, operation)
+    user, is_own = state.users.find(uid), keeps_measures(state, operation)
+    notice = erase_rows(state, uid, is_own)
+    if is_own:
+        restore_bans(state, uid, user)
+        blank_reservations(state, uid)
+    after_erasure(state, uid, operation.number)
+    state.rows.put(OWNER, (uid,), encode(owner))
+    for row in rows:
+        state.conversations.put(uid, row)
+    if state.version.number < V0_5.log_version:
+        return Change(notice)
+    body: dict[str, object] = {"uid": uid, "version": state.applied.index}
+    event = announcement(int(ChannelType.PERSON), f"{uid}@{uid}", uid, USER_ERASED, body)
+    return Change(notice, [event])
+
+
+def _latest(owner: OwnerRow, operation: EndErasure) -> OwnerRow:
+    """Return the higher of all numbers, because two erasures at once can end in any order."""
+    return OwnerRow(
+        max(owner.number, operation.number),
+        _higher(owner.reported, operation.reported or operation.begun_at),
+        _higher(owner.stamps, operation.stamps),
+    )
+
+
+def _higher(old: tuple[int, ...], new: tuple[int, ...]) -> tuple[int, ...]:
+    return tuple(map(max, old, new)) if len(old) == len(new) else new
+
+
+def _rows_of_next_owner(state: Tables, operation: EndErasure) -> list[ConversationRow]:
+    """Return a new row for each channel that has reported a join during the erasure."""
+    rows: list[ConversationRow] = []
+    uid, after = operation.uid, b""
+    while True:
+        bodies, after = state.conversations.page(uid, after, CONVERSATIONS_PAGE_MAX)
+        for body in bodies:
+            row = decode_conversation(body)
+            kind, name = row.channel_type, row.channel_id
+            belongs = row.present or uid in named_in(kind, name)
+            if belongs and row.version > of_channel(operation.begun_at, kind, name):
+                rows.append(_as_just_joined(row, state.applied.hlc))
+        if not after:
+            return rows
+
+
+def _as_just_joined(row: ConversationRow, hlc: int) -> ConversationRow:
+    """Return the row without the user's own positions. Only a message after the join lists it."""
+    return ConversationRow(
+        row.channel_type,
+        row.channel_id,
+        row.present,
+        row.version,
+        row.joined,
+        deleted=row.joined,
+        hlc=hlc,
+        joined_commands=row.joined_commands,
+    )
+
+
+RULES: Final[Rules] = Rules(
+    operations={
+        PrepareErasure: _prepare,
+        BeginErasure: _begin,
+        ForgetUser: _forget,
+        LeaveAllowList: leave_allow_list,
+        EndErasure: _end,
+    },
+    before={EraseUser: _lift_fence},
+)

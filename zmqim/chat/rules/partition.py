@@ -1,0 +1,43 @@
+"""Rules of a partition's bookkeeping. The storage splits a `Together`, so it has no rule."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.partition.model import (
+    Notified,
+    OutboxDone,
+    RaiseVersion,
+    Rewind,
+)
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _notified(state: Tables, operation: Notified) -> None:
+    state.applied.notified = max(state.applied.notified, operation.upto)
+    while state.notice_rows and state.notice_rows[0] <= operation.upto:
+        state.view.delete(state.keys.notice(state.notice_rows.popleft()))
+
+
+def _outbox_done(state: Tables, operation: OutboxDone) -> None:
+    while state.outbox_rows and state.outbox_rows[0] <= operation.upto:
+        state.view.delete(state.keys.outbox(state.outbox_rows.popleft()))
+
+
+def _raise_version(state: Tables, operation: RaiseVersion) -> None:
+    state.version.raise_to(operation.number, state.applied.hlc)
+
+
+def _rewind(state: Tables, operation: Rewind) -> None:
+    state.version.note_rewind(state.applied.hlc)
+
+
+RULES: Final[Rules] = Rules(
+    operations={
+        Notified: _notified,
+        OutboxDone: _outbox_done,
+        RaiseVersion: _raise_version,
+        Rewind: _rewind,
+    }
+)

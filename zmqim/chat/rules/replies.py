@@ -1,0 +1,174 @@
+"""The way of a reply into its thread.
+
+Only a leader reads the topology and the payload. It writes the named message into the log entry,
+so all replicas treat the entry alike. Each replica then checks the root, and stores the reply.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.codes import REPLY_SETTING, ChannelType, MessageFlag, Reason
+from zmqim.chat.features.announcements.model import announcement
+from zmqim.chat.features.controls.rows import controls_of
+from zmqim.chat.features.history.rows import RED_DOT, is_deleted
+from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
+from zmqim.chat.features.overview.mentions import MENTION_MARK, MENTIONED_MAX, is_member, mention_in
+from zmqim.chat.features.partition.model import Derived, Rejected
+from zmqim.chat.features.profiles.blocks import packed_blocks
+from zmqim.chat.features.threads.model import (
+    ROOT_SHIFT,
+    THREAD_UPDATED,
+    Following,
+    Reply,
+    Replying,
+    root_in,
+)
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.refusal_codes import unknown_tag
+from zmqim.chat.rules.named_messages import message_at
+from zmqim.ids import expiry_of, ms_of
+from zmqim.releases import V0_6
+
+_THREAD_MARK: Final = b'"thread"'
+_OF_CLIENTS: Final[int] = 0xFF & ~REPLY_SETTING
+_OF_LEADER: Final[int] = ~_OF_CLIENTS
+_BEYOND_ALL: Final = 1 << 48
+"""A sequence that no channel reaches."""
+_MENTIONS_KEPT: Final = 4
+"""An earlier mention shows again after the recall of a later one."""
+_decode: Final = msgspec.json.Decoder(Replying).decode
+
+
+def marked_if_reply(send: SendMessage, log_version: int) -> SendMessage:
+    """Return the message that a leader with threads logs. That is mostly `send` itself."""
+    named = _named_in(send) if send.payload.find(_THREAD_MARK) >= 0 else 0
+    if not named:
+        return unmarked(send) if send.setting else send
+    if log_version < V0_6.log_version:
+        raise unknown_tag("the partition does not have the log version of threads yet")
+    return _in_thread(send, named, send.expire)
+
+
+def unmarked(send: SendMessage) -> SendMessage:
+    """Return a message that is no reply without a mark that its sender has forged."""
+    setting = send.setting
+    return replace(send, setting=setting & _OF_CLIENTS) if setting & _OF_LEADER else send
+
+
+def _named_in(send: SendMessage) -> int:
+    if send.flags & MessageFlag.SYNC_ONCE or send.channel_type == ChannelType.TEMPORARY:
+        return 0
+    try:
+        return max(0, min(_decode(send.payload).thread, _BEYOND_ALL))
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        return 0
+
+
+def _in_thread(send: SendMessage, root: int, expire: int) -> SendMessage:
+    setting = root << ROOT_SHIFT | send.setting & _OF_CLIENTS | REPLY_SETTING
+    return replace(send, setting=setting, flags=send.flags & ~RED_DOT, expire=expire)
+
+
+def root_for(state: Tables, channel: Channel, uid: str, sequence: int) -> MessageRow | None:
+    """Return the root of the thread that a message begins or belongs to, if `uid` can see it."""
+    cleared = state.changes.counter(channel.chan16).cleared
+    first = max(state.visible_from(uid, channel), cleared + 1)
+    if not first <= sequence <= channel.head.last_sequence:
+        return None
+    message = message_at(state, channel, sequence, state.applied.hlc)
+    if message is None:
+        return None
+    root = root_in(decode_send(message.operation).setting)
+    if 0 < root < sequence:
+        return root_for(state, channel, uid, root)
+    is_gone = is_deleted(message) and state.threads.get(channel.chan16, sequence) is None
+    return None if is_gone else message
+
+
+def checked_reply(state: Tables, channel: Channel, send: SendMessage) -> SendMessage | Rejected:
+    """Return the reply as the channel stores it, or its refusal. Write nothing."""
+    named = root_in(send.setting)
+    root = root_for(state, channel, "" if send.backend else send.from_uid, named)
+    if root is None:
+        return Rejected(Reason.BAD_THREAD, f"`thread` is {named}: the channel has no such message")
+    until_ms = _end_of(root)
+    seconds_left = (until_ms - ms_of(state.applied.hlc) + 999) // 1_000 if until_ms else 0
+    if send.expire and (not until_ms or send.expire < seconds_left):
+        return Rejected(Reason.BAD_THREAD, "a reply cannot expire before its root")
+    return _in_thread(send, root.sequence, seconds_left)
+
+
+def _end_of(root: MessageRow) -> int:
+    return expiry_of(root.hlc, decode_send(root.operation).expire)
+
+
+def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
+    """Put the channel's last message into its thread, and return the events."""
+    threads, chan16, hlc = state.threads, channel.chan16, state.applied.hlc
+    sender, sequence, root = send.from_uid, channel.head.last_sequence, root_in(send.setting)
+    message, first_kept = state.messages.get(channel, root), state.messages.first_kept(channel)
+    events: list[Derived] = []
+    author = decode_send(message.operation).from_uid
+    if threads.get(chan16, root) is None and author != sender and is_member(state, channel, author):
+        added_by = packed_blocks([sender]), packed_blocks([author])
+        events += set_following(state, channel, author, root, Following(root, (), added_by))
+        events.append(_event(channel, author, {"kind": "follow", "thread_seq": root, "on": True}))
+    events += _follow_mentioned(state, channel, send)
+    if is_member(state, channel, sender):
+        events += set_following(state, channel, sender, root, Following(sequence))
+    threads.note_reply(channel, sender)
+    threads.add(chan16, root, Reply(sequence, sender, hlc), _end_of(message))
+    threads.note_changed(chan16, root, hlc)
+    threads.trim(chan16, first_kept)
+    state.changes.trim(chan16, first_kept)
+    body: dict[str, object] = {
+        "kind": "reply",
+        "thread_seq": root,
+        "change_seq": state.changes.counter(chan16).change,
+    }
+    hidden = threads.replies(chan16, root, root + 1, controls_of(channel).hidden_upto, False)
+    if next(hidden, None) is None:  # All members get the same event.
+        body["thread"] = threads.summary(chan16, root, sequence)
+    return [_event(channel, "", body), *events]
+
+
+def _follow_mentioned(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
+    mention = mention_in(send.payload) if MENTION_MARK in send.payload else None
+    if mention is None:
+        return []
+    sequence, root = channel.head.last_sequence, root_in(send.setting)
+    sender = packed_blocks([send.from_uid])
+    events: list[Derived] = []
+    for uid in dict.fromkeys((mention.uids or [])[:MENTIONED_MAX]):
+        if is_member(state, channel, uid):
+            follows = state.threads.participant(channel, uid).follows
+            old = follows.get(root, Following(sequence - 1, (), (sender,)))
+            added_by = list(old.added_by)
+            if added_by and sender not in added_by:
+                added_by = [*added_by[: _MENTIONS_KEPT - 1], sender]
+            mentions = [sequence, *old.mentions][:_MENTIONS_KEPT]
+            new = Following(old.read, tuple(mentions), tuple(added_by))
+            events += set_following(state, channel, uid, root, new)
+    return events
+
+
+def set_following(
+    state: Tables, channel: Channel, uid: str, root: int, new: Following | None
+) -> list[Derived]:
+    """Store a user's state in a thread. Return an event if the thread replaces another one."""
+    replaced = state.threads.follow(channel, uid, {root: new})
+    body: dict[str, object] = {"kind": "follow", "thread_seq": replaced, "on": False}
+    return [_event(channel, uid, body)] if replaced else []
+
+
+def _event(channel: Channel, only: str, body: dict[str, object]) -> Derived:
+    """Return an event that stays in the channel's partition, so that it follows its reply."""
+    kind, name = channel.head.channel_type, channel.head.channel_id
+    event = announcement(kind, name, only, THREAD_UPDATED, body)
+    return Derived(route_key_of_channel(kind, name), event[1])

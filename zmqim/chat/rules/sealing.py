@@ -1,0 +1,25 @@
+"""Rules of sealing. `zmqim.chat.features.sealing.rows` describes the steps."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.sealing.model import Merge, Seal, Sealed
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _seal(state: Tables, operation: Seal) -> None:
+    if state.sealed.seal(state.applied.hlc, operation, state.retention.expiry.bounds):
+        state.applied.unsealed = 0
+
+
+def _finish(state: Tables, operation: Sealed) -> None:
+    state.sealed.finish(operation)
+
+
+def _merge(state: Tables, operation: Merge) -> None:
+    state.sealed.merge(state.applied.hlc, operation, state.retention.expiry.bounds)
+
+
+RULES: Final[Rules] = Rules(operations={Seal: _seal, Sealed: _finish, Merge: _merge})

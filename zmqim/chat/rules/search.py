@@ -1,0 +1,20 @@
+"""The answer of a storage without an index. Other storages pass a search to their indexer."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.changes.model import EditMessage
+from zmqim.chat.features.streams.model import AppendEvent, StopStream
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _note_text(state: Tables, change: EditMessage | AppendEvent | StopStream) -> None:
+    """Tell the indexer of an edit or an event, which changes no head."""
+    state.heads.note_unindexed(state.heads.find(change.channel_type, change.channel_id))
+
+
+RULES: Final[Rules] = Rules(
+    operations={}, before={EditMessage: _note_text, AppendEvent: _note_text, StopStream: _note_text}
+)

@@ -1,0 +1,91 @@
+"""Rules of bans and login tokens."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.codes import Reason
+from zmqim.chat.features.devices.rows import end_devices
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.users.endings import count_ending, endings_of, time_of_logout
+from zmqim.chat.features.users.model import (
+    ANY_LOGOUT,
+    LOGOUT,
+    NEWEST_JWT,
+    AddUser,
+    ClearToken,
+    LogOut,
+    NoteJwt,
+    SetToken,
+    SetUser,
+)
+from zmqim.chat.features.users.rows import EVERY_FLAG, is_flag
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.ids import ERA_MS, ms_of
+from zmqim.releases import V0_5
+
+_BAD_FLAG: Final = Rejected(Reason.NOT_ALLOWED, "the device_flag is negative or too large")
+
+
+def _set_token(state: Tables, operation: SetToken) -> Change | Rejected:
+    user = state.users.find(operation.uid)
+    if user is not None and user.ban:
+        return Rejected(Reason.BANNED, "the user is banned")
+    if not is_flag(operation.device_flag):
+        return _BAD_FLAG
+    notice = state.users.set_token(state.applied.index, operation)
+    count_ending(state, notice)
+    ended = [] if notice is None else end_devices(state, operation.uid, operation.device_flag)
+    return Change(notice, ended)
+
+
+def _clear_token(state: Tables, operation: ClearToken) -> Change | Rejected:
+    if operation.device_flag != EVERY_FLAG and not is_flag(operation.device_flag):
+        return _BAD_FLAG
+    notice = state.users.clear_token(state.applied.index, operation)
+    count_ending(state, notice)
+    return Change(notice, end_devices(state, operation.uid, operation.device_flag))
+
+
+def _log_out(state: Tables, operation: LogOut) -> Change | Rejected:
+    uid, flag = operation.uid, operation.device_flag
+    outcome = _clear_token(state, ClearToken(uid, flag))
+    if not isinstance(outcome, Rejected):
+        at_ms = operation.at_ms if state.version.number >= V0_5.log_version else 0
+        ms = max(at_ms or ms_of(state.applied.hlc), time_of_logout(state, uid, NEWEST_JWT))
+        for number in (flag + 1, ANY_LOGOUT):
+            _put_time(state, uid, number, ms)
+    return outcome
+
+
+def _note_jwt(state: Tables, operation: NoteJwt) -> None:
+    if operation.issued_ms > time_of_logout(state, operation.uid, NEWEST_JWT):
+        _put_time(state, operation.uid, NEWEST_JWT, operation.issued_ms)
+
+
+def _add_user(state: Tables, operation: AddUser) -> None:
+    if endings_of(state, operation.uid, operation.device_flag) == operation.endings:
+        state.users.add(state.applied.index, operation.uid)
+
+
+def _put_time(state: Tables, uid: str, number: int, ms: int) -> None:
+    state.rows.put(LOGOUT, (uid, number), (state.version.era * ERA_MS + ms).to_bytes(8, "big"))
+
+
+def _set_user(state: Tables, operation: SetUser) -> Change:
+    notice = state.users.set_bans(state.applied.index, operation)
+    count_ending(state, notice)
+    return Change(notice)
+
+
+RULES: Final[Rules] = Rules(
+    operations={
+        SetToken: _set_token,
+        ClearToken: _clear_token,
+        LogOut: _log_out,
+        NoteJwt: _note_jwt,
+        AddUser: _add_user,
+        SetUser: _set_user,
+    }
+)
