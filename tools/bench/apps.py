@@ -24,7 +24,7 @@ prints the results so far.
 
 from __future__ import annotations
 
-import re
+import tomllib
 from pathlib import Path
 from time import monotonic
 
@@ -40,6 +40,7 @@ from zmqim.bench.apps.report import AppsReport
 from zmqim.bench.apps.run import measure_apps
 from zmqim.commands.bench import target_of
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
+from zmqim.formats.toml_text import toml_text
 from zmqim.sizing.machine import this_machine
 
 TOPOLOGIES = {THREE: "three-storages", ONE: "quickstart"}
@@ -76,8 +77,13 @@ def main(arguments: Arguments) -> int:
 
 def topology_of(size: str, has_search: bool) -> str:
     """Return a shipped topology on free ports, whose HTTP listeners all serve apps."""
-    text = re.sub(r"(?m)^\[me\].*\n(.+\n)*", "", on_free_ports(TOPOLOGIES[size]))
-    text = re.sub(r'(?m)^ *("http:[^"]*")', r"{ url = \1, me = true }", text)
+    values = tomllib.loads(on_free_ports(TOPOLOGIES[size]))
+    for gateway in values["gateway"]:
+        gateway["listeners"] = [
+            {"url": one, "me": True} if str(one).startswith("http:") else one
+            for one in gateway["listeners"]
+        ]
+    text = toml_text(values)
     return f"{text}\n{FEATURES_OF_APPS}{'[search]' if has_search else ''}\n"
 
 

@@ -9,7 +9,8 @@ Options:
   --json       For programs: {"file", "cluster", "partitions", "replicas", "guarantee",
                "processes": [{"name", "role", "host", "bus", "listeners"}], "metrics",
                "tables": {name: {key: value}}, "secrets": [{"name", "place", "hosts",
-               "required", "found"}], "words", "notes", "warnings"}. A table that is off is null.
+               "required", "found"}], "words", "defaults", "newer_defaults": [{"release", "name",
+               "value", "effect"}], "notes", "warnings"}. A table that is off is null.
   -h --help    Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. If the file has faults, the
@@ -18,6 +19,8 @@ command prints each one with its line and key, and ends with exit code 2.
 A warning names a secret or certificate because of which `zmqim up` would refuse to start on this
 machine. Warnings leave the exit code at 0, because the cluster may run on other machines.
 Doubts about a list of words stop no start, so --json has them under "notes".
+
+If the topology does not name the newest `defaults`, a line says each thing that they would change.
 """
 
 from __future__ import annotations
@@ -60,6 +63,7 @@ from zmqim.topology import (
     given_api_key,
     load,
 )
+from zmqim.topology.defaults import newer_defaults
 from zmqim.topology.secrets import API_KEY, BUS_KEY, Secret, secrets_in
 
 
@@ -96,6 +100,8 @@ def run(arguments: Mapping[str, Any]) -> int:
             "tables": tables_of(topology),
             "secrets": [_facts_of_secret(one, data) for one in secrets],
             "words": len(words.words) if words else None,
+            "defaults": topology.defaults,
+            "newer_defaults": [one._asdict() for one in newer_defaults(topology)],
         }
         print_json(facts | {"notes": notes, "warnings": refusals})
         return EXIT_OK
@@ -105,6 +111,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     _print_secrets(secrets, data)
     if words:
         print(*words.lines, sep="\n")
+    for difference in newer_defaults(topology):
+        print(f"{difference}.")
     for note in notes:
         print(f"Note: {note}.")
     for refusal in refusals:
@@ -204,6 +212,7 @@ def _more(process: Process) -> str:
 
 def _print_tables(topology: Topology) -> None:
     print(f"\nmetrics: {topology.metrics or 'off'}")
+    print(f"defaults: {topology.defaults or 'none'}")
     for name, values in tables_of(topology).items():
         pairs = [
             f"{key} = {json.dumps(value, ensure_ascii=False)}"

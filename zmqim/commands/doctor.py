@@ -6,8 +6,9 @@ Usage:
 Options:
   --host NAME  The host of the topology that this machine will be.
   --data DIR   The data folder. By default the one that TOPOLOGY names, or else zmqim-data.
-  --json       For programs: {"checks": [{"name", "found", "change"}]}. `change` is a sentence, or
-               empty if nothing needs a change.
+  --json       For programs: {"checks": [{"name", "found", "change"}], "defaults",
+               "newer_defaults": [{"release", "name", "value", "effect"}]}. `change` is a sentence,
+               or empty if nothing needs a change.
   -h --help    Show this.
 
 Without TOPOLOGY, the command checks the cluster that runs on the data folder: the time of a write
@@ -17,7 +18,8 @@ makes the cluster a little slower.
 
 With TOPOLOGY, the command checks this machine before the first start of this cluster.
 
-The exit code is 0 only if nothing needs a change.
+If the topology does not name the newest `defaults`, a line says each thing that they would change.
+These lines are only advice. The exit code is 0 only if nothing needs a change.
 """
 
 from __future__ import annotations
@@ -38,6 +40,7 @@ from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine
 from zmqim.node.status.summary import reservation, version_notes
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, is_loopback, load
+from zmqim.topology.defaults import Difference, newer_defaults
 from zmqim.topology.notification_settings import ServiceSettings
 from zmqim.topology.user_settings import UserFeature
 from zmqim.version import build_text
@@ -71,18 +74,24 @@ def run(arguments: Mapping[str, Any]) -> int:
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
     else:
-        checks = _check_running(running_cluster(arguments["--data"] or DATA_FOLDER_DEFAULT))
+        cluster = running_cluster(arguments["--data"] or DATA_FOLDER_DEFAULT)
+        topology = cluster.topology()
+        checks = _check_running(cluster, topology)
+    newer = newer_defaults(topology)
     if arguments["--json"]:
-        print_json({"checks": [one._asdict() for one in checks]})
+        facts = {"checks": [one._asdict() for one in checks], "defaults": topology.defaults}
+        print_json(facts | {"newer_defaults": [one._asdict() for one in newer]})
     else:
-        _show(checks)
+        _show(checks, newer)
     return EXIT_FAILED if any(one.change for one in checks) else EXIT_OK
 
 
-def _show(checks: list[Check]) -> None:
+def _show(checks: list[Check], newer: list[Difference]) -> None:
     width = max(len(one.name) for one in checks)
     for one in checks:
         print(f"{'change' if one.change else 'ok':<6}  {one.name:<{width}}  {one.found}")
+    if newer:
+        print("", *(f"{one}." for one in newer), sep="\n")
     changes = [one.change for one in checks if one.change]
     print()
     for change in changes:
@@ -91,8 +100,7 @@ def _show(checks: list[Check]) -> None:
         print("Nothing needs a change.")
 
 
-def _check_running(cluster: Running) -> list[Check]:
-    topology = cluster.topology()
+def _check_running(cluster: Running, topology: Topology) -> list[Check]:
     here = topology.processes(cluster.host)
     found = ask_all(cluster)
     gateways = [row["pid"] for row in found["processes"] if row["role"] == "gateway" and row["pid"]]

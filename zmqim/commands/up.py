@@ -14,9 +14,7 @@ one process of each kind, which only this machine can reach.
 
 from __future__ import annotations
 
-import json
 import os
-import re
 import shutil
 import sys
 import time
@@ -92,9 +90,8 @@ from zmqim.topology import (
 )
 from zmqim.topology.parser import HOSTS_DEFAULT
 from zmqim.topology.secrets import BUS_KEY_VARIABLE
+from zmqim.topology.upgraded_file import QUICKSTART, is_shipped, with_behaviour_of
 from zmqim.version import build_text, version_text
-
-QUICKSTART = "quickstart.toml"
 
 
 def run(arguments: Mapping[str, str | None]) -> int:
@@ -233,17 +230,17 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
         return wanted
     born = _birth_hash(data, last)
     if born not in (None, birth_hash_of(last)) or (last.layout and _is_new(last, data)):
-        return wanted  # `zmqim recover` has made the cluster anew.
+        return with_behaviour_of(last, wanted)  # `zmqim recover` has made the cluster anew.
     if last.layout is None:
         is_same = born in (None, birth_hash_of(wanted))
-        return _without_new_rights(wanted, last, data) if is_same else last
+        return with_behaviour_of(last, wanted) if is_same else last
     if wanted.version > last.version:
         return wanted
     wanted = without_layout(wanted)
     is_old = len(last.hosts) > 1 or wanted.text == last.layout.before
     if is_old or not _is_described(last, wanted):
         return last
-    if _is_quickstart(wanted):
+    if is_shipped(wanted):
         return last  # An upgrade changes this file, which must not undo the operator's settings.
     has_moved = len(wanted.hosts) == 1 and wanted.hosts != last.hosts
     if has_moved and wanted.hosts == HOSTS_DEFAULT:
@@ -284,34 +281,6 @@ def _learn_from_cluster(topology: Topology, host: str, data: DataFolder) -> tupl
         if described.processes(host):
             topology = described
     return topology, "" if data.topology.exists() else found.named_keys
-
-
-def _is_quickstart(wanted: Topology) -> bool:
-    return wanted.hosts == HOSTS_DEFAULT and wanted.text == shipped(QUICKSTART).read_text("utf-8")
-
-
-def _without_new_rights(wanted: Topology, last: Topology, data: DataFolder) -> Topology:
-    """Return `wanted`, but without the rights and rules that an upgrade of the quickstart adds."""
-    if not _is_quickstart(wanted):
-        return wanted
-    kept = [name for name in wanted.me.features if name in last.me.features]
-    line = f"features = {json.dumps(kept)}\n" if kept else ""
-    text = re.sub(r"(?m)^features = .*\n", line, wanted.text)
-    if not last.chat.threads:
-        text = re.sub(r"(?m)^\[chat\]\nthreads = .*\n\n", "", text)
-    if not last.me.evidence_days:
-        text = re.sub(r"(?m)^evidence_days = .*\n", "", text)
-    if last.files is None or not last.files.remove_location:
-        text = re.sub(r"(?m)^remove_location = .*\n", "", text)
-    if last.files is None or not last.files.strict_videos:
-        text = re.sub(r"(?m)^strict_videos = .*\n", "", text)
-    if last.files is None:
-        text = re.sub(r"(?m)^\[files\].*\n", "", text)
-    if last.notifications is None or not last.notifications.replace_recalled:
-        text = re.sub(r"(?m)^\[notifications\]\nreplace_recalled = .*\n", "", text)
-    if last.notifications is None:
-        text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
-    return read(text, data.topology)
 
 
 def has_changed(present: Topology, wanted: Topology) -> bool:

@@ -33,9 +33,13 @@ _TOML_SIGNS = frozenset("=,.-_+#[]{}\"'")
 
 
 class Document:
-    """A parsed TOML text, with the lines of its keys and the faults found so far."""
+    """A parsed TOML text, with the lines of its keys and the faults found so far.
 
-    def __init__(self, text: str) -> None:
+    `top_keys` belong before the first table. People often append them to the file instead.
+    """
+
+    def __init__(self, text: str, top_keys: Iterable[str] = ()) -> None:
+        self.top_keys = frozenset(top_keys)
         self.faults: list[Fault] = []
         self._text_lines = text.split("\n")
         self._lines: dict[Path, int] = {}
@@ -111,7 +115,11 @@ class Table:
         """Note a fault for every key that is not `known`."""
         names = tuple(known)
         for key in self._values:
-            if key not in names:
+            if key in names:
+                continue
+            if key in self.document.top_keys:
+                self.fault(key, "unknown key here: move it to the top, before the first table")
+            else:
                 self.fault(key, f"unknown key{did_you_mean(key, names)}")
 
     def text(self, key: str, default: str | None) -> str:

@@ -7,6 +7,7 @@ from typing import Final, NamedTuple
 
 from zmqim.sizing.machine import Machine
 from zmqim.sizing.shape import Shape, shape_for
+from zmqim.topology import defaults
 
 _PARTITIONS_MIN: Final = 32
 
@@ -20,6 +21,9 @@ cluster = "chat"
 id = "{cluster_id}"
 partitions = {partitions}
 
+# The values that this release advises. They stay the same after an upgrade. A key below wins.
+{defaults}
+
 # Copies of each message. Three replicas on three hosts survive the loss of any host.
 replicas = {replicas}
 {teams}
@@ -32,19 +36,13 @@ bus_port = 5600
 [data]
 folder = "{data_folder}"      # relative to where `zmqim up` is started
 
-[chat]
-threads = true             # replies stand under their message: docs/build/threads.md
-
 [me]                       # what users may do without a backend: docs/build/groups.md
 features = ["profiles", "groups", "members", "settings", "blocks", "joining", "reports", \
 "account", "last_seen", "stop"]
-hide_blocked = true        # a block also hides the person's messages in groups
-evidence_days = 30         # a reported user cannot erase the evidence: docs/build/reports.md
 # To let a bot stream its answers with its own token, uncomment this line.
 # stream_uids = ["echo"]
 
 [public]                   # limits that people never meet, and scripts do: docs/operate/public.md
-known_uids_only = true     # users reach only uids that have had a token or a login
 # To let a bot send more than a person, uncomment this line.
 # exempt_uids = ["echo"]
 
@@ -63,15 +61,11 @@ storage_teams = true
 
 _LOCAL_FILES: Final = """\
 [files]                    # pictures and files, in the data folder: docs/operate/files.md
-remove_location = true     # a stored photo does not tell where it was taken
-strict_videos = true       # refuse a video whose location cannot be removed
 """
 
 _SHARED_FILES: Final = """\
 # Several hosts keep pictures and files in an S3 bucket: docs/operate/files.md
 # [files]
-# remove_location = true
-# strict_videos = true
 # bucket = "chat"
 # endpoint = "https://s3.us-east-1.amazonaws.com"
 # secret_file = "/etc/zmqim/s3.keys"
@@ -160,6 +154,7 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
         place="hosts" if len(cluster.addresses) > 1 else "a machine",
         machine=cluster.machine,
         cluster_id=cluster_id,
+        defaults=defaults.LINE,
         data_folder=data_folder,
         files=_SHARED_FILES if len(cluster.addresses) > 1 else _LOCAL_FILES,
         partitions=cluster.partitions,

@@ -1,20 +1,40 @@
-"""The key `defaults`, which gives a topology the values that a release advises (ADR 0040)."""
+"""The key `defaults`, which gives a topology the values that a release advises."""
 
 from __future__ import annotations
 
-from typing import Final
+import json
+import re
+from collections.abc import Iterator, Sequence
+from typing import Final, NamedTuple
 
-from zmqim.formats.toml_tables import Table
-from zmqim.releases import CURRENT, RELEASES, Advice, Release
+from zmqim.formats.toml_tables import Document, Table
+from zmqim.releases import CURRENT, RELEASES, V0_7, Advice, Release
 from zmqim.topology.behaviours import Behaviours, behaviours_of
+from zmqim.topology.values import Topology
 
 KEY: Final = "defaults"
 LINE: Final = f'{KEY} = "{CURRENT.name}"'
 """The line that a new topology gets."""
 
-_ADVISING: Final = tuple(one for one in RELEASES if one.advised or behaviours_of(one))
+_WITH_DEFAULTS: Final = RELEASES[RELEASES.index(V0_7) :]
 _ALWAYS_IN_EFFECT: Final = ("chat", "me")
 """Any other table switches a part of zmqim on, so the defaults never add it."""
+_VERSION: Final = re.compile(r"(\d{1,4})\.(\d{1,4})(\..*)?", re.ASCII)
+
+
+class Difference(NamedTuple):
+    """One thing that the defaults of a release change in a topology."""
+
+    release: str
+    name: str
+    """``table.key``, or the name of a behaviour without a key."""
+    value: bool | int
+    effect: str
+
+    def __str__(self) -> str:
+        table, _, key = self.name.rpartition(".")
+        setting = f" ([{table}] {key} = {json.dumps(self.value)})" if table else ""
+        return f'With {KEY} = "{self.release}", {self.effect}{setting}'
 
 
 def read_defaults(root: Table) -> tuple[str, Behaviours]:
@@ -25,30 +45,75 @@ def read_defaults(root: Table) -> tuple[str, Behaviours]:
     # The latest release goes first, because the first value of a key stays.
     for release in reversed(chosen):
         for advice in release.advised:
-            if _applies(advice, root):
+            if applies(advice, root.get(advice.table)):
                 root.add(advice.table, advice.key, advice.value)
     return name, Behaviours(**{one: True for release in chosen for one in behaviours_of(release)})
 
 
+def releases_after(name: str) -> tuple[Release, ...]:
+    """Return the releases whose defaults a topology with ``defaults = name`` does not get."""
+    return _WITH_DEFAULTS[len(_up_to(name)) :]
+
+
+def newer_defaults(topology: Topology) -> list[Difference]:
+    """Return what would change if the topology named the newest defaults."""
+    return list(_differences(topology.text, releases_after(topology.defaults)))
+
+
+def gained_defaults(before: Topology, after: Topology) -> list[Difference]:
+    """Return what changes because `after` names newer defaults than `before`."""
+    in_effect = set(_differences(after.text, _up_to(after.defaults)))
+    return [one for one in newer_defaults(before) if one in in_effect]
+
+
+def _differences(text: str, releases: Sequence[Release]) -> Iterator[Difference]:
+    root = Document(text).root
+    for release in releases:
+        for one in release.advised:
+            if applies(one, root.get(one.table)):
+                yield Difference(release.name, f"{one.table}.{one.key}", one.value, one.effect)
+        for name, effect in behaviours_of(release).items():
+            yield Difference(release.name, name, value=True, effect=effect)
+
+
 def _read_name(root: Table) -> str:
-    name, names = root.get(KEY), [one.name for one in _ADVISING]
+    name = root.get(KEY)
     if name is None:
         return ""
-    if isinstance(name, str) and name in names:
-        return name
-    root.fault(KEY, f"must name a release: write {LINE}")
+    if any(name == one.name for one in _WITH_DEFAULTS):
+        return str(name)
+    root.fault(KEY, _fault_of(name))
     return ""
+
+
+def _fault_of(name: object) -> str:
+    """Say why `name` is no value of `defaults`, and what to write."""
+    if not isinstance(name, str):
+        return f"must be the name of a release in quotes: write {LINE}"
+    found = _VERSION.fullmatch(name)
+    if found is None:
+        return f"{name!r} is not a release. Name one, so that an upgrade changes nothing: {LINE}"
+    number = int(found[1]), int(found[2])
+    if number > _number_of(CURRENT):
+        return f"{name!r} is later than this zmqim: upgrade zmqim, or write {LINE}"
+    if number < _number_of(V0_7):
+        return f"release {name} has no defaults: remove the key, or write {LINE}"
+    return f'{name!r} is not the name of a release: write {KEY} = "{number[0]}.{number[1]}"'
+
+
+def _number_of(release: Release) -> tuple[int, ...]:
+    return tuple(map(int, release.name.split(".")))
 
 
 def _up_to(name: str) -> tuple[Release, ...]:
     """Return the releases whose defaults a topology with ``defaults = name`` gets."""
-    names = ["", *(one.name for one in _ADVISING)]
-    return _ADVISING[: names.index(name)]
+    names = ["", *(one.name for one in _WITH_DEFAULTS)]
+    return _WITH_DEFAULTS[: names.index(name)]
 
 
-def _applies(advice: Advice, root: Table) -> bool:
-    """Return True if the advice's table is in effect, and no key of it decides otherwise."""
-    written = root.get(advice.table)
+def applies(advice: Advice, written: object) -> bool:
+    """Return True if the advice's table is in effect, and no key of it decides otherwise. `written`
+    is that table, or None if the topology lacks it."""
     if written is None:
         return advice.table in _ALWAYS_IN_EFFECT
     if not isinstance(written, dict) or advice.key in written:

@@ -69,11 +69,13 @@ _METRICS_ADDRESS = re.compile(r"(?:tcp://)?(\[[0-9a-fA-F:.]+\]|[^:/\s]+):(\d{1,5
 _ADDRESS = re.compile(r"(?:tcp://)?([^:/\s]+):(\d{1,5})")
 _RESERVED = ("logs", "run", "secrets", "supervisor", "cluster", "lock", "topology")
 _TOP_KEYS = (
-    "cluster", "id", "replicas", "partitions", "bus_port", "insecure_bus", "encrypt_bus",
-    "api_key_file", "data", "host", "gateway", "router", "storage", "limits", "retention",
-    "before_send", "trusted_proxies", "replace_after", "metrics", "chat", TABLE,
-    "check_tokens", "datasource", "search", "me", "jwt", "files", "notifications", "public",
-    "storage_teams", "defaults",
+    "cluster", "id", "defaults", "replicas", "partitions", "bus_port", "insecure_bus",
+    "encrypt_bus", "api_key_file", "trusted_proxies", "replace_after", "metrics", "check_tokens",
+    "storage_teams",
+)  # fmt: skip
+_TABLES = (
+    "data", "host", "gateway", "router", "storage", "limits", "retention", "before_send", "chat",
+    TABLE, "datasource", "search", "me", "jwt", "files", "notifications", "public",
 )  # fmt: skip
 
 
@@ -97,7 +99,7 @@ def parse(
     api_key_given: bool = False,
 ) -> Topology:
     """Return the topology that `text` describes. Raise TopologyError with all faults in it."""
-    document = Document(text)
+    document = Document(text, _TOP_KEYS)
     if document.faults:
         raise TopologyError(path, document.faults)
     topology = _topology(document.root, schemes, api_key_given)
@@ -107,7 +109,7 @@ def parse(
 
 
 def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool) -> Topology:
-    root.only(_TOP_KEYS)
+    root.only((*_TOP_KEYS, *_TABLES))
     defaults, behaviours = read_defaults(root)
     cluster = root.text("cluster", None)
     _check_name(root, "cluster", cluster)

@@ -6,14 +6,17 @@ from pathlib import Path
 
 import pytest
 
+from tools.released_topologies import RECORDS
 from zmqim.cli import main
 from zmqim.commands.up import has_changed, present_topology
 from zmqim.errors import UsageError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.folders import DataFolder
+from zmqim.releases import RELEASES
 from zmqim.ring.document import birth_hash_of, ring_of
-from zmqim.topology import Topology, read_learned, shipped
+from zmqim.topology import Topology, read_learned, shipped, shipped_names
 
+QUICKSTART = shipped("quickstart.toml").read_text()
 PROCESSES = """
 [[router]]
 name = "router-1"
@@ -58,66 +61,46 @@ def test_an_old_file_does_not_undo_a_change(tmp_path: Path) -> None:
     assert started(tmp_path, last, older) == last
 
 
-def test_the_quickstart_of_a_new_version_does_not_undo_a_change(tmp_path):
-    new = shipped("quickstart.toml").read_text()
-    old = f"# An older version.\n{new}"
-    last = next_topology(read_learned(old), f"{old}\n[retention]\ndays = 90\n")
-    assert started(tmp_path, last, new) == last
+def released(release, name):
+    return read_learned((RECORDS / release / name).read_text())
 
 
-def test_the_quickstart_of_a_new_version_gives_users_no_new_right(tmp_path):
-    new = shipped("quickstart.toml").read_text()
-    old = new.replace("[notifications.webpush]", "").replace("\ncontact =", "\n# contact =")
-    old = old.replace("[notifications]\n", "# ")
-    old = old.replace("\nremove_location", "\n# remove_location")
-    old = old.replace("\nstrict_videos", "\n# strict_videos")
-    last = read_learned(old.replace("\nfeatures =", "\n# features =").replace("[files]", ""))
+@pytest.mark.parametrize("name", ["quickstart.toml", "three-storages.toml"])
+def test_a_shipped_topology_of_a_new_version_does_not_undo_a_change(tmp_path, name):
+    old = released("0.6", name)
+    last = next_topology(old, f"{old.text}\n[retention]\ndays = 90\n")
+    assert started(tmp_path, last, shipped(name).read_text()) == last
+
+
+@pytest.mark.parametrize("name", shipped_names())
+def test_a_folder_of_0_6_keeps_its_whole_topology_with_a_shipped_file(tmp_path, name):
+    last = released("0.6", name)
+    assert started(tmp_path, last, shipped(name).read_text()).text == last.text
+
+
+@pytest.mark.parametrize("release", [one.name for one in RELEASES[:-1]])
+def test_the_quickstart_of_a_new_version_brings_no_new_right_and_no_defaults(tmp_path, release):
+    def rules(one):
+        return one.defaults, one.behaviours, one.chat, one.me, one.files, one.notifications
+
+    last = first = released(release, "quickstart.toml")
     for _ in range(2):
-        last = started(tmp_path, last, new)
-        assert not last.me.features
-        assert last.files is None
-        assert last.notifications is None
-    assert started(tmp_path, last, f"# The operator's own file.\n{new}").me.features
-    assert started(tmp_path, next_topology(last, new), new).me.features
-    assert started(tmp_path, read_learned(new), new) == read_learned(new)
+        last = started(tmp_path, last, QUICKSTART)
+        assert rules(last) == rules(first)
+        assert last.search_fields
 
 
-def test_only_a_new_quickstart_removes_locations(tmp_path):
-    new = shipped("quickstart.toml").read_text()
-    lenient = new.replace("\nstrict_videos", "\n# strict_videos")
-    plain = lenient.replace("\nremove_location", "\n# remove_location")
-    for last, wanted in [(plain, (False, False)), (lenient, (True, False)), (new, (True, True))]:
-        files = started(tmp_path, read_learned(last), new).files
-        assert (files.remove_location, files.strict_videos) == wanted
+def test_an_old_quickstart_gets_the_defaults_from_the_operator(tmp_path):
+    last = released("0.4", "quickstart.toml")
+    assert started(tmp_path, last, f"# The operator's own file.\n{QUICKSTART}").defaults
+    assert started(tmp_path, next_topology(last, QUICKSTART), QUICKSTART).defaults
+    assert started(tmp_path, read_learned(QUICKSTART), QUICKSTART).text == QUICKSTART
 
 
-def test_only_a_new_quickstart_has_threads(tmp_path):
-    new = shipped("quickstart.toml").read_text()
-    last = read_learned(new.replace("\nthreads", "\n# threads"))
-    assert not started(tmp_path, last, new).chat.threads
-    assert started(tmp_path, read_learned(new), new).chat.threads
-
-
-def test_only_a_new_quickstart_keeps_evidence(tmp_path):
-    new = shipped("quickstart.toml").read_text()
-    last = read_learned(new.replace("\nevidence_days", "\n# evidence_days"))
-    assert started(tmp_path, last, new).me.evidence_days == 0
-    assert started(tmp_path, read_learned(new), new).me.evidence_days == 30
-
-
-def test_only_a_new_quickstart_replaces_recalled_texts(tmp_path):
-    new = shipped("quickstart.toml").read_text()
-    last = read_learned(new.replace("[notifications]\n", "# "))
-    assert not started(tmp_path, last, new).notifications.replace_recalled
-    assert started(tmp_path, read_learned(new), new).notifications.replace_recalled
-
-
-def test_the_quickstart_of_a_new_version_keeps_the_features_of_the_last_start(tmp_path):
-    new = shipped("quickstart.toml").read_text()
-    last = read_learned(new.replace(', "joining", "reports", "account", "last_seen", "stop"', ""))
-    for _ in range(2):
-        last = started(tmp_path, last, new)
-        assert last.me.features == ("profiles", "groups", "members", "settings", "blocks")
+def test_the_quickstart_ends_the_other_settings_of_a_former_own_file(tmp_path):
+    old = released("0.6", "quickstart.toml")
+    own = read_learned("check_tokens = false\n" + old.text.replace(":5100", ":6100"))
+    assert started(tmp_path, own, QUICKSTART) == old
 
 
 def test_only_a_real_change_of_the_file_is_named(tmp_path: Path) -> None:

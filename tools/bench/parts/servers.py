@@ -6,6 +6,7 @@ import os
 import re
 import signal
 import subprocess
+import tomllib
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
@@ -15,6 +16,7 @@ from time import monotonic, sleep
 from tools.bench.parts.builds import THIS_BUILD, ZMQIM
 from tools.ports import free_port
 from zmqim.errors import ZmqimError
+from zmqim.formats.toml_text import toml_text
 from zmqim.limits import KB
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.topology import shipped
@@ -30,20 +32,23 @@ NO_SEND_LIMITS = "\n[limits]\nsends_per_second = 1_000_000\nsend_burst = 1_000_0
 
 def on_free_ports(topology: str) -> str:
     """Return the text of a shipped topology, with ports that no process uses. Search, files,
-    notifications and the users' `features` are off: WuKongIM and earlier builds lack them."""
+    notifications, `defaults` and the users' `features` are off: WuKongIM and earlier builds lack
+    them. The quickstart keeps its threads."""
     text = shipped(f"{topology}.toml").read_text()
-    text = re.sub(r"(?m)^\[search\].*\n(?:(?!\[).*\n)*", "", text)
-    text = re.sub(r"(?m)^(features|evidence_days) = .*\n", "", text)
-    text = re.sub(r"(?m)^((remove_location|strict_videos) = |\[files\]).*\n", "", text)
-    text = re.sub(r"(?m)^\[notifications.*\n(.+\n)*", "", text)
-    text = re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text)
-    return re.sub(r"(?<=bus_port = )\d+", str(free_port(20)), text)
+    values = tomllib.loads(re.sub(r"(?<=127\.0\.0\.1:)\d+", lambda _: str(free_port(1)), text))
+    for key in ("defaults", "me", "search", "files", "notifications"):
+        values.pop(key, None)
+    text = toml_text(values | {"bus_port": free_port(20)})
+    return with_threads(text, on=topology == "quickstart")
 
 
 def with_threads(text: str, *, on: bool) -> str:
-    """Return the text of a shipped topology with threads, or without their key."""
-    text = re.sub(r"(?m)^\[chat\]\nthreads = .*\n", "", text)
-    return f"{text}\n[chat]\nthreads = true\n" if on else text
+    """Return the text of a topology with threads, or without their key."""
+    values = tomllib.loads(text)
+    chat = values.pop("chat", {}) | {"threads": True}
+    if not on:
+        del chat["threads"]
+    return toml_text(values | {"chat": chat} if chat else values)
 
 
 def topology_for(build: Path, text: str) -> str:

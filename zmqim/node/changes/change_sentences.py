@@ -24,6 +24,7 @@ from zmqim.meta.record import meta_storages
 from zmqim.node.changes.process_changes import host_changes
 from zmqim.ring.document import ring_of
 from zmqim.topology import Gateway, Topology
+from zmqim.topology.defaults import gained_defaults
 from zmqim.topology.file_settings import FileSettings
 
 _GB = 1_000 * 1_000_000
@@ -42,6 +43,7 @@ def plan_of(before: Topology, after: Topology, replica_bytes: int) -> list[str]:
     """
     plan = [
         *_storage_changes(before, after, replica_bytes),
+        *_defaults_changes(before, after),
         *_other_changes(before, after),
         *_process_changes(before, after),
         *_lost_webhooks(before, after),
@@ -138,6 +140,16 @@ def _newest_seconds(replica_bytes: int) -> float:
     rounds = min(replica_bytes / CATCH_UP_BYTES, CATCH_UP_ROUNDS_MAX)
     log = rounds * NODE_HEARTBEAT_MS / 1_000 / SNAPSHOTS_PER_NODE_MAX
     return max(snapshot, log, _REPLICA_SECONDS_MIN)
+
+
+def _defaults_changes(before: Topology, after: Topology) -> Iterator[str]:
+    if after.defaults == before.defaults:
+        return
+    if after.defaults:
+        yield f'defaults becomes "{after.defaults}"'
+    else:
+        yield f"defaults is removed: the advised values and behaviours of {before.defaults} end"
+    yield from (f"from now on, {one.effect}" for one in gained_defaults(before, after))
 
 
 def _other_changes(before: Topology, after: Topology) -> Iterator[str]:

@@ -3,13 +3,13 @@ routers and storages."""
 
 from __future__ import annotations
 
-import json
 from collections.abc import Iterator, Sequence
 from dataclasses import fields, replace
 from pathlib import Path
 from typing import NamedTuple
 
 from zmqim.errors import UsageError
+from zmqim.formats.toml_text import toml_table, toml_value
 from zmqim.sizing.shape import Shape
 from zmqim.topology.values import is_any_address, is_loopback
 from zmqim.wukongim.settings.addresses import Address, own_address
@@ -46,32 +46,32 @@ def topology_text(
     _check_agreement(nodes)
     first, hosts = nodes[0], hosts_of(nodes)
     parts = [
-        _table(
+        toml_table(
             "# `zmqim wukongim` made this topology from WuKongIM's settings.",
             cluster="wukongim",
             replicas=replicas_of(nodes),
             bus_port=bus_port,
             check_tokens=first.rules.check_tokens,
         ),
-        _table(
+        toml_table(
             "[chat]",
             friends_only=first.rules.friends_only,
             unread_needs_red_dot=False,
             deleting_marks_read=False,
             removed_members_read_all=True,
         ),
-        _table("[search]"),
+        toml_table("[search]"),
     ]
     if data is not None:
-        parts.append(_table("[data]", folder=str(data)))
+        parts.append(toml_table("[data]", folder=str(data)))
     if first.rules.datasource:
-        parts.append(_table("[datasource]", url=first.rules.datasource))
+        parts.append(toml_table("[datasource]", url=first.rules.datasource))
     if not hosts:
         parts += _processes(first, shape, 1, own_address(), http)
     given = {node.number: node for node in nodes}
     for number, address in hosts.items():
         node = given.get(number) or _assumed(first, number, hosts)
-        parts.append(_table("[[host]]", name=f"node-{number}", address=address))
+        parts.append(toml_table("[[host]]", name=f"node-{number}", address=address))
         parts += _processes(node, shape, number, address, http, host=f"node-{number}")
     return "\n".join(parts)
 
@@ -114,14 +114,14 @@ def _assumed(model: Node, number: int, hosts: dict[int, str]) -> Node:
 def _processes(
     node: Node, shape: Shape, number: int, address: str, http: HttpOptions, **place: str
 ) -> list[str]:
-    gateway = _table(
+    gateway = toml_table(
         "[[gateway]]",
         name=f"gateway-{number}",
         **place,
         workers=shape.workers,
         route=_route(node, address),
     )
-    listeners = "".join(f"  {_value(one)},\n" for one in _listeners(node, http))
+    listeners = "".join(f"  {toml_value(one)},\n" for one in _listeners(node, http))
     return [
         f"{gateway}listeners = [\n{listeners}]\n",
         *_tables("router", number, shape.routers, place),
@@ -135,7 +135,7 @@ def _tables(kind: str, node_number: int, count: int, place: dict[str, str]) -> I
     for number in range(1, count + 1):
         suffix = f"-{number}" if number > 1 else ""
         name = f"{kind}-{node_number}{suffix}" if place else f"{kind}-{number}"
-        yield _table(f"[[{kind}]]", name=name, **place)
+        yield toml_table(f"[[{kind}]]", name=name, **place)
 
 
 def _route(node: Node, address: str) -> dict[str, str]:
@@ -171,14 +171,3 @@ def _listeners(node: Node, http: HttpOptions) -> Iterator[object]:
         yield f"http://{node.listeners['manager']}"
     if node.rules.webhook:
         yield node.rules.webhook
-
-
-def _table(head: str, /, **values: object) -> str:
-    return head + "\n" + "".join(f"{key} = {_value(value)}\n" for key, value in values.items())
-
-
-def _value(value: object) -> str:
-    """Return a value in TOML, which writes texts, numbers, booleans and lists as JSON does."""
-    if isinstance(value, dict):
-        return "{ " + ", ".join(f"{key} = {_value(item)}" for key, item in value.items()) + " }"
-    return json.dumps(value, ensure_ascii=False)
