@@ -9,9 +9,9 @@ const reference = new MarkdownIt({ breaks: true, linkify: true });
 reference.linkify.set({ fuzzyLink: false, fuzzyEmail: false });
 
 const ALLOWED = {
-  a: "href target rel dir", blockquote: "dir", br: "", button: "type class", code: "", div: "class dir tabindex",
-  em: "", hr: "", li: "", ol: "dir start", p: "class dir", pre: "dir tabindex", s: "", span: "class dir", strong: "",
-  table: "", tbody: "", td: "class", th: "class", thead: "", tr: "", ul: "dir",
+  a: "href target rel", blockquote: "", br: "", button: "type class", code: "", div: "class dir tabindex",
+  em: "", hr: "", li: "", ol: "start", p: "class", pre: "dir tabindex", s: "", span: "class dir", strong: "",
+  table: "", tbody: "", td: "class", th: "class", thead: "", tr: "", ul: "",
 };
 const PARTS = [
   ..."*_~`[]()<>!#|-+:\\&\"' \t\r\n\n\na1.=é中😀\u202e\0", "**", "~~", "```", "\n\n", "    ", "- ", "1. ", "> ", "](", "![",
@@ -80,6 +80,7 @@ window.checks = {
   ours: (text, isStreaming) => outline(shown(text, isStreaming)),
   theirs: (text) => outline(new DOMParser().parseFromString(reference.render(text), "text/html").body),
   text: (text) => shown(text).textContent,
+  direction: (text) => shown(text).dir,
   scannedAtOnce: (text) => scannedBy(() => [shown(text, true), shown(text, false)]),
   scannedAsStream: (text) => scannedBy(() => stream(newView(), text, 7)),
 

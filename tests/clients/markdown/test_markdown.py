@@ -120,6 +120,10 @@ def test_an_unfinished_text_shows_no_half_marks(page, text, nodes):
     assert check(page, "ours", text, True) == nodes
 
 
+def test_the_first_letter_decides_the_direction(page):
+    assert [check(page, "direction", one) for one in ("1. **שלום** a", "- a שלום")] == ["rtl", "ltr"]
+
+
 def test_the_button_copies_the_code_and_stays_while_the_code_grows(page):
     copied = check(page, "copiedBeforeAndAfter", "```js\na\n\tb", "c\n```\nmore")
     assert copied == ["a\n\tb", "a\n\tbc"]

@@ -105,7 +105,7 @@ export class Blocks {
     if (depth >= DEPTH_MAX || indent >= CODE_INDENT || isRule(text)) return null;
     if (text[0] === ">") {
       this.#close(depth);
-      this.#containers.push({ node: this.#add(element("blockquote", { dir: "auto" })) });
+      this.#containers.push({ node: this.#add(element("blockquote")) });
       return dedent(text.slice(1), 1);
     }
     const [bullet, number] = ITEM.exec(text) ?? [];
@@ -119,7 +119,7 @@ export class Blocks {
     const previous = this.#containers[depth];
     this.#close(depth);
     const start = Number(number ?? 1) === 1 ? null : Number(number);
-    const list = previous?.mark === mark ? previous.node.parentNode : this.#add(element(number ? "ol" : "ul", { dir: "auto", start }));
+    const list = previous?.mark === mark ? previous.node.parentNode : this.#add(element(number ? "ol" : "ul", { start }));
     const gap = isEmpty || indentOf(rest) > CODE_INDENT ? 1 : indentOf(rest);
     this.#containers.push({ node: this.#add(element("li"), list), mark, indent: indent + bullet.length + gap });
     return dedent(rest, gap);
@@ -151,7 +151,7 @@ export class Blocks {
       this.#startCode({ kind: "fenced", fence: fence[1] ?? fence[3], indent }, language);
     } else if (heading) this.#addHeading(heading[1].length, text.slice(heading[0].length).replace(/(?:^|\s)#+$/, ""));
     else if (isRule(text)) this.#add(element("hr"));
-    else this.#leaf = { kind: "paragraph", node: this.#add(element("p", { dir: "auto" })), before: "", line: text };
+    else this.#leaf = { kind: "paragraph", node: this.#add(element("p")), before: "", line: text };
   }
 
   /** End the leaf, and the containers from `depth` on. */
@@ -187,7 +187,7 @@ export class Blocks {
 
   /** A real heading would put a stranger's text into the outline of the app's page. */
   #addHeading(level, text) {
-    this.#add(element("p", { class: `md-heading md-h${level}`, dir: "auto" }, inlineNodes(text.trim(), this.#isStreaming)));
+    this.#add(element("p", { class: `md-heading md-h${level}` }, inlineNodes(text.trim(), this.#isStreaming)));
   }
 
   #startCode(leaf, language) {
@@ -213,7 +213,7 @@ export class Blocks {
       this.#drawParagraph(false);
     } else this.#removeParagraph();
     const [head, node] = [element("thead"), element("tbody")];
-    this.#add(element("div", { class: "md-table", dir: "auto", tabindex: 0 }, element("table", {}, head, node)));
+    this.#add(element("div", { class: "md-table", tabindex: 0 }, element("table", {}, head, node)));
     this.#addRow(head, "th", line, alignments);
     this.#leaf = { kind: "table", node, alignments };
   }

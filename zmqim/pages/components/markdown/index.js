@@ -8,6 +8,9 @@ import { Blocks } from "./blocks.js";
 
 /** Such a start of a line can still become a list, a rule, a fence or a table. It waits for more. */
 const ONLY_MARKS = /^[\s\d#*+\-.:=>_`|~)]*$/;
+const RIGHT_TO_LEFT = /^\P{L}*[\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Syriac}\p{sc=Thaana}]/u;
+/** The first letter decides the direction, if it stands within so many characters. */
+const DIRECTION_LENGTH_MAX = 32;
 
 export class Markdown {
   node = element("div", { class: "markdown" });
@@ -27,6 +30,8 @@ export class Markdown {
    * If the text has only grown, all nodes stay, except those of the last line and its paragraph.
    */
   show(text, { isStreaming = false } = {}) {
+    // With dir="auto", Chromium needs time for each new child that grows with the number of children.
+    this.node.dir = RIGHT_TO_LEFT.test(text.slice(0, DIRECTION_LENGTH_MAX)) ? "rtl" : "ltr";
     this.#blocks.undoPreview();
     if (!text.startsWith(this.#read)) {
       this.node.replaceChildren();

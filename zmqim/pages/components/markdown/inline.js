@@ -143,7 +143,7 @@ function nest(pieces) {
     parents.push(node && parents.length <= DEPTH_MAX ? parent.appendChild(node) : parent);
   };
   const openLink = (address) => {
-    const node = link ? null : element("a", { href: address.href, target: "_blank", rel: "noopener noreferrer", dir: "auto" });
+    const node = link ? null : element("a", { href: address.href, target: "_blank", rel: "noopener noreferrer" });
     open(node);
     if (node?.parentNode) link = { node, address };
   };

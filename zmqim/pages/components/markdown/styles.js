@@ -7,12 +7,13 @@ export const MARKDOWN_STYLES = `
   min-inline-size: 0; white-space: normal; overflow-wrap: anywhere;
 }
 .markdown :is(p, ul, ol, blockquote, hr, .md-code, .md-table) { margin: 0.6em 0 0; }
+.markdown > p { unicode-bidi: plaintext; }
 .markdown li, .markdown li > :is(ul, ol) { margin-block-start: 0.2em; }
 .markdown > :first-child:not(li), .markdown :is(li, blockquote) > :first-child { margin-block-start: 0; }
 .markdown :is(ul, ol) { padding-inline-start: 1.6em; }
 .markdown blockquote { padding-inline-start: 0.8em; border-inline-start: 3px solid var(--md-line); }
 .markdown hr { border: 0; border-block-start: 1px solid var(--md-line); }
-.markdown a { color: inherit; text-decoration: underline; }
+.markdown a { color: inherit; text-decoration: underline; unicode-bidi: isolate; }
 .markdown code {
   padding: 0.1em 0.3em; border: 0; border-radius: 4px; background: var(--md-shade); color: inherit;
   font: 0.9em/1.5 ui-monospace, Menlo, Consolas, monospace;
