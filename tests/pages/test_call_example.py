@@ -29,7 +29,7 @@ EXAMPLE = ROOT / "examples" / "call"
 PORTS = ("5100", "5200", "5001", "5002", "8000")
 # The tests append these lines to their copy of the script, to see its state and its socket.
 PROBE = """
-Object.assign(window, { chat, logIn, current: () => call, sent: [], heard: [], held: null });
+Object.assign(window, { chat, draw, logIn, current: () => call, sent: [], heard: [], held: null });
 chat?.on("command", ({ message }) => heard.push(message.payload.param));
 const send = WebSocket.prototype.send;
 WebSocket.prototype.send = function (text) {
@@ -208,6 +208,10 @@ def test_two_devices_ring_and_one_gets_the_video_directly(tabs: Tabs, tmp_path: 
     ada.screenshot(tmp_path / "desktop.png")
     bob.screenshot(tmp_path / "phone.png")
     ada.run("window.media = current().media")
+    for label, kinds in (("Mute", ["video"]), ("Unmute", ["audio", "video"])):
+        ada.click(f"text={label}")
+        live = "current().peer.getSenders().map((one) => one.track).filter((one) => one.enabled)"
+        assert sorted(ada.run(f"{live}.map((one) => one.kind)")) == kinds
     bob.click("#end")
     wait_end("Call ended", ada, bob)
     assert not ada.run("media.active")
@@ -270,6 +274,9 @@ def test_declined_and_missed_calls_are_in_the_history(tabs: Tabs, tmp_path: Path
     bob.click("text=Decline")
     wait_end("Call declined", ada, bob, other)
     bob.wait_text("voice call, declined", "#history")
+    bob.run("chat.createGroup({ name: 'Team' }).then((group) => group.send('voice call'))")
+    bob.wait("chat.conversations.filter((one) => one.last).length === 2")
+    assert bob.run("(draw(), document.querySelectorAll('#history li').length)") == 1
     forge(ada, bob, **ada.run("sent[0]"))
     assert bob.run("!current()"), "a late ring starts no call"
 

@@ -5,6 +5,7 @@ const RING_EVERY_MS = 3_000;
 const SILENCE_MS_MAX = 15_000;
 const WAIT_MS_MAX = 45_000;
 const OUTCOMES = ["missed", "declined", "busy", "failed", "ended"];
+const CALL_TEXT = /^(voice|video) call(, \w+)?$/;
 
 const at = (selector) => document.querySelector(selector);
 const name = new URLSearchParams(location.search).get("name");
@@ -79,7 +80,9 @@ class Call {
       this.otherTab = from;
       this.enter("connecting");
       // A caller without a camera still wants to see the callee.
-      await this.describe(await this.peer.createOffer({ offerToReceiveVideo: true }));
+      const hasCamera = this.media.getVideoTracks().length > 0;
+      if (!hasCamera) this.peer.addTransceiver("video", { direction: "recvonly" });
+      await this.describe(await this.peer.createOffer());
     }
     if (this.state !== "connecting" && this.state !== "connected") return;
     if (step === "candidate") await this.peer.addIceCandidate(candidate);
@@ -92,6 +95,12 @@ class Call {
   describe(description) {
     this.signal("description", { description });
     return this.peer.setLocalDescription(description);
+  }
+
+  toggleMute() {
+    this.isMuted = !this.isMuted;
+    for (const track of this.media.getAudioTracks()) track.enabled = !this.isMuted;
+    draw();
   }
 
   leave() {
@@ -145,6 +154,8 @@ async function logIn() {
   return answer.json();
 }
 
+const endsWithCall = ({ type, last }) => type === PERSON && CALL_TEXT.test(last?.text);
+
 function row({ title, last }) {
   const textContent = `${last.sender === chat.uid ? "To" : "From"} ${title}: ${last.text}`;
   return Object.assign(document.createElement("li"), { textContent });
@@ -152,11 +163,13 @@ function row({ title, last }) {
 
 function draw() {
   at("#me").textContent = `${name} · ${chat.problem?.message ?? chat.state}`;
-  at("#history").replaceChildren(...chat.conversations.filter((one) => one.last).map(row));
+  at("#history").replaceChildren(...chat.conversations.filter(endsWithCall).map(row));
   at("#dial").hidden = Boolean(call);
   at("#call").hidden = !call;
   at("#state").textContent = call && `${call.person.title} · ${call.kind} call · ${call.state}`;
   at("#accept").hidden = call?.state !== "ringing";
+  at("#mute").hidden = !call?.media;
+  at("#mute").textContent = call?.isMuted ? "Unmute" : "Mute";
   at("#end").textContent = call?.state === "ringing" ? "Decline" : "Hang up";
 }
 
@@ -168,6 +181,7 @@ at("#dial").onsubmit = (event) => {
   start();
 };
 at("#accept").onclick = start;
+at("#mute").onclick = () => call.toggleMute();
 at("#end").onclick = () => (call.state === "ringing" ? call.end("declined") : call.leave());
 addEventListener("pagehide", () => call?.leave()); // This runs before the client closes its socket.
 
