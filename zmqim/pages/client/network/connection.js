@@ -26,6 +26,12 @@ const WRONG_TOKEN = 2;
 const BANNED = 19;
 /** After so many failures without any open socket, the client blames the address. */
 const ATTEMPTS_MAX = 2;
+/**
+ * While HTTP does not answer, only the first attempts open a socket, and then each 32nd. Firefox
+ * delays a socket after each failed one, by up to a minute, and forgets that after a quiet minute.
+ */
+const BLIND_ATTEMPTS_MAX = 4;
+const BLIND_EVERY = 32;
 
 export const lost = () => new ChatError("unreachable", "there is no connection", { status: 0 });
 
@@ -90,6 +96,10 @@ export class Connection {
     try {
       this.#address = await this.#api.socketAddress().catch((error) => {
         if (!this.#hasOpened) throw error;
+        const failures = this.#failures;
+        if (error.isTemporary && failures > BLIND_ATTEMPTS_MAX && failures % BLIND_EVERY) {
+          throw lost();
+        }
         return this.#address; // The socket may work while the HTTP listener is away.
       });
       const token = await this.#api.token();
