@@ -121,7 +121,10 @@ def test_an_unfinished_text_shows_no_half_marks(page, text, nodes):
 
 
 def test_the_first_letter_decides_the_direction(page):
-    assert [check(page, "direction", one) for one in ("1. **שלום** a", "- a שלום")] == ["rtl", "ltr"]
+    assert [check(page, "direction", one) for one in ("1. **שלום** a", "- a שלום")] == [
+        "rtl",
+        "ltr",
+    ]
 
 
 def test_the_button_copies_the_code_and_stays_while_the_code_grows(page):
