@@ -87,6 +87,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         words = check_words(topology, topology.processes(host))
     except UsageError as error:
         refusals.append(error.what)
+    notes += words.notes if words else []
     if arguments["--json"]:
         notes += words.warnings if words else []
         facts = {

@@ -1,6 +1,7 @@
 """Finds the entries in the text of a list: in lines, between separators, in a table or in JSON.
 
 No text is an error. Where a line has two readings, a warning names the line and the chosen reading.
+`zmqim.gateway.words.readings` also names the lines that an earlier release read differently.
 """
 
 from __future__ import annotations
@@ -13,7 +14,10 @@ from contextlib import suppress
 from typing import Final, NamedTuple
 from unicodedata import category, east_asian_width
 
+from zmqim.gateway.words.decoration import is_numbered, undecorated, without_bullet
 from zmqim.gateway.words.folding import STOP, spelled
+from zmqim.gateway.words.readings import Reading, Readings
+from zmqim.gateway.words.spelling import sign_in
 from zmqim.gateway.words.word_list import ALLOW, REFUSE, REPORT, Entry
 
 Warn = Callable[[str], None]
@@ -26,6 +30,11 @@ _CELL, _CELL_BETWEEN_BARS = (
     re.compile(rf"(?:^|[{signs}]) *((?:{_QUOTED.pattern})(?= *(?:[{signs}]|$))|[^{signs}]*)")
     for signs in (_SEPARATORS, "|")
 )
+_PROSE_COMMA: Final = re.compile("[,;\u060c] |[\uff0c\uff1b]")
+"""A separator as sentences have it. Spreadsheets and programs write no such separator."""
+_CHINESE_COMMA: Final = re.compile("(?<=[\u2e80-\ud7ff]),(?=[\u2e80-\ud7ff])")
+"""People type this comma both in lists and in sentences."""
+_EXCLAMATIONS: Final = ("!", "?", "\uff01", "\uff1f")
 _THOUSANDS: Final = re.compile(r"(?<=\d),(?=000)")
 _NUMBER: Final = re.compile(r"[\d.]+")
 _HEADER: Final = re.compile(r"(?i)(key|bad.?)?words?|text|term|phrase|profanity|敏感词|关键[词字]")
@@ -45,26 +54,41 @@ class _Line(NamedTuple):
     action: int
     text: str
     cells: list[str]
+    bulleted: str = ""
+    """The whole line, if it has a bullet or a number before `text`."""
 
 
-def entries_in(text: str, warn: Warn) -> Iterator[Entry]:
+def entries_in(text: str, warn: Warn, readings: Readings | None = None) -> Iterator[Entry]:
     """Yield the entries of a list, and call `warn` for each doubt."""
-    text = text.replace("\ufeff", "")
-    for line, word in _in_json(text) or _in_lines(list(_lines_of(text)), warn):
-        if not word.isalnum():
-            place = f"line {line.number} has {word[:30]!r}"
-            if all(one == STOP or category(one)[0] in "PZM" for one in spelled(word)):
-                warn(f"{place}, which is left out: it has no letter, digit or symbol")
-                continue
-            if _PATTERN.search(word) and line.text != f'"{word}"':
-                if (stem := _without_wildcards(word)) != word:
-                    warn(f"{place}, which counts as {stem[:30]!r}: list longer words too")
-                    yield Entry(line.action, stem)
-                    continue
-                warn(f"{place}, which is no pattern here: a text must have these very signs")
-            elif len(word.split()) >= _LONG_PHRASE_WORDS and word == line.text:
-                warn(f"{place}, which counts as one phrase: put it in quotes, or split the line")
-        yield Entry(line.action, word)
+    text, readings = text.replace("\ufeff", ""), readings or Readings()
+    for line, cell in _in_json(text) or _in_lines(list(_lines_of(text)), warn, readings):
+        if line.bulleted:
+            readings.add(Reading.UNDECORATED, line.number, line.bulleted)
+        if word := (cell if cell.isalnum() else _word_in(line, cell, warn, readings)):
+            yield Entry(line.action, word)
+
+
+def _word_in(line: _Line, cell: str, warn: Warn, readings: Readings) -> str:
+    """Return the entry in a cell with blanks or signs, or "" if it has none."""
+    place = f"line {line.number} has {cell[:30]!r}"
+    if all(one == STOP or category(one)[0] in "PZM" for one in spelled(cell)):
+        warn(f"{place}, which is left out: it has no letter, digit or symbol")
+        return ""
+    is_quoted = line.text == f'"{cell}"'
+    word = cell if is_quoted else undecorated(cell)
+    if word != cell:
+        readings.add(Reading.UNDECORATED, line.number, cell)
+    if _PATTERN.search(word) and not is_quoted:
+        if (stem := _without_wildcards(word)) != word:
+            warn(f"{place}, which counts as {stem[:30]!r}: list longer words too")
+            word = stem
+        else:
+            warn(f"{place}, which is no pattern here: a text must have these very signs")
+    elif len(word.split()) >= _LONG_PHRASE_WORDS and cell == line.text:
+        warn(f"{place}, which counts as one phrase: put it in quotes, or split the line")
+    if sign_in(word) and any(map(str.isalnum, word)):  # 0.5 took no entry of signs alone.
+        readings.add(Reading.WITH_SIGNS, line.number, word)
+    return word
 
 
 def _without_wildcards(word: str) -> str:
@@ -93,14 +117,18 @@ def _in_json(text: str) -> list[tuple[_Line, str]]:
 
 
 def _lines_of(text: str) -> Iterator[_Line]:
-    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
-        if line.isalnum():
-            yield _Line(number, REFUSE, line, [line])
-        elif not line.startswith("#"):
-            prefix, colon, rest = line.partition(":")
-            action = _PREFIXES.get(prefix.lower(), REFUSE) if colon else REFUSE
-            if body := (line if action == REFUSE else rest).strip().rstrip(_SEPARATORS + " "):
-                yield _Line(number, action, body, _cells_of(body))
+    numbered = enumerate(map(str.strip, text.splitlines()), 1)
+    lines = {number: one for number, one in numbered if one and not one.startswith("#")}
+    has_numbers = is_numbered(list(lines.values()))
+    for number, written in lines.items():
+        if written.isalnum():
+            yield _Line(number, REFUSE, written, [written])
+            continue
+        line = without_bullet(written, has_numbers=has_numbers)
+        prefix, colon, rest = line.partition(":")
+        action = _PREFIXES.get(prefix.lower(), REFUSE) if colon else REFUSE
+        if body := (line if action == REFUSE else rest).strip().rstrip(_SEPARATORS + " "):
+            yield _Line(number, action, body, _cells_of(body), "" if line == written else written)
 
 
 def _cells_of(text: str) -> list[str]:
@@ -113,35 +141,63 @@ def _cells_of(text: str) -> list[str]:
     ]
 
 
-def _in_lines(lines: list[_Line], warn: Warn) -> Iterator[tuple[_Line, str]]:
+def _in_lines(lines: list[_Line], warn: Warn, readings: Readings) -> Iterator[tuple[_Line, str]]:
+    refusing = sum(one.action == REFUSE for one in lines)
     rows = [one for one in lines if len(one.cells) > 1 and one.action == REFUSE]
-    is_separated = 2 * len(rows) > sum(one.action == REFUSE for one in lines)
+    is_separated = 2 * len(rows) > refusing
+    # Sentences often have one comma. People who list words between commas put more into a line.
+    has_long_rows = 2 * sum(len(one.cells) > 2 for one in rows) >= refusing or len(lines) == 1
+    sentences = {one.number for one in lines if _is_sentence(one, has_long_rows=has_long_rows)}
+    is_narrow = all(len(one.cells) < _SURE_LIST_CELLS for one in rows)
     column = _column_of(rows) if is_separated else None
     if column is not None:
         warn(
             f"line {rows[0].number} begins a table, of which only column {column + 1} is read; "
             "if that is wrong, put each word on its own line"
         )
-    elif is_separated and len(rows) > 1 and all(len(one.cells) < _SURE_LIST_CELLS for one in rows):
+    elif is_separated and len(rows) > 1 and is_narrow and rows[0].number not in sentences:
         warn(f"line {rows[0].number} may begin a table, but no column is left out")
     for line in lines:
         words = list(filter(None, line.cells))
         if len(line.cells) == 1:
+            if column is not None and line.action == REFUSE and line.number < rows[0].number:
+                warn(f"line {line.number} counts as an entry: put # before it if it is a title")
             yield from ((line, word) for word in words)
             continue
+        is_list = _is_list(line, words, is_separated)
         if column is not None and line.action == REFUSE:
             is_header = line is rows[0] and any(map(_HEADER.fullmatch, line.cells))
             words = [] if is_header else list(filter(None, line.cells[column : column + 1]))
-        elif not _is_list(line, words, is_separated):
+            readings.add(Reading.ONE_COLUMN, line.number, line.text)
+        elif not is_list or line.number in sentences:
             words = [line.text]
             warn(
                 f"line {line.number} has {line.text[:30]!r}, which counts as one phrase: "
                 "put it in quotes, or split the line"
             )
-        elif len(rows) == 1 and len(words) == 2:
-            warn(f"line {line.number} counts as two words: put it in quotes if it is one phrase")
+            if is_list or is_separated:
+                readings.add(Reading.WHOLE, line.number, line.text)
+        elif len(words) > 1:
+            readings.add(Reading.SPLIT, line.number, line.text)
+            if len(rows) == 1 and len(words) == 2:
+                warn(
+                    f"line {line.number} counts as two words: put it in quotes if it is one phrase"
+                )
         for word in words:
             yield line, word
+
+
+def _is_sentence(line: _Line, *, has_long_rows: bool) -> bool:
+    """Return True for a line such as "hello, dear", whose parts may be ordinary words."""
+    if len(line.cells) == 1 or _QUOTED.match(line.text):
+        return False
+    if _SEPARATOR.search(_CHINESE_COMMA.sub("", _PROSE_COMMA.sub("", line.text))):
+        return False
+    if "|" in line.text:
+        return False
+    is_short = len(line.cells) < _SURE_LIST_CELLS and not has_long_rows
+    is_exclaimed = line.text.endswith(_EXCLAMATIONS) and not line.cells[0].endswith(_EXCLAMATIONS)
+    return is_short or is_exclaimed
 
 
 def _is_list(line: _Line, words: list[str], is_separated: bool) -> bool:
@@ -163,8 +219,12 @@ def _column_of(rows: list[_Line]) -> int | None:
     width, count = Counter(len(one.cells) for one in rows).most_common(1)[0]
     if 2 * count <= len(rows):
         return None
-    has_words = [
-        2 * len({one for one in cells if not _NUMBER.fullmatch(one)}) > count
+    # Sentences may begin alike, as "hello, dear" and "hello, friend" do. That is no category.
+    is_prose = all(_PROSE_COMMA.search(one.text) and "\t" not in one.text for one in rows)
+    columns = [
+        [one for one in cells if not _NUMBER.fullmatch(one)]
         for cells in zip(*(one.cells for one in rows if len(one.cells) == width), strict=True)
     ]
+    is_whole = is_prose and all(len(one) == count for one in columns)
+    has_words = [is_whole or 2 * len(set(one)) > count for one in columns]
     return has_words.index(True) if any(has_words) and not all(has_words) else None

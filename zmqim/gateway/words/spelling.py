@@ -50,8 +50,7 @@ class Spelling:
     """One entry of a list."""
 
     def __init__(self, word: str) -> None:
-        signs = (one for one in _JOINT.sub(" ", spelled(word)) if one != " " and _is_sign(one))
-        self.sign = next(signs, "")
+        self.sign = sign_in(word)
         """The first sign that belongs to the entry, or "". With one, all signs must match."""
         tokens = Tokens(word)
         places = tokens.places(bool(self.sign))
@@ -71,6 +70,11 @@ class Spelling:
         seen = [tokens[at] for at in places]
         is_same = seen == self._tokens or all(map(_is_same_word, self._tokens, seen))
         return is_same and self._pictures <= text.characters
+
+
+def sign_in(word: str) -> str:
+    """Return the first sign of an entry that does not only join its words, or ""."""
+    return next((one for one in _JOINT.sub(" ", spelled(word)) if one != " " and _is_sign(one)), "")
 
 
 def _is_sign(character: str) -> bool:

@@ -10,6 +10,7 @@ from zmqim.errors import UsageError
 from zmqim.formats.words import amount
 from zmqim.gateway.words.encodings import decoded
 from zmqim.gateway.words.layouts import entries_in
+from zmqim.gateway.words.readings import Readings
 from zmqim.gateway.words.word_list import WordList
 from zmqim.system.paths import absolute_path
 from zmqim.topology.secrets import WORDS_FILE_BYTES_MAX
@@ -28,6 +29,8 @@ class WordFile(NamedTuple):
     words: WordList
     summary: str
     warnings: list[str]
+    notes: list[str]
+    """The lines that an earlier release read differently. Only `zmqim check` shows them."""
 
     @property
     def lines(self) -> list[str]:
@@ -57,11 +60,13 @@ def read_words(file: str) -> WordFile:
 def _parsed(file: str, content: bytes) -> WordFile:
     text, guess = decoded(content)
     doubts = [guess] if guess else []
-    words = WordList(entries_in(text, doubts.append))
+    readings = Readings()
+    words = WordList(entries_in(text, doubts.append, readings))
     warnings = [f"in the words of {file}, {one}" for one in doubts[:WORD_WARNINGS_MAX]]
     if further := len(doubts) - len(warnings):
         warnings.append(f"the words of {file} have {amount(further, 'more warning')}")
-    return WordFile(words, f"Read {amount(len(words), 'word')} from {file}", warnings)
+    notes = [f"in the words of {file}, {one}" for one in readings.sentences()]
+    return WordFile(words, f"Read {amount(len(words), 'word')} from {file}", warnings, notes)
 
 
 class WordWatch:

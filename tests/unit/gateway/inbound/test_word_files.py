@@ -7,7 +7,9 @@ import pytest
 from zmqim.commands import check
 from zmqim.gateway.words.encodings import decoded
 from zmqim.gateway.words.layouts import entries_in
+from zmqim.gateway.words.readings import RANGES_OF_LINES_MAX, Reading, Readings
 from zmqim.gateway.words.word_file import WORD_WARNINGS_MAX, read_words
+from zmqim.gateway.words.word_list import WordList
 from zmqim.topology import find
 
 
@@ -43,6 +45,7 @@ def test_the_usual_separators_and_line_ends_are_read(between, form):
         ("a, b|tch, c", ["a", "b|tch", "c"], []),
         ("a,b,c\nallow: a, b", ["a", "b", "c", "a, b"], [2]),
         ("id;word;level\n1;a;high\n2;b;low", ["a", "b"], [1]),
+        ("My list\nword,level\na,1\nb,2", ["My list", "a", "b"], [2, 1]),
         ("a\t1\nb\t2", ["a", "b"], [1]),
         ("ads,a\nads,b", ["a", "b"], [1]),
         ("a,b\nc,d", list("abcd"), [1]),
@@ -56,6 +59,101 @@ def test_the_usual_separators_and_line_ends_are_read(between, form):
 )
 def test_a_line_with_two_readings_gets_a_warning(text, words, lines):
     assert read(text) == (words, lines)
+
+
+def readings_of(text):
+    readings = Readings()
+    return WordList(entries_in(text, [].append, readings)), readings
+
+
+@pytest.mark.parametrize(
+    ("line", "refused"),
+    [
+        *((line, "the casino is open") for line in ("- casino", "* casino", "•casino", "casino!")),
+        *((line, "a casino") for line in ("[casino]", "(casino).", "**casino**", '- "casino"')),
+        *((line, "来赌博吧") for line in ("【赌博】", "《赌博》", "「赌博」", "· 赌博", "赌博!")),
+        ("buy now!", "buy now"),
+        ("free money!!!", "free money!"),
+        ("send me money.", "send me money please"),
+        ("100% free!", "it is 100% free"),
+        ("¡compra ya!", "compra ya"),
+        ("- casino*", "a casino"),
+    ],
+)
+def test_the_decoration_of_an_entry_does_not_count_and_its_line_is_named(line, refused):
+    words, readings = readings_of(f"first\n{line}\n")
+    assert words.in_texts([refused]).is_refused
+    assert words.in_texts(["good morning!"]) is None
+    assert readings.lines[Reading.UNDECORATED] == [2]
+
+
+@pytest.mark.parametrize("form", ["{}. {}", "{}) {}", "({}) {}"])
+def test_the_numbers_of_a_numbered_list_do_not_count(form):
+    text = "\n".join(form.format(number, word) for number, word in enumerate(WORDS, 1))
+    assert read(f"{text}\n4.诈骗") == ([*WORDS, "诈骗"], [])
+
+
+def test_a_number_can_belong_to_its_entry():
+    for entries in (["163.com", "58.com"], ["1. FC Spam", "casino", "lotto"]):
+        assert read("\n".join(entries)) == (entries, [])
+
+
+@pytest.mark.parametrize(
+    ("line", "passed"),
+    [
+        *(("a$$", "a day"), ("naz!", "naz"), ("[url]", "the url"), ("<script>", "a script")),
+        *(("s.o.b.", "s o b"), ("www.", "www"), ('"buy now!"', "buy now"), ("-1", "1")),
+    ],
+)
+def test_other_signs_belong_to_their_entry_and_its_line_is_named(line, passed):
+    words, readings = readings_of(f"first\n{line}\n")
+    assert words.in_texts([line]).is_refused
+    assert words.in_texts([passed]) is None
+    assert readings.lines == {Reading.WITH_SIGNS: [2]}
+
+
+@pytest.mark.parametrize(
+    ("lines", "named"),
+    [
+        (["你好\uff0c加我微信", "兼职\uff0c日结", "赌博"], [1, 2]),
+        (["你好,加我微信", "兼职,日结"], [1, 2]),
+        (["你好\uff0c在吗\uff0c加我微信", "兼职\uff0c日结", "赌博"], [1, 2]),
+        (["你好\uff0c加我微信", "你好\uff0c兼职"], [1, 2]),
+        (["你好\uff0c在吗\uff0c加我微信\uff01"], [1]),
+        (["report: crypto", "report: bitcoin", "hello, dear"], [3]),
+        (["hello, dear", "hello, friend"], [1, 2]),
+        (["casino", "lotto", "hello, dear, sweet, rich, friend!"], [3]),
+    ],
+)
+def test_a_sentence_with_commas_is_one_phrase_and_its_line_is_named(lines, named):
+    words, readings = readings_of("\n".join(lines))
+    assert all(words.in_texts([line]) for line in lines)
+    assert words.in_texts(["你好", "兼职", "hello", "my dear friend"]) is None
+    assert readings.lines[Reading.WHOLE] == named
+
+
+@pytest.mark.parametrize(
+    ("text", "words", "named"),
+    [
+        ("a, b, c\nd, e\nreport: f", "abcdef", {Reading.SPLIT: [1, 2]}),
+        ("赌\u3001毒\n黄\u3001骗", "赌毒黄骗", {Reading.SPLIT: [1, 2]}),
+        ("a, 1\nb, 2", "ab", {Reading.ONE_COLUMN: [1, 2]}),
+        (
+            "a\nbuy now\nbuy-now\n赌博\uff01\n🖕",
+            ["a", "buy now", "buy-now", "赌博\uff01", "🖕"],
+            {},
+        ),
+    ],
+)
+def test_a_list_between_commas_stays_a_list_and_its_lines_are_named(text, words, named):
+    assert (read(text)[0], readings_of(text)[1].lines) == (list(words), named)
+
+
+def test_a_note_names_lines_in_ranges_and_counts_those_beyond_its_limit():
+    (note,) = readings_of("a$$\nb$$\nc\nd$$")[1].sentences()
+    assert note.startswith("in lines 1-2, 4 ('a$$', ...), a text must have the signs too")
+    (note,) = readings_of("a$$\nb\n" * (RANGES_OF_LINES_MAX + 7))[1].sentences()
+    assert f", {2 * RANGES_OF_LINES_MAX - 1} and 7 more (" in note
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
@@ -89,7 +187,7 @@ def test_damaged_utf_8_is_not_taken_for_another_encoding():
 
 def test_check_counts_the_words_and_shows_the_first_warnings(tmp_path, capsys):
     file, topology = tmp_path / "words", tmp_path / "t.toml"
-    file.write_text("one\nONE\n🖕\n" + "-\n" * (WORD_WARNINGS_MAX + 2))
+    file.write_text("one\nONE\n🖕\n" + "-\n" * (WORD_WARNINGS_MAX + 2) + "- one\n")
     text = find("quickstart").read_text()
     topology.write_text(f'{text}\n[public]\nwords_file = "{file}"\n')
     arguments = {"TOPOLOGY": str(topology), "--host": None, "--data": str(tmp_path)}
@@ -97,7 +195,9 @@ def test_check_counts_the_words_and_shows_the_first_warnings(tmp_path, capsys):
     printed = capsys.readouterr().out
     assert f"Read 2 words from {file}.\nWarning: in the words of {file}, line 4 has" in printed
     assert "have 2 more warnings" in printed
+    assert f"Note: in the words of {file}, in line 16 ('- one'), bullets" in printed
     check.run(arguments | {"--json": True})
     facts = json.loads(capsys.readouterr().out)
     assert (facts["words"], facts["warnings"]) == (2, [])
-    assert set(read_words(str(file)).warnings) <= set(facts["notes"])
+    found = read_words(str(file))
+    assert {*found.warnings, *found.notes} <= set(facts["notes"])
