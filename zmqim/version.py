@@ -13,7 +13,7 @@ from importlib.util import find_spec
 from pathlib import Path
 
 from zmqim import __version__
-from zmqim.releases import PREVIOUS
+from zmqim.releases import PREVIOUS, Release
 
 
 def is_compiled() -> bool:
@@ -41,7 +41,12 @@ def version_text() -> str:
 
 def is_too_old(build: str) -> bool:
     """Return True if this version cannot work beside a process that reports this build."""
-    return bool(build) and _release_of(build) < _release_of(PREVIOUS.name)
+    return bool(build) and is_before(build, PREVIOUS)
+
+
+def is_before(build: str, release: Release) -> bool:
+    """Return True if a build belongs to an earlier release than this one."""
+    return _release_of(build) < _release_of(release.name)
 
 
 def _release_of(version: str) -> list[int]:

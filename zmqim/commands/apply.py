@@ -50,6 +50,7 @@ from zmqim.commands.parts.change_progress import (
 from zmqim.commands.parts.change_warnings import warnings_of
 from zmqim.commands.parts.confirmation import confirm
 from zmqim.commands.parts.other_hosts import check_all_hosts
+from zmqim.commands.parts.release_checks import check_own_supervisor
 from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
@@ -88,6 +89,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     is_changed = bool(plan) or arguments["--pause"] or arguments["--resume"]
     warnings = warnings_of(running, present, wanted) if is_changed else _old_api_keys(running)
     if plan:
+        check_own_supervisor(running, present, wanted)
         warnings += check_all_hosts(running, present, wanted)
     if arguments["--undo"] and plan:
         _explain_undo(running)

@@ -85,6 +85,7 @@ _ONLY_FOR_MACHINES = (
     "compiled",
     "version",
     "feature_level",
+    "topology_version",
     "members",
     "notes",
     "problems",

@@ -7,34 +7,46 @@ from urllib.parse import urlsplit
 
 from zmqim.releases import CURRENT, RELEASES, V0_2, V0_3, V0_4, Release
 
+_Need = tuple[Release, str]
+"""A release, and words for the part of a topology that needs it."""
+
 
 def first_reader(topology: Mapping[str, object]) -> Release:
     """Return the first release that knows all of a valid topology. A key that no row lists counts
     as a key of this version."""
-    return max([V0_2, *_needs_of_table("", topology)], key=lambda one: one.feature_level)
+    needs = [release for release, _ in _needs_of_table("", topology)]
+    return max([V0_2, *needs], key=lambda one: one.feature_level)
 
 
-def _needs_of_table(table: str, values: Mapping[str, object]) -> Iterator[Release]:
+def new_keys(topology: Mapping[str, object]) -> list[str]:
+    """Return the keys of a valid topology whose name, value or absence only this version knows."""
+    keys = (key for release, key in _needs_of_table("", topology) if release is CURRENT)
+    return list(dict.fromkeys(keys))
+
+
+def _needs_of_table(table: str, values: Mapping[str, object]) -> Iterator[_Need]:
     for release in RELEASES:
-        if any(key not in values for key in release.optional_keys.get(table, "").split()):
-            yield release
+        for key in release.optional_keys.get(table, "").split():
+            if key not in values:
+                yield release, f"[{table}] without {key}"
     for key, value in values.items():
         adding = (one for one in RELEASES if key in one.topology_keys.get(table, "").split())
-        yield next(adding, CURRENT)
+        yield next(adding, CURRENT), f"{table}.{key}".removeprefix(".")
         if (table, key) == ("jwt", "audience") and isinstance(value, list):
-            yield V0_4
+            yield V0_4, "jwt.audience"
         for item in value if isinstance(value, list) else [value]:
             yield from _needs_of_value(table, key, item)
 
 
-def _needs_of_value(table: str, key: str, value: object) -> Iterator[Release]:
+def _needs_of_value(table: str, key: str, value: object) -> Iterator[_Need]:
     name = f"{table}.{key}"
     if isinstance(value, dict):
         yield from _needs_of_table(key, value)
     elif key == "url" and not _is_plain_url(str(value).strip()):
-        yield V0_3
+        yield V0_3, name
     elif listing := [one for one in RELEASES if name in one.topology_values]:
-        yield next((one for one in listing if value in one.topology_values[name].split()), CURRENT)
+        adding = (one for one in listing if value in one.topology_values[name].split())
+        yield next(adding, CURRENT), f"{value!r} in {name.removeprefix('.')}"
 
 
 def _is_plain_url(url: str) -> bool:

@@ -10,12 +10,15 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, Final
 
+import msgspec
 import orjson
 
 from zmqim.errors import DeadlinePassed, NotRunning, ZmqimError
 from zmqim.limits import CONTROL_ANSWER_MS
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import QUESTION
+from zmqim.node.changes.board import QUESTION as BOARD_QUESTION
+from zmqim.node.changes.board import Post, View, board_routers, view_in
 from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
 from zmqim.node.status.reach_problems import with_reach_problems
@@ -161,6 +164,21 @@ class Running:
             return {}
         return {name: answer for name, answer in answers.items() if "partitions" in answer}
 
+    def board(self, alive: Collection[str]) -> View | None:
+        """Return the reports of all hosts, from the routers in `alive`. Return None if this is the
+        only host, or if no router answers."""
+        topology = self.topology() if self.host else None
+        if topology is None or len(topology.hosts) == 1:
+            return None
+        routers = {one.name: one.address for one in board_routers(topology) if one.name in alive}
+        if not routers:
+            return None
+        try:
+            with BusClient(topology.cluster_id, routers, self.bus_keys()) as bus:
+                return view_in(bus.ask(BOARD_QUESTION, msgspec.json.encode(Post()).decode()))
+        except NotRunning:
+            return None
+
     def statuses(self) -> list[dict[str, Any]]:
         return list(self.answers(self.supervisor())[0].values())
 
@@ -209,7 +227,9 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     supervisor = cluster.supervisor()
     answers, silent = cluster.answers(supervisor)
     elsewhere = ask_other_hosts(cluster, answers) if is_whole else {}
-    found = merged(cluster.topology(), cluster.host, supervisor, answers, silent, elsewhere)
+    board = cluster.board(seen_alive(answers)) if is_whole else None
+    topology = cluster.topology()  # Read last, so that the supervisor has had time to follow.
+    found = merged(topology, cluster.host, supervisor, answers, silent, elsewhere, board)
     details = {name: with_reach_problems(name, answer) for name, answer in answers.items()}
     return {**found, "details": details}
 

@@ -71,6 +71,10 @@ class ControlServer:
         """Return an epoll descriptor for the listener and its clients."""
         return self._epoll.fileno()
 
+    def set_fact(self, name: str, value: object) -> None:
+        """From now on, put this value into the answer to "status"."""
+        self._facts[name] = value
+
     def add(self, question: str, answer: Answer) -> None:
         """Answer `question` with the result of `answer` from now on."""
         self._answers[question] = answer

@@ -43,6 +43,7 @@ from zmqim.node.folders import DataFolder, api_key_notes, api_key_path, read_api
 from zmqim.node.joining import secrets_of
 from zmqim.node.learned_topology import LearnedTopology
 from zmqim.node.reports import ReportWriter
+from zmqim.node.status.topology_problems import TOPOLOGY_VERSION
 from zmqim.node.stopping import StopRequest
 from zmqim.process import ProcessContext
 from zmqim.system.resolver import RESOLVER
@@ -117,6 +118,7 @@ def _run(
         "incarnation": identity.incarnation,
         "compiled": is_compiled(),
         "version": build_text(),
+        TOPOLOGY_VERSION: topology.version,
     }
     bus_keys = BusKeys(topology, data)
     answers: dict[str, Answer] = {
@@ -125,6 +127,12 @@ def _run(
     }
     control = ControlServer(data.run, me.name, answers, facts)
     key = read_api_key(api_key_path(topology, data)) if me.role is Role.GATEWAY else ""
+    learned = LearnedTopology(data.learned(me.name), reports, logger)
+
+    def keep_topology(newer: Topology) -> None:
+        learned.keep(newer)
+        control.set_fact(TOPOLOGY_VERSION, newer.version)
+
     context = ProcessContext(
         topology=topology,
         me=me,
@@ -145,7 +153,7 @@ def _run(
         cluster_status=partial(_cluster_status, data),
         board=Board().answer,
         reads_files=reads_files,
-        keep_topology=LearnedTopology(data.learned(me.name), reports, logger).keep,
+        keep_topology=keep_topology,
     )
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
     if me.role is not Role.ROUTER:

@@ -7,6 +7,7 @@ import time
 from contextlib import closing
 from typing import Final, NamedTuple
 
+from zmqim.commands.parts.release_checks import UPGRADE_HINT, needs_this_release, refuse_unchecked
 from zmqim.errors import DeadlinePassed, UsageError
 from zmqim.formats.words import listed
 from zmqim.node.changes.board import Post, View
@@ -42,12 +43,15 @@ def check_all_hosts(running: Running, present: Topology, wanted: Topology) -> li
     each host that starts processes without a check."""
     if len(present.hosts) == 1:
         return []
-    hosts = [one.name for one in present.hosts if wanted.processes(one.name)]
+    # A host that leaves starts nothing, but it must be able to read the change.
+    is_new = needs_this_release(wanted) and not needs_this_release(present)
+    hosts = [one.name for one in present.hosts if is_new or wanted.processes(one.name)]
     key, keys, began = os.urandom(8).hex(), running.bus_keys(), time.monotonic()
     with closing(BoardClient()) as client:
         while True:
             view = client.post(present, keys, Post(proposals={key: wanted.text}))
             if view is None:
+                refuse_unchecked(present, wanted, "no router answers for the other hosts")
                 return ["no router answers, so the other hosts have not checked this change"]
             verdicts = {host: one.verdicts.get(key) for host, one in view.entries.items()}
             missing = [host for host in hosts if verdicts.get(host) is None]
@@ -63,10 +67,17 @@ def check_all_hosts(running: Running, present: Topology, wanted: Topology) -> li
                 )
             time.sleep(_LOOK_SECONDS)
     if faults := [f"{host}: {verdicts[host]}" for host in hosts if verdicts.get(host)]:
+        hint = "Remove the cause on these hosts, and run this command again."
+        if needs_this_release(wanted):
+            hint += f" A host that does not know a key runs an earlier release. {UPGRADE_HINT}"
         raise UsageError(
             "\n".join(["Nothing was changed, because not all hosts can follow.", *faults]),
-            hint="Remove the cause on these hosts, and run this command again.",
+            hint=hint,
         )
+    # A host that is down starts with the installed version, which the cluster checks itself.
+    for host in missing:
+        if _state_of(view, present, host) == _SILENT:
+            refuse_unchecked(present, wanted, f"{host} {_SILENT}")
     return [
         f"{host} {_state_of(view, present, host)}, so it has not checked this change"
         for host in missing

@@ -9,11 +9,12 @@ The structs are a wire format in JSON: add fields only with a default.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from typing import Final
 
 import msgspec
 
+from zmqim.ids import NodeName
 from zmqim.topology.values import Process, Topology
 
 QUESTION: Final = "rollout"
@@ -130,6 +131,12 @@ def board_routers(topology: Topology) -> list[Process]:
     """Return the routers whose boards count. Each is on another host, as far as possible."""
     firsts = {one.host: one for one in reversed(topology.routers)}
     return sorted(topology.routers, key=lambda one: one is not firsts[one.host])[:BOARDS_MAX]
+
+
+def view_in(answers: Mapping[NodeName, Mapping[str, object]]) -> View | None:
+    """Return the merged boards in the answers of routers, or None if there is no board."""
+    views = [msgspec.convert(one, View) for one in answers.values() if "error" not in one]
+    return merged(views) if views else None
 
 
 def merged(views: Sequence[View]) -> View:

@@ -8,7 +8,7 @@ from typing import Final
 import msgspec
 
 from zmqim.node.bus_client import BusClient
-from zmqim.node.changes.board import QUESTION, Post, View, board_routers, merged
+from zmqim.node.changes.board import QUESTION, Post, View, board_routers, view_in
 from zmqim.topology import Topology
 
 ANSWER_SECONDS_MAX: Final = 4.0
@@ -37,10 +37,9 @@ class BoardClient:
         text = msgspec.json.encode(post).decode()
         answers = self._bus.ask(QUESTION, text, seconds=ANSWER_SECONDS_MAX, awaited=self._awaited)
         self._misses = 0 if answers and self._awaited <= answers.keys() else self._misses + 1
-        views = [msgspec.convert(one, View) for one in answers.values() if "error" not in one]
-        if not views:
+        view = view_in(answers)
+        if view is None:
             return None
-        view = merged(views)
         self._awaited = {name for name in routers if name in view.alive}
         return view
 

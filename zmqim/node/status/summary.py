@@ -13,6 +13,7 @@ from types import MappingProxyType
 from typing import Any
 
 from zmqim.formats.words import listed
+from zmqim.node.changes.board import View
 from zmqim.node.status import partition_problems
 from zmqim.node.status.load_problems import load_problems, loads_of
 from zmqim.node.status.memory_problems import memory_problems
@@ -20,6 +21,7 @@ from zmqim.node.status.partition_problems import Surroundings
 from zmqim.node.status.partitions import partitions_of, shares_of
 from zmqim.node.status.reach_problems import host_problems, reach_problems, silent_hosts
 from zmqim.node.status.secret_problems import secret_problems
+from zmqim.node.status.topology_problems import topology_problems
 from zmqim.node.supervising.supervision import Condition
 from zmqim.ring.document import ring_of
 from zmqim.topology import Topology
@@ -47,12 +49,13 @@ def merged(
     answers: Mapping[str, Mapping[str, Any]],
     silent: Mapping[str, str],
     elsewhere: Mapping[str, Mapping[str, Any]] = MappingProxyType({}),
+    board: View | None = None,
 ) -> dict[str, Any]:
     """Return the content of `zmqim status --json`, without the details.
 
     `answers` has the answers of this host's processes by name, and `silent` a sentence for each
     process of this host that did not answer, also by name. `elsewhere` has the answers of storages
-    on other hosts.
+    on other hosts, and `board` the reports of their supervisors.
     """
     views = _views(answers)
     rows = _processes(topology, supervisor, views, _versions(answers))
@@ -69,6 +72,7 @@ def merged(
         problems.append(supervisor["problem"])
     problems += supervisor.get("key_problems", ())
     problems += supervisor.get("rollout_problems", ())
+    problems += topology_problems(topology, host, answers, board)
     problems += _process_problems(rows, supervisor, answers.keys(), views, explained, host)
     problems.sort(key=lambda sentence: " failed: " not in sentence)
     problems += silent.values()

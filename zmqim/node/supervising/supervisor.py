@@ -22,6 +22,7 @@ from collections.abc import Callable, Mapping, Sequence
 from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from dataclasses import dataclass
+from pathlib import Path
 from types import FrameType
 from typing import TYPE_CHECKING, BinaryIO, Protocol, assert_never
 
@@ -185,6 +186,9 @@ class Supervisor:
                 self._children[name] = _Running(
                     Adopted(pid), ReportReader(fd), self._processes[name]
                 )
+                # The program before may have been unable to read a newer topology.
+                if _is_newer(data.learned(name), data.topology):
+                    self._follow_at[name] = _now()
 
     def run(self) -> int:
         """Start and supervise the processes until all have ended. Return the exit code."""
@@ -706,6 +710,13 @@ def why_it_ended(code: int, error: str, stderr: str) -> str:
     if code == -signal.SIGKILL:
         return f"{found} If nobody killed it, memory ran out (`dmesg` says so)."
     return found if code in FROM_OUTSIDE else f"{found} {stderr} may say why."
+
+
+def _is_newer(file: Path, other: Path) -> bool:
+    try:
+        return file.stat().st_mtime_ns > other.stat().st_mtime_ns
+    except OSError:
+        return False
 
 
 def _now() -> Milliseconds:

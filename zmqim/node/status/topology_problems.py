@@ -1,0 +1,38 @@
+"""Finds the hosts that have not taken the present topology.
+
+The processes learn a changed topology from the cluster, but only `zmqim up` restarts them with it.
+So a host whose `zmqim up` cannot follow serves with the old settings, and looks healthy otherwise.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Final
+
+from zmqim.node.changes.board import View
+from zmqim.topology import Topology
+
+TOPOLOGY_VERSION: Final = "topology_version"
+"""The key in a process's status with the newest version that the process has learned."""
+
+
+def topology_problems(
+    taken: Topology, here: str, answers: Mapping[str, Mapping[str, Any]], board: View | None
+) -> list[str]:
+    """Return a sentence for each host that is behind. `taken` is the topology of this host's
+    supervisor, and `answers` are those of its processes."""
+    versions = {
+        host: entry.report.version
+        for host, entry in (board.entries.items() if board else ())
+        # A host that is down takes the topology when it starts, and has its own sentence.
+        if entry.is_fresh or (board and any(p.name in board.alive for p in taken.processes(host)))
+    }
+    versions[here] = taken.version
+    present = max([*versions.values(), *(one.get(TOPOLOGY_VERSION, 0) for one in answers.values())])
+    return [
+        f"{f'Host {host}' if host else 'This host'} has not taken the present topology: it has"
+        f" version {version}, not {present}, so it serves with old settings. The output of its"
+        " `zmqim up` says why. After an upgrade, run `zmqim restart --all` there."
+        for host, version in sorted(versions.items())
+        if version < present
+    ]
