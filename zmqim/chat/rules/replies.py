@@ -6,7 +6,7 @@ so all replicas treat the entry alike. Each replica then checks the root, and st
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -32,8 +32,8 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.refusal_codes import unknown_tag
 from zmqim.chat.rules.named_messages import message_at
-from zmqim.ids import expiry_of, ms_of
-from zmqim.releases import V0_6
+from zmqim.ids import expiry_of, is_over, ms_of
+from zmqim.releases import V0_6, V0_7
 
 _THREAD_MARK: Final = b'"thread"'
 _OF_CLIENTS: Final[int] = 0xFF & ~REPLY_SETTING
@@ -75,11 +75,20 @@ def _in_thread(send: SendMessage, root: int, expire: int) -> SendMessage:
     return replace(send, setting=setting, flags=send.flags & ~RED_DOT, expire=expire)
 
 
-def root_for(state: Tables, channel: Channel, uid: str, sequence: int) -> MessageRow | None:
-    """Return the root of the thread that a message begins or belongs to, if `uid` can see it."""
-    cleared = state.changes.counter(channel.chan16).cleared
-    first = max(state.visible_from(uid, channel), cleared + 1)
-    if not first <= sequence <= channel.head.last_sequence:
+class Root(NamedTuple):
+    """The root of a thread. `until_ms` is the time at which the thread expires, or 0."""
+
+    sequence: int
+    until_ms: int
+
+
+def root_for(state: Tables, channel: Channel, uid: str, sequence: int) -> Root | None:
+    """Return the root of the thread that a message begins or belongs to. Return None unless `uid`
+    can see the root or one of its replies."""
+    first = _first_for(state, channel, uid)
+    if sequence < first:
+        return _hidden_root(state, channel, sequence, first)
+    if sequence > channel.head.last_sequence:
         return None
     message = message_at(state, channel, sequence, state.applied.hlc)
     if message is None:
@@ -88,7 +97,24 @@ def root_for(state: Tables, channel: Channel, uid: str, sequence: int) -> Messag
     if 0 < root < sequence:
         return root_for(state, channel, uid, root)
     is_gone = is_deleted(message) and state.threads.get(channel.chan16, sequence) is None
-    return None if is_gone else message
+    return None if is_gone else Root(sequence, _end_of(message))
+
+
+def _first_for(state: Tables, channel: Channel, uid: str) -> int:
+    """Return the first sequence that is neither too old, nor cleared, nor hidden from `uid`."""
+    return max(state.visible_from(uid, channel), state.changes.counter(channel.chan16).cleared + 1)
+
+
+def _hidden_root(state: Tables, channel: Channel, root: int, first: int) -> Root | None:
+    """Return a root before the sequence `first`, if its thread goes on from there. The root's
+    message may no longer exist, so the row of the thread answers."""
+    if root < 1 or state.version.number < V0_7.log_version:
+        return None
+    thread = state.threads.get(channel.chan16, root)
+    if thread is None or thread.last.sequence < first:
+        return None
+    is_expired = is_over(thread.until_ms, ms_of(state.applied.hlc))
+    return None if is_expired else Root(root, thread.until_ms)
 
 
 def checked_reply(state: Tables, channel: Channel, send: SendMessage) -> SendMessage | Rejected:
@@ -97,7 +123,7 @@ def checked_reply(state: Tables, channel: Channel, send: SendMessage) -> SendMes
     root = root_for(state, channel, "" if send.backend else send.from_uid, named)
     if root is None:
         return Rejected(Reason.BAD_THREAD, f"`thread` is {named}: the channel has no such message")
-    until_ms = _end_of(root)
+    until_ms = root.until_ms
     seconds_left = (until_ms - ms_of(state.applied.hlc) + 999) // 1_000 if until_ms else 0
     if send.expire and (not until_ms or send.expire < seconds_left):
         return Rejected(Reason.BAD_THREAD, "a reply cannot expire before its root")
@@ -112,10 +138,14 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
     """Put the channel's last message into its thread, and return the events."""
     threads, chan16, hlc = state.threads, channel.chan16, state.applied.hlc
     sender, sequence, root = send.from_uid, channel.head.last_sequence, root_in(send.setting)
-    message, first_kept = state.messages.get(channel, root), state.messages.first_kept(channel)
+    thread, first_kept = threads.get(chan16, root), state.messages.first_kept(channel)
     events: list[Derived] = []
-    author = decode_send(message.operation).from_uid
-    if threads.get(chan16, root) is None and author != sender and is_member(state, channel, author):
+    if thread is None:
+        message = state.messages.get(channel, root)
+        author, until_ms = decode_send(message.operation).from_uid, _end_of(message)
+    else:
+        author, until_ms = sender, thread.until_ms  # The root may no longer exist.
+    if author != sender and is_member(state, channel, author):
         added_by = packed_blocks([sender]), packed_blocks([author])
         events += set_following(state, channel, author, root, Following(root, (), added_by))
         events.append(_event(channel, author, {"kind": "follow", "thread_seq": root, "on": True}))
@@ -123,7 +153,7 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
     if is_member(state, channel, sender):
         events += set_following(state, channel, sender, root, Following(sequence))
     threads.note_reply(channel, sender)
-    threads.add(chan16, root, Reply(sequence, sender, hlc), _end_of(message))
+    threads.add(chan16, root, Reply(sequence, sender, hlc), until_ms)
     threads.note_changed(chan16, root, hlc)
     threads.trim(chan16, first_kept)
     state.changes.trim(chan16, first_kept)
@@ -133,7 +163,8 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
         "change_seq": state.changes.counter(chan16).change,
     }
     hidden = threads.replies(chan16, root, root + 1, controls_of(channel).hidden_upto, False)
-    if next(hidden, None) is None:  # All members get the same event.
+    # All members get the same event. History has no summary for a root that is gone.
+    if next(hidden, None) is None and root >= _first_for(state, channel, ""):
         body["thread"] = threads.summary(chan16, root, sequence)
     return [_event(channel, "", body), *events]
 

@@ -7,7 +7,6 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.features.deletions.model import DeleteMessages, Erased, EraseUser
-from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.overview.mentions import is_member
 from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.features.threads.model import (
@@ -21,10 +20,10 @@ from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.rows.keys import CHAN_BYTES
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.rules.replies import root_for, set_following
+from zmqim.chat.rules.replies import Root, root_for, set_following
 
 
-def _root_of(state: Tables, follow: FollowThread) -> MessageRow | None:
+def _root_of(state: Tables, follow: FollowThread) -> Root | None:
     channel = state.heads.find(follow.channel_type, follow.channel_id)
     return root_for(state, channel, follow.uid, follow.root) if follow.on else None
 
@@ -33,13 +32,13 @@ def _follow(state: Tables, follow: FollowThread) -> Change | Decision | None:
     channel, uid = state.heads.find(follow.channel_type, follow.channel_id), follow.uid
     if follow.on and not is_member(state, channel, uid):
         return Decision("channel_not_accessible", "only members follow threads")
-    message = _root_of(state, follow)
-    root = follow.root if message is None else message.sequence
+    found = _root_of(state, follow)
+    root = follow.root if found is None else found.sequence
     old = state.threads.participant(channel, uid).follows.get(root)
     is_chosen = old is not None and not old.added_by
     if is_chosen if follow.on else old is None:
         return None
-    if message is None and old is None:
+    if found is None and old is None:
         return Decision("message_not_found", f"the channel has no message {root}")
     new = Following(channel.head.last_sequence) if old is None else replace(old, added_by=())
     events = set_following(state, channel, uid, root, new if follow.on else None)

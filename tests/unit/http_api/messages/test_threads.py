@@ -23,7 +23,7 @@ from zmqim.chat.operations import decode_logged
 from zmqim.errors import ZmqimError
 from zmqim.gateway.outbound.pusher import Message
 from zmqim.jsonrpc.texts import received
-from zmqim.releases import CURRENT, V0_5
+from zmqim.releases import CURRENT, V0_5, V0_6
 from zmqim.topology.values import ChatSettings
 
 pytestmark = pytest.mark.promise("P30")
@@ -305,7 +305,40 @@ def test_the_replies_of_a_hidden_root_show_in_the_channel(rig, end):
     assert [at for at, one in page.items() if "thread" in one or "is_deleted" not in one] == [4, 6]
     assert (rig.unread("admin"), list(rig.page(thread=1))) == ({1: 1}, [6])
     assert rig.do("admin", "/thread/list")["threads"][0]["root"] is None
-    assert {rig.attempt("admin", {"thread": one})[1]["code"] for one in (1, 6)} == {"bad_thread"}
+    rig.do("admin", "/thread/follow", thread=1, on=False)
+    rig.do("admin", "/thread/follow", thread=1)
+    answers = [rig.write("admin", one) for one in (1, 6)]
+    assert list(rig.page(thread=1)) == [6, *answers]
+    assert rig.unread("member")[1] == 2
+
+
+@pytest.mark.parametrize("end", ["retention", "clear", "hide_history"])
+def test_nobody_answers_in_a_thread_that_is_wholly_hidden(rig, end):
+    rig.write("member", 1)
+    rig.write("member")
+    HIDINGS.get(end, rejoin_without_history)(rig)
+    assert {rig.attempt("admin", {"thread": one})[1]["code"] for one in (1, 2, 3)} == {"bad_thread"}
+    assert rig.tries("admin", "/thread/follow", thread=1) == "message_not_found"
+
+
+def test_an_answer_under_a_hidden_root_expires_with_its_thread(rig):
+    root = rig.write("owner", expire=100)
+    rejoin_without_history(rig)
+    rig.write("member", root)
+    rig.wait(40)
+    rig.write("admin", root)
+    assert [one["expire"] for one in rig.page(thread=root).values()] == [100, 60]
+    rig.wait(60)
+    assert rig.attempt("admin", {"thread": root})[1]["code"] == "bad_thread"
+
+
+def test_a_log_of_0_6_has_no_answer_under_a_hidden_root():
+    with ThreadRig(V0_6) as rig:
+        rejoin_without_history(rig)
+        rig.write("member", 1)
+        assert {rig.attempt("admin", {"thread": one})[1]["code"] for one in (1, 2)} == {
+            "bad_thread"
+        }
 
 
 def test_a_thread_expires_as_a_whole(rig):
