@@ -345,8 +345,8 @@ def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:
     for one in channels:
         if one.end.chan16 in numbers:
             case = f"WHEN {numbers[one.end.chan16]:d} THEN sequence <= {one.end.sequence:d}"
-            if one.floor:
-                case += f" AND sequence > {one.floor:d}"
+            if one.hidden_upto:
+                case += f" AND sequence > {one.hidden_upto:d}"
             if one.removed_at:
                 case += f" AND streamed_at <= {one.removed_at:d}"
             if older := [row.sequence for row in one.older_versions]:

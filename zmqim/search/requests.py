@@ -56,8 +56,8 @@ class Readable(Value, frozen=True):
     end: Cursor
     older_versions: list[MessageRow]
     """Messages that changed after the user's removal, as the user still sees them."""
-    floor: int = 0
-    """The messages up to this sequence were for an erased owner of the uid."""
+    hidden_upto: int = 0
+    """The messages up to this sequence are hidden from the user."""
     removed_at: int = 0
     """The log index of the user's removal, or 0."""
     has_changed: bool = False

@@ -38,8 +38,8 @@ from zmqim.chat.features.commands.model import PendingRow
 from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.messages.body import stamp_in
-from zmqim.chat.features.owners.floors import start_of
 from zmqim.chat.features.owners.rows import erased_upto
+from zmqim.chat.features.owners.starts import start_of
 from zmqim.chat.machine.rows.heads import Channel, Head
 from zmqim.chat.machine.rows.keys import (
     ALLOW_TAG,
@@ -220,8 +220,8 @@ class Agreement:
         route_key = route_key_of_head(head.channel_type, head.channel_id)
         for uid in named:
             name = head.channel_type, head.channel_id
-            floor = start_of(partition.heads.find(*name).head, uid)
-            sequence = floor[head.command] + 1
+            start = start_of(partition.heads.find(*name).head, uid)
+            sequence = start[head.command] + 1
             first = partition.view.get(partition.keys.messages(key[1:], sequence, sequence)[0])
             # If retention has removed the first message, its report arrived long ago.
             if first is None or stamp_in(first) <= self._since:
@@ -230,7 +230,7 @@ class Agreement:
             erased_at = erased_upto(owner, *name)
             if erased_at < self._applied[partition_of(route_key, len(self._applied))]:
                 self._tell_again(
-                    uid, DeriveConversations(*name, [uid], True, erased_at + 1, *floor)
+                    uid, DeriveConversations(*name, [uid], True, erased_at + 1, *start)
                 )
 
     def _channel(self, partition: NewPartition, key: bytes) -> Channel:

@@ -11,7 +11,7 @@ from typing import Final
 from zmqim.chat.channels import members_channel, named_in, peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.contacts.model import Contacts, ContactsQuery
-from zmqim.chat.features.members.rows import shared_floor
+from zmqim.chat.features.members.rows import earlier_owners_upto
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES, is_friend
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.machine.rows.heads import Channel
@@ -49,8 +49,10 @@ def _is_chat(state: Tables, channel: Channel, query: ContactsQuery) -> bool:
         return False
     if head.channel_type == ChannelType.AGENT and query.friends_only:
         # Friends only refuses no message here, so the user's own message proves nothing.
-        return state.senders.last(channel, peer_of(head.channel_id, uid)) > shared_floor(head)
-    return head.last_sequence > shared_floor(head) or is_friend(head, uid)
+        return state.senders.last(channel, peer_of(head.channel_id, uid)) > earlier_owners_upto(
+            head
+        )
+    return head.last_sequence > earlier_owners_upto(head) or is_friend(head, uid)
 
 
 def _in_group(state: Tables, channel: Channel, uid: str, wanted: set[str], hlc: int) -> set[str]:

@@ -25,8 +25,8 @@ def _roles(state: Tables, query: RolesQuery, hlc: int) -> Roles:
     owners = [uid for uid, role in group.roles.items() if role == OWNER]
     if query.with_heirs and owners == [query.uid]:
         heirs = [uid for uid in heirs_of(state, channel, group, hlc) if uid != query.uid]
-    floor = state.hidden_upto(query.uid, channel)
-    return Roles(group.roles, access.is_member, is_moderator, floor, tuple(heirs))
+    hidden_upto = state.hidden_upto(query.uid, channel)
+    return Roles(group.roles, access.is_member, is_moderator, hidden_upto, tuple(heirs))
 
 
 ANSWERS: Final[QueryRules] = {RolesQuery: _roles}

@@ -24,7 +24,7 @@ from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.conversations.rows import first_message_reports
 from zmqim.chat.features.history.rows import next_message_id
 from zmqim.chat.features.long_changes.model import UNDER_WAY
-from zmqim.chat.features.members.rows import shared_floor
+from zmqim.chat.features.members.rows import earlier_owners_upto
 from zmqim.chat.features.messages.addressees import addressee_reason, is_first_contact
 from zmqim.chat.features.messages.model import (
     DELETED_FLAG,
@@ -37,9 +37,9 @@ from zmqim.chat.features.messages.model import (
 )
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
 from zmqim.chat.features.overview.mentions import MENTION_MARK, note_mentions
-from zmqim.chat.features.owners.floors import next_owner_reports
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.features.owners.starts import next_owner_reports
 from zmqim.chat.features.partition.model import HASHLESS_VERSION, Derived, OutboxRow, Rejected
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
@@ -351,7 +351,7 @@ class ChatState(Tables):
         """Note the message after which the other user of a channel of two sees `sender` online."""
         head = channel.head
         is_of_two = head.channel_type in (_PERSON, _AGENT)
-        if is_of_two and head.senders.get(sender, 0) <= shared_floor(head):
+        if is_of_two and head.senders.get(sender, 0) <= earlier_owners_upto(head):
             self.recent_rights.note(self.applied.index, head.channel_type, head.channel_id)
 
     def _refusal(self, base: Channel, send: SendMessage, fence: int, hlc: int) -> bytes | None:

@@ -18,7 +18,7 @@ from zmqim.chat.features.leftovers.model import (
 )
 from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import decode_send
-from zmqim.chat.features.owners.floors import DROPPED
+from zmqim.chat.features.owners.starts import DROPPED
 from zmqim.chat.machine.rows.heads import Channel, Head
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables

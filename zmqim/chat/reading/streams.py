@@ -178,22 +178,22 @@ def events_of(
         for lane in row.lanes
         if query.include_private or _may_see(row, lane, query.uid)
     }
-    hidden = {lane.event_key for lane in row.lanes if lane.event_key not in lanes}
+    private = {lane.event_key for lane in row.lanes if lane.event_key not in lanes}
     upto = _seen_upto(state, channel, query.uid)
     limit = max(1, min(query.limit, EVENTS_PAGE_MAX))
     found: list[EventView] = []
     events = streams.events(stream, min(max(query.after, 0), row.last), row.last)
     events += [one for one in _ends_of_silence(row, hlc) if one[0] > query.after]
     for number, event in events:
-        is_hidden = event.event_key in hidden
-        if event.index > upto or (is_hidden and event.event_type != EventType.FINISH):
+        is_private = event.event_key in private
+        if event.index > upto or (is_private and event.event_type != EventType.FINISH):
             continue
         if query.event_key not in ("", key_shown(event.event_type, event.event_key)):
             continue
         if len(found) == limit:
             return EventsPage(found, True, until_ms)
         lane = lanes.get(event.event_key)
-        seen = replace(event, payload=b"") if is_hidden else event
+        seen = replace(event, payload=b"") if is_private else event
         found.append(_event(streams, stream, number, seen, lane))
     return EventsPage(found, False, until_ms)
 

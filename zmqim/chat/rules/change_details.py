@@ -24,7 +24,7 @@ def with_change(
     state: Tables, channel: Channel, sequence: int, notice: EventNotice, change: dict[str, object]
 ) -> EventNotice:
     """Return the notice with the change, if every member may see the changed message."""
-    if state.version.number < V0_5.log_version or sequence <= hidden_upto(state, channel):
+    if state.version.number < V0_5.log_version or sequence <= _hidden_from_anybody(state, channel):
         return notice
     if channel.head.channel_type == ChannelType.TEMPORARY:
         return notice  # The message may have gone to an earlier list of receivers.
@@ -34,10 +34,10 @@ def with_change(
     return replace(notice, body=encode(replace(decode_detailed(notice.body), details=details)))
 
 
-def hidden_upto(state: Tables, channel: Channel) -> int:
+def _hidden_from_anybody(state: Tables, channel: Channel) -> int:
     """Return a sequence after which no message is hidden from any member."""
-    floors = [state.hidden_upto(uid, channel) for uid in channel.head.floors]
-    return max([controls_of(channel).hidden_upto, *floors])
+    starts = [state.hidden_upto(uid, channel) for uid in channel.head.floors]
+    return max([controls_of(channel).hidden_upto, *starts])
 
 
 def counts_of(tally: dict[str, int]) -> list[dict[str, object]]:

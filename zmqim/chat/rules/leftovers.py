@@ -18,7 +18,7 @@ from zmqim.chat.features.leftovers.model import (
 )
 from zmqim.chat.features.leftovers.rows import forget_lists_upto
 from zmqim.chat.features.members.model import ALLOWED, DENIED, HeadRow
-from zmqim.chat.features.owners.floors import DROPPED
+from zmqim.chat.features.owners.starts import DROPPED
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.send_bans.model import CHANNEL_BANS
 from zmqim.chat.machine.rows.heads import Channel, Head

@@ -22,7 +22,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.controls.rows import controls_of, set_floor
+from zmqim.chat.features.controls.rows import controls_of, set_hidden_upto
 from zmqim.chat.features.conversations.rows import membership_reports
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.groups.rows import after_members
@@ -121,7 +121,7 @@ def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | 
     removed = state.sets.remove(MEMBER_TAG, channel, [uid], Membership(False, index))
     state.sets.forget(channel, uid)
     if controls_of(channel).hidden_upto:
-        set_floor(state.rows, channel, uid, 0, state.version.number)
+        set_hidden_upto(state.rows, channel, uid, 0, state.version.number)
     if not removed:
         return None
     state.heads.changed(channel)

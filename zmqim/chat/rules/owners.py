@@ -76,16 +76,16 @@ def _lift_fence(state: Tables, operation: EraseUser) -> None:
 def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     uid, kind, name = operation.uid, operation.channel_type, operation.channel_id
     channel = state.heads.find(kind, name)
-    floor = channel.head.last_sequence, state.heads.find(kind, name, True).head.last_sequence
+    start = channel.head.last_sequence, state.heads.find(kind, name, True).head.last_sequence
     is_named = uid in named_in(kind, name)
-    if is_named and floor != (0, 0):
+    if is_named and start != (0, 0):
         state.heads.changed(channel)
-        channel.head.floors[uid] = floor
+        channel.head.floors[uid] = start
     member = state.sets.of_member(channel, uid)
     if member is None or (member.present and member.version > operation.begun_at):
         return None
     heads, index, partitions = state.heads, state.applied.index, state.partitions
-    # A user whom the channel's id names gets the conversation from the floor.
+    # A user whom the channel's id names gets the conversation from the start.
     uids = [uid] if member.present and not is_named else []
     if member.present and operation.stays:
         reports = membership_reports(heads, channel, index, uids, [], partitions)

@@ -128,13 +128,15 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
     the group itself. For an API key, a report stays open after the outcome of a group's admin."""
     uid = data.login_uid
     is_own = bool(uid) and not data.channel_id
-    channel, floor = Moderated((0, "")) if is_own else await moderated_channel(caller, data)
+    channel, hidden_upto = Moderated((0, "")) if is_own else await moderated_channel(caller, data)
     wanted = data.status != "resolved", data.status != "open"
     query = ReportsQuery(uid, *channel, *wanted, data.before, data.limit)
     page = await caller.read(query)
     reports = [_shown(*row) for row in await _without_private_profiles(caller, page.reports)]
     if uid:
-        reports = [_for_reporter(one, uid) if is_own else _for_admin(one, floor) for one in reports]
+        reports = [
+            _for_reporter(one, uid) if is_own else _for_admin(one, hidden_upto) for one in reports
+        ]
     else:
         reports = await with_group_names(caller, [_for_operator(one) for one in reports])
     return Reports(reports, str(page.next_before or ""))
@@ -296,11 +298,11 @@ def _for_reporter(shown: ShownReport, uid: str) -> ShownReport:
     )
 
 
-def _for_admin(shown: ShownReport, floor: int) -> ShownReport:
+def _for_admin(shown: ShownReport, hidden_upto: int) -> ShownReport:
     """Return the report without the hidden history, and without the words of an erased user."""
-    is_hidden = 0 < shown.message_seq <= floor
-    if is_hidden or shown.evidence_until_ms:
-        comment = "" if is_hidden or shown.reason == WORDS else shown.comment
+    is_before_admin = 0 < shown.message_seq <= hidden_upto
+    if is_before_admin or shown.evidence_until_ms:
+        comment = "" if is_before_admin or shown.reason == WORDS else shown.comment
         shown = replace(shown, message=None, profile=None, comment=comment)
     return replace(shown, reporter="", resolved_with_key="", evidence_until_ms=0)
 

@@ -16,7 +16,7 @@ class Moderated(NamedTuple):
     """The channel of a request, or (0, ""), and the last sequence that it hides from the admin."""
 
     channel: tuple[int, str]
-    floor: int = 0
+    hidden_upto: int = 0
 
 
 async def moderated_channel(caller: Caller, data: ModeratorRequest) -> Moderated:

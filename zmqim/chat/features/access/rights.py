@@ -6,7 +6,7 @@ from zmqim.chat.channels import named_in, peer_of
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.access.model import Access
 from zmqim.chat.features.access.sending import silenced
-from zmqim.chat.features.members.rows import shared_floor
+from zmqim.chat.features.members.rows import earlier_owners_upto
 from zmqim.chat.features.messages.addressees import is_stranger
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.messages.permissions import are_strangers, is_friend, judge
@@ -23,7 +23,7 @@ def access_of(state: Tables, uid: str, channel_type: int, channel_id: str, hlc: 
         reason = reason if refusal is None else int(refusal.reason)
     if uid in named_in(channel_type, channel_id):
         peer = peer_of(channel_id, uid)
-        has_written = channel.exists and state.senders.last(channel, peer) > shared_floor(
+        has_written = channel.exists and state.senders.last(channel, peer) > earlier_owners_upto(
             channel.head
         )
         is_allowed = peer == uid or is_friend(channel.head, uid)

@@ -49,21 +49,23 @@ def muted_until(rows: DeclaredRows, channel: Channel, uid: str, now_ms: int) -> 
 def hide_history(rows: DeclaredRows, channel: Channel, added: list[str], log_version: int) -> None:
     """Note where the history begins for new members. The caller has marked the head as changed."""
     controls = controls_of(channel)
-    floor = channel.head.last_sequence if controls.hides_history else 0
-    if added and (floor or controls.hidden_upto):
+    upto = channel.head.last_sequence if controls.hides_history else 0
+    if added and (upto or controls.hidden_upto):
         for uid in added:
-            set_floor(rows, channel, uid, floor, log_version)
-        channel.head.controls = replace(controls, hidden_upto=max(controls.hidden_upto, floor))
+            set_hidden_upto(rows, channel, uid, upto, log_version)
+        channel.head.controls = replace(controls, hidden_upto=max(controls.hidden_upto, upto))
 
 
-def set_floor(rows: DeclaredRows, channel: Channel, uid: str, floor: int, log_version: int) -> None:
+def set_hidden_upto(
+    rows: DeclaredRows, channel: Channel, uid: str, upto: int, log_version: int
+) -> None:
     """Store the last sequence that is hidden from a user. With 0, the user has no rows."""
     if log_version >= V0_6.log_version:
         if old := number_of(rows, HIDDEN, channel, uid):
             rows.delete_one(NEWCOMER, (channel.chan16, old, uid))
-        if floor:
-            rows.put(NEWCOMER, (channel.chan16, floor, uid), b"")
-    put_number(rows, HIDDEN, channel, uid, floor)
+        if upto:
+            rows.put(NEWCOMER, (channel.chan16, upto, uid), b"")
+    put_number(rows, HIDDEN, channel, uid, upto)
 
 
 def hidden_from(rows: DeclaredRows, channel: Channel, sequence: int, limit: int) -> list[str]:

@@ -75,7 +75,7 @@ class HeadRow(PlainHeadRow, frozen=True):
 
     floors: dict[str, tuple[int, int]] = msgspec.field(default_factory=dict)
     """For each erased user whom the channel's id names: the sequences of the last message and the
-    last command at the erasure (`zmqim.chat.features.owners.floors`)."""
+    last command at the erasure (`zmqim.chat.features.owners.starts`)."""
     controls: Controls | None = None
     """None until a group has got a control."""
 

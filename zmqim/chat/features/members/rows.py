@@ -150,6 +150,6 @@ def list_tag(which: int) -> bytes:
     return DENY_TAG if which == ListName.DENY else ALLOW_TAG
 
 
-def shared_floor(head: Head) -> int:
+def earlier_owners_upto(head: Head) -> int:
     """Return the sequence after which all messages are between the present owners of the uids."""
-    return max([floor[0] for floor in head.floors.values()]) if head.floors else 0
+    return max([start[0] for start in head.floors.values()]) if head.floors else 0

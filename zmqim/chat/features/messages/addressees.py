@@ -8,7 +8,7 @@ from __future__ import annotations
 
 from zmqim.chat.channels import addressee_of
 from zmqim.chat.codes import ChannelType, Reason, Stranger
-from zmqim.chat.features.members.rows import shared_floor
+from zmqim.chat.features.members.rows import earlier_owners_upto
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
@@ -59,4 +59,4 @@ def is_stranger(state: Tables, channel: Channel, sender: str) -> bool:
     if not addressee or state.sets.is_member(channel, sender):
         return False
     last = max(state.senders.last(channel, addressee), state.senders.last(channel, sender))
-    return last <= shared_floor(head)
+    return last <= earlier_owners_upto(head)

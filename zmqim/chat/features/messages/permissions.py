@@ -13,7 +13,7 @@ from typing import Final
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, is_topic, members_channel, named_in, peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
-from zmqim.chat.features.members.rows import MemberSets, shared_floor
+from zmqim.chat.features.members.rows import MemberSets, earlier_owners_upto
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.machine.rows.heads import Channel, Head, Heads
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG
@@ -73,7 +73,7 @@ def are_strangers(head: Head, send: SendMessage) -> bool:
 
     `head` is the head of the person channel, also for a command.
     """
-    if head.last_sequence > shared_floor(head):
+    if head.last_sequence > earlier_owners_upto(head):
         return False
     if head.channel_type != _PERSON or send.privileged or send.backend:
         return False
