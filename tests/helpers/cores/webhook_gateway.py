@@ -25,6 +25,7 @@ from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.ids import NodeName
 from zmqim.limits import WEBHOOK_BOOK_MS
 from zmqim.storage.sizes import Sizes
+from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.webhook_settings import EVENTS, WebhookSettings
 
 OTHER_PARTITION = b"[]"
@@ -43,6 +44,7 @@ class Gateway:
         partitions: int = 1,
         events: tuple[str, ...] = EVENTS,
         world: StorageWorld | None = None,
+        behaviours: Behaviours | None = None,
     ) -> None:
         self.world = world or StorageWorld(ring(partitions), sizes=Sizes(rows_wait_ms=0))
         self.name = ME
@@ -69,7 +71,7 @@ class Gateway:
         )
         self.delivery.bury = self.bury  # type: ignore[method-assign]
         self.follower = WebhookFollower(
-            cast(GatewayPort, self), settings, [ME, OTHER], self.delivery, partitions
+            cast(GatewayPort, self), settings, [ME, OTHER], self.delivery, partitions, behaviours
         )
         self.places = self.follower._cursors
         self.place: Cursor = self.places[0]

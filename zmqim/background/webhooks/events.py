@@ -10,10 +10,12 @@ from collections.abc import Sequence
 import msgspec
 
 from zmqim.chat.features.announcements.model import Announce
+from zmqim.chat.features.followers.model import Removal
 from zmqim.chat.operations import decode_send
 from zmqim.chat.results import MessageRow
 from zmqim.gateway.plugin import SessionChanged
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_message
+from zmqim.ids import seconds_of
 
 _encode = msgspec.json.Encoder().encode
 
@@ -42,6 +44,23 @@ def message_of(row: MessageRow) -> StoredMessage:
 def stored_body(rows: Sequence[MessageRow]) -> bytes:
     """Return the body of msg.notify or msg.updated."""
     return _encode([message_of(row) for row in rows])
+
+
+def removals_body(removals: Sequence[Removal]) -> bytes:
+    """Return the body of a msg.updated that reports clears and erasures."""
+    return _encode(
+        [
+            {
+                "kind": "erase" if one.from_uid else "clear",
+                "channel_id": one.channel_id,
+                "channel_type": one.channel_type,
+                "message_seq": one.upto,
+                "from_uid": one.from_uid,
+                "timestamp": seconds_of(one.hlc),
+            }
+            for one in removals
+        ]
+    )
 
 
 def offline_body(row: MessageRow, uids: Sequence[str]) -> bytes:

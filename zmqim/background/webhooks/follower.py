@@ -23,7 +23,13 @@ from time import monotonic
 
 from zmqim.background.log_cursor import BEHIND_THE_LOG, LogCursor, poll_pause_ms, wait_for_poll
 from zmqim.background.webhooks.delivery import Delivery
-from zmqim.background.webhooks.events import announced_body, gap_body, offline_body, stored_body
+from zmqim.background.webhooks.events import (
+    announced_body,
+    gap_body,
+    offline_body,
+    removals_body,
+    stored_body,
+)
 from zmqim.background.webhooks.recipients import Unanswered, offline_of
 from zmqim.backoff import growing_pause
 from zmqim.chat.queries import FollowQuery
@@ -33,6 +39,7 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.ids import NodeName, PartitionId, gateway_of
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, WEBHOOK_BOOK_MS, WEBHOOK_POLL_MS, WEBHOOK_POSTS_MAX
 from zmqim.ring.routers import owner_of
+from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.webhook_settings import (
     ANNOUNCED,
     GAP,
@@ -77,10 +84,12 @@ class WebhookFollower:
         sharing: Sequence[NodeName],
         delivery: Delivery,
         partitions: int,
+        behaviours: Behaviours | None = None,
     ) -> None:
         """`sharing` names all gateways of the topology that have the webhook, this one included."""
         self._port = port
         self._settings = settings
+        self._behaviours = behaviours or Behaviours()
         self._sharing = sharing
         self._delivery = delivery
         self._asker = Asker(port, partitions)
@@ -146,9 +155,9 @@ class WebhookFollower:
         """Deliver the next page of a partition. Return True if more messages are there already."""
         with_changes = MESSAGE_UPDATED in self._settings.events
         with_events = any(event in ANNOUNCED for event in self._settings.events)
-        query = FollowQuery(
-            self._settings.name, cursor.upto, FOLLOWED_MESSAGES_MAX, with_changes, with_events
-        )
+        with_removals = with_changes and self._behaviours.updated_tells_removals
+        wanted = with_changes, with_events, with_removals
+        query = FollowQuery(self._settings.name, cursor.upto, FOLLOWED_MESSAGES_MAX, *wanted)
         page = await self._asker.try_read(query.at(cursor.partition))
         if page is None:
             return False
@@ -162,9 +171,8 @@ class WebhookFollower:
         except Unanswered:
             return False
         cursor.advance(page.upto, page.position)
-        cursor.is_dirty |= bool(
-            page.messages or page.changed or page.events or page.lost_upto or page.is_cut
-        )
+        has_news = bool(page.messages or page.changed or page.events or page.removals)
+        cursor.is_dirty |= has_news or bool(page.lost_upto) or page.is_cut
         settled = cursor.settled
         is_worth_it = (cursor.is_dirty and settled > page.position) or cursor.holds_log(settled)
         if is_worth_it and now - cursor.booked_at >= WEBHOOK_BOOK_MS:
@@ -184,11 +192,17 @@ class WebhookFollower:
         name, events = self._settings.name, self._settings.events
         deliver = partial(self._delivery.deliver, read_at=monotonic())
         rows: list[MessageRow] = page.messages
-        offline = await offline_of(self._port, rows) if MESSAGE_OFFLINE in events else None
+        offline = None
+        if MESSAGE_OFFLINE in events:
+            skips_muted = self._behaviours.offline_skips_muted
+            offline = await offline_of(self._port, rows, skips_muted=skips_muted)
         if page.lost_upto:
             self._port.count("webhook_gaps")
             await deliver(GAP, gap_body(name, cursor.partition, page.lost_from, page.lost_upto))
         aside = partial(self._retry_aside, cursor, max(cursor.upto, page.position))
+        # The page's messages have their present state, so no removal of the page may follow them.
+        if page.removals:
+            await deliver(MESSAGE_UPDATED, removals_body(page.removals), aside=aside)
         if rows and MESSAGE_STORED in events:
             await deliver(MESSAGE_STORED, stored_body(rows), aside=aside)
         if offline is not None:

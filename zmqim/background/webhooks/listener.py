@@ -61,12 +61,20 @@ class WebhookListener:
         if isinstance(poster, Poster):
             secret = watch_of(settings, poster, self._port, context.logger)
             self._watch(asyncio.create_task(secret.run()))
+        behaviours = context.topology.behaviours
         if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions
-            self._follower = WebhookFollower(self._port, settings, sharing, delivery, partitions)
+            self._follower = WebhookFollower(
+                self._port, settings, sharing, delivery, partitions, behaviours
+            )
         if MESSAGE_OFFLINE in settings.events:
-            transients = Transients(delivery, self._port, skip_typing=settings.skip_typing)
+            transients = Transients(
+                delivery,
+                self._port,
+                skip_typing=settings.skip_typing,
+                skips_muted=behaviours.offline_skips_muted,
+            )
             self._port.watch_transients(transients.add)
             self._watch(asyncio.create_task(transients.run()))
         if USER_ONLINE in settings.events:

@@ -6,6 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator, Mapping, Sequence
 
+from zmqim.background.webhooks.mutes import Muted, mutes_of, without_muted
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
 from zmqim.chat.codes import MASTER, ChannelType
 from zmqim.chat.features.threads.model import ThreadFollowersQuery, root_in
@@ -35,14 +36,13 @@ class Offline:
 
     def __init__(
         self,
-        members: Mapping[_Name, Sequence[str]],
-        online: Container[str],
+        uids: Mapping[_Name, list[str]],
         followers: Mapping[_Name, Mapping[int, Container[str]]],
+        muted: Mapping[_Name, Muted],
     ) -> None:
+        self._uids = uids
         self._followers = followers
-        self._uids = {
-            name: [uid for uid in uids if uid not in online] for name, uids in members.items()
-        }
+        self._muted = muted
 
     def slices(self, row: MessageRow) -> Iterator[list[str]]:
         """Yield the offline recipients of a message, without its sender, in groups that fit into
@@ -52,13 +52,17 @@ class Offline:
         if root := root_in(message.setting):
             followers = self._followers[message.channel_type, message.channel_id][root]
             uids = [uid for uid in uids if uid in followers]
+        if muted := self._muted.get((message.channel_type, message.channel_id)):
+            uids = without_muted(uids, muted, message.payload)
         if message.from_uid in uids:
             uids = [uid for uid in uids if uid != message.from_uid]
         for first in range(0, len(uids), WEBHOOK_OFFLINE_UIDS_MAX):
             yield uids[first : first + WEBHOOK_OFFLINE_UIDS_MAX]
 
 
-async def offline_of(port: GatewayPort, rows: Sequence[MessageRow]) -> Offline:
+async def offline_of(
+    port: GatewayPort, rows: Sequence[MessageRow], *, skips_muted: bool = False
+) -> Offline:
     """Return the offline members of these messages' channels. Raise `Unanswered` if a partition or
     router does not answer."""
     asker = Asker(port, port.context.topology.partitions)
@@ -75,7 +79,9 @@ async def offline_of(port: GatewayPort, rows: Sequence[MessageRow]) -> Offline:
         name: await _followers(asker, name, some, members[name]) for name, some in roots.items()
     }
     wanted = sorted({uid for uids in members.values() for uid in uids})
-    return Offline(members, await _online(port, wanted), followers)
+    online = await _online(port, wanted)
+    offline = {name: [uid for uid in uids if uid not in online] for name, uids in members.items()}
+    return Offline(offline, followers, await mutes_of(asker, offline) if skips_muted else {})
 
 
 async def _members(asker: Asker, channel_type: int, channel_id: str) -> list[str]:

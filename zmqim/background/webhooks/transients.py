@@ -27,8 +27,16 @@ class Transients:
     """Queues the messages with `no_persist` for one webhook, and posts an event for those that have
     offline recipients."""
 
-    def __init__(self, delivery: Delivery, port: GatewayPort, *, skip_typing: bool = False) -> None:
+    def __init__(
+        self,
+        delivery: Delivery,
+        port: GatewayPort,
+        *,
+        skip_typing: bool = False,
+        skips_muted: bool = False,
+    ) -> None:
         self._skip_typing = skip_typing
+        self._skips_muted = skips_muted
         self._delivery = delivery
         self._port = port
         self._waiting: asyncio.Queue[TransientSent] = asyncio.Queue(WEBHOOK_TRANSIENTS_MAX)
@@ -52,7 +60,7 @@ class Transients:
         """Post msg.offline if the message has recipients who are offline."""
         row = MessageRow(0, sent.message_id, sent.hlc, 0, sent.operation)
         try:
-            offline = await offline_of(self._port, [row])
+            offline = await offline_of(self._port, [row], skips_muted=self._skips_muted)
         except Unanswered:
             self._port.count("webhook_offline_dropped")
             return

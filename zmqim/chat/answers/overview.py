@@ -1,4 +1,4 @@
-"""Answers the query for the settings of conversations."""
+"""Answers the queries for the settings of conversations."""
 
 from __future__ import annotations
 
@@ -7,6 +7,8 @@ from typing import Final
 from zmqim.chat.features.overview.model import (
     SETTINGS,
     SETTINGS_MAX,
+    Mutes,
+    MutesQuery,
     SettingsPage,
     SettingsQuery,
 )
@@ -26,4 +28,11 @@ def _page(state: Tables, query: SettingsQuery, hlc: int) -> SettingsPage:
     )
 
 
-ANSWERS: Final[QueryRules] = {SettingsQuery: _page}
+def _mutes(state: Tables, query: MutesQuery, hlc: int) -> Mutes:
+    found = [
+        settings_of(state, one.uid, one.channel_type, one.channel_id) for one in query.channels
+    ]
+    return Mutes([one.notify for one in found])
+
+
+ANSWERS: Final[QueryRules] = {SettingsQuery: _page, MutesQuery: _mutes}

@@ -1,12 +1,16 @@
-"""Finds the changed messages and the events for a page of a follower."""
+"""Finds the changed messages, the removals and the events for a page of a follower."""
 
 from __future__ import annotations
 
+import msgspec
+
 from zmqim.chat.features.announcements.model import Announce
-from zmqim.chat.features.changes.model import MessageChange
+from zmqim.chat.features.changes.model import UPDATED_EVENT, MessageChange
 from zmqim.chat.features.deletions.model import DeleteMessages
+from zmqim.chat.features.followers.model import Removal
 from zmqim.chat.features.history.rows import size_of_messages
 from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.owners.model import EndErasure
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.reading.reader import message_at
@@ -58,6 +62,26 @@ class ChangedMessages:
                 shown = state.with_extras(channel, [message], "")
                 self.rows += shown
                 self._size += size_of_messages(shown)
+
+
+def removals_in(state: Tables, hlc: int, payload: bytes) -> list[Removal]:
+    """Return the clear or the erasure of an applied entry, if the entry has one."""
+    operation = decode_logged(payload)
+    if isinstance(operation, EndErasure):
+        # The partitions have deleted the messages at these stamps. Later ones are the next owner's.
+        return [Removal(max(operation.stamps or (hlc,)), from_uid=operation.uid)]
+    if isinstance(operation, Announce) and operation.name == UPDATED_EVENT:
+        event = msgspec.json.decode(operation.body)
+        if event["kind"] == "erase":  # A removal from a group with `recall`.
+            return [Removal(hlc, operation.channel_type, operation.channel_id, 0, event["uid"])]
+    if isinstance(operation, DeleteMessages) and operation.upto > 0:
+        channel = state.heads.find(operation.channel_type, operation.channel_id)
+        counter = state.changes.counter(channel.chan16)
+        # A clear that changed nothing has left an older stamp.
+        if counter.cleared and counter.hlc >= hlc:
+            upto = min(operation.upto, counter.cleared)
+            return [Removal(hlc, operation.channel_type, operation.channel_id, upto)]
+    return []
 
 
 def events_in(payload: bytes) -> list[Announce]:

@@ -15,6 +15,7 @@ from zmqim.chat.features.files.model import (
     BY_MESSAGE,
     FILE,
     FILES_PER_MESSAGE_MAX,
+    STORED,
     FileRow,
     decode_file,
 )
@@ -68,7 +69,7 @@ def states_from(keys: Keys, view: RowView, first: bytes) -> StatesPage:
             size += size_of(streams[place])
         if place in with_files:
             bodies = _file_bodies(keys, view, place)
-            files[place] = [row for row in map(decode_file, bodies) if row.is_stored]
+            files[place] = [row for row in map(decode_file, bodies) if row.stage == STORED]
             size += sum(map(len, bodies))
     return StatesPage(applied.index, rows, streams, b"", files)
 

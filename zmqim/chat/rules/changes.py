@@ -14,6 +14,7 @@ from zmqim.chat.features.access.rights import access_of
 from zmqim.chat.features.changes.emojis import spellings_of
 from zmqim.chat.features.changes.model import (
     ANY_EPOCH,
+    EDIT,
     EDIT_REQUEST,
     EDITS_MAX,
     EMOJIS_MAX,
@@ -36,6 +37,7 @@ from zmqim.chat.features.changes.model import (
     Updated,
 )
 from zmqim.chat.features.controls import model as controls
+from zmqim.chat.features.files.model import BY_MESSAGE
 from zmqim.chat.features.groups.rows import group_of, lacks_right, moderates
 from zmqim.chat.features.history.rows import RED_DOT, announces_stream, is_deleted
 from zmqim.chat.features.messages.model import MessageRow, decode_send
@@ -45,8 +47,9 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.change_details import counts_of, with_change
 from zmqim.chat.rules.named_messages import message_at
 from zmqim.ids import ms_of
-from zmqim.releases import V0_4
+from zmqim.releases import V0_4, V0_7
 
+_decode_edit: Final = msgspec.msgpack.Decoder(EditRow).decode
 _decode_first: Final = msgspec.msgpack.Decoder(FirstAnswer).decode
 
 
@@ -133,6 +136,8 @@ def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
         return _refused(Refusal.VERSION, f"the message has the version {row.version}")
     if row.version >= EDITS_MAX:
         return _refused(Refusal.EDITS, f"a message can be edited at most {EDITS_MAX} times")
+    if edit.frees_files and state.version.number >= V0_7.log_version:
+        _free_files(state, chan16, message, edit.payload)
     audience = state.heads.find(*members_channel(edit.channel_type, edit.channel_id))
     # Only a member who was removed since the last edit still needs its payload.
     if audience.head.member_version < row.edit_index:
@@ -145,6 +150,23 @@ def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
     state.rows.put(EDIT_REQUEST, (chan16, sequence, edit.edit_id), encode(first))
     details: dict[str, object] = {"payload": edit.payload, "updated_at_ms": ms_of(hlc)}
     return _announced(state, channel, sequence, edit, "edit", details)
+
+
+def _free_files(state: Tables, chan16: bytes, message: MessageRow, payload: bytes) -> None:
+    """End the message's files whose ids are in its first or present payload, but not in `payload`.
+
+    A file that no payload names must stay. Its edit may still come, or the payloads are encrypted.
+    """
+    files = state.files.listed(BY_MESSAGE, (chan16, message.sequence))
+    missing = [row for row in files if row.file_id.encode() not in payload]
+    if not missing:
+        return
+    earlier = [decode_send(message.operation).payload]
+    for _, body in state.rows.scan(EDIT, (chan16, message.sequence), 1):  # The newest edit.
+        earlier.append(_decode_edit(body).payload)
+    for row in missing:
+        if any(row.file_id.encode() in one for one in earlier):
+            state.file_endings.end_unless_held(row, state.applied.hlc)
 
 
 def _recall(state: Tables, recall: RecallMessage) -> Change | Changed:

@@ -14,12 +14,13 @@ from typing import Final
 from zmqim.bus.messages import NoticeItem, RoutedItem
 from zmqim.bus.replication import SEGMENTS_LOG_VERSION
 from zmqim.chat.features.announcements.model import Announce
+from zmqim.chat.features.followers.model import Removal
 from zmqim.chat.features.partition.model import OutboxRow
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Operation, SendMessage, decode_logged
 from zmqim.chat.queries import FollowQuery, Query
-from zmqim.chat.reading.changed_messages import ChangedMessages, events_in
+from zmqim.chat.reading.changed_messages import ChangedMessages, events_in, removals_in
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import SegmentDamaged
@@ -330,6 +331,7 @@ class Partition(Replica):
         messages: list[MessageRow] = []
         changed = ChangedMessages(self.state)
         events: list[Announce] = []
+        removals: list[Removal] = []
         last = min(after + entries_max, durable)
         limit = max(1, min(query.limit, FOLLOWED_MESSAGES_MAX))
         if last > after:
@@ -345,12 +347,22 @@ class Partition(Replica):
                         changed.add(entry.hlc, entry.payload)
                     if message is None and query.with_events:
                         events += events_in(entry.payload)
-                    if limit in (len(messages), len(events)) or changed.is_full:
+                    if message is None and query.with_removals:
+                        removals += removals_in(self.state, entry.hlc, entry.payload)
+                    if limit in (len(messages), len(events), len(removals)) or changed.is_full:
                         break
             self.state.heads.trim()
         is_cut = page.position + 1 < first
         return FollowedPage(
-            page.position, after, messages, after < durable, *lost, is_cut, changed.rows, events
+            page.position,
+            after,
+            messages,
+            after < durable,
+            *lost,
+            is_cut,
+            changed.rows,
+            events,
+            removals,
         )
 
     def needed_here(self, *, past_followers: bool = False) -> int:

@@ -12,7 +12,7 @@ from zmqim.chat.features.contacts.model import ContactsQuery
 from zmqim.chat.features.conversations.model import ConversationsQuery, HeadsQuery
 from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.messages.model import MessagesQuery
-from zmqim.chat.features.overview.model import SettingsQuery
+from zmqim.chat.features.overview.model import MutesQuery, SettingsQuery
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.schema.feature import Feature, QueryKind, Route
 from zmqim.errors import WireError
@@ -29,6 +29,7 @@ Bundled = (
     | ConversationsQuery
     | SettingsQuery
     | ContactsQuery
+    | MutesQuery
 )
 
 

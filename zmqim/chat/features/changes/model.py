@@ -168,6 +168,8 @@ class EditMessage(MessageChange, tag=90, frozen=True):
     digest: int = 0
     expected_epoch: int = ANY_EPOCH
     actor: int = 0
+    frees_files: bool = False
+    """From log version 7 on: end the message's files that only earlier payloads name."""
 
 
 class RecallMessage(MessageChange, tag=91, frozen=True):

@@ -88,13 +88,16 @@ class FileEndings:
         """End the files of these messages, unless a report holds them."""
         if sequences and self._rows.scan(BY_MESSAGE, (chan16,), 1):
             for sequence in sequences:
-                until = number_in(self._rows.get(HOLD, (chan16, sequence))) << HLC_COUNTER_BITS
                 for row in self._files.listed(BY_MESSAGE, (chan16, sequence)):
-                    if row.stage == STORED and until > without_era(hlc):
-                        expires = min(until, row.expires or until)
-                        self._files.put(replace(row, stage=HELD, expires=expires))
-                    elif row.stage != HELD:
-                        self.end(row, hlc)
+                    self.end_unless_held(row, hlc)
+
+    def end_unless_held(self, row: FileRow, hlc: int) -> None:
+        """End a file of a message. If a report holds the file, only hide it from users."""
+        until = number_in(self._rows.get(HOLD, (row.chan16, row.sequence))) << HLC_COUNTER_BITS
+        if row.stage == STORED and until > without_era(hlc):
+            self._files.put(replace(row, stage=HELD, expires=min(until, row.expires or until)))
+        elif row.stage != HELD:
+            self.end(row, hlc)
 
     def end_beginning(self, chan16: bytes, upto: int) -> None:
         """End the files of all messages up to the sequence `upto`."""

@@ -49,8 +49,8 @@ UPLOADING: Final = 0
 STORED: Final = 1
 ENDED: Final = 2
 HELD: Final = 3
-"""The stage between STORED and ENDED of a file whose reported message is deleted. Only moderators
-read the file."""
+"""The stage between STORED and ENDED of a file whose reported message is deleted, or has lost the
+file in an edit. Only moderators read the file."""
 
 
 def _kind(tag: bytes, backup: Backup, *key: Part) -> RowKind:

@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Done, Operation, Query, Result
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_name, no_check
@@ -70,6 +70,18 @@ class FollowQuery(Query["FollowedPage"], tag=40, frozen=True):
     limit: int = 100
     with_changes: bool = False
     with_events: bool = False
+    with_removals: bool = False
+
+
+class Removal(Value, frozen=True):
+    """The deletion of many messages at the stamp `hlc`: those of a channel up to the sequence
+    `upto`, or else those of `from_uid`. The erasure of a user names no channel."""
+
+    hlc: int
+    channel_type: int = 0
+    channel_id: str = ""
+    upto: int = 0
+    from_uid: str = ""
 
 
 class FollowedPage(Result, tag=40, frozen=True):
@@ -92,6 +104,8 @@ class FollowedPage(Result, tag=40, frozen=True):
     """For a query `with_changes`: the present state of the messages that these entries changed."""
     events: list[Announce] = msgspec.field(default_factory=list)
     """For a query `with_events`: the events among these entries."""
+    removals: list[Removal] = msgspec.field(default_factory=list)
+    """For a query `with_removals`: the clears and erasures among these entries."""
 
 
 def _check(change: FollowerChange) -> None:

@@ -83,6 +83,26 @@ class SettingsPage(Result, tag=107, frozen=True):
     rows: list[ConversationRow]
 
 
+class MuteWanted(Value, frozen=True):
+    """One conversation of one user."""
+
+    uid: str
+    channel_type: int
+    channel_id: str
+
+
+class MutesQuery(Query["Mutes"], tag=311, frozen=True):
+    """Read the setting `notify` for conversations of the users of one partition."""
+
+    channels: list[MuteWanted]
+
+
+class Mutes(Result, tag=311, frozen=True):
+    """The `notify` of each conversation of the query."""
+
+    notify: list[str]
+
+
 def _check_change(change: ChangeSettings) -> None:
     check_name(change.uid, UID_BYTES_MAX, "uid")
     check_channel_type(change.channel_type)
@@ -96,6 +116,12 @@ def _check_query(query: SettingsQuery) -> None:
         check_channel_type(channel_type)
 
 
+def _check_mutes(query: MutesQuery) -> None:
+    check_count(query.channels, HEADS_PER_QUERY_MAX, "channels in one query")
+    for one in query.channels:
+        check_channel_type(one.channel_type)
+
+
 FEATURE: Final = Feature(
     rows=[SETTINGS, MENTIONS, MENTIONS_OF_ALL],
     operations=[
@@ -103,6 +129,9 @@ FEATURE: Final = Feature(
             ChangeSettings, Sender.GATEWAY, Route.USER, Content.NONE, _check_change, log_version=4
         )
     ],
-    queries=[QueryKind(SettingsQuery, Route.USER, _check_query)],
-    results=[SettingsPage],
+    queries=[
+        QueryKind(SettingsQuery, Route.USER, _check_query),
+        QueryKind(MutesQuery, Route.USERS, _check_mutes),
+    ],
+    results=[Mutes, SettingsPage],
 )

@@ -71,7 +71,8 @@ _CHANGED: Final = {
 )
 async def update_message(data: UpdateRequest, caller: GivenCaller) -> ChangeAnswer:
     """Edit a message. The new payload replaces the whole old one. Unread counts and the order of
-    conversations stay. Commands and messages with a stream get status 422."""
+    conversations stay. Commands and messages with a stream get status 422. With the defaults of
+    0.7, a file of the message ends if its address is no longer in the payload."""
     payload, epoch = payload_of(data.payload), data.expected_content_epoch
     edit = EditMessage(
         *_target(data),
@@ -80,6 +81,7 @@ async def update_message(data: UpdateRequest, caller: GivenCaller) -> ChangeAnsw
         data.request_id,
         xxh3_64_intdigest(payload),
         ANY_EPOCH if epoch is None else int(epoch),
+        frees_files=caller.topology.behaviours.edits_free_files,
     )
     return await _change(caller, await approved_edit(caller, edit))
 
