@@ -11,6 +11,7 @@ from helpers.repository import ROOT
 
 DOCS = ROOT / "docs"
 DECISIONS = DOCS / "internals" / "adr"
+RECORDS = ROOT / "tests" / "data" / "topologies"
 PAGES = sorted([*ROOT.glob("*.md"), *DOCS.rglob("*.md")])
 SOURCE_FOLDERS = ("zmqim", "tests", "tools", "deploy", "examples", "topology")
 SOURCE_SUFFIXES = {".py", ".js", ".mjs", ".html", ".toml", ".yml", ".cfg", ".sh"}
@@ -50,6 +51,7 @@ def sources():
         for file in files
         if file.suffix in SOURCE_SUFFIXES or file.name in ("Makefile", "Dockerfile")
         if "node_modules" not in file.parts and file != Path(__file__)
+        if RECORDS not in file.parents  # These files name the pages of their own releases.
     }
 
 

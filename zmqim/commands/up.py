@@ -90,7 +90,12 @@ from zmqim.topology import (
 )
 from zmqim.topology.parser import HOSTS_DEFAULT
 from zmqim.topology.secrets import BUS_KEY_VARIABLE
-from zmqim.topology.upgraded_file import QUICKSTART, is_shipped, with_behaviour_of
+from zmqim.topology.upgraded_file import (
+    QUICKSTART,
+    has_newer_defaults,
+    is_shipped,
+    with_behaviour_of,
+)
 from zmqim.version import build_text, version_text
 
 
@@ -146,7 +151,12 @@ def run(arguments: Mapping[str, str | None]) -> int:
         terminal.say(remark)
     for warning in library_warnings(topology, processes):
         terminal.say(f"Warning: {warning}.")
-    if has_changed(topology, wanted):
+    if topology.layout is None and is_shipped(wanted) and has_newer_defaults(wanted, topology):
+        terminal.say(
+            f"Note: this cluster keeps the settings that it had. {_shown(path)} has newer defaults."
+            f" To see what they change, run `zmqim apply --dry-run {quote(_shown(path))}`."
+        )
+    elif has_changed(topology, wanted):
         terminal.say(
             f"Warning: {_shown(path)} differs from the topology of the cluster, which starts as it"
             f" was. If the file is old, copy {data.topology} over it. If it is new, `zmqim apply"

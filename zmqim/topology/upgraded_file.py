@@ -24,6 +24,11 @@ def is_shipped(topology: Topology) -> bool:
     return any(_is_file(topology, name) for name in shipped_names())
 
 
+def has_newer_defaults(topology: Topology, other: Topology) -> bool:
+    """Return True if `topology` names the defaults of a later release than `other` does."""
+    return any(one.name == topology.defaults for one in defaults.releases_after(other.defaults))
+
+
 def with_behaviour_of(last: Topology, wanted: Topology) -> Topology:
     """Return `wanted`. If it comes with zmqim, leave out the defaults and rights that the topology
     of the last start did not have. Other differences count, such as another port."""
@@ -32,7 +37,7 @@ def with_behaviour_of(last: Topology, wanted: Topology) -> Topology:
     values = tomllib.loads(wanted.text)
     if _is_file(wanted, QUICKSTART):
         _keep_rights(values, last)
-    if wanted.defaults in [one.name for one in defaults.releases_after(last.defaults)]:
+    if has_newer_defaults(wanted, last):
         _keep_defaults(values, last)
     kept = read_learned(_HEAD + toml_text(values))
     # These two have their comments.

@@ -186,8 +186,9 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
                     (message,) = caller.done("/channel/messagesync", key, history)["messages"]
                     assert base64.b64decode(message["payload"]) == b"before"
                 assert caller.call("/channel/messagesync", "x" * 43, history)[0] == 401
-                assert caller.log_in(token)["access_token"]
-                assert caller.call(address) == (200, CONTENT)
+                access = caller.log_in(token)["access_token"]
+                assert caller.call(address, access) == (200, CONTENT)
+                assert caller.call(address)[0] == 401
             assert caller.send(named_key, "after") == 2
             wait_for(lambda: "after" in str(browsers.decrypted(endpoint)), 60, "a notification")
             assert "Backup " in site.run("ssh host-3 systemctl start zmqim-backup")

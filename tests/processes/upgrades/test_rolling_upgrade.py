@@ -111,6 +111,10 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
             for number, api in enumerate(apis):
                 use_a_group(api, f"after-{name}-{number}")
         assert marks(cluster) == {PREVIOUS.disk_mark}
+        advised = tmp_path / "advised.toml"
+        advised.write_text(f'defaults = "{CURRENT.name}"\n{cluster.topology.read_text()}')
+        assert attempt(cluster, "apply", str(advised), "--yes").returncode != 0
+        assert "defaults" not in (cluster.data / "run" / "topology.toml").read_text()
         run(cluster, "restart", "gateway-2")
         wait_for(lambda: marks(cluster) == {CURRENT.disk_mark}, 60, "the new log version")
         cluster.topology.write_text(f'defaults = "{CURRENT.name}"\n{cluster.topology.read_text()}')
