@@ -58,13 +58,12 @@ def sizing_table(runs: list[HeldApps], scale: Results | None) -> str:
             if report is None or report.found is None:
                 continue
             planned = PLANNED_SHARE * report.found.users / run.cores
-            rows.append((size, f"{report.found.users:,} users on {run.cores} cores", planned))
+            rows.append((size, planned))
             if size == THREE and scale is not None:
                 fewest = scale.sizes[0]
                 for hosts in scale.sizes:
                     if gain := scale.gain_of(scale.series[0], hosts, APPS):
-                        found = f"{gain:.1f} times the rate of {fewest} hosts"
                         share = min(gain * fewest / hosts, 1)
-                        rows.append((f"{size} on {hosts} hosts", found, planned * share))
-    cells = [[name, found, f"**{users // 10 * 10:,.0f} users**"] for name, found, users in rows]
-    return markdown(["cluster", "we found", "plan a core for"], cells)
+                        rows.append((f"{size} on {hosts} hosts", planned * share))
+    cells = [[name, f"**{users // 10 * 10:,.0f} users**"] for name, users in rows]
+    return markdown(["cluster", "plan a core for"], cells)

@@ -26,8 +26,9 @@ DAY_MS: Final = 86_400_000
 REPORT_DAYS_MAX: Final = 90
 """Maximum age of a report, open or resolved. When reached: the report and its evidence go."""
 REPORTS_MAX = 50_000
-"""Maximum number of reports per cluster. When reached: the oldest resolved report goes, and without
-one a reporter has only OWN_PLACES."""
+"""Maximum number of reports per cluster. When reached: the oldest resolved report is deleted. If
+all reports are open, a new one is accepted only if its reporter has fewer than OWN_PLACES open
+reports."""
 REPORTS_OF_USER_MAX = 1_000
 """Maximum number of reports about one user. When reached: as for REPORTS_MAX."""
 OWN_PLACES = 5
