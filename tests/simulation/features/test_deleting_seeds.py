@@ -103,8 +103,8 @@ def test_content_that_stays_on_a_disk_is_noticed(storage) -> None:
 
 
 class _CountsBetween(ErasedMessages):
-    def _count(self, *arguments: Any) -> int:
-        return 0
+    def covers(self, *arguments: Any) -> bool:
+        return False
 
 
 class CountsErasedMessages(StorageCore):

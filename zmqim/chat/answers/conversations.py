@@ -18,9 +18,7 @@ from zmqim.chat.features.conversations.model import (
     HeadView,
     HeadWanted,
     PackedConversations,
-    Summary,
 )
-from zmqim.chat.features.conversations.unread import floor_leaving
 from zmqim.chat.features.history.rows import announces_stream, size_of_messages
 from zmqim.chat.features.messages.model import StreamView
 from zmqim.chat.later_rules import LATER_RULES_VERSION
@@ -28,16 +26,16 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.blocked import (
-    blocks_in,
     is_from_blocked,
     last_shown,
     without_blocked_reactions,
 )
+from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.leftovers import dead_channel
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.streams import last_event_hlc, size_of, with_streams
 from zmqim.chat.reading.summaries import summary_of
-from zmqim.chat.reading.threads import FollowedThreads
+from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
 
 _PERSON: Final = int(ChannelType.PERSON)
@@ -65,18 +63,19 @@ def _activity(state: Tables, query: ActivityQuery, hlc: int) -> ActiveChannels:
 
 def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
     heads: list[HeadView] = []
-    room = PULL_BYTES_MAX
+    room, rules = PULL_BYTES_MAX, Counting(query.counts_all, query.only_openable)
     for wanted in query.channels:
         if wanted.since and _is_unchanged(state, wanted):
             heads.append(EMPTY_HEAD)
             continue
-        view, size = _head(state, query, wanted, hlc)
+        channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+        reader = Reader(state, channel, query.uid, hlc, query.past_removal, query.blocked)
+        unread = UnreadMessages(reader, rules, wanted.floor, wanted.above, wanted.joined)
+        view, size = _head(reader, unread, wanted, rules.only_openable)
         if 0 < query.bytes_each < size:
             view, size = replace(view, messages=[], streams=[], omits_messages=True), 0
         if query.with_cards:
-            summary = summary_of(state, query.uid, wanted, query.blocked, hlc)
-            if summary.role and state.threads.are_used:
-                summary = _with_threads(state, query, wanted, summary, hlc)
+            summary = summary_of(reader, unread)
             view = replace(view, card=summary)
             if summary.profile is not None:
                 size += len(summary.profile.avatar) + len(summary.profile.extra)
@@ -85,15 +84,6 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
             break
         heads.append(view)
     return HeadsPage(heads, state.applied.hlc)
-
-
-def _with_threads(
-    state: Tables, query: HeadsQuery, wanted: HeadWanted, summary: Summary, hlc: int
-) -> Summary:
-    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
-    blocked = blocks_in(wanted.channel_type, query.blocked)
-    badges = FollowedThreads(state, channel, query.uid, wanted.above, blocked, hlc).badges()
-    return summary if badges is None else replace(summary, threads=badges)
 
 
 def _is_unchanged(state: Tables, wanted: HeadWanted) -> bool:
@@ -111,22 +101,20 @@ def _is_unchanged(state: Tables, wanted: HeadWanted) -> bool:
     return not state.view.scan(start, stop, limit=1)
 
 
-def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tuple[HeadView, int]:
+def _head(
+    reader: Reader, messages_unread: UnreadMessages, wanted: HeadWanted, only_openable: bool
+) -> tuple[HeadView, int]:
     """Return the channel as the person sees it, and the size of its messages and streams."""
-    if wanted.channel_type == _AGENT and query.uid and query.uid not in peers_of(wanted.channel_id):
+    state, channel, hlc, person = reader.state, reader.channel, reader.hlc, reader.person
+    if wanted.channel_type == _AGENT and person and person not in peers_of(wanted.channel_id):
         return EMPTY_HEAD, 0  # Version 0.2 let a third user activate this channel.
-    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
-    last = channel.head.last_sequence
-    sent = state.threads.last_outside(channel, query.uid)
-    reader = Reader(state, channel, query.uid, hlc, query.past_removal, query.blocked)
+    last, sent = channel.head.last_sequence, messages_unread.sent
     uid, visible, hidden, blocked = reader.uid, reader.last, reader.hidden_upto, reader.blocks
-    leaving = wanted.leaving
-    counts_all = query.counts_all
-    read_to = 0 if leaving < 0 else _read_to(reader, channel, leaving, counts_all)
+    read_to = 0 if wanted.leaving < 0 else messages_unread.mark_leaving(wanted.leaving)
     if visible < last or (state.owners.has_fences and _is_dead_for(state, channel, uid)):
         # The channel has left the list, but the person's own row may not know that.
         return HeadView(0, 0, 0, sent, [], read_to, is_removed=True), 0
-    unread = reader.unread(max(wanted.floor, sent, hidden), counts_all)
+    unread = messages_unread.count()
     newest = state.messages.newest(channel)
     if newest is None or last == hidden:
         return HeadView(0, 0, unread, sent, []), 0
@@ -151,20 +139,20 @@ def _head(state: Tables, query: HeadsQuery, wanted: HeadWanted, hlc: int) -> tup
         streams_hlc = last_event_hlc(state, channel, messages or [newest.row])
         messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
         size = size_of_messages(messages) + sum([size_of(stream) for stream in streams])
-    view = HeadView(last, newest.hlc, unread, sent, messages, read_to, streams, streams_hlc)
+    last_hlc = newest.hlc
+    if top < last and only_openable:
+        last_hlc = _hlc_of_last_shown(reader, top)
+        if wanted.above and top <= wanted.above:
+            last = min(last, wanted.above)  # The deleted conversation stays out of the list.
+    view = HeadView(last, last_hlc, unread, sent, messages, read_to, streams, streams_hlc)
     if blocked and wanted.messages and not messages:
         view = replace(view, omits_messages=True)
     return _with_changes(state, channel, uid, view), size
 
 
-def _read_to(reader: Reader, channel: Channel, leaving: int, counts_all: bool) -> int:
-    def unread(floor: int) -> int:
-        return reader.unread(floor, counts_all)
-
-    head = channel.head
-    if unread(reader.last) + leaving >= (head.last_sequence if counts_all else head.red_count):
-        return 0
-    return floor_leaving(unread, leaving, reader.first, reader.last)
+def _hlc_of_last_shown(reader: Reader, top: int) -> int:
+    """Return the stamp of the last message before those of blocked people, or 0."""
+    return reader.state.messages.get(reader.channel, top).hlc if top >= reader.first else 0
 
 
 def _is_dead_for(state: Tables, channel: Channel, uid: str) -> bool:

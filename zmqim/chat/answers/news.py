@@ -6,12 +6,11 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.devices.model import DEVICE_BYTES_MAX, DEVICES
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import is_deleted
-from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.news.model import (
     NOTIFIER,
     NewsPage,
@@ -32,16 +31,12 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.reading.blocked import blocks_in, last_shown
+from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.reader import Reader, message_at
-from zmqim.chat.reading.threads import FollowedThreads
+from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, FOLLOWED_PAGE_BYTES_MAX
 
-LOOK_BACK_MAX: Final = 64
-"""Maximum number of a conversation's newest messages among which a partition looks for one that
-notifies. When reached: only the badge changes."""
 _PERSON: Final = int(ChannelType.PERSON)
-_RED_DOT: Final = int(MessageFlag.RED_DOT)
 _NOTHING: Final = Unread(0)
 _NO_MEMBER: Final = Unread(0, False)
 _decode_settings: Final = msgspec.msgpack.Decoder(Settings).decode
@@ -90,13 +85,16 @@ def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
     found: list[Unread] = []
     size = 0
     blocks = {wanted.uid: wanted.blocked for wanted in query.wanted if wanted.blocked}
+    rules = Counting(query.counts_all, query.only_openable)
     for wanted in query.wanted:
-        blocked = blocks_in(wanted.channel_type, blocks.get(wanted.uid, b""))
-        one = _unread(state, wanted, query.counts_all, blocked, hlc)
+        channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+        reader = Reader(state, channel, wanted.uid, hlc, False, blocks.get(wanted.uid, b""))
+        messages = UnreadMessages(reader, rules, wanted.floor, wanted.deleted, wanted.joined)
+        one = _unread(reader, messages, wanted)
         if wanted.shown:
-            one = _with_shown(state, wanted, one, hlc)
-        if state.threads.are_used:
-            one = _with_threads(state, wanted, one, blocked, hlc)
+            one = _with_shown(reader, messages, wanted, one)
+        if state.threads.may_have_replies(channel):
+            one = _with_threads(reader, messages, wanted, one)
         found.append(one)
         if one.message is not None:
             size += len(one.message.operation) + len(one.message.extras)
@@ -105,29 +103,24 @@ def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
     return UnreadPage(found)
 
 
-def _unread(
-    state: Tables, wanted: UnreadWanted, counts_all: bool, blocked: bytes, hlc: int
-) -> Unread:
-    channel, uid = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.uid
+def _unread(reader: Reader, messages: UnreadMessages, wanted: UnreadWanted) -> Unread:
+    state, channel, uid = reader.state, reader.channel, wanted.uid
     last = channel.head.last_sequence
     if last <= wanted.floor and not wanted.marked_count:
         return _NOTHING
-    reader = Reader(state, channel, uid, hlc, False, blocked)
     if last <= max(wanted.deleted, reader.hidden_upto):
         return _NOTHING
     if not is_member(state, channel, uid):
         return _NO_MEMBER
-    floor = reader.read_upto(wanted.floor)
-    seen = max(floor, wanted.deleted)
-    first, last = max(wanted.first, seen + 1), min(wanted.last, last_shown(channel, blocked))
+    first, last = wanted.first, wanted.last
     if wanted.needs_mention:
-        mention = reader.mention(seen)
+        mention = messages.mention()
         if not mention:
             return _NOTHING
         first, last = max(first, mention), min(last, mention)
-    unread = reader.unread(floor, counts_all)
+    unread = messages.count()
     count = max(unread, wanted.marked_count)
-    message = _newest(reader, first, last, counts_all) if unread else None
+    message = messages.newest(first, last) if unread else None
     if message is None:
         return Unread(count)
     return Unread(
@@ -135,17 +128,15 @@ def _unread(
     )
 
 
-def _with_shown(state: Tables, wanted: UnreadWanted, unread: Unread, hlc: int) -> Unread:
+def _with_shown(
+    reader: Reader, messages: UnreadMessages, wanted: UnreadWanted, unread: Unread
+) -> Unread:
     """Add the facts that say whether a device's notification is done."""
-    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+    state, channel, hlc = reader.state, reader.channel, reader.hlc
     last = channel.head.last_sequence
     if not last or not is_member(state, channel, wanted.uid):
         return unread
-    seen = last
-    if unread.count:
-        seen = min(
-            last, max(wanted.floor, wanted.deleted, state.threads.last_outside(channel, wanted.uid))
-        )
+    seen = min(last, messages.seen) if unread.count else last
     shown = max(1, min(wanted.shown, last))
     message = message_at(state, channel, shown, hlc)
     if message is None or not is_deleted(message):
@@ -154,16 +145,11 @@ def _with_shown(state: Tables, wanted: UnreadWanted, unread: Unread, hlc: int) -
 
 
 def _with_threads(
-    state: Tables, wanted: UnreadWanted, unread: Unread, blocked: bytes, hlc: int
+    reader: Reader, messages: UnreadMessages, wanted: UnreadWanted, unread: Unread
 ) -> Unread:
     """Count each unread thread once, and let its newest reply notify."""
-    channel, uid = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.uid
-    if not state.threads.may_have_replies(channel):
-        return unread
-    floor = wanted.deleted
-    if not wanted.shows_threads:
-        floor = max(floor, wanted.floor, state.threads.last_outside(channel, uid))
-    followed = FollowedThreads(state, channel, uid, floor, blocked, hlc)
+    state, channel, uid = reader.state, reader.channel, wanted.uid
+    followed = messages.threads(ends_with_channel=not wanted.shows_threads)
     badges = followed.badges()
     if badges is None or not badges.unread or not is_member(state, channel, uid):
         return unread
@@ -191,15 +177,6 @@ def _with_threads(
 def _title(state: Tables, channel: Channel) -> str:
     group = group_of(state, channel)
     return "" if group is None else group.profile.name
-
-
-def _newest(reader: Reader, first: int, last: int, counts_all: bool) -> MessageRow | None:
-    """Return the newest of these messages that has its content and counts as unread."""
-    for sequence in range(last, max(first - 1, last - LOOK_BACK_MAX), -1):
-        message = reader.news(sequence)
-        if message and (counts_all or decode_send(message.operation).flags & _RED_DOT):
-            return message
-    return None
 
 
 ANSWERS: Final[QueryRules] = {

@@ -17,7 +17,10 @@ from zmqim.chat.features.receipts.model import (
 from zmqim.chat.features.receipts.ticks import tick_of
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.read_events import announce_read, announce_reads, prepare_mark
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.unread import UnreadMessages
 
 
 def _readable(state: Tables, query: ReadableQuery, hlc: int) -> Positions:
@@ -33,11 +36,9 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
     kind, name = query.channel_type, query.channel_id
     if query.in_channel:
         channel = state.heads.find(kind, name)
-        floors = [
-            max(state.threads.last_outside(channel, uid), state.hidden_upto(uid, channel))
-            for uid in query.uids
-        ]
-        return Positions([], floors, [state.hidden_upto(uid, channel) for uid in query.uids])
+        readers = [Reader(state, channel, uid, hlc) for uid in query.uids]
+        floors = [UnreadMessages(reader, Counting()).floor for reader in readers]
+        return Positions([], floors, [reader.hidden_upto for reader in readers])
     rows = [state.conversations.get(uid, kind, name) for uid in query.uids]
     floors = [max(row.read, row.deleted, row.joined) for row in rows]
     return Positions([row.read for row in rows], floors)

@@ -21,10 +21,11 @@ from zmqim.chat.features.threads.model import (
 from zmqim.chat.features.threads.rows import decode_participant
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.reading.blocked import blocks_in
+from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
-from zmqim.chat.reading.threads import FollowedThreads, first_shown, last_reply
+from zmqim.chat.reading.threads import first_shown, last_reply
+from zmqim.chat.reading.unread import UnreadMessages
 
 _PAGE_ROWS: Final = 100
 
@@ -33,20 +34,19 @@ def _threads(state: Tables, query: ThreadsQuery, hlc: int) -> ThreadsPage:
     channel, uid = state.heads.find(query.channel_type, query.channel_id), query.uid
     if not is_member(state, channel, uid):
         return ThreadsPage([], [], [], state.changes.epoch)
-    blocked, first = blocks_in(query.channel_type, query.blocked), first_shown(state, channel, uid)
-    followed = FollowedThreads(state, channel, uid, query.deleted, blocked, hlc)
+    reader = Reader(state, channel, uid, hlc, False, query.blocked)
+    first = first_shown(state, channel, uid)
+    followed = UnreadMessages(reader, Counting(), 0, query.deleted, query.joined).threads()
     lasts = [(last_reply(state, channel, root, hlc), root) for root in followed.follows]
     views: list[ThreadView] = []
     for last, root in sorted(lasts, reverse=True):
         if last >= first and last > query.deleted:
-            read, unread = followed.follows[root].read, len(list(followed.unread(root)))
+            read, unread = followed.mark(root), followed.count(root)
             mention = followed.last_mention(root) if unread else 0
             views.append(ThreadView(root, last, read, unread, mention))
     shown = sorted([view.root for view in views if view.root >= first])
     roots = [state.messages.get(channel, root) for root in shown]
-    roots, streams = Reader(state, channel, uid, hlc, False, blocked).shown(
-        roots, WITH_SNAPSHOTS, True
-    )
+    roots, streams = reader.shown(roots, WITH_SNAPSHOTS, True)
     return ThreadsPage(views, roots, streams, state.changes.epoch)
 
 

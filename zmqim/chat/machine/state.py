@@ -57,6 +57,7 @@ from zmqim.chat.rules.replies import checked_reply, note_reply
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import ROUTE_FIELDS, Route, Sender
 from zmqim.errors import SegmentDamaged
+from zmqim.ids import expiry_of
 from zmqim.limits import DIGEST_ENTRIES
 from zmqim.releases import V0_4, V0_6
 from zmqim.replicated.digest import DigestNotes, fold, fold_message
@@ -332,6 +333,10 @@ class ChatState(Tables):
         ):
             self._put_outbox(derived)
         applied = self.applied
+        if not self.gone.has_begun:
+            self.gone.begin(hlc, applied.last_message_id > 0)
+        if send.expire and log is base:
+            self.gone.note(log.chan16, [sequence], expiry_of(hlc, send.expire))
         message_id = next_message_id(applied.last_message_id, hlc, self.partition)
         applied.last_message_id = message_id
         applied.digest = fold_message(applied.digest, message_id, sequence)

@@ -44,6 +44,8 @@ from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.sealing.rows import SealedMessages
 from zmqim.chat.features.streams.events import Streams
 from zmqim.chat.features.threads.rows import Threads
+from zmqim.chat.features.unread.gone import GoneMessages
+from zmqim.chat.features.unread.spans import Spans
 from zmqim.chat.features.users.rows import Users
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.declared import DeclaredRows
@@ -102,7 +104,6 @@ class Tables:
         self.threads = Threads(self.rows, self.changes, self.senders, heads_max)
         self.erased = ErasedMessages(
             self.rows,
-            view,
             self.version,
             self.messages,
             self.changes,
@@ -110,6 +111,8 @@ class Tables:
             self.owners,
             heads_max,
         )
+        self.gone = GoneMessages(self.rows, self.version, self.messages, heads_max)
+        self.spans = Spans(view, self.messages, self.changes, self.erased, heads_max // 4)
         self.files = Files(self.rows, self.version)
         self.file_endings = FileEndings(self.rows, self.files, self.retention)
         self.followers = Followers(self.keys, view)

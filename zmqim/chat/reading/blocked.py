@@ -15,22 +15,16 @@ from xxhash import xxh3_64_digest
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.emojis import reactions_of
-from zmqim.chat.features.history.rows import RED_DOT
 from zmqim.chat.features.history.senders import SENDERS_IN_HEAD
-from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
+from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
-from zmqim.errors import SegmentDamaged
 
-HIDDEN_LOOK_MAX: Final = 64
-"""Maximum number of unread messages among which a count looks for those of blocked people, between
-the messages of others. When reached: older hidden messages count until the user reads the group."""
 HIDDEN_REACTIONS_MAX = 2_000
 """Maximum number of reactions among which one read of a channel looks for those of blocked people.
 When reached: further messages show all their reactions."""
 REACTIONS_KEY: Final = encode("reactions")
 """Each encoded `MessageRow` with reactions has these bytes."""
-_LOOK_BYTES: Final = 64_000
 _PERSON: Final = int(ChannelType.PERSON)
 
 
@@ -39,13 +33,13 @@ def blocks_in(channel_type: int, blocked: bytes) -> bytes:
     return b"" if channel_type == _PERSON else blocked
 
 
-def _has(blocked: bytes, uid: str) -> bool:
-    return xxh3_64_digest(uid.encode()) in blocked
+def is_blocked(blocked: bytes, uid: str) -> bool:
+    return bool(blocked) and xxh3_64_digest(uid.encode()) in blocked
 
 
 def is_from_blocked(message: MessageRow, blocked: bytes) -> bool:
     """Return True if a blocked person has sent the message."""
-    return bool(blocked) and _has(blocked, decode_send(message.operation).from_uid)
+    return bool(blocked) and is_blocked(blocked, decode_send(message.operation).from_uid)
 
 
 def _last_sent(channel: Channel, blocked: bytes, *, by_blocked: bool) -> int:
@@ -54,7 +48,7 @@ def _last_sent(channel: Channel, blocked: bytes, *, by_blocked: bool) -> int:
     # The senders whom the head has dropped sent earlier than all senders in it.
     last = min(senders.values()) - 1 if len(senders) >= SENDERS_IN_HEAD else 0
     for uid, sequence in senders.items():
-        if sequence > last and _has(blocked, uid) == by_blocked:
+        if sequence > last and is_blocked(blocked, uid) == by_blocked:
             last = sequence
     return last
 
@@ -67,30 +61,9 @@ def last_shown(channel: Channel, blocked: bytes) -> int:
     return _last_sent(channel, blocked, by_blocked=False)
 
 
-def unread_shown(
-    state: Tables, channel: Channel, floor: int, counts_all: bool, blocked: bytes
-) -> int:
-    """Return the number of unread messages after the sequence `floor`, without hidden ones."""
-    count = state.erased.unread(channel, floor, counts_all)
-    if not count or not blocked:
-        return count
-    shown = last_shown(channel, blocked)
-    if shown <= floor:
-        return 0
-    count -= state.erased.unread(channel, shown, counts_all)
-    last = min(shown, _last_sent(channel, blocked, by_blocked=True))
-    if last > floor:
-        first = max(floor, last - HIDDEN_LOOK_MAX) + 1
-        try:
-            messages = state.messages.run(channel, first, last, down=True, bytes_max=_LOOK_BYTES)
-        except SegmentDamaged:
-            messages = []  # A count that is too high is better than no list.
-        for message in messages:
-            send = decode_send(message.operation)
-            is_counted = not send.flags & DELETED_FLAG and (counts_all or send.flags & RED_DOT > 0)
-            if is_counted and _has(blocked, send.from_uid):
-                count -= 1
-    return max(count, 0)
+def last_from_blocked(channel: Channel, blocked: bytes) -> int:
+    """Return a sequence after which no blocked person has sent."""
+    return _last_sent(channel, blocked, by_blocked=True)
 
 
 def without_blocked_reactions(
@@ -117,7 +90,7 @@ def _recounted(
     tally = state.changes.tally(channel.chan16, message.sequence)
     emojis_of = state.changes.emojis_by_user(channel.chan16, message.sequence)
     for other, emojis in emojis_of.items():
-        if other != uid and _has(blocked, other):
+        if other != uid and is_blocked(blocked, other):
             for emoji in emojis:
                 tally[emoji] = tally.get(emoji, 0) - 1
     tally = {emoji: count for emoji, count in tally.items() if count > 0}

@@ -2,23 +2,31 @@
 
 from __future__ import annotations
 
-from zmqim.chat.features.conversations.model import HeadWanted, Summary
+from zmqim.chat.features.conversations.model import Summary
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.overview.mentions import is_member
-from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.chat.roles import MEMBER
 
 
-def summary_of(state: Tables, uid: str, wanted: HeadWanted, blocked: bytes, hlc: int) -> Summary:
-    """Return the summary, which is empty for a stranger."""
-    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
+def summary_of(reader: Reader, unread: UnreadMessages) -> Summary:
+    """Return the summary, which is empty for a stranger. Count `unread` first, because the summary
+    says when that count falls."""
+    state, channel, uid = reader.state, reader.channel, reader.person
     if not is_member(state, channel, uid):
         return Summary(0, False, 0, role="")
-    reader = Reader(state, channel, uid, hlc, False, blocked)
-    mention = reader.mention(reader.read_upto(max(wanted.floor, wanted.above)))
+    mention = unread.mention()
+    badges = unread.threads().badges() if state.threads.are_used else None
     group, head = group_of(state, channel), channel.head
-    if group is None:
-        return Summary(mention, head.disband, head.member_version)
-    role = group.roles.get(uid, MEMBER)
-    return Summary(mention, head.disband, group.version, group.profile, role, head.member_count)
+    return Summary(
+        mention,
+        head.disband,
+        head.member_version if group is None else group.version,
+        None if group is None else group.profile,
+        MEMBER if group is None else group.roles.get(uid, MEMBER),
+        0 if group is None else head.member_count,
+        badges,
+        unread.falls_at_ms,
+        state.messages.first_kept(channel),
+    )

@@ -1,19 +1,16 @@
-"""Threads as one user sees them: pages of history, and unread replies.
+"""Threads as one user sees them in the pages of the history.
 
-Pages and badges take their replies from the same rows, and begin at the same `first_shown`. So each
-badge leads to a message that the user can open (promise P30).
+Pages and badges (`followed.py`) take their replies from the same rows, and begin at the same
+`first_shown`. So each badge leads to a message that the user can open (promise P30).
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterator
 from heapq import merge
-from itertools import islice
 
 from zmqim.chat.features.history.rows import size_of_messages
 from zmqim.chat.features.messages.model import MessageRow
-from zmqim.chat.features.profiles.blocks import packed_blocks
-from zmqim.chat.features.threads.model import COUNTED_REPLIES_MAX, Following, ThreadBadges
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import is_over, ms_of
@@ -84,70 +81,3 @@ class ThreadPages:
             if len(found) < count or room <= 0:
                 break
         return found[::step]
-
-
-class FollowedThreads:
-    """The threads that a member follows in a channel. No reply up to the sequence `floor` is
-    unread, and `blocked` is as in `HeadsQuery`."""
-
-    def __init__(
-        self, state: Tables, channel: Channel, uid: str, floor: int, blocked: bytes, hlc: int
-    ) -> None:
-        self.follows: dict[int, Following] = {
-            root: one
-            for root, one in state.threads.participant(channel, uid).follows.items()
-            if not one.added_by or any(not by or by not in blocked for by in one.added_by)
-        }
-        self._state = state
-        self._channel = channel
-        self._first = max(first_shown(state, channel, uid), floor + 1) if self.follows else 1
-        self._blocked = blocked
-        self._hlc = hlc
-
-    def read_upto(self, root: int) -> int:
-        """Return the sequence up to which no reply of a thread is unread."""
-        return max(self._first - 1, self.follows[root].read)
-
-    def unread(self, root: int, upto: int = 0) -> Iterator[int]:
-        """Yield the unread replies of a thread, newest first, or those up to `upto`."""
-        state, chan16 = self._state, self._channel.chan16
-        first = self.read_upto(root) + 1
-        last = last_reply(state, self._channel, root, self._hlc)
-        replies = state.threads.replies(chan16, root, first, min(last, upto or last), True)
-        is_sure = False
-        for reply in islice(replies, COUNTED_REPLIES_MAX):
-            sender = packed_blocks([reply.uid]) if self._blocked else b""
-            if sender and sender in self._blocked:
-                continue
-            # A removal of many replies takes several entries, and a restore can lose a message.
-            if is_sure or not state.messages.is_gone(chan16 + reply.sequence.to_bytes(8, "big")):
-                is_sure = True
-                yield reply.sequence
-
-    def last_unread(self, root: int, upto: int = 0) -> int:
-        """Return the first result of `unread`, or 0."""
-        if last_reply(self._state, self._channel, root, self._hlc) <= self.follows[root].read:
-            return 0
-        return next(self.unread(root, upto), 0)
-
-    def last_mention(self, root: int) -> int:
-        """Return the last unread reply that mentions the member, or 0."""
-        for sequence in self.follows[root].mentions:
-            if self.last_unread(root, sequence) == sequence:
-                return sequence
-        return 0
-
-    def badges(self) -> ThreadBadges | None:
-        """Return the roots for the member's list, or None if the member follows no thread."""
-        if not self.follows:
-            return None
-        followed = sorted(self.follows)
-        unread = [root for root in followed if self.last_unread(root)]
-        mentioned = [root for root in unread if self.last_mention(root)]
-        until_ms: dict[int, int] = {}
-        for root in unread:
-            thread = self._state.threads.get(self._channel.chan16, root)
-            if thread is not None and thread.until_ms:
-                until_ms[root] = thread.until_ms
-        read = {root: self.follows[root].read for root in unread}
-        return ThreadBadges(followed, unread, mentioned, until_ms, read)

@@ -12,6 +12,7 @@ from zmqim.chat.features.deletions.model import (
     EraseUser,
     Expire,
 )
+from zmqim.chat.features.unread.gone import ALWAYS
 from zmqim.chat.features.users.endings import count_ending
 from zmqim.chat.features.users.model import ClearToken
 from zmqim.chat.features.users.rows import EVERY_FLAG
@@ -47,6 +48,8 @@ def _delete_messages(state: Tables, operation: DeleteMessages) -> Change:
     hlc, last = state.applied.hlc, channel.head.last_sequence
     sequences = [one for one in operation.sequences if 0 < one <= last]
     state.deletions.delete(hlc, channel.chan16, sequences)
+    state.gone.note(channel.chan16, sequences, ALWAYS)
+    state.spans.note_deleted(channel.chan16, sequences)
     state.file_endings.end_messages(channel.chan16, sequences, hlc)
     upto = min(operation.upto, last)
     if upto > 0:

@@ -23,7 +23,8 @@ def head_wanted(
     kind, name = row.channel_type, row.channel_id
     if row.hlc >= since:
         since = 0
-    return HeadWanted(kind, name, _floor_of(row), row.deleted, messages, -1, streams, since)
+    floor = _floor_of(row)
+    return HeadWanted(kind, name, floor, row.deleted, messages, -1, streams, since, row.joined)
 
 
 def corrected_for_named_user(uid: str, row: ConversationRow) -> ConversationRow:

@@ -147,6 +147,13 @@ class OverviewRow(Struct, kw_only=True):
         int | UnsetType, about("With `threads`: the number of threads with unread replies.")
     ] = UNSET
     threads: Annotated[OwnThreads | UnsetType, about("Only if the user follows a thread.")] = UNSET
+    unread_expires_at: Annotated[
+        int | UnsetType,
+        about("Milliseconds since 1970 from which an expiry may change `unread` or `mention_seq`."),
+    ] = UNSET
+    kept_from_seq: Annotated[
+        int | UnsetType, about("Retention has removed the messages before this sequence.")
+    ] = UNSET
     tag: Annotated[str | UnsetType, about("With `since`: changes whenever the row does.")] = UNSET
 
 
@@ -386,4 +393,6 @@ def _shown(
         group_version=summary.version,
         unread_threads=len(badges.unread) if badges else UNSET,
         threads=_own_threads(badges) if badges else UNSET,
+        unread_expires_at=summary.falls_at_ms or UNSET,
+        kept_from_seq=summary.first_kept if summary.first_kept > 1 else UNSET,
     )

@@ -89,9 +89,8 @@ class ConversationReader:
         caller = self._caller
         if self.blocked is None and (blocks := blocked_query(caller)):
             self.blocked = (await caller.read(blocks)).uids
-        counts_all = not caller.chat.unread_needs_red_dot
-        blocked = packed_blocks(self.blocked or [])
-        query = HeadsQuery(self._uid, [], counts_all, self._past_removal, blocked=blocked)
+        query = heads_query(caller, self._uid, self.blocked or [])
+        query = replace(query, past_removal=self._past_removal)
         messages = recents_of_each(messages, len(rows))
         while True:
             wanted = [
@@ -159,6 +158,17 @@ class ConversationReader:
         if self._with_cards or self._caller.user is None:
             return self._with_cards
         return any(self._uid not in named_in(one.channel_type, one.channel_id) for one in channels)
+
+
+def heads_query(caller: Caller, uid: str, blocked: list[str]) -> HeadsQuery:
+    """Return a query without channels that counts by the rules of the topology."""
+    return HeadsQuery(
+        uid,
+        [],
+        not caller.chat.unread_needs_red_dot,
+        blocked=packed_blocks(blocked),
+        only_openable=caller.topology.behaviours.badges_lead_to_messages,
+    )
 
 
 def blocked_query(caller: Caller) -> ListQuery | None:

@@ -15,6 +15,7 @@ from zmqim.chat.features.threads.model import (
     ReadThread,
     ThreadsQuery,
 )
+from zmqim.chat.views.conversation_list import corrected_for_named_user
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
@@ -99,12 +100,12 @@ class ThreadList(Struct):
 async def list_threads(data: ThreadListRequest, caller: GivenCaller) -> ThreadList:
     """Return the threads of a channel that `login_uid` follows, and that have replies."""
     uid, channel = data.login_uid, _channel_in(data)
-    deleted = (await caller.read(SettingsQuery(uid, [channel]))).rows[0].deleted
+    row = corrected_for_named_user(uid, (await caller.read(SettingsQuery(uid, [channel]))).rows[0])
     blocks = blocked_query(caller)
     blocked = packed_blocks((await caller.read(blocks)).uids) if blocks else b""
-    page = await caller.read(ThreadsQuery(*channel, uid, deleted, blocked))
+    page = await caller.read(ThreadsQuery(*channel, uid, row.deleted, blocked, row.joined))
     shown = stored_messages(page.roots, page.streams, channel_shown(*channel, uid), basic=False)
-    roots = {one.message_seq: one for one in shown if one.message_seq > deleted}
+    roots = {one.message_seq: one for one in shown if one.message_seq > row.deleted}
     threads = [
         FollowedThread(one.root, one.last, one.read, one.unread, one.mention, roots.get(one.root))
         for one in page.threads

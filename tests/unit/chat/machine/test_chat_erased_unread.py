@@ -81,7 +81,7 @@ def test_a_mark_as_unread_passes_over_erased_messages():
 
 
 def test_a_count_reads_a_bounded_number_of_messages_and_the_next_one_reads_on(monkeypatch):
-    monkeypatch.setattr("zmqim.chat.features.owners.erased.ERASED_WORK_MAX", 100)
+    monkeypatch.setattr("zmqim.chat.reading.counting.COUNT_WORK_MAX", 100)
     group = Group()
     for uid in ["eve"] * 600 + ["ann"]:
         group.say(uid)

@@ -13,7 +13,6 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.reading import blocked
-from zmqim.chat.reading.blocked import HIDDEN_LOOK_MAX
 from zmqim.gateway.plugin import Answer
 from zmqim.http_api.me import presence
 from zmqim.releases import CURRENT
@@ -81,14 +80,14 @@ def test_a_recalled_hidden_message_leaves_the_count_only_once(scene):
     assert scene.shown() == ("kind", 1, 0)
 
 
-def test_a_flood_is_not_unread_and_reading_clears_what_stays(scene):
+def test_a_flood_is_not_unread(scene):
     scene.me("/user/block", uids=["eve"])
     scene.say("ann", "kind")
-    for _ in range(HIDDEN_LOOK_MAX + 2):
+    for _ in range(70):
         scene.say("eve", "rude")
     assert scene.shown() == ("kind", 1, 0)
     scene.say("ann", "calm")
-    assert scene.shown() == ("calm", 4, 0)
+    assert scene.shown() == ("calm", 2, 0)
     scene.me("/conversations/clearUnread", **TEAM)
     assert scene.shown() == ("calm", 0, 0)
 

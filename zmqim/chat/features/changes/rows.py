@@ -257,6 +257,13 @@ class Changes:
         counter = self.counter(chan16)
         self._put_counter(chan16, replace(counter, recalled=max(counter.recalled, sequence)))
 
+    def recalled_from(self, chan16: bytes, first: int) -> int:
+        """Return the recalled messages from `first` to the end of its row. Bit 0 is `first`."""
+        if first > self.counter(chan16).recalled:
+            return 0
+        body = self._rows.get(RECALLED, (chan16, first // _BLOCK + 1))
+        return 0 if body is None else _number_in(_decode_bitmaps(body)[0]) >> first % _BLOCK
+
     def recalled_after(self, chan16: bytes, floor: int, only_red: bool) -> int:
         """Return the number of recalled messages after the sequence `floor`."""
         if floor >= self.counter(chan16).recalled:

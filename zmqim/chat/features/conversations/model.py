@@ -124,6 +124,7 @@ class HeadWanted(Value, frozen=True):
     - `streams`: as in `MessagesQuery`.
     - `since`: if it is not 0, the answer can be an empty `HeadView` for a channel without a change
       from this stamp on.
+    - `joined`: as in `ConversationRow`. No reply up to this sequence is unread.
     """
 
     channel_type: int
@@ -134,6 +135,7 @@ class HeadWanted(Value, frozen=True):
     leaving: int = -1
     streams: int = 0
     since: int = 0
+    joined: int = 0
 
 
 class HeadsQuery(Query["HeadsPage"], tag=21, frozen=True):
@@ -150,6 +152,9 @@ class HeadsQuery(Query["HeadsPage"], tag=21, frozen=True):
     """If it is not 0, a channel whose messages are larger gets a view without them."""
     blocked: bytes = b""
     """The senders whose messages the views leave out (`blocked.py`)."""
+    only_openable: bool = False
+    """True if deleted, cleared and expired messages are not unread, and if the messages of blocked
+    people neither move a conversation up nor list a deleted one again."""
 
     def packed(self) -> Directed[PackedHeads]:
         """Return this query for a reader who wants the heads still encoded."""
@@ -210,6 +215,10 @@ class Summary(Value, frozen=True):
     """Empty if the user is no member."""
     member_count: int = 0
     threads: ThreadBadges | None = None
+    falls_at_ms: int = 0
+    """The first time at which an expiry may lower the unread count or end the mention, or 0."""
+    first_kept: int = 1
+    """Retention has removed the messages before this sequence."""
 
 
 class HeadView(Value, frozen=True):

@@ -147,15 +147,29 @@ class MessageRows:
         next sequence if none does."""
         bound = self._retention.expiry.bound(channel.head.channel_type)
         if channel.kept_bound != bound:
-            low, high = channel.first_kept, channel.head.last_sequence + 1
-            while low < high:
-                middle = (low + high) // 2
-                if self._stamp_of(channel, middle) > bound:
-                    high = middle
-                else:
-                    low = middle + 1
-            channel.first_kept, channel.kept_bound = low, bound
+            channel.first_kept = self._first_after(channel, channel.first_kept, bound)
+            channel.kept_bound = bound
         return channel.first_kept
+
+    def last_upto(self, channel: Channel, stamp: int) -> int:
+        """Return the sequence of the channel's last message that is not later than `stamp`."""
+        first, last = self.first_kept(channel), channel.head.last_sequence
+        # Most channels lie wholly on one side.
+        if first > last or self._stamp_of(channel, last) <= stamp:
+            return last
+        if self._stamp_of(channel, first) > stamp:
+            return first - 1
+        return self._first_after(channel, first, stamp) - 1
+
+    def _first_after(self, channel: Channel, low: int, stamp: int) -> int:
+        high = channel.head.last_sequence + 1
+        while low < high:
+            middle = (low + high) // 2
+            if self._stamp_of(channel, middle) > stamp:
+                high = middle
+            else:
+                low = middle + 1
+        return low
 
     def _stamp_of(self, channel: Channel, sequence: int) -> int:
         body = self._find(channel.chan16, sequence)

@@ -124,7 +124,7 @@ class Positions(Result, tag=100, frozen=True):
     sequences: list[int]
     floors: list[int] = msgspec.field(default_factory=list)
     """For each uid: no message up to this sequence is unread, as far as this partition knows
-    (`zmqim.chat.features.conversations.unread`)."""
+    (`zmqim.chat.reading.unread`)."""
     hidden: list[int] = msgspec.field(default_factory=list)
     """With `in_channel`, for each uid: the last sequence that was for an erased owner."""
 

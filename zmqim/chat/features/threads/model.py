@@ -146,6 +146,8 @@ class ThreadsQuery(Query["ThreadsPage"], tag=230, frozen=True):
     deleted: int = 0
     blocked: bytes = b""
     """As in `HeadsQuery`."""
+    joined: int = 0
+    """As in `HeadWanted`."""
 
 
 class ThreadView(Value, frozen=True):

@@ -49,6 +49,18 @@ _decode_reply: Final = msgspec.msgpack.Decoder(Reply).decode
 _decode_run: Final = msgspec.msgpack.Decoder(ReplyRun).decode
 
 
+class KnownReplies:
+    """The facts that readers have found about one thread since its last change."""
+
+    def __init__(self, erasures: int, cleared_at: int) -> None:
+        self.erasures = erasures
+        self.cleared_at = cleared_at
+        self.senders: dict[int, bytes | None] = {}
+        """By sequence: the sender as `packed_blocks` gives it, or None if the reply is gone."""
+        self.lasts: dict[bytes, int] | None = None
+        """By sender: the last reply that is not gone, newest first. None until a reader asks."""
+
+
 class Threads:
     """The threads of one partition."""
 
@@ -60,6 +72,7 @@ class Threads:
         self._changes = changes
         self._senders = senders
         self._cached: LRU[tuple[bytes, int], ThreadRow | None] = LRU(max(cached_max, 1))
+        self._known: LRU[tuple[bytes, int], KnownReplies] = LRU(max(cached_max, 1))
         self.are_used = bool(rows.scan(REPLY_RUN, (), 1) or rows.scan(PARTICIPANT, (), 1))
         """False if the partition has no row of threads, so that nobody needs to look for one."""
 
@@ -74,6 +87,20 @@ class Threads:
             body = self._rows.get(THREAD, key)
             self._cached[key] = None if body is None else _decode_thread(body)
         return self._cached[key]
+
+    def known(self, chan16: bytes, root: int) -> KnownReplies:
+        """Return the readers' cache of a thread. An erasure or a removal with `recall` empties it,
+        because both delete messages before they take them out of their threads."""
+        erasures, cleared_at = self._changes.erasures, self._changes.counter(chan16).cleared_at
+        known = self._known.get((chan16, root))
+        if known is None or known.erasures != erasures or known.cleared_at != cleared_at:
+            known = self._known[chan16, root] = KnownReplies(erasures, cleared_at)
+        return known
+
+    def reply(self, chan16: bytes, root: int, sequence: int) -> Reply | None:
+        """Return a reply, or None if the thread does not have it."""
+        body = self._rows.get(REPLY, (chan16, root, sequence))
+        return None if body is None else _decode_reply(body)
 
     def summary(self, chan16: bytes, root: int, visible: int) -> dict[str, object] | None:
         """Return the JSON of a thread for a reader who sees the messages up to `visible`."""
@@ -170,6 +197,7 @@ class Threads:
                 self._put(*place, ThreadRow(thread.count - count, last, thread.until_ms))
             else:
                 self._cached[place] = None
+                self._known.pop(place, None)
                 rows.delete_one(THREAD, place)
         return list(counts)
 
@@ -206,6 +234,7 @@ class Threads:
 
     def _put(self, chan16: bytes, root: int, thread: ThreadRow) -> None:
         self._cached[chan16, root] = thread
+        self._known.pop((chan16, root), None)
         self._rows.put(THREAD, (chan16, root), encode(thread))
 
     def participant(self, channel: Channel, uid: str) -> Participant:

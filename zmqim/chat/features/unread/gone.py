@@ -1,0 +1,110 @@
+"""Tells a count where a channel may have deleted or expired messages, so that it reads no others.
+
+A *span* is 256 sequences. A deletion, or a message with `expire`, notes in a row from which time on
+its span may have such a message. Example: message 700 expires at noon. Until then a count reads no
+message of the channel, and afterwards only the unread ones among 512 to 767.
+
+Messages of 0.6, of an import and of a restore have no notes. A count reads them once after a
+storage's start, and keeps the notes in memory.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from lru import LRU
+
+from zmqim.chat.features.changes.rows import body_of_number
+from zmqim.chat.features.history.rows import MessageRows
+from zmqim.chat.features.partition.rows import LogVersion
+from zmqim.chat.features.unread.model import GONE_FROM, NOTED_AFTER
+from zmqim.chat.machine.rows.declared import DeclaredRows
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.releases import V0_7
+
+SPAN: Final = 256
+SPANS_MAX: Final = 400
+"""Maximum number of spans of 256 messages in which one count looks for hidden messages. When
+reached: the messages of older such spans are not unread with the defaults of 0.7. Without these
+defaults, their hidden messages count too."""
+ALWAYS: Final = 1
+"""The time of a deletion. It has passed on each clock."""
+
+
+class GoneNotes:
+    """The notes of one channel."""
+
+    def __init__(self, unknown_upto: int) -> None:
+        self.unknown_upto = unknown_upto
+        """Any message up to this sequence may be deleted, or may expire."""
+        self.from_ms: dict[int, int] = {}
+        """By the number of a span: the time from which one of its messages may be gone."""
+
+    def add(self, number: int, from_ms: int) -> None:
+        """Note a time for a span. Of too many spans, the oldest one becomes unknown."""
+        self.from_ms[number] = min(from_ms, self.from_ms.get(number, from_ms))
+        if len(self.from_ms) > SPANS_MAX:
+            oldest = min(self.from_ms)
+            del self.from_ms[oldest]
+            self.unknown_upto = max(self.unknown_upto, (oldest + 1) * SPAN - 1)
+
+
+class GoneMessages:
+    """The notes of all channels in one partition."""
+
+    def __init__(
+        self, rows: DeclaredRows, version: LogVersion, messages: MessageRows, cached_max: int
+    ) -> None:
+        """Cache the notes of at most `cached_max` channels."""
+        self._rows = rows
+        self._version = version
+        self._messages = messages
+        self._cached: LRU[bytes, GoneNotes] = LRU(max(cached_max, 1))
+        self._has_rows = bool(rows.scan(GONE_FROM, (), 1))
+        body = rows.get(NOTED_AFTER, ())
+        self._noted_after = int.from_bytes(body or b"", "big")
+        self.has_begun = body is not None
+        """True if the partition has stored from which stamp on its messages have notes."""
+
+    # ---- for rules, which read no message ----
+
+    def begin(self, hlc: int, has_messages: bool) -> None:
+        """Store that all messages after this entry have notes, if the log version allows that."""
+        if self._version.number >= V0_7.log_version:
+            self.has_begun, self._noted_after = True, hlc if has_messages else 0
+            self._rows.put(NOTED_AFTER, (), body_of_number(self._noted_after))
+
+    def note(self, chan16: bytes, sequences: Iterable[int], from_ms: int) -> None:
+        """Note that these messages are gone from a time on."""
+        cached = self._cached.get(chan16)
+        for number in sorted({sequence // SPAN for sequence in sequences}):
+            if cached is not None:
+                cached.add(number, from_ms)
+            if self._version.number >= V0_7.log_version:
+                body = self._rows.get(GONE_FROM, (chan16, number))
+                if body is None or from_ms < int.from_bytes(body, "big"):
+                    self._rows.put(GONE_FROM, (chan16, number), body_of_number(from_ms))
+                    self._has_rows = True
+
+    # ---- for queries ----
+
+    def notes_of(self, channel: Channel) -> GoneNotes | None:
+        """Return the notes of a channel, or None if no message of the partition needs any."""
+        if self.has_begun and not (self._has_rows or self._noted_after):
+            return None
+        notes = self._cached.get(channel.chan16)
+        if notes is None:
+            notes = GoneNotes(self._last_without_notes(channel))
+            if self._has_rows:
+                for key, body in self._rows.last(GONE_FROM, (channel.chan16,), SPANS_MAX + 1):
+                    notes.add(key[1], int.from_bytes(body, "big"))
+            self._cached[channel.chan16] = notes
+        return notes
+
+    def _last_without_notes(self, channel: Channel) -> int:
+        if not self.has_begun:
+            return channel.head.last_sequence
+        if not self._noted_after:
+            return 0
+        return self._messages.last_upto(channel, self._noted_after)

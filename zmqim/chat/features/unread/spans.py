@@ -1,0 +1,150 @@
+"""Remembers what a count needs to know of each message, so that it reads a message only once.
+
+All readers of a channel share these facts. They are only in memory. In each bitmap, bit 0 stands
+for the first sequence of the span (`gone.py`).
+"""
+
+from __future__ import annotations
+
+from array import array
+from collections.abc import Iterable
+from typing import Final
+
+from lru import LRU
+from xxhash import xxh3_64_intdigest
+
+from zmqim.chat.features.changes.rows import Changes
+from zmqim.chat.features.history.rows import RED_DOT, MessageRows
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
+from zmqim.chat.features.owners.erased import ErasedMessages
+from zmqim.chat.features.unread.gone import SPAN, SPANS_MAX
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.ids import expiry_of
+from zmqim.limits import PULL_BYTES_MAX
+from zmqim.replicated.view import RowView
+
+_READ_MESSAGES: Final = 64
+_ERASURES_CHECKED_MAX: Final = 16
+"""After more erasures it is cheaper to read a span again than to look for the erased senders."""
+_ZEROS: Final = bytes(8 * SPAN)
+
+
+def bits_of(first: int, last: int) -> int:
+    """Return the bitmap of the sequences `first` to `last`, which lie in one span."""
+    return ((1 << (last - first + 1)) - 1) << (first % SPAN)
+
+
+class Span:
+    """The messages of one span that somebody has read."""
+
+    def __init__(self, erasures: int) -> None:
+        self.erasures = erasures
+        """`Changes.erasures` at the last look."""
+        self.known = 0
+        self.red = 0
+        self.deleted = 0
+        """The messages whose content is gone, for any cause."""
+        self.erased = 0
+        self.expiring = 0
+        self.senders: array[int] = array("Q", _ZEROS)
+        """The hash of each sender's uid."""
+        self.until_ms: array[int] = array("Q")
+        """The time at which each message expires. Empty while none is `expiring`."""
+
+    def sent_by(self, senders: set[int], among: int) -> int:
+        """Return the messages of these senders."""
+        found = 0
+        for place in _places(among):
+            if self.senders[place] in senders:
+                found |= 1 << place
+        return found
+
+    def expired(self, among: int, now_ms: int) -> tuple[int, int]:
+        """Return the expired messages, and the time at which the next one expires or 0."""
+        found = next_ms = 0
+        for place in _places(among & self.expiring):
+            until_ms = self.until_ms[place]
+            if until_ms <= now_ms:
+                found |= 1 << place
+            elif not next_ms or until_ms < next_ms:
+                next_ms = until_ms
+        return found, next_ms
+
+
+def _places(bits: int) -> list[int]:
+    return [place for place, digit in enumerate(bin(bits)[:1:-1]) if digit == "1"]
+
+
+class Spans:
+    """The spans of one partition that counts have used last."""
+
+    def __init__(
+        self,
+        view: RowView,
+        messages: MessageRows,
+        changes: Changes,
+        erased: ErasedMessages,
+        cached_max: int,
+    ) -> None:
+        """Cache `cached_max` spans of 2 to 4 KB, but at least those of one count."""
+        self._view = view
+        self._messages = messages
+        self._changes = changes
+        self._erased = erased
+        self._cached: LRU[tuple[bytes, int, int], Span] = LRU(max(cached_max, SPANS_MAX))
+        """By chan16, `CounterRow.cleared_at`, and the number of the span."""
+
+    def note_deleted(self, chan16: bytes, sequences: Iterable[int]) -> None:
+        cleared_at = self._changes.counter(chan16).cleared_at
+        for sequence in sequences:
+            span = self._cached.get((chan16, cleared_at, sequence // SPAN))
+            if span is not None:
+                span.deleted |= 1 << (sequence % SPAN)
+
+    def read(self, channel: Channel, first: int, last: int, work_max: int) -> Span:
+        """Return the span of the existing messages `first` to `last`. Read the unknown ones, newest
+        first, until the view's work passes `work_max`."""
+        span, start = self._span(channel, first // SPAN), first - first % SPAN
+        wanted = bits_of(first, last)
+        self._view.spend(1)
+        while (lacking := wanted & ~span.known) and self._view.work <= work_max:
+            high = start + lacking.bit_length() - 1
+            low = max(start + (lacking & -lacking).bit_length() - 1, high - _READ_MESSAGES + 1)
+            found = self._messages.run(channel, low, high, down=True, bytes_max=PULL_BYTES_MAX)
+            assert found, "the messages from `first` on exist"
+            for message in found:
+                self._add(channel, span, message)
+        return span
+
+    def _span(self, channel: Channel, number: int) -> Span:
+        changes = self._changes
+        key = channel.chan16, changes.counter(channel.chan16).cleared_at, number
+        span = self._cached.get(key)
+        if span is None or self._has_new_erasure(span):
+            span = self._cached[key] = Span(changes.erasures)
+        span.erasures = changes.erasures
+        return span
+
+    def _has_new_erasure(self, span: Span) -> bool:
+        count = self._changes.erasures - span.erasures
+        if not count:
+            return False
+        uids = self._changes.erased_after(span.erasures) if count <= _ERASURES_CHECKED_MAX else None
+        return uids is None or any(xxh3_64_intdigest(uid.encode()) in span.senders for uid in uids)
+
+    def _add(self, channel: Channel, span: Span, message: MessageRow) -> None:
+        send, place = decode_send(message.operation), message.sequence % SPAN
+        bit = 1 << place
+        span.senders[place] = xxh3_64_intdigest(send.from_uid.encode())
+        if send.flags & RED_DOT:
+            span.red |= bit
+        if send.flags & DELETED_FLAG:
+            span.deleted |= bit
+            if self._erased.covers(channel, send.from_uid, message):
+                span.erased |= bit
+        elif send.expire:
+            if not span.until_ms:
+                span.until_ms.frombytes(_ZEROS)
+            span.until_ms[place] = expiry_of(message.hlc, send.expire)
+            span.expiring |= bit
+        span.known |= bit

@@ -1,0 +1,191 @@
+"""Counts the messages after a sequence that have a red dot, and that are not hidden from a reader.
+
+Each message stores the number of red dots so far, so a subtraction gives the count. This module
+takes the hidden messages out. It reads only the spans that can have some: those up to the last
+message of an erased or blocked sender, and those with a note (`features/unread/gone.py`).
+
+Example: ann's last message is 40, and the blocked eve's is 900. Then 41 to 900 are hidden, and only
+the unread messages up to 40 need a look.
+"""
+
+from __future__ import annotations
+
+from struct import unpack
+from typing import NamedTuple
+
+from zmqim.chat.features.history.senders import SENDERS_IN_HEAD
+from zmqim.chat.features.unread.gone import ALWAYS, SPAN, SPANS_MAX, GoneNotes
+from zmqim.chat.features.unread.spans import Span, bits_of
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import is_blocked, last_from_blocked
+from zmqim.errors import SegmentDamaged
+from zmqim.ids import ms_of
+
+COUNT_WORK_MAX = 5_000
+"""Maximum work, in rows, with which one count reads messages to find the hidden ones. When reached:
+the next count reads on. Until then the count is too low with the defaults of 0.7, and too high
+without them."""
+
+
+class Counting(NamedTuple):
+    """The topology's rules for a count, as in `HeadsQuery`."""
+
+    counts_all: bool = False
+    only_openable: bool = False
+
+
+class Counter:
+    """Counts for one reader in one channel. All its counts share one COUNT_WORK_MAX."""
+
+    def __init__(
+        self, state: Tables, channel: Channel, blocked: bytes, hlc: int, rules: Counting
+    ) -> None:
+        self._state = state
+        self._channel = channel
+        self._blocked = blocked
+        self._hlc = hlc
+        self._counts_all = rules.counts_all
+        self._only_openable = rules.only_openable
+        self._work_max = 0
+        self.falls_at_ms = 0
+        """No counted message expires before this time. 0 if none ever does."""
+
+    def after(self, floor: int) -> int:
+        """Return the count after the sequence `floor`."""
+        state, channel = self._state, self._channel
+        if self._only_openable:
+            floor = max(floor, state.changes.counter(channel.chan16).cleared)
+        count = self._stored(floor)
+        if not count:
+            return 0
+        erased_upto = state.erased.last(channel)
+        doubt_upto = erased_upto
+        if self._blocked:
+            doubt_upto = max(doubt_upto, last_from_blocked(channel, self._blocked))
+        try:
+            notes = state.gone.notes_of(channel) if self._only_openable else None
+            if doubt_upto <= floor and (
+                notes is None or (notes.unknown_upto <= floor and not notes.from_ms)
+            ):
+                return count
+            floor = max(floor, state.messages.first_kept(channel) - 1)
+            last = channel.head.last_sequence
+            if doubt_upto > floor:
+                last = self._last_of_others(erased_upto > floor)
+            if last <= floor:
+                return 0
+            count -= self._stored(last)
+            return max(count - self._hidden(floor + 1, last, doubt_upto, erased_upto, notes), 0)
+        except SegmentDamaged:
+            return count  # A count that is too high is better than no list.
+
+    def _stored(self, floor: int) -> int:
+        """Return the count with all hidden messages but the recalled and the too old ones."""
+        messages, channel = self._state.messages, self._channel
+        head = channel.head
+        if floor >= head.last_sequence:
+            return 0
+        first_kept = messages.first_kept(channel)
+        floor = max(floor, first_kept - 1)
+        if self._counts_all:
+            count = head.last_sequence - floor
+        elif floor < first_kept:
+            count = head.red_count - messages.red_count_before(channel)
+        else:
+            count = head.red_count - messages.red_count_of(channel, floor)
+        recalled = self._state.changes.recalled_after(channel.chan16, floor, not self._counts_all)
+        return max(count - recalled, 0)
+
+    def _last_of_others(self, has_erased: bool) -> int:
+        """Return a sequence after which only erased and blocked people have sent."""
+        channel = self._channel
+        senders = channel.head.senders
+        # The senders whom the head has dropped sent earlier than all senders in it.
+        last = min(senders.values()) - 1 if len(senders) >= SENDERS_IN_HEAD else 0
+        for uid, sequence in senders.items():
+            if sequence <= last or is_blocked(self._blocked, uid):
+                continue
+            if not (has_erased and self._state.erased.has_all_of(channel, uid, sequence)):
+                last = sequence
+        return last
+
+    def _hidden(
+        self, first: int, last: int, doubt_upto: int, erased_upto: int, notes: GoneNotes | None
+    ) -> int:
+        """Return the number of messages from `first` to `last` that `_stored` counts wrongly."""
+        state, channel = self._state, self._channel
+        self._work_max = self._work_max or state.view.work + COUNT_WORK_MAX
+        due: set[int] = set()
+        if notes is not None:
+            due = self._due(notes, first // SPAN, last // SPAN)
+            doubt_upto = max(doubt_upto, notes.unknown_upto)
+        doubt_upto = min(doubt_upto, last)
+        numbers = set(due)
+        lowest = max(first, min(due) * SPAN) if due else first
+        if doubt_upto >= first:
+            lowest, highest = first, doubt_upto // SPAN
+            numbers.update(range(max(first // SPAN, highest - SPANS_MAX), highest + 1))
+        blocked = set(unpack(f">{len(self._blocked) // 8}Q", self._blocked))
+        count = 0
+        for done, number in enumerate(sorted(numbers, reverse=True)):
+            low = max(first, number * SPAN)
+            high = min(last if number in due else doubt_upto, (number + 1) * SPAN - 1)
+            if done == SPANS_MAX:
+                return count + self._unchecked(lowest, high)
+            span = state.spans.read(channel, low, high, self._work_max)
+            # The bits above the highest unknown message are the checked ones.
+            unknown = (bits_of(low, high) & ~span.known).bit_length()
+            checked = bits_of(low, high) >> unknown << unknown
+            count += self._hidden_in(span, number, checked, erased_upto > 0, blocked).bit_count()
+            if unknown:
+                return count + self._unchecked(lowest, number * SPAN + unknown - 1)
+            if notes is not None and low <= notes.unknown_upto <= high:
+                _learn(notes, span, low)
+        return count
+
+    def _due(self, notes: GoneNotes, lowest: int, highest: int) -> set[int]:
+        """Return the spans among these whose time has come."""
+        due: set[int] = set()
+        now_ms = ms_of(self._hlc)
+        for number, from_ms in notes.from_ms.items():
+            if lowest <= number <= highest:
+                if from_ms <= now_ms:
+                    due.add(number)
+                else:
+                    self.note_expiry(from_ms)
+        return due
+
+    def _unchecked(self, first: int, last: int) -> int:
+        """Return how many of these messages to leave out, although nobody has read them. A badge
+        that is too low for a moment is better than one that leads nowhere."""
+        return self._stored(first - 1) - self._stored(last) if self._only_openable else 0
+
+    def _hidden_in(
+        self, span: Span, number: int, among: int, has_erased: bool, blocked: set[int]
+    ) -> int:
+        if not self._counts_all:
+            among &= span.red
+        among &= ~self._state.changes.recalled_from(self._channel.chan16, number * SPAN)
+        hidden = among & (span.deleted if self._only_openable else span.erased if has_erased else 0)
+        if blocked:
+            hidden |= span.sent_by(blocked, among & ~hidden)
+        if self._only_openable and span.expiring:
+            expired, next_ms = span.expired(among & ~hidden, ms_of(self._hlc))
+            hidden |= expired
+            self.note_expiry(next_ms)
+        return hidden
+
+    def note_expiry(self, until_ms: int) -> None:
+        """Note that something unread expires at this time, or with 0 never."""
+        if until_ms and not 0 < self.falls_at_ms < until_ms:
+            self.falls_at_ms = until_ms
+
+
+def _learn(notes: GoneNotes, span: Span, first: int) -> None:
+    """Make the note that the messages from `first` on lack, so that later counts skip them."""
+    among = bits_of(first, notes.unknown_upto)
+    from_ms = ALWAYS if span.deleted & among else span.expired(among, 0)[1]
+    notes.unknown_upto = first - 1
+    if from_ms:
+        notes.add(first // SPAN, from_ms)

@@ -1,0 +1,143 @@
+"""The unread replies of the threads that a person follows. `unread.py` is the way in.
+
+Badges take their replies from the same rows as the pages of a thread. So each badge leads to a
+message that the user can open (promise P30).
+
+A member can follow 100 threads, and the notifier asks for each member. So all readers share a cache
+of each thread's replies, and a badge reads no row of a thread that has not changed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import islice
+from typing import Final
+
+from zmqim.chat.features.profiles.blocks import packed_blocks
+from zmqim.chat.features.threads.model import COUNTED_REPLIES_MAX, Following, Reply, ThreadBadges
+from zmqim.chat.features.threads.rows import KnownReplies
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.threads import first_shown, last_reply
+
+_KNOWN_MAX: Final = 64
+"""Maximum number of a thread's single replies in the cache. When reached: they are forgotten."""
+
+
+class FollowedThreads:
+    """The threads that a member follows in a channel. No reply up to the sequence `floor` is
+    unread. `joined` is the channel's last sequence before the member's last join."""
+
+    def __init__(self, reader: Reader, floor: int, joined: int) -> None:
+        state, channel, blocked = reader.state, reader.channel, reader.blocks
+        self.follows: dict[int, Following] = {
+            root: one
+            for root, one in state.threads.participant(channel, reader.person).follows.items()
+            if not one.added_by or any(not by or by not in blocked for by in one.added_by)
+        }
+        self._state = state
+        self._channel = channel
+        self._joined = joined
+        self._floor = 0
+        if self.follows:
+            self._floor = max(first_shown(state, channel, reader.person) - 1, floor)
+        self._blocked = blocked
+        self._hlc = reader.hlc
+
+    def mark(self, root: int) -> int:
+        """Return the member's read mark in a thread. A join counts as a mark in all threads."""
+        return max(self.follows[root].read, self._joined)
+
+    def read_upto(self, root: int) -> int:
+        """Return the sequence up to which no reply of a thread is unread."""
+        return max(self._floor, self.mark(root))
+
+    def count(self, root: int) -> int:
+        """Return the number of unread replies of a thread."""
+        last = self.last_unread(root)
+        if not last:
+            return 0
+        newest = self._newest(root, self.read_upto(root) + 1, self._last(root))
+        return len([one for one in newest if one.sequence <= last and self._shows(_sender_of(one))])
+
+    def last_unread(self, root: int, upto: int = 0) -> int:
+        """Return the newest unread reply of a thread, or the newest one up to `upto`, or 0."""
+        floor, last = self.read_upto(root), self._last(root)
+        if last <= floor:
+            return 0
+        if 0 < upto < last:
+            earlier = self._newest(root, floor + 1, upto)
+            return next((one.sequence for one in earlier if self._is_shown(root, one.sequence)), 0)
+        if self._is_shown(root, last):
+            return last
+        for sender, sequence in self._lasts_by_sender(root, last).items():
+            if sequence > floor and self._shows(sender):
+                return sequence
+        return 0
+
+    def last_mention(self, root: int) -> int:
+        """Return the last unread reply that mentions the member, or 0."""
+        for sequence in self.follows[root].mentions:
+            is_unread = self.read_upto(root) < sequence <= self._last(root)
+            if is_unread and self._is_shown(root, sequence):
+                return sequence
+        return 0
+
+    def badges(self) -> ThreadBadges | None:
+        """Return the roots for the member's list, or None if the member follows no thread."""
+        if not self.follows:
+            return None
+        followed = sorted(self.follows)
+        unread = [root for root in followed if self.last_unread(root)]
+        mentioned = [root for root in unread if self.last_mention(root)]
+        until_ms: dict[int, int] = {}
+        for root in unread:
+            thread = self._state.threads.get(self._channel.chan16, root)
+            if thread is not None and thread.until_ms:
+                until_ms[root] = thread.until_ms
+        read = {root: self.mark(root) for root in unread}
+        return ThreadBadges(followed, unread, mentioned, until_ms, read)
+
+    def _last(self, root: int) -> int:
+        return last_reply(self._state, self._channel, root, self._hlc)
+
+    def _newest(self, root: int, first: int, last: int) -> Iterator[Reply]:
+        replies = self._state.threads.replies(self._channel.chan16, root, first, last, True)
+        return islice(replies, COUNTED_REPLIES_MAX)
+
+    def _shows(self, sender: bytes) -> bool:
+        return not sender or sender not in self._blocked
+
+    def _is_shown(self, root: int, sequence: int) -> bool:
+        """Return True if a reply has its content, and does not come from a blocked person."""
+        senders = self._known(root).senders
+        if sequence not in senders:
+            if len(senders) >= _KNOWN_MAX:
+                senders.clear()
+            reply = self._state.threads.reply(self._channel.chan16, root, sequence)
+            senders[sequence] = None if reply is None or self._is_gone(reply) else _sender_of(reply)
+        sender = senders[sequence]
+        return sender is not None and self._shows(sender)
+
+    def _lasts_by_sender(self, root: int, last: int) -> dict[bytes, int]:
+        known = self._known(root)
+        if known.lasts is None:
+            lasts: dict[bytes, int] = {}
+            for reply in self._newest(root, 1, last):
+                sender = _sender_of(reply)
+                if sender not in lasts and not self._is_gone(reply):
+                    lasts[sender] = reply.sequence
+            known.lasts = lasts
+        return known.lasts
+
+    def _known(self, root: int) -> KnownReplies:
+        return self._state.threads.known(self._channel.chan16, root)
+
+    def _is_gone(self, reply: Reply) -> bool:
+        # A removal of many replies takes several entries, and a restore can lose a message.
+        place = self._channel.chan16 + reply.sequence.to_bytes(8, "big")
+        return self._state.messages.is_gone(place)
+
+
+def _sender_of(reply: Reply) -> bytes:
+    """Return the sender as a block names it. Nobody can block the system, whose result is empty."""
+    return packed_blocks([reply.uid])
