@@ -1,0 +1,47 @@
+"""Starts: where a channel begins again for the next owner of a uid.
+
+A user cannot leave a channel whose id names the user, such as a person channel. Example: ann is
+erased after 7 messages with bob. Her start is 7. Bob keeps his own messages, the next ann reads
+from sequence 8 on, and message 8 gives her the conversation. The head stores the starts in its
+field `floors`.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import named_in, route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.model import DeriveConversations
+from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.machine.rows.heads import Head
+
+DROPPED: Final = "@"
+"""Stands among the starts for all people of a channel that has left their conversations. No uid
+has this name. This start hides no message, but the next one brings the conversations back."""
+
+
+def next_owner_reports(base: Head, log: Head, index: int) -> list[Derived]:
+    """Return the reports for the users whose first message is the last message of `log`.
+
+    `log` is `base`, or the head of its command channel.
+    """
+    reports: list[Derived] = []
+    for uid, (sequence, command) in _starts(base).items():
+        if log.last_sequence == (command if log.command else sequence) + 1:
+            report = DeriveConversations(
+                base.channel_type, base.channel_id, [uid], True, index, sequence, command
+            )
+            reports.append(Derived(route_key_of_user(uid), encode(report)))
+    return reports
+
+
+def _starts(head: Head) -> dict[str, tuple[int, int]]:
+    if DROPPED not in head.floors:
+        return head.floors
+    return {uid: start_of(head, uid) for uid in named_in(head.channel_type, head.channel_id)}
+
+
+def start_of(head: Head, uid: str) -> tuple[int, int]:
+    """Return the sequences after which a message or a command gives `uid` the conversation."""
+    return max(head.floors.get(uid, (0, 0)), head.floors.get(DROPPED, (0, 0)))
