@@ -117,8 +117,7 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
         assert "defaults" not in (cluster.data / "run" / "topology.toml").read_text()
         run(cluster, "restart", "gateway-2")
         wait_for(lambda: marks(cluster) == {CURRENT.disk_mark}, 60, "the new log version")
-        cluster.topology.write_text(f'defaults = "{CURRENT.name}"\n{cluster.topology.read_text()}')
-        run(cluster, "apply", str(cluster.topology), "--yes")
+        run(cluster, "apply", str(advised), "--yes")
         use_a_group(apis[1], "finished")
         run(cluster, "backup", "create", finished)
     assert [one for name in names for one in cluster.log(name) if one["level"] == "error"] == []
