@@ -60,11 +60,11 @@ def act(page, sequence, choice):
 
 
 def wait_count(page, selector, count):
-    page.wait(f"document.querySelectorAll({json.dumps(selector)}).length === {count}")
+    page.wait(f"deep.querySelectorAll({json.dumps(selector)}).length === {count}")
 
 
 def wait_in_window(page, sequence):
-    item = f"document.querySelector('{at(sequence).strip()}[aria-current]')"
+    item = f"deep.querySelector('{at(sequence).strip()}[aria-current]')"
     page.wait(f"(y => y > 100 && y < innerHeight - 100)({item}?.getBoundingClientRect().y)")
 
 
@@ -87,7 +87,7 @@ def test_two_tabs_play_each_feature(chat, prefix):
     ben.click("text=Reply")
     say(ben, "Here (https://example.com/a?b=1&c). javascript:alert(1)")
     ann.wait_text("Lunch at one?", at(2, ".quote"))
-    links = "[...document.querySelectorAll('#messages a')].map(one => one.href)"
+    links = "[...deep.querySelectorAll('#messages a')].map(one => one.href)"
     assert ann.run(links) == ["https://example.com/a?b=1&c"]
 
     ann.write("#text", "a draft")
@@ -95,7 +95,7 @@ def test_two_tabs_play_each_feature(chat, prefix):
     ann.wait_text(f"Read by 1: {chat.ben}", ".menu")
     ann.click("text=Edit")
     say(ann, " Or two?")
-    ann.wait("document.querySelector('#text').value === 'a draft'")
+    ann.wait("deep.querySelector('#text').value === 'a draft'")
     for place in (at(1), at(2, ".quote")):
         ben.wait_text("Lunch at one? Or two?", place)
     ben.wait_text("edited", at(1))
@@ -119,7 +119,7 @@ def test_two_tabs_play_each_feature(chat, prefix):
     act(ann, 1, "Recall")
     for page in (ann, ben):
         page.wait_text("recalled a message", at(1))
-        assert "Lunch" not in page.run("document.body.textContent")
+        assert "Lunch" not in page.run("deep.text(document.body, 'textContent')")
         assert page.errors == []
     used = {path for path in ann.run(PATHS) if path.endswith(("recall", "messagesync", "open"))}
     assert used == {f"{prefix}/message/recall", f"{prefix}/channel/open"}
@@ -154,7 +154,7 @@ def test_back_on_a_phone_returns_to_the_list_which_follows_a_recall(chat):
     ann.run("history.back()")
     ann.click(".conversation")
     ann.click("#back")
-    ann.wait("document.querySelector('.people').checkVisibility() && history.state === null")
+    ann.wait("deep.querySelector('.people').checkVisibility() && history.state === null")
     chat.send("a mistake")
     wait_count(ann, ".unread", 1)
     chat.backend.recall(chat.ben, chat.backend.message(chat.ben, chat.ann, 2))
@@ -180,9 +180,9 @@ def test_a_quote_jumps_to_an_old_message_and_scrolling_leaves_no_gap(chat):
     ann.wait_text("line 30", at(130, ".quote"))
     ann.click(at(130, ".quote"))
     wait_in_window(ann, 30)
-    shown = "[...document.querySelectorAll('.message')].map(one => +one.dataset.sequence)"
+    shown = "[...deep.querySelectorAll('.message')].map(one => +one.dataset.sequence)"
     for top, sequence in ((0, 1), (100_000, 130)):
-        scroll = f"document.querySelector('#scroll').scrollTop = {top}"
+        scroll = f"deep.querySelector('#scroll').scrollTop = {top}"
         ann.wait(f"({scroll}, {shown}.includes({sequence}))")
     assert ann.run(shown) == list(range(1, 131))
     assert ann.errors == []
@@ -196,8 +196,8 @@ def test_a_hit_jumps_to_its_place_and_its_text_stays_text(chat):
     ann.write("#search", "天")
     ann.click(".hit")
     wait_in_window(ann, 1)
-    assert ann.run("document.querySelector('.hit-text').textContent") == text
-    elements = "[...document.querySelectorAll('.hit-text *')].map(one => one.outerHTML)"
+    assert ann.run("deep.querySelector('.hit-text').textContent") == text
+    elements = "[...deep.querySelectorAll('.hit-text *')].map(one => one.outerHTML)"
     assert ann.run(elements) == ["<mark>天</mark>"]
     ann.click("#newest")
     ann.wait_text("64", at(66))

@@ -16,7 +16,7 @@ pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 FILES = "[files]\nfile_bytes_max = 8_388_608\nuser_bytes_max = 10_000_000\n"
 PASTE_VIDEO = """(async () => {
   const canvas = Object.assign(document.createElement("canvas"), { width: 320, height: 120 });
-  const picture = document.querySelector(".attachment img");
+  const picture = deep.querySelector(".attachment img");
   const timer = setInterval(() => canvas.getContext("2d").drawImage(picture, 0, 0, 320, 120), 50);
   const recorder = new MediaRecorder(canvas.captureStream(), { mimeType: "video/webm" });
   const parts = [];
@@ -26,7 +26,7 @@ PASTE_VIDEO = """(async () => {
   clearInterval(timer);
   const clipboardData = new DataTransfer();
   clipboardData.items.add(new File(parts, "sunset.webm", { type: "video/webm" }));
-  document.querySelector("#text").dispatchEvent(new ClipboardEvent("paste", { clipboardData }));
+  deep.querySelector("#text").dispatchEvent(new ClipboardEvent("paste", { clipboardData }));
 })()"""
 NUMBERS = itertools.count()
 
@@ -71,7 +71,7 @@ def file(tmp_path):
 
 
 def one(selector):
-    return f"document.querySelector({selector!r})"
+    return f"deep.querySelector({selector!r})"
 
 
 def wait_picture(page, selector):
@@ -137,7 +137,7 @@ def test_people_pick_paste_and_drop_files(cluster, chromium, tab, file, tmp_path
     wait_picture(ben, ".own.sent .attachment img")
     ann.click(".own:has(img) .more")
     ann.click(".menu .recall")
-    ben.wait("document.querySelectorAll('.attachment img').length === 1")
+    ben.wait("deep.querySelectorAll('.attachment img').length === 1")
     assert ann.errors + ben.errors == []
 
 
@@ -169,8 +169,8 @@ def test_the_address_of_a_payload_runs_no_script_and_loads_no_other_host(cluster
     for url, kind in itertools.product(urls, (2, 5, 8)):
         payload = {"type": kind, "url": url, "cover": url, "name": "a\u202efdp.exe", "size": "?"}
         backend.send(ann.other, ann.uid, payload)
-    ann.wait("document.querySelectorAll('.file-card').length === 18")
-    loading = "[...document.querySelectorAll('#messages :is([href], [src], [poster])')]"
+    ann.wait("deep.querySelectorAll('.file-card').length === 18")
+    loading = "[...deep.querySelectorAll('#messages :is([href], [src], [poster])')]"
     assert ann.run(f"{loading}.map(one => one.href)") == [foreign] * 3
     ann.wait_text("afdp.exe", ".file-card")
     assert ann.errors == []

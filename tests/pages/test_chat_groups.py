@@ -26,7 +26,7 @@ def rename(page, button, name):
 
 
 def select(page, selector, value):
-    control = f"document.querySelector('{selector}')"
+    control = f"deep.querySelector('{selector}')"
     page.wait(f"{control} !== null")
     page.run(f"{control}.value = '{value}'; {control}.dispatchEvent(new Event('change'))")
 
@@ -37,7 +37,7 @@ def confirm(page, button):
 
 
 def wait_count(page, selector, count):
-    page.wait(f"document.querySelectorAll('{selector}').length === {count}")
+    page.wait(f"deep.querySelectorAll('{selector}').length === {count}")
 
 
 def tabs_of(new_cluster, chromium, features, names):

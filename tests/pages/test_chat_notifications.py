@@ -62,7 +62,7 @@ CHANGE = """(...devices) => new Promise(waitUntil => {
   const event = new Event("pushsubscriptionchange");
   dispatchEvent(Object.assign(event, { waitUntil, oldSubscription, newSubscription }));
 })"""
-SWITCH = "document.querySelector('#notifications')"
+SWITCH = "deep.querySelector('#notifications')"
 NUMBERS = itertools.count()
 
 
@@ -210,7 +210,7 @@ def test_a_hidden_tab_shows_the_notification_itself(ben, chromium):
     backend = ben.backend
     group = backend.start_group("demo-ann", "Hikers", [ben.uid])
     backend.set_conversation(ben.uid, group, 2, notify="mentions")
-    ben.page.wait("document.querySelector('.is-muted') !== null")
+    ben.page.wait("deep.querySelector('.is-muted') !== null")
     assert ben.switch()
     worker = ben.worker()
     cover = chromium.open("about:blank")

@@ -17,10 +17,10 @@ from zmqim.client import BlockingBackend, RefusedByServer, text_payload
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
 IPHONE = "navigator.standalone = false; delete window.PushManager"
-FIELD = "document.querySelector('#text').value"
-OFFERS = "[...document.querySelectorAll('#offers li')].map(one => one.children[1].textContent)"
+FIELD = "deep.querySelector('#text').value"
+OFFERS = "[...deep.querySelectorAll('#offers li')].map(one => one.children[1].textContent)"
 HAS_WORKER = "navigator.serviceWorker.getRegistration().then(one => one?.active?.state)"
-PEOPLE = "[...document.querySelectorAll('.people-offers .muted')].map(one => one.textContent)"
+PEOPLE = "[...deep.querySelectorAll('.people-offers .muted')].map(one => one.textContent)"
 WATCH_MICROPHONE = """{
   const ask = navigator.mediaDevices.getUserMedia.bind(navigator.mediaDevices);
   navigator.mediaDevices.getUserMedia = async wish => window.microphone = await ask(wish);
@@ -74,7 +74,7 @@ def phone(chromium, address, script=""):
         page.call("Emulation.setTouchEmulationEnabled", enabled=True)
         page.call("Page.addScriptToEvaluateOnNewDocument", source=script)
         page.call("Page.navigate", url=address)
-        page.wait("document.querySelector('.chat')?.inert === false")
+        page.wait("deep.querySelector('.chat')?.inert === false")
         yield page
     finally:
         page.close()
@@ -92,7 +92,7 @@ def without_gateway(cluster):
 
 
 def one(selector):
-    return f"document.querySelector({selector!r})"
+    return f"deep.querySelector({selector!r})"
 
 
 def tap(page, selector):
@@ -131,7 +131,7 @@ def test_a_person_stops_an_answer_which_keeps_its_text_and_sources(
         add("main", "delta", delta="Begin in Alfama, early in the morning. Then take")
         page.wait_text("Then take", "#messages")
         page.wait_text("travel guides", ".answer-status")
-        links = "[...document.querySelectorAll('.sources a')].map(one => one.href)"
+        links = "[...deep.querySelectorAll('.sources a')].map(one => one.href)"
         wait_value(page, links, ["https://example.com/lisbon"])
         assert serious_faults_of(page) == []
         page.screenshot(tmp_path / "answer-growing.png")
@@ -199,7 +199,7 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         assert page.run(FIELD).endswith("zh")
         tap(page, "#offers li")
         caption = "a@b @Ann Lee @zoe 你好@张三"
-        wait_value(page, f"[{FIELD}, document.activeElement.id]", [f"{caption} ", "text"])
+        wait_value(page, f"[{FIELD}, deep.activeElement.id]", [f"{caption} ", "text"])
 
         # The text becomes the caption of the picture that stays in the tray.
         pictures = [tmp_path / "wrong.jpg", tmp_path / "hills.jpg"]
@@ -304,7 +304,7 @@ def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
             page.screenshot(tmp_path / "voice-waiting.png")
         page.wait(f"{one('.sent audio')} !== null", 90)
         page.run(SEND_PIECES)
-        page.wait("document.querySelectorAll('.message.sent').length === 2")
+        page.wait("deep.querySelectorAll('.message.sent').length === 2")
         permit("denied")
         page.click("#record")
         page.wait_text("Allow this site to use the microphone", ".toasts")
@@ -322,8 +322,12 @@ def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
         backend.edit("demo-fay", first, first.json | {"content": "our song"})
         page.wait_text("our song", ".caption")
         assert page.run("player.isConnected")
-        own = "import('./features/known_people.js').then(it => it.uidFor('mia wong', new Map()))"
-        page.wait(f"{own}.then(uid => uid === 'demo-u1')")
+        # The own name means the person, so it makes no group with a new user demo-mia wong.
+        page.click("#back")
+        page.click("#new-chat")
+        page.write("#people", "mia wong, demo-fay")
+        page.press("Enter")
+        page.wait(f"{one('zmqim-chat')}.conversation?.id === 'demo-fay'")
         assert page.errors == []
 
 
@@ -374,7 +378,7 @@ def test_the_page_starts_without_its_server_and_without_the_key(
                 page.call("Page.bringToFront")
                 page.wait(f"{one('#connection')}.hidden", 90)
         first.wait_text("written offline", ".message.sent.own")
-        assert first.run("document.querySelectorAll('.message.own').length") == 1
+        assert first.run("deep.querySelectorAll('.message.own').length") == 1
         assert texts() == ["an old message", "the last message", "written offline"]
         # From now on the kept files are those of another build.
         first.run(

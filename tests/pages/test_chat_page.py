@@ -18,7 +18,7 @@ from helpers.real.running_cluster import RunningCluster, zmqim
 
 pytestmark = pytest.mark.needs_chromium
 
-TEXTS = "[...document.querySelectorAll('.message .text')].map(one => one.firstChild?.data ?? '')"
+TEXTS = "[...deep.querySelectorAll('.message .text')].map(one => one.firstChild?.data ?? '')"
 
 
 @pytest.fixture
@@ -26,7 +26,7 @@ def people(cluster: RunningCluster, chromium: Chromium) -> Iterator[tuple[Page, 
     """Alice, who has opened the link of `zmqim keys link`, and Bob, whose tab she has opened."""
     alice = chromium.open(zmqim("keys", "link", "--data", str(cluster.data)).stdout.strip())
     # The assistant greets Alice only if she has opened no other conversation first.
-    alice.wait("!document.querySelector('.talk').hidden")
+    alice.wait("!deep.querySelector('.talk').hidden")
     alice.click("#second-person")
     bob = chromium.opened_by_page()
     alice.wait_text(me(bob), "#talk-name")
@@ -38,7 +38,7 @@ def people(cluster: RunningCluster, chromium: Chromium) -> Iterator[tuple[Page, 
 
 def me(page: Page) -> str:
     """Return the name of the person in a tab."""
-    name: str = page.wait("document.querySelector('#me strong')?.textContent")
+    name: str = page.wait("deep.querySelector('#me strong')?.textContent")
     return name
 
 
@@ -97,23 +97,24 @@ def test_a_dead_gateway_loses_no_message(
         alice.wait_text("No connection", "#connection")
         for text in ("one", "two"):
             say(alice, text)
-        alice.wait("document.querySelectorAll('.message.sending').length === 2")
+        alice.wait("deep.querySelectorAll('.message.sending').length === 2")
     finally:
         os.kill(supervisor, signal.SIGCONT)
     for page in people:
-        page.wait("document.querySelector('#connection').hidden", 40)
+        page.wait("deep.querySelector('#connection').hidden", 40)
         wait_texts(page, ["before", "one", "two"])
         assert page.run(f"{TEXTS}.filter(text => text === 'one').length") == 1
-    alice.wait("!document.querySelector('.message.own:not(.sent)')")
+    alice.wait("!deep.querySelector('.message.own:not(.sent)')")
 
 
 def test_an_answer_of_the_assistant_arrives_word_by_word(people: tuple[Page, Page]) -> None:
     alice, _ = people
     alice.click("text=Assistant")
-    text = "[...document.querySelectorAll('.message .text')].at(-1)?.textContent"
-    busy = "document.querySelectorAll('.message[aria-busy=true]').length"
+    text = "[...deep.querySelectorAll('.message .text')].at(-1)?.textContent"
+    busy = "deep.querySelectorAll('.message[aria-busy=true]').length"
     alice.run(f"""window.steps = new Set(); new MutationObserver(() => steps.add({text} ?? ""))
-      .observe(document.body, {{ childList: true, characterData: true, subtree: true }})""")
+      .observe(deep.querySelector("#messages"),
+        {{ childList: true, characterData: true, subtree: true }})""")
     say(alice, "Who are you?")
     alice.wait(f"{busy} === 0 && {text}.endsWith('a process dies.')", 60)
     first, *_, last = alice.run("[...steps].filter(one => one.startsWith('I am no'))")
@@ -122,9 +123,9 @@ def test_an_answer_of_the_assistant_arrives_word_by_word(people: tuple[Page, Pag
 
     # The page clicks by itself, because the answer would not wait for a slow test.
     alice.run("""new MutationObserver((_, observer) => {
-      const button = document.querySelector(".stop-answer button");
+      const button = deep.querySelector(".stop-answer button");
       if (button) { observer.disconnect(); button.click(); }
-    }).observe(document.body, { childList: true, subtree: true })""")
+    }).observe(deep.querySelector("#messages"), { childList: true, subtree: true })""")
     say(alice, "Tell me more")
     alice.wait_text("You stopped this answer.", "#messages")
     alice.wait("!Object.keys(localStorage).some(key => key.startsWith('answer to'))")
@@ -160,16 +161,16 @@ def test_a_group_gets_pictures_and_counts_what_is_unread(people: tuple[Page, Pag
         "new Promise(done => Object.assign(document.createElement('canvas'), { width: 900 })"
         ".toBlob(done)).then(blob => { const files = new DataTransfer();"
         "files.items.add(new File([blob], 'picture.png', { type: 'image/png' }));"
-        "const field = document.querySelector('#file'); field.files = files.files;"
+        "const field = deep.querySelector('#file'); field.files = files.files;"
         "field.dispatchEvent(new Event('change')); })"
     )
     alice.click("#send")
-    alice.wait("document.querySelector('.message.sent img') !== null")
+    alice.wait("deep.querySelector('.message.sent img') !== null")
     bob.wait_text("Friends", "#conversations")
-    bob.wait("document.querySelector('.unread')?.textContent.startsWith('1')")
+    bob.wait("deep.querySelector('.unread')?.textContent.startsWith('1')")
     bob.click("text=Friends")
-    assert bob.wait("document.querySelector('.message img')?.naturalWidth") == 900
-    bob.wait("!document.querySelector('.unread')")
+    assert bob.wait("deep.querySelector('.message img')?.naturalWidth") == 900
+    bob.wait("!deep.querySelector('.unread')")
     assert alice.errors + bob.errors == []
 
 
@@ -180,7 +181,7 @@ def test_the_page_says_what_the_topology_lacks(people: tuple[Page, Page]) -> Non
     alice.wait_text("Add [files] to the topology")
     alice.click("#notifications")
     alice.wait_text("Add [notifications.webpush] to the topology")
-    assert not alice.run("document.querySelector('#notifications').checked")
+    assert not alice.run("deep.querySelector('#notifications').checked")
 
 
 def test_a_refused_message_says_why_and_can_be_sent_again(
@@ -194,7 +195,7 @@ def test_a_refused_message_says_why_and_can_be_sent_again(
     post(cluster, "/channel/blacklist_remove", refused)
     alice.click("text=Try again")
     wait_texts(bob, ["Can you read this?"])
-    alice.wait("!document.querySelector('.message.own:not(.sent)')")
+    alice.wait("!deep.querySelector('.message.own:not(.sent)')")
 
 
 def test_messages_from_a_time_without_connection_leave_no_gap(
@@ -221,7 +222,7 @@ def test_messages_from_a_time_without_connection_leave_no_gap(
     alice.wait_text(texts[-1], "#conversations")
     alice.click("text=gaps")
     wait_texts(alice, texts[-40:])
-    alice.wait(f"(document.querySelector('#scroll').scrollTop = 0, {TEXTS}.length === 44)")
+    alice.wait(f"(deep.querySelector('#scroll').scrollTop = 0, {TEXTS}.length === 44)")
     assert alice.run(TEXTS) == texts
 
 
@@ -259,7 +260,7 @@ def test_a_long_history_with_strange_messages_can_be_read_to_its_beginning(
     post(cluster, "/channel", members)
     for payload in payloads:
         send(payload, "Zoe")
-    alice.wait("document.querySelector('.unread')?.textContent.startsWith('60')")
+    alice.wait("deep.querySelector('.unread')?.textContent.startsWith('60')")
     alice.reload()
     alice.click("text=team")
     wait_texts(alice, texts[-20:])
@@ -267,7 +268,7 @@ def test_a_long_history_with_strange_messages_can_be_read_to_its_beginning(
         send(payload, "")
     alice.wait_text("Message of type 77")
     # Each scroll to the top loads one more page.
-    alice.wait(f"(document.querySelector('#scroll').scrollTop = 0, {TEXTS}[0] === 'message 0')")
+    alice.wait(f"(deep.querySelector('#scroll').scrollTop = 0, {TEXTS}[0] === 'message 0')")
     assert alice.run(f"{TEXTS}.slice(0, 60)") == texts
     assert alice.errors == []
 

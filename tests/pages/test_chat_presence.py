@@ -53,7 +53,7 @@ def seconds_until(page, condition):
 
 
 def about(text):
-    return f"document.querySelector('#talk-about').innerText.includes({json.dumps(text)})"
+    return f"deep.querySelector('#talk-about').innerText.includes({json.dumps(text)})"
 
 
 def visit(ann, open_tab, uid, folder):
@@ -66,12 +66,12 @@ def visit(ann, open_tab, uid, folder):
     seconds = [seconds_until(ann, about("2 online"))]
     other.click("text=Crowd")
     other.wait_text(f"Hello {uid}", "#messages")
-    read = f"document.querySelectorAll('.is-read').length > {VISITORS.index(uid)}"
+    read = f"deep.querySelectorAll('.is-read').length > {VISITORS.index(uid)}"
     seconds.append(seconds_until(ann, read))
     other.wait(about("2 人在线"))
     ann.screenshot(folder / "group.png")
     ann.click(f"text={uid}")
-    ann.wait("document.querySelector('#talk-about').innerText === 'online'")
+    ann.wait("deep.querySelector('#talk-about').innerText === 'online'")
     assert other.errors == []
     other.close()
     return [*seconds, seconds_until(ann, about("last seen"))]
@@ -92,12 +92,12 @@ def test_two_tabs_show_online_last_seen_and_read_marks_within_two_seconds(open_t
     ben = open_tab(VISITORS[0], "demo-ann", "zh-CN")
     ben.wait(about("最后在线"))
     ben.click("#change-name")
-    ben.wait("!document.querySelector('#hide-last-seen').disabled")
+    ben.wait("!deep.querySelector('#hide-last-seen').disabled")
     ben.click("#hide-last-seen")
     ben.wait(f"{PATHS}.then(paths => paths.includes('/me/user/last_seen_hide'))")
     ben.screenshot(tmp_path / "hide.png")
     ben.close()
     ann = open_tab("demo-ann", VISITORS[0], "en-US")
     ann.run("import('./user_calls.js').then(({ chat }) => chat.readPresence())")
-    ann.wait("document.querySelector('#talk-about').innerText === ''")
+    ann.wait("deep.querySelector('#talk-about').innerText === ''")
     assert max(visits[-1]) <= SECONDS_MAX, visits

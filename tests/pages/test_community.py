@@ -12,7 +12,7 @@ from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
-TOP = "body > dialog:last-of-type"
+TOP = ".dialogs > dialog:last-of-type"
 """The dialog that was opened last."""
 
 
@@ -45,18 +45,18 @@ def submit(page):
 
 
 def select(page, selector, value):
-    control = f"document.querySelector('{selector}')"
+    control = f"deep.querySelector('{selector}')"
     page.wait(f"{control} !== null")
     page.run(f"{control}.value = '{value}'; {control}.dispatchEvent(new Event('change'))")
 
 
 def wait_count(page, selector, count):
-    page.wait(f"document.querySelectorAll({json.dumps(selector)}).length === {count}")
+    page.wait(f"deep.querySelectorAll({json.dumps(selector)}).length === {count}")
 
 
 def close_dialogs(page):
     page.call("Page.bringToFront")  # A hidden tab gets no event when a dialog closes.
-    page.run("document.querySelectorAll('dialog').forEach(one => one.close())")
+    page.run("deep.querySelectorAll('dialog').forEach(one => one.close())")
     wait_count(page, "dialog", 0)
 
 
@@ -66,14 +66,14 @@ def send(page, text):
 
 
 def new_link(admin, *, needs_approval):
-    count = admin.run("document.querySelectorAll('.link').length")
+    count = admin.run("deep.querySelectorAll('.link').length")
     press(admin, "newLink")
     admin.write("#uses-max", "5")
     if needs_approval:
         admin.click("#needs-approval")
     submit(admin)
     wait_count(admin, ".link", count + 1)
-    return admin.run("[...document.querySelectorAll('.link')].at(-1).value")
+    return admin.run("[...deep.querySelectorAll('.link')].at(-1).value")
 
 
 def follow(page, link):
@@ -82,7 +82,7 @@ def follow(page, link):
 
 def report(page, text, comment):
     page.wait_text(text, "#messages")
-    rows = "[...document.querySelectorAll('[data-sequence]')]"
+    rows = "[...deep.querySelectorAll('[data-sequence]')]"
     sequence = page.run(f"{rows}.find(one => one.innerText.includes({text!r})).dataset.sequence")
     page.click(f'[data-sequence="{sequence}"] .more')
     page.click(".menu .report")
@@ -127,7 +127,7 @@ def test_a_community_runs_itself(cluster, chromium, tmp_path, language, resolve)
     ben.wait_text("Hikers", "#talk-name")
     with_approval = new_link(ann, needs_approval=True)
     for answer in ("asked", "withdrawn", "asked"):
-        troll.run("document.querySelectorAll('.toast').forEach(one => one.remove())")
+        troll.run("deep.querySelectorAll('.toast').forEach(one => one.remove())")
         follow(troll, with_approval)
         submit(troll)
         see(troll, answer)
@@ -143,7 +143,7 @@ def test_a_community_runs_itself(cluster, chromium, tmp_path, language, resolve)
     send(troll, "a threat")
     report(ben, "rude", "Please look")
     see(ben, "reported")
-    assert "secret" not in ben.run("document.body.innerText")
+    assert "secret" not in ben.run("deep.text(document.body)")
     ann.click("#show-details")
     press(ann, "reports")
     ann.wait_text("a <b>rude</b> word", TOP)
@@ -164,7 +164,7 @@ def test_a_community_runs_itself(cluster, chromium, tmp_path, language, resolve)
     ann.click("#recall-all")
     submit(ann)
     see(troll, "left")
-    ben.wait("!document.querySelector('#messages').innerText.includes('rude')")
+    ben.wait("!deep.querySelector('#messages').innerText.includes('rude')")
     follow(troll, link)
     see(troll, "refused_cannot_join")
     wait_count(ann, ".panel", 1)
@@ -200,8 +200,8 @@ def test_a_community_runs_itself(cluster, chromium, tmp_path, language, resolve)
         assert b"goodbye" in archive.read("messages.json")
     press(ben, "eraseAccount")
     submit(ben)
-    see(ben, "erased", TOP)
-    ann.wait("!document.querySelector('#messages').innerText.includes('goodbye')")
+    see(ben, "erased", "body > dialog")
+    ann.wait("!deep.querySelector('#messages').innerText.includes('goodbye')")
     api = Api(cluster.http, cluster.api_key)
     (left,) = api.done("/report/list", status="open")["reports"]
     api.done("/report/resolve", report_id=left["report_id"], outcome="dismissed")

@@ -35,7 +35,7 @@ def test_the_demo_leaves_real_users_alone(cluster, page):
     page.press("Enter")
     page.wait_text("demo-real", "#messages")
     page.click("#me")
-    page.run("document.querySelector('#your-name').value = 'Real'")
+    page.run("deep.querySelector('#your-name').value = 'Real'")
     page.press("Enter")
     page.wait_text("demo-real", "#me")
 
@@ -71,7 +71,7 @@ def test_the_link_works_in_the_tab_that_asks_for_it(cluster, page, path, text):
     page.wait_text("This key is wrong", "dialog")
     page.go(f"{cluster.http}/{path}/#key={cluster.api_key}")
     page.wait_text(text, "main")
-    assert page.run("[location.hash, document.querySelector('dialog')]") == ["", None]
+    assert page.run("[location.hash, deep.querySelector('dialog')]") == ["", None]
 
 
 def test_a_key_with_too_few_scopes_is_named(cluster, page):

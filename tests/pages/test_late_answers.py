@@ -15,7 +15,7 @@ from helpers.real.running_cluster import RunningCluster, wait_for
 
 pytestmark = pytest.mark.needs_chromium
 
-TEXTS = "[...document.querySelectorAll('.message .text')].map(one => one.textContent)"
+TEXTS = "[...deep.querySelectorAll('.message .text')].map(one => one.textContent)"
 IS_ONLINE = "import('./user_calls.js').then(({ chat }) => chat.state === 'online')"
 # `late(name, value)` keeps a value back if the name contains a word of `wanted`, once per word.
 DELAYS = """
@@ -129,7 +129,7 @@ class Tab:
 
     def log_in(self) -> None:
         self.page.click("text=Log in here")
-        self.page.wait("document.querySelector('#connection').hidden")
+        self.page.wait("deep.querySelector('#connection').hidden")
 
 
 @pytest.fixture
@@ -147,15 +147,15 @@ def test_a_picture_goes_to_the_conversation_in_which_it_was_chosen(tab: Tab) -> 
     page.run(
         "new Promise(done => document.createElement('canvas').toBlob(done)).then(blob => {"
         "const files = new DataTransfer(); files.items.add(new File([blob], 'a.png'));"
-        "const field = document.querySelector('#file'); field.files = files.files;"
+        "const field = deep.querySelector('#file'); field.files = files.files;"
         "field.dispatchEvent(new Event('change')); })"
     )
     tab.wait_held()
     page.click("text=Yan")
     tab.release()
-    assert page.run("document.querySelector('.message img') === null")
+    assert page.run("deep.querySelector('.message img') === null")
     page.click("text=demo-zoe")
-    page.wait("document.querySelector('.message.sent img') !== null")
+    page.wait("deep.querySelector('.message.sent img') !== null")
 
 
 def test_the_next_person_gets_no_message_and_no_draft_of_the_last_one(tab: Tab) -> None:
@@ -170,10 +170,10 @@ def test_the_next_person_gets_no_message_and_no_draft_of_the_last_one(tab: Tab) 
     tab.uid += "-next"
     tab.receive("demo-zoe", "welcome")
     page.click("#me")
-    page.run(f"document.querySelector('#your-name').value = {tab.uid!r}")
+    page.run(f"deep.querySelector('#your-name').value = {tab.uid!r}")
     page.press("Enter")
     page.wait_text("welcome", "#messages")
-    assert page.run(f"[{TEXTS}, document.querySelector('#text').value]") == [["welcome"], ""]
+    assert page.run(f"[{TEXTS}, deep.querySelector('#text').value]") == [["welcome"], ""]
 
 
 def test_a_reconnect_during_paging_leaves_no_gap(tab: Tab) -> None:
@@ -181,7 +181,7 @@ def test_a_reconnect_during_paging_leaves_no_gap(tab: Tab) -> None:
         tab.receive("demo-zoe", str(number))
     page = tab.chat()
     tab.hold("messagesync")
-    page.run("document.querySelector('#scroll').scrollTop = 0")
+    page.run("deep.querySelector('#scroll').scrollTop = 0")
     tab.wait_held()
     tab.log_out()
     tab.receive("demo-zoe", "missed")
@@ -215,11 +215,11 @@ def test_a_conversation_is_read_only_when_its_messages_are_shown(tab: Tab) -> No
     page.click("text=Yan")
     tab.wait_held()
     page.click("text=demo-zoe")
-    page.run("document.querySelector('#scroll').scrollTop = 0")
+    page.run("deep.querySelector('#scroll').scrollTop = 0")
     tab.receive("demo-zoe", "below the window")
     page.wait_text("below the window", "#messages")
     tab.release()
-    assert page.run("document.querySelector('#scroll').scrollTop") == 0
+    assert page.run("deep.querySelector('#scroll').scrollTop") == 0
     assert tab.unread() == 2
     page.click("text=Yan")
     wait_for(lambda: tab.unread() == 1, 12, "the shown message stays unread")
@@ -240,7 +240,7 @@ def test_a_push_that_crosses_the_list_of_conversations_counts_once(tab: Tab) -> 
 
 def test_a_late_acknowledgement_puts_the_message_in_its_place(tab: Tab) -> None:
     page = tab.chat()
-    page.run("document.querySelector('#text').value = 'question'")
+    page.run("deep.querySelector('#text').value = 'question'")
     tab.hold("messageSeq")
     page.click("#send")
     tab.wait_held()
@@ -268,13 +268,13 @@ def test_a_late_group_does_not_replace_the_conversation_opened_meanwhile(tab: Ta
     tab.begin_group()
     page.click("text=Yan")
     tab.release()
-    assert page.run("document.querySelector('#talk-name').textContent") == "Yan"
+    assert page.run("deep.querySelector('#talk-name').textContent") == "Yan"
 
 
 def test_the_first_view_does_not_keep_a_new_group_closed(tab: Tab) -> None:
     page = tab.start("demo-zoe", holding="/conversation/overview")
     tab.begin_group()
-    assert page.run("document.querySelector('.talk').hidden")
+    assert page.run("deep.querySelector('.talk').hidden")
     tab.release()
     page.wait_text("demo-zoe", "#talk-name")
     tab.release()
@@ -286,8 +286,8 @@ def test_the_first_view_keeps_the_focus_and_a_pasted_link(tab: Tab) -> None:
     page.click("#search")
     page.run("location.hash = 'join=unknown'")
     tab.release()
-    page.wait("document.querySelector('.toast.bad') !== null")
-    assert page.run("document.activeElement.id") == "search"
+    page.wait("deep.querySelector('.toast.bad') !== null")
+    assert page.run("deep.activeElement.id") == "search"
     tab.settle()
     assert "/group/preview" in page.errors.pop()  # The server refuses the unknown link.
 
@@ -299,7 +299,7 @@ def test_a_late_first_view_does_not_replace_the_conversation_opened_meanwhile(ta
     tab.release()
     page.wait("sessionStorage.getItem('unused nobody')")
     tab.settle()
-    assert page.run("document.querySelector('#talk-name').textContent") == "Yan"
+    assert page.run("deep.querySelector('#talk-name').textContent") == "Yan"
 
 
 def test_a_change_during_a_click_in_the_details_does_not_lose_the_click(tab: Tab) -> None:
@@ -308,8 +308,8 @@ def test_a_change_during_a_click_in_the_details_does_not_lose_the_click(tab: Tab
     zoe = "import('./user_calls.js').then(({ chat }) => chat.person('demo-zoe'))"
     with page.pressing("#close-details"):
         page.run(f"{zoe}.then(zoe => zoe.configure({{ pinned: true }})).then(() => true)")
-        page.wait("document.querySelector('#conversations .is-pinned') !== null")
-    page.wait("document.querySelector('.details') === null", 12)
+        page.wait("deep.querySelector('#conversations .is-pinned') !== null")
+    page.wait("deep.querySelector('.details') === null", 12)
 
 
 def test_a_submitted_dialog_acts_without_waiting_for_a_frame(tab: Tab) -> None:
@@ -318,9 +318,9 @@ def test_a_submitted_dialog_acts_without_waiting_for_a_frame(tab: Tab) -> None:
     page.write("#people", "Yan")
     # A tab that the person leaves at once draws no further frame.
     shown = page.run(
-        "(async () => { document.querySelector('dialog form').requestSubmit();"
+        "(async () => { deep.querySelector('dialog form').requestSubmit();"
         "for (let step = 0; step < 20; step++) await null;"
-        "return document.querySelector('#talk-name').textContent; })()"
+        "return deep.querySelector('#talk-name').textContent; })()"
     )
     assert shown == "demo-yan"
 
@@ -331,10 +331,10 @@ def test_a_double_click_removes_one_refused_message(tab: Tab) -> None:
     tab.post("/channel/blacklist_add", channel_id="demo-zoe", channel_type=1, uids=[tab.uid])
     for text in ("one", "two"):
         tab.say(text)
-    page.wait("document.querySelectorAll('.failed').length === 2")
+    page.wait("deep.querySelectorAll('.failed').length === 2")
     tab.settle()
     at = page.run(
-        "[...document.querySelectorAll('.failure button')].at(-1).getBoundingClientRect().toJSON()"
+        "[...deep.querySelectorAll('.failure button')].at(-1).getBoundingClientRect().toJSON()"
     )
     mouse = {"x": at["x"] + at["width"] / 2, "y": at["y"] + at["height"] / 2, "button": "left"}
     for count in (1, 2):
@@ -356,8 +356,8 @@ def test_a_dialog_of_the_console_ends_with_its_view(tab: Tab) -> None:
     page = console_of(tab)
     page.click("text=Ban")
     page.run("location.hash = '#/user/other'")
-    page.wait("document.querySelector('#field-uid').value === 'other'")
-    assert page.run("document.querySelector('dialog[open]') === null")
+    page.wait("deep.querySelector('#field-uid').value === 'other'")
+    assert page.run("deep.querySelector('dialog[open]') === null")
 
 
 def test_a_late_answer_does_not_replace_a_newer_view_of_the_console(tab: Tab) -> None:
@@ -373,8 +373,8 @@ def test_a_late_answer_does_not_replace_a_newer_view_of_the_console(tab: Tab) ->
     tab.post("/channel/info", channel_id=tab.uid, channel_type=1, send_ban=1)
     ban()
     page.wait_text("Lift the ban")
-    page.wait("!document.querySelector('#view').innerText.includes('Loading')")
-    newest = page.run("document.querySelector('#view').innerText")
+    page.wait("!deep.querySelector('#view').innerText.includes('Loading')")
+    newest = page.run("deep.querySelector('#view').innerText")
     tab.release()
     tab.settle()
-    assert page.run("document.querySelector('#view').innerText") == newest
+    assert page.run("deep.querySelector('#view').innerText") == newest

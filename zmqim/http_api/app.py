@@ -76,5 +76,6 @@ def make_app(
     access = PrivateAccess(app, signer, checks_keys=needs_key)
     app = WithDownloads(app, Caller(backends), port, access)
     files = read_pages() if has_pages and serves_backends else {}
-    files = files | (read_client() if serves_users else {})
+    if serves_users:
+        files = files | read_client(is_public=topology.behaviours.public_modules)
     return WithPages(app, files) if files else app

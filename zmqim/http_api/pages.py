@@ -21,6 +21,9 @@ from zmqim.http_api.wire.exchange import (
 )
 
 HOME: Final = "/home/"
+_CHAT_FOLDERS: Final = ("/chat/", "/client/", "/components/")
+_MODULES: Final = ("client/", "components/", "elements.js", "highlights.js", "icons.js")
+"""The beginnings of the paths that apps import: the client, the elements, and their helpers."""
 _TYPES: Final = {
     "html": b"text/html; charset=utf-8",
     "css": b"text/css; charset=utf-8",
@@ -62,17 +65,25 @@ def _kept_files(pages: dict[str, Response]) -> Response:
     etags = {
         f"..{path}": header(page.headers, b"etag").decode().strip('"')
         for path, page in sorted(pages.items())
-        if page.status == 200 and (path.startswith(("/chat/", "/client/")) or path.count("/") == 1)
+        if page.status == 200 and (path.startswith(_CHAT_FOLDERS) or path.count("/") == 1)
     }
     build = xxhash.xxh3_64_hexdigest(orjson.dumps(etags))
     return _page(b"self.KEPT_FILES = %s;\n" % orjson.dumps({"build": build, "etags": etags}), "js")
 
 
-def read_client() -> dict[str, Response]:
-    """Return the modules of the JavaScript client by their path below /me. So a proxy that passes
-    on only the users' calls also serves their client."""
-    files = page_files().items()
-    return {f"/me/{file}": _page(body, "js") for file, body in files if file.startswith("client/")}
+def read_client(*, is_public: bool = False) -> dict[str, Response]:
+    """Return the modules of the JavaScript client and of the elements by their path below /me. So
+    a proxy that passes on only the users' calls also serves their client.
+
+    With `is_public`, a page of any origin may import them. The elements can then tell its user and
+    its developer that `cors_origins` lacks the page."""
+    more = ((b"access-control-allow-origin", b"*"),) if is_public else ()
+    modules = {
+        f"/me/{file}": _page(body, "js")
+        for file, body in page_files().items()
+        if file.startswith(_MODULES) and file.endswith(".js")
+    }
+    return {path: page._replace(headers=(*page.headers, *more)) for path, page in modules.items()}
 
 
 def _page(body: bytes, ending: str) -> Response:

@@ -32,6 +32,9 @@ class Behaviours:
     badges_lead_to_messages: bool = _since(
         V0_7, "a badge counts only messages that the user can open"
     )
+    public_modules: bool = _since(
+        V0_7, "a page of any origin may import the client and the elements from /me/"
+    )
 
 
 def read_by_storages(behaviours: Behaviours) -> list[bool]:

@@ -8,8 +8,9 @@ from helpers.repository import TESTS
 _LIBRARY = TESTS / "clients/node_modules/axe-core/axe.min.js"
 # A text that is still fading in has too little contrast.
 _FAULTS = """async (selector) => {
-  for (const one of document.getAnimations()) one.cancel();
-  const { violations } = await axe.run(selector || document, { resultTypes: ["violations"] });
+  for (const root of deep.roots()) for (const one of root.getAnimations()) one.cancel();
+  const part = selector ? deep.querySelector(selector) : document;
+  const { violations } = await axe.run(part, { resultTypes: ["violations"] });
   return violations.flatMap(({ impact, id, nodes }) =>
     nodes.map(node => `${impact} ${id} ${node.target}: ${node.failureSummary}`));
 }"""

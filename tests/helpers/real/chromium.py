@@ -5,6 +5,7 @@
         page.click("text=Chat")             the innermost element with this text, or a CSS selector
         page.write("#message", "hello")
         page.wait("document.title === 'Chat'")
+        page.run("deep.querySelector('#text').value")       also finds it in a shadow root
         page.screenshot(Path("chat.png"))   only with ZMQIM_SCREENSHOTS=1
         assert page.errors == []            exceptions, refused files and failed requests
 
@@ -67,12 +68,33 @@ _NAVIGATED = (
     "Not attached to an active page",
     "Promise was collected",
 )
+# `deep` is like `document`, but also looks into shadow roots. Each script of a test has it.
+_DEEP = """
+void (globalThis.deep ??= {
+  roots(root = document) {
+    const hosts = [...root.querySelectorAll("*")].filter(one => one.shadowRoot);
+    return [root, ...hosts.flatMap(one => deep.roots(one.shadowRoot))];
+  },
+  querySelectorAll: selector => deep.roots().flatMap(root => [...root.querySelectorAll(selector)]),
+  querySelector: selector => deep.querySelectorAll(selector)[0] ?? null,
+  get activeElement() {
+    let one = document.activeElement;
+    while (one?.shadowRoot?.activeElement) one = one.shadowRoot.activeElement;
+    return one;
+  },
+  text(one, kind = "innerText") {
+    if (!one) return "";
+    const inner = deep.roots(one).slice(1).flatMap(root => [...root.children]);
+    return [one, ...inner].map(part => part[kind]).join("\\n");
+  },
+});
+"""
 _FIND = """
 (selector => {
-  if (!selector.startsWith("text=")) return document.querySelector(selector);
+  if (!selector.startsWith("text=")) return deep.querySelector(selector);
   const wanted = selector.slice(5);
-  const all = [...document.querySelectorAll("body *")].filter(one => one.checkVisibility());
-  return all.findLast(one => one.textContent.trim() === wanted);
+  const all = deep.querySelectorAll(":not(html, body)").filter(one => !one.shadowRoot);
+  return all.findLast(one => one.textContent.trim() === wanted && one.checkVisibility());
 })
 """
 # Returns the middle of an element. If the element moves away before the button goes down, the page
@@ -81,12 +103,13 @@ _AIM = """
 (find => {
   const one = find();
   if (!one?.checkVisibility() || one.closest(":disabled, [inert]")) return null;
+  if (one.getRootNode().host?.closest("[inert]")) return null;
   one.scrollIntoView({ block: "nearest" });
   window.clickGuard?.abort();
   const guard = window.clickGuard = new AbortController();
   const judge = event => {
     const control = find()?.closest("a, button") ?? find();
-    if (!guard.isMissed && control?.contains(event.target)) return guard.abort();
+    if (!guard.isMissed && event.composedPath().includes(control)) return guard.abort();
     guard.isMissed = true;
     event.preventDefault();
     event.stopImmediatePropagation();
@@ -296,7 +319,7 @@ class Page:
     def run(self, script: str) -> Any:
         """Return the value of a JavaScript expression. A promise is awaited."""
         answer = self.call(
-            "Runtime.evaluate", expression=script, awaitPromise=True, returnByValue=True
+            "Runtime.evaluate", expression=_DEEP + script, awaitPromise=True, returnByValue=True
         )
         if problem := answer.get("exceptionDetails"):
             raise ScriptError(problem)
@@ -312,7 +335,7 @@ class Page:
         while not (value := self._value_of(condition)):
             if (waited := time.monotonic() - began) > stretched(seconds):
                 self.run(condition)  # This shows the exception, if there is one.
-                text = self.run("document.body.innerText")
+                text = self.run("deep.text(document.body)")
                 raise AssertionError(f"after {waited:.0f} s: {condition}\n{self.errors}\n{text}")
             time.sleep(min(0.02 + waited / 5, 0.2))  # Each look costs the browser some work.
         return value
@@ -325,7 +348,7 @@ class Page:
 
     def wait_text(self, text: str, selector: str = "body") -> None:
         """Wait until an element shows this text."""
-        self.wait(f"document.querySelector({selector!r})?.innerText.includes({json.dumps(text)})")
+        self.wait(f"deep.text(deep.querySelector({selector!r})).includes({json.dumps(text)})")
 
     def click(self, selector: str) -> None:
         """Click on the middle of an element, once it is there."""
@@ -354,7 +377,7 @@ class Page:
             place = self.wait(f"{_AIM}(() => {_FIND}({json.dumps(selector)}))")
             yield {**place, "button": "left", "clickCount": 1}
             time.sleep(stretched(0.1))
-        raise AssertionError(f"{selector} is covered:\n{self.run('document.body.innerText')}")
+        raise AssertionError(f"{selector} is covered:\n{self.run('deep.text(document.body)')}")
 
     def _is_missed(self) -> bool:
         return bool(self._value_of("window.clickGuard?.isMissed"))
@@ -366,14 +389,14 @@ class Page:
 
     def pick(self, selector: str, *paths: Path) -> None:
         """Choose files in a file field, once it is there."""
-        found = f"document.querySelector({selector!r})"
+        found = f"deep.querySelector({selector!r})"
         self.wait(f"{found} !== null")
         field = self.call("Runtime.evaluate", expression=found)["result"]["objectId"]
         self.call("DOM.setFileInputFiles", objectId=field, files=[str(path) for path in paths])
 
     def press(self, key: str) -> None:
         """Press a key, for example Enter."""
-        code = {"Enter": 13, "Escape": 27, "Tab": 9}.get(key, 0)
+        code = {"Enter": 13, "Escape": 27, "Tab": 9, "ArrowUp": 38}.get(key, 0)
         text = {"text": "\r"} if key == "Enter" else {}
         for kind in ("keyDown", "keyUp"):
             self.call(

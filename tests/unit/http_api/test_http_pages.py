@@ -51,7 +51,7 @@ def test_all_other_requests_reach_the_api(client: Client) -> None:
 
 def test_the_gateway_serves_every_file_of_the_pages() -> None:
     served = {page.body for page in read_pages().values()}
-    files = [path for path in FOLDER.rglob("*") if path.is_file()]
+    files = [path for path in FOLDER.rglob("*") if path.is_file() and path.suffix != ".ts"]
     assert [path.name for path in files if path.read_bytes() not in served] == []
 
 

@@ -11,6 +11,7 @@ from zmqim.http_api.wire.exchange import Application, Request, Response, header,
 from zmqim.topology.http_settings import ANY_ORIGIN
 
 _ANY: Final = ANY_ORIGIN.encode()
+_ALLOWED: Final = b"access-control-allow-origin"
 _VARY: Final = (b"vary", b"origin")
 _HINT: Final = "add the origin of the page to cors_origins of this listener in the topology"
 _HEADER_NAMES: Final = re.compile(rb"[\w, .-]+")
@@ -37,8 +38,8 @@ class WithCors:
         else:
             response = await self._app(request)
         headers = [*response.headers, _VARY]
-        if is_allowed:
-            headers.append((b"access-control-allow-origin", origin))
+        if is_allowed and not header(headers, _ALLOWED):
+            headers.append((_ALLOWED, origin))
         return response._replace(headers=headers)
 
 

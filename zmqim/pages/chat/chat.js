@@ -1,82 +1,77 @@
-// The chat page: it connects its parts, and decides what is open and what is read.
+// The demo page. <zmqim-chat> is the chat. This module adds what a product would: the login, the
+// browser's history, the title and notifications. It also plays the backend and an assistant.
 
-import { currentKey, forgetKey } from "../calls.js";
+import { callEvents, currentKey, forgetKey } from "../calls.js";
 import { PERSON, randomDigits } from "../client/message.js";
+import "../components/index.js";
+import { isComposing } from "../components/writing/keys.js";
 import { element, icon, toast } from "../elements.js";
 import "../frame.js";
 import "../login.js";
 import { translate } from "../words.js";
 import * as assistant from "./assistant.js";
 import { fillCallsPanel } from "./calls_panel.js";
-import { accountRow } from "./community/account.js";
-import { openLink } from "./community/joining.js";
-import { watchNotices } from "./community/notices.js";
-import { askReport } from "./community/reports.js";
-import { drawConversations, nameFor, typingIn, wordsOf } from "./conversation_list.js";
-import { askName, askPeople, askPerson, askTarget } from "./dialogs.js";
-import { face, listed, nameOf, personName, showIfChanged } from "./faces.js";
-import { copyText } from "./features/clipboard.js";
-import { showWaiting, watchConnection } from "./features/connection_bar.js";
-import { showDetails } from "./features/details.js";
-import { showMenu } from "./features/menu.js";
-import { connectSwitch } from "./features/notify_switch.js";
-import { pinsBar } from "./features/pins.js";
-import { lastSeenRow, lastSeenText } from "./features/last_seen.js";
-import { watchPresence } from "./features/presence.js";
-import { connectSearch } from "./features/search.js";
-import { avatarRow } from "./files/avatar_row.js";
+import { askPerson, tellErased } from "./login/dialogs.js";
 import { lacksKey } from "./login/kept.js";
-import { logOut, watchLogouts } from "./login/logout.js";
-import { ASSISTANT, become, freeName, isDemo, linkedUid, personHere } from "./login/person.js";
-import { drawMessages } from "./message_list.js";
+import { forgetAll, logOut, watchLogouts } from "./login/logout.js";
+import { allowLogin, ASSISTANT, become, demoUid, freeName, isDemo, linkedUid, personHere, withoutDemo } from "./login/person.js";
+import { openBefore, PHONE, watchNavigation } from "./navigation.js";
+import { connectSwitch } from "./notify_switch.js";
 import { sendAs } from "./server.js";
-import { problemOf, say } from "./texts.js";
-import { drawThreadsBar, showFollowed } from "./threads/followed.js";
+import { elementTexts, say } from "./texts.js";
 import { chat, servesMe, startChat } from "./user_calls.js";
-import { Composer } from "./writing/composer.js";
-import { isComposing } from "./writing/keys.js";
 
-const GROUP_CREATED = 1001;
-const PEOPLE_ADDED = 1002;
-const NEAR_PX = 80;
 const WIDE = matchMedia("(min-width: 1200px)");
-const PHONE = matchMedia("(max-width: 719px)");
 
 const part = (name) => document.getElementById(name);
 const page = document.querySelector(".chat");
-const area = part("scroll");
+const view = document.querySelector("zmqim-chat");
 
 translate(say);
-for (const [name, drawing] of Object.entries({
-  "new-chat": "plus", back: "back", "add-members": "people", "show-calls": "code",
-  "add-file": "clip", send: "send", "end-subject": "close", "change-name": "edit",
-  "show-details": "more", record: "microphone", "drop-note": "close", "close-thread": "back",
-})) {
-  part(name).append(icon(drawing));
-}
+part("show-calls").append(icon("code"));
+part("me").title = say("changePerson");
 
 const wishes = new URLSearchParams(location.hash.slice(1));
 history.replaceState(history.state, "", location.pathname + location.search);
 // Calls that nobody waits for end here if they fail.
 addEventListener("unhandledrejection", ({ reason }) => page.hidden || tellProblem(reason));
-const person = await showWaiting(part("connection"), personHere(wishes.get("as"))).catch(giveUp);
+const person = await showWaiting(personHere(wishes.get("as"))).catch(giveUp);
 await startChat(person).catch(giveUp);
 const me = chat.uid;
-const composer = new Composer(me, showSent);
-const drawPins = pinsBar(part("pins"), me, jump);
-const searchAgain = connectSearch(part("search"), part("hits"), showHit);
-let open = null;
-let thread = null; // A thread of the open conversation. It shows in place of the messages.
-const shown = () => thread ?? open;
-let choices = 0; // How often the person has opened or left a conversation. The first view does not count.
-let jumps = 0;
-let unseen = 0;
-let isExtending = false;
+let choices = 0; // How often a conversation was opened or left. The first view does not count.
 
-watchConnection(part("connection"));
+Object.assign(view, {
+  chat,
+  texts: elementTexts,
+  people: {
+    nameOf: (uid) => uid === ASSISTANT && say("assistant"),
+    aboutOf: (uid) => uid === ASSISTANT && say("assistantAbout"),
+    isOffered: (uid) => uid !== ASSISTANT,
+    handleOf: withoutDemo,
+    uidFor: demoUid,
+  },
+  // A browser sends the fragment of an address to no server, so no log gets the code.
+  inviteAddress: (code) => `${location.origin}${location.pathname}#${new URLSearchParams({ join: code })}`,
+  logOut() {
+    page.inert = true;
+    return logOut(notifications);
+  },
+});
 watchLogouts(person, wishes);
-watchNotices();
-part("me").title = say("changePerson");
+watchNavigation(view, () => showCalls(false));
+view.addEventListener("zmqim-open", () => (choices += 1));
+
+/** Say so if the first login waits for the server. Return what `login` gives. */
+async function showWaiting(login) {
+  const show = ({ detail: { status } }) => (part("waiting").hidden = status !== 0);
+  callEvents.addEventListener("call", show);
+  try {
+    return await login;
+  } finally {
+    callEvents.removeEventListener("call", show);
+    part("waiting").hidden = true;
+  }
+}
 
 /** Replace the chat by the reason why it cannot start, for example a key with too few scopes. */
 function giveUp(error) {
@@ -97,313 +92,63 @@ function giveUp(error) {
   throw error;
 }
 
-// ---- what arrives --------------------------------------------------------------------------------
+function tellProblem(error) {
+  toast(error.message, "bad");
+}
+
+function draw() {
+  const { unread } = chat;
+  const name = view.people.nameOf(me) || chat.nameOf(me);
+  document.title = (unread ? `(${unread}) ` : "") + `${name} · ${say("title")}`;
+  part("me").firstChild.textContent = name;
+}
+
+async function showNotified(conversation, sequence) {
+  await view.open(conversation);
+  const before = choices;
+  const found = sequence && view.conversation === conversation && (await conversation.threads.locate(sequence));
+  if (found && choices === before) await view.open(conversation, { thread: found.sequence });
+}
+
+// ---- the work of a backend -----------------------------------------------------------------------
 
 chat.on("change", draw);
-chat.on("change", extend); // The person may have scrolled to an end during a catch-up.
-// The bar already says that there is no connection.
-chat.on("error", (error) => (error.status !== 0 || chat.state === "online") && tellProblem(error));
-chat.on("message", ({ conversation, message }) => {
-  if (message.sender !== me && conversation === open && !isAtEnd() && isForShown(message)) unseen += 1;
-});
 chat.on("sent", ({ conversation, message }) => {
   if (conversation !== chat.person(ASSISTANT)) return;
   if (lacksKey(me)) toast(say("assistantNeedsKey"));
   else assistant.answer(me, message);
 });
-chat.on("failed", ({ conversation, message }) => {
-  const problem = problemOf(message.problem, chat.files?.bytesMax);
-  if (conversation !== open || !isForShown(message)) toast(`${nameOf(conversation)} · ${say("failed", { problem })}`, "bad");
-});
-chat.on("event", ({ type, data: { kind } }) => {
-  if (type === "message_updated" && kind !== "reaction" && kind !== "pin") searchAgain();
+chat.on("state", () => {
+  // The uid now belongs to a real user.
+  if (chat.state === "ended" && chat.problem?.code === "login_failed" && !isDemo(me)) become(demoUid(me));
 });
 
-const isForShown = ({ threadRoot }) => threadRoot === (thread?.sequence ?? 0);
-
-// ---- the open conversation -----------------------------------------------------------------------
-
-function choose(conversation, options) {
-  choices += 1;
-  return show(conversation, options);
-}
-
-async function show(conversation, { focus = true, root = 0 } = {}) {
-  thread?.close();
-  if (conversation !== open || !(thread || root)) open?.close();
-  open = conversation;
-  thread = root ? conversation.thread(root) : null;
-  const loaded = shown().open();
-  unseen = 0;
-  page.dataset.open = "";
-  document.querySelector(".talk").hidden = false;
-  const { type, id } = conversation;
-  const state = root ? { type, id, root } : { type, id };
-  sessionStorage.setItem("open", JSON.stringify(state));
-  // On a phone the conversation covers the list, so the browser's Back must return to the list.
-  // A thread covers its conversation in the same way.
-  if (PHONE.matches && !history.state) history.pushState({ type, id }, "");
-  if (PHONE.matches && root && !history.state.root) history.pushState(state, "");
-  else if (history.state) history.replaceState(state, "");
-  composer.open(conversation, thread);
-  draw();
-  toEnd();
-  if (focus) (PHONE.matches ? part("talk-name") : part("text")).focus();
-  await loaded;
-}
-
-const chooseThread = ({ conversation, sequence }, options) => choose(conversation, { ...options, root: sequence });
-
-/** Return to the conversation, at the root of the thread. */
-function closeThread() {
-  const { sequence } = thread;
-  const loaded = choose(open);
-  area.querySelector(`[data-sequence="${sequence}"]`)?.scrollIntoView({ block: "center" });
-  draw();
-  return loaded;
-}
-
-function leave() {
-  choices += 1;
-  open?.close();
-  thread?.close();
-  open = thread = null;
-  composer.close();
-  delete page.dataset.open;
-  document.querySelector(".talk").hidden = true;
-  sessionStorage.removeItem("open");
-  draw();
-}
-
-addEventListener("popstate", ({ state }) => {
-  if (!PHONE.matches) return;
-  document.querySelector(".menu, .viewer, .threads")?.close();
-  showCalls(false);
-  if (thread && state && !state.root && chat.conversation(state) === open) closeThread();
-  else if (state) choose(chat.conversation(state), { focus: false, root: state.root });
-  else leave();
+view.addEventListener("zmqim-reconnect", async (event) => {
+  event.preventDefault();
+  await allowLogin(me);
+  await chat.connect();
 });
 
-const pixelsBelow = () => area.scrollHeight - area.scrollTop - area.clientHeight;
-const isAtEnd = () => !shown()?.hasNewer && pixelsBelow() < NEAR_PX;
+// A backend can send the notice about new members so that it counts as read.
+view.addEventListener("zmqim-added", (event) => {
+  if (lacksKey(me)) return;
+  event.preventDefault();
+  sendAs(me, event.detail.conversation, event.detail.notice, { number: randomDigits(), redDot: 0 });
+});
 
-function toEnd() {
-  if (shown()?.hasNewer) {
-    shown().showNewest();
-    draw();
-  }
-  area.scrollTop = area.scrollHeight;
-  unseen = 0;
-}
-
-/** Add a page if the window is near an end of the messages. The window stays where it is. */
-async function extend() {
-  const place = shown();
-  if (isExtending || !place?.isLoaded) return;
-  const isOlder = place.hasOlder && area.scrollTop < 4 * NEAR_PX;
-  if (!isOlder && !(place.hasNewer && pixelsBelow() < 4 * NEAR_PX)) return;
-  isExtending = true;
-  const loaded = isOlder ? place.loadOlder() : place.loadNewer();
-  await loaded.finally(() => (isExtending = false));
-  if (place !== shown()) return;
-  const { scrollTop, scrollHeight } = area;
-  drawOpen(false);
-  area.scrollTop = scrollTop + (isOlder ? area.scrollHeight - scrollHeight : 0);
-}
-
-/** Show a message of the open conversation in its place, however old it is. A reply opens its thread. */
-async function jump(sequence) {
-  const conversation = open;
-  const number = ++jumps;
-  const before = shown();
-  const isShownRoot = sequence === thread?.sequence && !thread.hasOlder;
-  const target = isShownRoot ? thread : await conversation.threads.locate(sequence);
-  if (before !== shown() || number !== jumps) return;
-  const place = target ?? conversation;
-  if (place !== before) choose(conversation, { focus: false, root: target?.sequence });
-  if (!isShownRoot) await place.jumpTo(sequence);
-  if (place !== shown() || number !== jumps) return;
-  draw();
-  area.querySelector("[aria-current]")?.removeAttribute("aria-current");
-  const item = area.querySelector(`[data-sequence="${sequence}"]`);
-  if (!item) toast(say("gone"));
-  item?.scrollIntoView({ block: "center" });
-  item?.setAttribute("aria-current", "true");
-  draw();
-}
-
-async function showHit(conversation, sequence) {
-  if (conversation !== open || !sequence) await choose(conversation, { focus: !sequence });
-  if (conversation === open && sequence) await jump(sequence);
-}
-
-async function showNotified(conversation, sequence) {
-  const loaded = choose(conversation, { focus: false });
-  const before = choices;
-  await loaded;
-  const found = sequence && (await conversation.threads.locate(sequence));
-  if (found && choices === before) await chooseThread(found, { focus: false });
-}
-
-// ---- drawing -------------------------------------------------------------------------------------
-
-function draw() {
-  if (open?.isGone) {
-    toast(say("left", { name: open.title }));
-    leave();
-    return;
-  }
-  if (open) drawOpen(isAtEnd());
-  drawConversations(part("conversations"), chat.conversations, { open, me, choose });
-  const { unread } = chat;
-  const name = personName(me);
-  document.title = (unread ? `(${unread}) ` : "") + `${name} · ${say("title")}`;
-  showIfChanged(part("me"), face({ type: PERSON, id: me }), element("strong", { class: "truncate" }, name));
-}
-
-function drawOpen(stays) {
-  part("talk-name").textContent = thread ? say("thread") : nameOf(open);
-  part("talk-about").textContent = thread ? nameOf(open) : about(open);
-  showIfChanged(part("talk-face"), face(open));
-  part("add-members").hidden = open.role === "member" || open.isDisbanded;
-  part("composer").hidden = open.isDisbanded || (thread !== null && !chat.hasThreads);
-  page.toggleAttribute("data-thread", thread !== null);
-  part("close-thread").hidden = !thread;
-  part("follow").hidden = !thread?.isFollowed && !(thread?.root && chat.hasThreads);
-  part("follow").textContent = say(thread?.isFollowed ? "unfollow" : "follow");
-  drawThreadsBar(part("threads"), thread ? null : open.threads);
-  drawPins(open.pins);
-  drawMessages(part("messages"), open, thread, me, actions);
-  composer.draw();
-  part("typing").textContent = typingIn(open);
-  if (stays) toEnd();
-  part("newest").hidden = stays;
-  part("newest").textContent = unseen ? say("newMessages", { count: unseen }) : say("toNewest");
-  if (!document.hidden && stays) shown().markRead();
-}
-
-function about({ type, id, members, isOnline, lastSeen, onlineUids, isDisbanded }) {
-  if (isOnline) return say("online");
-  if (isDisbanded) return say("disbanded");
-  if (type === PERSON) return id === ASSISTANT ? say("assistantAbout") : lastSeenText(lastSeen);
-  const names = listed(members.map(({ uid }) => nameFor(uid, me)));
-  return onlineUids.length ? say("membersOnline", { count: onlineUids.length + 1, names }) : names;
-}
-
-// ---- writing -------------------------------------------------------------------------------------
-
-function showSent(place) {
-  draw();
-  if (place === shown()) toEnd();
-}
-
-/** What a person can do with a message of the open conversation. */
-const actions = {
-  jump,
-  retry: (message) => open.retry(message),
-  discard: (message) => open.discard(message),
-  menu: (button, message) => showMenu(button, open, message, me, thread ? { ...actions, thread: null } : actions),
-  thread: (message) => chooseThread(open.thread(message)),
-  reply: (message) => composer.reply(message),
-  copy: (message) => copyText(wordsOf(message)),
-  forward,
-  edit: (message) => composer.edit(message),
-  recall: (message) => open.recall(message),
-  stop: (message) => open.stop(message),
-  report: (message) => askReport(open, message),
-  react: (message, emoji, on) => open.react(message, emoji, on),
-  pin: (message) => open.pin(message, !message.isPinned),
-};
-
-async function forward(message) {
-  const others = chat.conversations.filter((one) => one !== open && !one.isDisbanded);
-  const target = await askTarget([...others, open]);
-  if (!target) return;
-  target.forward(message);
-  await choose(target);
-}
-
-addEventListener("beforeunload", (event) => chat.hasUnsavedFiles && event.preventDefault());
-
-function tellProblem(error) {
-  toast(error.message, "bad");
-}
+view.addEventListener("zmqim-erased", async (event) => {
+  event.preventDefault();
+  await forgetAll();
+  await tellErased();
+  become(await freeName(me));
+});
 
 // ---- buttons -------------------------------------------------------------------------------------
-
-part("back").addEventListener("click", () => (history.state ? history.back() : leave()));
-part("close-thread").addEventListener("click", () => (PHONE.matches && history.state?.root ? history.back() : closeThread()));
-part("follow").addEventListener("click", () => thread.follow(!thread.isFollowed));
-part("threads").addEventListener("click", () => showFollowed(open, chooseThread));
-part("newest").addEventListener("click", () => {
-  toEnd();
-  draw();
-});
-area.addEventListener("scroll", () => {
-  extend();
-  if (isAtEnd() === part("newest").hidden) return;
-  draw();
-});
-new ResizeObserver(() => part("newest").hidden && toEnd()).observe(area);
-document.addEventListener("visibilitychange", draw);
-document.addEventListener("fullscreenchange", draw);
 
 part("me").addEventListener("click", async () => {
   const name = await askPerson(me, demoPartners());
   if (name && name !== me) become(name);
 });
-
-part("change-name").addEventListener("click", async () => {
-  const changes = { set: (file) => chat.setAvatar(file), remove: () => chat.setProfile({ avatar: "" }) };
-  const avatar = avatarRow({ type: PERSON, id: me }, changes);
-  const account = accountRow(() => {
-    document.querySelector("dialog").close();
-    page.inert = true;
-    return logOut(notifications);
-  });
-  const name = await askName("changeName", "shownName", chat.profile(me).name, [avatar, lastSeenRow(), account]);
-  if (name !== null) await chat.setProfile({ name });
-});
-
-part("show-details").addEventListener("click", () => showDetails(open, deleteOpen));
-
-async function deleteOpen() {
-  const conversation = open;
-  leave();
-  if (history.state) history.back();
-  await conversation.delete();
-}
-
-part("new-chat").addEventListener("click", async () => {
-  const asked = await askPeople({ title: say("who"), button: say("start") });
-  if (!asked) return;
-  const people = asked.people.filter((uid) => uid !== me);
-  if (people.length === 1) {
-    choose(chat.person(people[0]));
-  } else if (people.length) {
-    const before = choices;
-    const group = await chat.createGroup({ name: asked.name, members: people });
-    if (choices === before) choose(group);
-    await tellAdded(group, people, GROUP_CREATED);
-  }
-});
-
-part("add-members").addEventListener("click", async () => {
-  const group = open;
-  const asked = await askPeople({ title: say("addMembers"), button: say("add"), members: group.members });
-  if (!asked) return;
-  await group.add(asked.people);
-  await tellAdded(group, asked.people, PEOPLE_ADDED);
-});
-
-/** The server writes no notice about new members into the history, so this page does. */
-function tellAdded(group, people, type) {
-  const names = people.map((uid) => ({ uid, name: uid }));
-  const content = `${me} added ${people.join(", ")}`; // For apps that do not know the type.
-  const notice = { type, from_uid: me, from_name: me, content, extra: names };
-  if (lacksKey(me)) return group.send(notice);
-  return sendAs(me, group, notice, { number: randomDigits(), redDot: 0 });
-}
 
 const demoPartners = () =>
   chat.conversations
@@ -421,7 +166,7 @@ part("second-person").addEventListener("click", async () => {
   const address = new URL(location.href);
   address.hash = new URLSearchParams({ key: currentKey(), as: name, with: me });
   tab.location = address.href;
-  if (choices === before) choose(chat.person(name), { focus: false });
+  if (choices === before) view.open(chat.person(name));
 });
 
 const callsPanel = part("calls");
@@ -451,7 +196,6 @@ draw();
 const notifications = connectSwitch(part("notifications"), part("home-screen"), showNotified);
 page.inert = false; // Nobody could click before everything here was ready.
 await chat.ready.catch(giveUp);
-watchPresence();
 if (!lacksKey(me)) assistant.resume(me)?.catch(tellProblem);
 if (servesMe()) keepFiles().catch(() => {}); // The page also works where a browser refuses the worker.
 if (!choices) await showFirst().catch(tellProblem);
@@ -469,23 +213,29 @@ async function keepFiles() {
 async function joinBy(fragment) {
   if (!fragment.get("join")) return;
   history.replaceState(history.state, "", location.pathname + location.search);
+  await view.join(fragment.get("join"));
+}
+
+/** Open the first view. It is no choice of the person. */
+function show(conversation, options) {
   const before = choices;
-  const group = await openLink(fragment.get("join"));
-  if (group && choices === before) await choose(group);
+  const loaded = view.open(conversation, options);
+  choices = before;
+  return loaded;
 }
 
 async function showFirst() {
-  const before = JSON.parse(sessionStorage.getItem("open") ?? "null");
+  const before = openBefore();
   const partner = wishes.get("with");
   const [newest] = chat.conversations;
   // The person may already be typing a search, which must not end up in a message.
-  const focusIfFree = () => ({ focus: !document.activeElement?.matches("input") });
+  const focusIfFree = () => ({ focus: !view.shadowRoot.activeElement?.matches("input") });
   if (partner) {
     const uid = await linkedUid(partner);
     if (!choices) await show(chat.person(uid), focusIfFree());
-  } else if (before) await show(chat.conversation(before), { focus: false, root: before.root });
+  } else if (before) await show(chat.conversation(before), { thread: before.root });
   else if (!newest) {
     await show(chat.person(ASSISTANT), focusIfFree());
     if (!lacksKey(me)) assistant.greet(me).catch(tellProblem);
-  } else if (!PHONE.matches) await show(newest, { focus: false });
+  } else if (!PHONE.matches) await show(newest);
 }

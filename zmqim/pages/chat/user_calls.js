@@ -34,8 +34,6 @@ let wasAccepted = false;
 
 export const servesMe = () => isServed;
 export const hasLoggedIn = () => wasAccepted;
-export const hasOwnAccount = () => allowed.includes("account");
-export const keepsLastSeen = () => allowed.includes("last_seen");
 
 /** A kept login is one of /me/, so it needs no call with the key. */
 export async function startChat({ uid, isKept }) {
@@ -59,7 +57,10 @@ function throwForClient(error) {
 }
 
 async function makeCall(uid, path, body, accessToken, takeHeaders) {
-  if (path === "/login") return { ...(await logIn(body, takeHeaders)), features: Object.keys(FEATURES) };
+  if (path === "/login") {
+    const login = await logIn(body, takeHeaders);
+    return { ...login, features: [...new Set([...Object.keys(FEATURES), ...allowed])] };
+  }
   if (isAllowed(path, body)) return callOnce(`/me${path}`, body, "", accessToken, takeHeaders);
   return callAsBackend(uid, path, body, takeHeaders);
 }

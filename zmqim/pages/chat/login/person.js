@@ -57,7 +57,7 @@ export function become(uid, wishes = []) {
 
 /** A tab that a page has opened begins with a copy of that page's sessionStorage. */
 function forgetPerson() {
-  const unsent = Object.keys(sessionStorage).filter((key) => /^(draft|zmqim outbox) /.test(key));
+  const unsent = Object.keys(sessionStorage).filter((key) => /^zmqim (draft|outbox) /.test(key));
   for (const key of ["person", "open", ...unsent]) sessionStorage.removeItem(key);
 }
 

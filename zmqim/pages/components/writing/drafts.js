@@ -1,0 +1,41 @@
+// The unsent text of each conversation and thread. The drafts of one user never show to another.
+
+import { tabStorage } from "../storage.js";
+
+const prefixOf = ({ meAddress, uid }) => `zmqim draft ${JSON.stringify([meAddress, uid])} `;
+
+export class Drafts {
+  #chat;
+  /** The drafts that the browser has refused to store. */
+  #unstored = new Map();
+
+  constructor(chat) {
+    this.#chat = chat;
+  }
+
+  get(place) {
+    const key = this.#keyOf(place);
+    return this.#unstored.get(key) ?? tabStorage()?.getItem(key) ?? "";
+  }
+
+  set(place, text) {
+    const key = this.#keyOf(place);
+    try {
+      if (text) sessionStorage.setItem(key, text);
+      else sessionStorage.removeItem(key);
+      this.#unstored.delete(key);
+    } catch {
+      this.#unstored.set(key, text);
+    }
+  }
+
+  #keyOf(place) {
+    const { type, id } = place.conversation ?? place;
+    return `${prefixOf(this.#chat)}${place.sequence ?? 0} ${type} ${id}`;
+  }
+}
+
+export function forgetDrafts(chat) {
+  const storage = tabStorage();
+  for (const key of Object.keys(storage ?? {})) if (key.startsWith(prefixOf(chat))) storage.removeItem(key);
+}
