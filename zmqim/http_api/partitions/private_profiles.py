@@ -24,7 +24,7 @@ from zmqim.limits import CONVERSATIONS_PAGE_MAX, HEADS_PER_QUERY_MAX
 SEARCHED_CONVERSATIONS_MAX = 10_000
 """Maximum number of a user's conversations among which a call looks for shared groups, with
 `private_profiles`. When reached: the people of further groups have empty profiles."""
-SEARCHED_ROWS_MAX = 50_000
+GROUP_SEARCH_ROWS_MAX = 50_000
 """Number of rows after which such a call asks no further group. It begins with the groups that the
 user has read last. When reached: the people of the other groups have empty profiles."""
 _QUERIES_PER_TRIP: Final = 32
@@ -73,7 +73,7 @@ class _Search:
         if not self.strangers:
             return
         parts = deque(self._caller.split_channels(await self._groups(), HEADS_PER_QUERY_MAX))
-        while parts and self.strangers and self._rows < SEARCHED_ROWS_MAX:
+        while parts and self.strangers and self._rows < GROUP_SEARCH_ROWS_MAX:
             some = [parts.popleft() for _ in range(min(len(parts), _QUERIES_PER_TRIP))]
             rows_before = self._rows
             parts += await self._ask(some, sorted(self.strangers))

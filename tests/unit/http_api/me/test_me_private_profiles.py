@@ -244,7 +244,7 @@ def test_a_search_through_large_groups_is_bounded_and_begins_with_the_last_read(
     for number in range(20):
         site.done("/channel", channel_id=f"g{number}", channel_type=2, subscribers=others)
     assert site.names(*uids) == ["u0"] + [""] * 199
-    monkeypatch.setattr(private_profiles, "SEARCHED_ROWS_MAX", CONTACT_ROWS_MAX)
+    monkeypatch.setattr(private_profiles, "GROUP_SEARCH_ROWS_MAX", CONTACT_ROWS_MAX)
     names, _, rows = site.cost_of(*uids)
     assert (names[0], rows < 2 * CONTACT_ROWS_MAX) == ("", True)
     site.sent("u0", "g", "hello")
