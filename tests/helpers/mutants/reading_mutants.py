@@ -24,6 +24,7 @@ from zmqim.chat.features.history.senders import Senders
 from zmqim.chat.features.streams.events import Appended, Streams
 from zmqim.chat.features.streams.model import LaneRow
 from zmqim.chat.features.streams.rows import Stream, StreamRows
+from zmqim.chat.features.unread.gone import GoneMessages
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Change
 from zmqim.chat.machine.state import ChatState
@@ -126,6 +127,11 @@ class _DeletedIsRead(MessageRows):
         both = MessageFlag.RED_DOT.value | DELETED_FLAG
         deleted = sum(decode_send(one.operation).flags & both == both for one in later)
         return super().red_count_of(channel, sequence) + deleted
+
+
+class _Unnoted(GoneMessages):
+    def note(self, chan16: bytes, sequences: Iterable[int], from_ms: int) -> None:
+        pass
 
 
 class _StaleNewest(ChatState):
@@ -251,6 +257,13 @@ class CountsNoDeletedMessages(_ReadingCore):
     messages_class = _DeletedIsRead
 
 
+class CountsDeletedMessages(_ReadingCore):
+    """Counts a deleted message also with the defaults of 0.7."""
+
+    def _change(self, state: ChatState) -> None:
+        state.gone.__class__ = _Unnoted
+
+
 class ListsDeletedContent(_ReadingCore):
     """Shows the content of a conversation's newest message after its deletion."""
 
@@ -360,6 +373,11 @@ READING_MUTANTS: tuple[Mutant, ...] = (
         "deleted messages are not unread",
         "I-15 ",
         Seeds(Cores(storage=CountsNoDeletedMessages), _reading_while_deleting),
+    ),
+    Mutant(
+        "deleted messages stay unread with the defaults of 0.7",
+        "I-15 ",
+        Seeds(Cores(storage=CountsDeletedMessages), _reading_while_deleting),
     ),
     Mutant(
         "a list shows deleted content",

@@ -3,7 +3,8 @@ them.
 
 One partition has both the people and the channels. Its outbox rows are delivered late, in another
 order and more than once. When all of them are delivered, each person must see the conversations of
-the model. Deleted messages count as before. Messages that retention has removed do not count.
+the model. Messages that retention has removed do not count. Deleted ones count only without the
+defaults of 0.7.
 """
 
 from __future__ import annotations
@@ -19,6 +20,7 @@ from hypothesis.stateful import initialize, precondition, rule
 
 from zmqim.chat.channels import peers_of, person_channel_id
 from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.operations import (
     AddMembers,
     DeleteMessages,
@@ -39,6 +41,7 @@ from zmqim.chat.views.conversation_list import (
     with_deleted_as_read,
 )
 from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.releases import V0_7
 
 GROUP, PERSON = int(ChannelType.GROUP), int(ChannelType.PERSON)
 UIDS = ("a", "b", "c")
@@ -69,6 +72,9 @@ class Model:
     removed: int = 0
     """Number of messages that retention has removed."""
 
+    gone: set[int] = field(default_factory=set)
+    """The deleted messages that do not count."""
+
     def person(self, uid: str) -> Person:
         return self.persons.setdefault(uid, Person())
 
@@ -78,15 +84,20 @@ class Model:
         for number, (sender, red) in enumerate(self.messages, 1):
             if sender == uid:
                 counted = 0
+            elif number in self.gone:
+                continue
             elif red and number > max(person.joined, person.read, person.deleted, self.removed):
                 counted += 1
         return max(counted, person.marked)
 
 
 class ConversationMachine(PartitionMachine):
-    @initialize()
-    def begin(self) -> None:
+    @initialize(only_openable=st.booleans())
+    def begin(self, only_openable: bool) -> None:
         self.partition = Partition(heads_max=1)
+        self.only_openable = only_openable
+        if only_openable:
+            self.partition.apply(RaiseVersion(V0_7.log_version))
         self.models: dict[Name, Model] = {}
         self.number = 0
         self.delivered: set[int] = set()
@@ -161,7 +172,10 @@ class ConversationMachine(PartitionMachine):
     def delete_messages(self, name: Name, back: int, clears: bool) -> None:
         sequence = max(len(self.model(name).messages) - back, 0)
         self.partition.apply(DeleteMessages(*name, [sequence], sequence if clears else 0))
+        if self.only_openable:
+            self.model(name).gone |= set(range(1 if clears else sequence, sequence + 1))
 
+    @precondition(lambda self: not self.only_openable)  # Only old logs have this operation.
     @rule(uid=uids)
     def erase(self, uid: str) -> None:
         """Erase a user whose conversations are in another partition."""
@@ -222,7 +236,8 @@ class ConversationMachine(PartitionMachine):
             after = page.next
             if not after:
                 break
-        heads = self.partition.query(HeadsQuery(uid, [head_wanted(row, 1) for row in rows]))
+        wanted = [head_wanted(row, 1) for row in rows]
+        heads = self.partition.query(HeadsQuery(uid, wanted, only_openable=self.only_openable))
         assert isinstance(heads, HeadsPage)
         return {
             (row.channel_type, row.channel_id): (unread_of(row, head), changed_at(row, head))

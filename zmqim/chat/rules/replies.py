@@ -11,7 +11,7 @@ from typing import Final, NamedTuple
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.channels import named_in, route_key_of_channel
 from zmqim.chat.codes import REPLY_SETTING, ChannelType, MessageFlag, Reason
 from zmqim.chat.features.announcements.model import announcement
 from zmqim.chat.features.controls.rows import controls_of
@@ -29,12 +29,18 @@ from zmqim.chat.features.threads.model import (
     root_in,
 )
 from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.refusal_codes import unknown_tag
 from zmqim.chat.rules.named_messages import message_at
 from zmqim.ids import expiry_of, is_over, ms_of
 from zmqim.releases import V0_6, V0_7
 
+STAFF_FOLLOWERS_MAX: Final = 50
+"""Maximum number of members who follow each thread of a visitor's channel. When reached: members
+with higher uids follow only after an own reply, a mention or a call."""
+_STAFF_ROWS_MAX: Final = 200
+"""Former members have rows too."""
 _THREAD_MARK: Final = b'"thread"'
 _OF_CLIENTS: Final[int] = 0xFF & ~REPLY_SETTING
 _OF_LEADER: Final[int] = ~_OF_CLIENTS
@@ -149,6 +155,7 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
         added_by = packed_blocks([sender]), packed_blocks([author])
         events += set_following(state, channel, author, root, Following(root, (), added_by))
         events.append(_event(channel, author, {"kind": "follow", "thread_seq": root, "on": True}))
+    events += _follow_addressed(state, channel, send)
     events += _follow_mentioned(state, channel, send)
     if is_member(state, channel, sender):
         events += set_following(state, channel, sender, root, Following(sequence))
@@ -169,6 +176,47 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
     return [_event(channel, "", body), *events]
 
 
+def is_meant_for_its_people(state: Tables, channel: Channel) -> bool:
+    """Return True if each message of the channel is for all its people, so that they follow all its
+    threads. These are the chats of two, and the channels of a visitor with the staff."""
+    has_rule = state.version.number >= V0_7.log_version
+    return has_rule and bool(named_in(channel.head.channel_type, channel.head.channel_id))
+
+
+def _follow_addressed(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
+    """Add the people whom the channel is meant for, unless they have left this thread."""
+    if not is_meant_for_its_people(state, channel):
+        return []
+    head = channel.head
+    uids = list(named_in(head.channel_type, head.channel_id))
+    if head.member_count:
+        rows = state.sets.rows(MEMBER_TAG, channel, "", _STAFF_ROWS_MAX)
+        uids += [uid for uid, is_present in rows if is_present][:STAFF_FOLLOWERS_MAX]
+    root, sender = root_in(send.setting), packed_blocks([send.from_uid])
+    events: list[Derived] = []
+    for uid in dict.fromkeys(uids):
+        row = state.threads.participant(channel, uid)
+        old = row.follows.get(root)
+        if uid == send.from_uid or (old is None and root in row.left):
+            continue
+        new = _added(old, head.last_sequence, sender)
+        if new != old:
+            events += set_following(state, channel, uid, root, new)
+        if old is None:
+            events.append(_event(channel, uid, {"kind": "follow", "thread_seq": root, "on": True}))
+    return events
+
+
+def _added(old: Following | None, sequence: int, sender: bytes) -> Following:
+    """Return a user's state in a thread after the reply `sequence` has added the user."""
+    if old is None:
+        return Following(sequence - 1, (), (sender,))
+    if not old.added_by or sender in old.added_by:
+        return old
+    added_by = [*old.added_by[: _MENTIONS_KEPT - 1], sender]
+    return Following(old.read, old.mentions, tuple(added_by))
+
+
 def _follow_mentioned(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
     mention = mention_in(send.payload) if MENTION_MARK in send.payload else None
     if mention is None:
@@ -179,12 +227,9 @@ def _follow_mentioned(state: Tables, channel: Channel, send: SendMessage) -> lis
     for uid in dict.fromkeys((mention.uids or [])[:MENTIONED_MAX]):
         if is_member(state, channel, uid):
             follows = state.threads.participant(channel, uid).follows
-            old = follows.get(root, Following(sequence - 1, (), (sender,)))
-            added_by = list(old.added_by)
-            if added_by and sender not in added_by:
-                added_by = [*added_by[: _MENTIONS_KEPT - 1], sender]
+            old = _added(follows.get(root), sequence, sender)
             mentions = [sequence, *old.mentions][:_MENTIONS_KEPT]
-            new = Following(old.read, tuple(mentions), tuple(added_by))
+            new = Following(old.read, tuple(mentions), old.added_by)
             events += set_following(state, channel, uid, root, new)
     return events
 

@@ -20,7 +20,7 @@ from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.rows.keys import CHAN_BYTES
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.rules.replies import Root, root_for, set_following
+from zmqim.chat.rules.replies import Root, is_meant_for_its_people, root_for, set_following
 
 
 def _root_of(state: Tables, follow: FollowThread) -> Root | None:
@@ -42,6 +42,8 @@ def _follow(state: Tables, follow: FollowThread) -> Change | Decision | None:
         return Decision("message_not_found", f"the channel has no message {root}")
     new = Following(channel.head.last_sequence) if old is None else replace(old, added_by=())
     events = set_following(state, channel, uid, root, new if follow.on else None)
+    if not follow.on and is_meant_for_its_people(state, channel):
+        state.threads.note_left(channel, uid, root)
     body = {"kind": "follow", "thread_seq": root, "on": follow.on}
     return Change(state.event(channel, THREAD_UPDATED, body, uid), events)
 

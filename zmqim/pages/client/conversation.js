@@ -200,9 +200,8 @@ export class Conversation {
 
   /** The messages to show, oldest first. */
   get messages() {
-    return this.#room.timeline.shown.filter(
-      (one) => this.#room.shows(one) && !this.#room.threaded?.folds(one),
-    );
+    const room = this.#room;
+    return room.threaded?.roots ?? room.timeline.shown.filter((one) => room.shows(one));
   }
 
   /** The followed and the unread threads. Undefined without the option `threads`. */

@@ -304,6 +304,8 @@ class Viewed(NamedTuple):
     ended: int = 0
     kept: tuple[Seen, ...] | None = None
     """In a run with retention: all messages that the channel had at the moment of the count."""
+    only_openable: bool = False
+    """True for a count with the defaults of 0.7."""
 
 
 class Command(NamedTuple):

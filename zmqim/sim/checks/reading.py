@@ -123,7 +123,8 @@ def _stream_faults(told: Told, asked: list[Added], is_open: bool, text: str) -> 
 def counted_as_the_formula_says(history: History) -> Complaints:
     """P11: a person's read position never goes back, and unread counts equal a count over the log.
 
-    A deleted message counts like any other. An erased or too old message is not unread.
+    An erased or too old message is not unread. With the defaults of 0.7 a deleted one is not either
+    (P30). Without them it counts like any other.
     """
     acknowledged: dict[ChannelKey, list[tuple[Sending, Acknowledged]]] = defaultdict(list)
     for sending in history.sendings:
@@ -157,29 +158,37 @@ def counted_as_the_formula_says(history: History) -> Complaints:
         ]
         least, most = [
             max(count, viewed.expected.marked)
-            for count in _not_erased(history, viewed, later, told)
+            for count in _not_hidden(history, viewed, later, told)
         ]
         if not least <= viewed.unread <= most or floor != viewed.read_to:
             yield f"{viewed._replace(kept=None)}: {least} to {most} are unread behind {floor}"
 
 
-def _not_erased(
+def _not_hidden(
     history: History, viewed: Viewed, later: list[Seen], told: list[tuple[Sending, Acknowledged]]
 ) -> tuple[int, int]:
-    """Return how many of these messages were not erased during the view: at least and at most."""
-    erasures = [one for one in history.deletions if one.sender and one.began <= viewed.ended]
+    """Return how many of these messages counted during the view: at least and at most."""
+    begun = [one for one in history.deletions if one.began <= viewed.ended]
+    erasures = [one for one in begun if one.sender]
     senders = {one.sender for one in erasures}
-    if not any(one.from_uid in senders for one in later):
-        return len(later), len(later)
     surely: set[int] = set()
     spared: set[int] = set()
-    for sending, answer in told:
+    for sending, answer in told if any(one.from_uid in senders for one in later) else ():
         own = [one for one in erasures if one.sender == sending.uid]
         if any(answer.at < one.began and 0 < one.answered < viewed.began for one in own):
             surely.add(answer.sequence)
         if all(0 < one.answered < sending.attempts[0].began for one in own):
             spared.add(answer.sequence)
-    least = sum(one.from_uid not in senders or one.sequence in spared for one in later)
+    maybe = {one.sequence for one in later if one.from_uid in senders} - spared
+    stored_at = {answer.sequence: answer.at for _, answer in told}
+    for deletion in begun if viewed.only_openable else ():
+        if deletion.channel == viewed.channel:
+            covered = {one.sequence for one in later if deletion.may_cover(one)}
+            maybe |= covered
+            if 0 < deletion.answered < viewed.began:
+                # A request can name a sequence that no message has yet.
+                surely |= {one for one in covered if 0 < stored_at.get(one, 0) < deletion.began}
+    least = sum(one.sequence not in maybe for one in later)
     return least, sum(one.sequence not in surely for one in later)
 
 

@@ -1,5 +1,7 @@
 """With the defaults of 0.7, only the messages that a person can open are unread."""
 
+import json
+
 import pytest
 from helpers.cores.chat_partition import Partition
 from helpers.hooks.examples import examples
@@ -16,7 +18,8 @@ from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesQuery, Send
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.profiles.blocks import packed_blocks
-from zmqim.chat.reading.counting import COUNT_WORK_MAX
+from zmqim.chat.features.threads.model import FollowThread, ThreadsQuery
+from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.ids import ms_of
 
 pytestmark = pytest.mark.promise("P30")
@@ -136,8 +139,11 @@ def test_without_the_defaults_deleted_cleared_and_expired_messages_stay_unread()
 
 @pytest.mark.parametrize("version", [6, 7])
 @pytest.mark.parametrize("cause", ["block", "expiry", "deletion", "erasure"])
-def test_a_flood_of_hidden_messages_never_counts_and_costs_a_bounded_number_of_rows(cause, version):
-    group, flood = Group(version), COUNT_WORK_MAX + 1_000
+def test_a_flood_of_hidden_messages_never_counts_and_costs_a_bounded_number_of_rows(
+    cause, version, monkeypatch
+):
+    monkeypatch.setattr("zmqim.chat.reading.counting.COUNT_WORK_MAX", 400)
+    group, flood = Group(version), 1_000
     group.say("ann")
     group.say("eve", flood, expire=60 * (cause == "expiry"))
     group.say("ann")
@@ -150,9 +156,10 @@ def test_a_flood_of_hidden_messages_never_counts_and_costs_a_bounded_number_of_r
     group.restart()
     blocked = ["eve"] * (cause == "block")
     assert group.head(0, blocked).unread == 1
-    assert group.view.work < COUNT_WORK_MAX + 200
-    assert group.head(0, blocked).unread == 2
-    assert group.head(0, blocked).unread == 2
+    assert group.view.work < 600
+    counts = [group.head(0, blocked).unread for _ in range(7)]
+    assert counts == sorted(counts)
+    assert counts[-1] == 2
     assert group.view.work < 50, "no message is read twice"
 
 
@@ -219,3 +226,61 @@ def test_a_blocked_person_neither_moves_a_group_up_nor_lists_it_again():
     assert group.head(1, ["eve"], above=1).last_sequence == 1
     group.say("ann")
     assert group.head(1, ["eve"], above=1).last_sequence == 3
+
+
+def reply(group, uid, root, channel=(2, "g"), **fields):
+    payload = json.dumps({"thread": root, **fields}).encode()
+    send = SendMessage(*channel, uid, str(len(group.log)), payload, backend=True)
+    return group.apply(marked_if_reply(send, 7)).sequence
+
+
+def unread_threads(group, uid, channel=(2, "g"), joined=0):
+    page = group.query(ThreadsQuery(*channel, uid, joined=joined))
+    return {one.root: one.unread for one in page.threads}
+
+
+@pytest.mark.parametrize("blocked", [[], ["eve"]])
+def test_a_badge_reads_no_row_of_an_unchanged_thread(blocked):
+    rows = []
+    for count in (2, 60):
+        group = Group()
+        for _ in range(count):
+            root = group.say("bob").sequence
+            for uid in ("ann", "eve", "eve"):
+                reply(group, uid, root, mention={"uids": ["bob"]})
+        group.head(0, blocked)
+        assert len(group.head(0, blocked).card.threads.mentioned) == count
+        rows.append(group.view.work)
+    assert rows[0] == rows[1]
+
+
+def test_no_reply_from_before_a_join_is_unread():
+    group = Group()
+    root = group.say("bob").sequence
+    joined = reply(group, "ann", root, mention={"uids": ["bob"]})
+    assert group.head(joined, joined=joined).card.threads.unread == []
+    reply(group, "ann", root)
+    badges = group.head(joined, joined=joined).card.threads
+    assert (badges.unread, badges.mentioned, badges.read) == ([root], [], {root: joined})
+    assert unread_threads(group, "bob", joined=joined) == {root: 1}
+
+
+@pytest.mark.parametrize(
+    ("channel", "sender"),
+    [((1, "ann@bob"), "ann"), ((11, "ann@bob"), "ann"), ((10, "bob"), "ann"), ((10, "ann"), "ann")],
+)
+def test_the_people_whom_a_channel_is_meant_for_follow_its_threads(channel, sender):
+    group = Group(6)
+    if channel[0] == 10:
+        group.apply(AddMembers(*channel, [uid for uid in ("ann", "bob") if uid != channel[1]]))
+    reply(group, sender, 0, channel)
+    reply(group, sender, 1, channel)
+    assert unread_threads(group, "bob", channel) == {}, "the log of 0.6 applies as it did"
+    group.apply(RaiseVersion(7))
+    reply(group, sender, 1, channel)
+    assert unread_threads(group, "bob", channel) == {1: 1}
+    group.apply(FollowThread(*channel, "bob", 1, False))
+    reply(group, sender, 1, channel)
+    assert unread_threads(group, "bob", channel) == {}, "bob can leave a thread"
+    reply(group, sender, 1, channel, mention={"uids": ["bob"]})
+    assert unread_threads(group, "bob", channel) == {1: 1}

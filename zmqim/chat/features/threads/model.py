@@ -102,6 +102,8 @@ class Participant(Value, frozen=True):
     replied: int = 0
     sent_before: int = 0
     """The user's last reply, and the user's last message before it that was no reply."""
+    left: tuple[int, ...] = ()
+    """The last threads that the user has left in a channel where each reply would add the user."""
 
 
 class ThreadBadges(Value, frozen=True):

@@ -11,7 +11,7 @@ from lru import LRU
 from msgspec.structs import replace
 
 from zmqim.chat.channels import shown_sender
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.changes.rows import Changes, body_of_number
 from zmqim.chat.features.history.senders import Senders
 from zmqim.chat.features.threads.model import (
@@ -260,8 +260,15 @@ class Threads:
 
     def note_reply(self, channel: Channel, uid: str) -> None:
         """Note that the channel's last message is a reply of `uid`, before `Senders` notes it."""
-        follows, sent = self.participant(channel, uid).follows, self.last_outside(channel, uid)
-        self._put_user(channel, uid, Participant(follows, channel.head.last_sequence, sent))
+        row, sent = self.participant(channel, uid), self.last_outside(channel, uid)
+        replied = channel.head.last_sequence
+        self._put_user(channel, uid, Participant(row.follows, replied, sent, row.left))
+
+    def note_left(self, channel: Channel, uid: str, root: int) -> None:
+        """Remember that the user does not want a thread."""
+        row = self.participant(channel, uid)
+        left = [*[one for one in row.left if one != root], root][-FOLLOWED_THREADS_MAX:]
+        self._put_user(channel, uid, replace(row, left=tuple(left)))
 
     def last_outside(self, channel: Channel, uid: str) -> int:
         """Return the last message of `uid` that is no reply. It marks the channel as read."""
@@ -273,7 +280,7 @@ class Threads:
 
     def _put_user(self, channel: Channel, uid: str, row: Participant) -> None:
         self.are_used = True
-        self._rows.put(PARTICIPANT, (channel.chan16, uid), encode(row))
+        self._rows.put(PARTICIPANT, (channel.chan16, uid), encode_extended(row, 3))
 
 
 def remove_restored(keys: Keys, view: RowView, chan16: bytes, sequence: int) -> None:

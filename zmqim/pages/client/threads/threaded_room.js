@@ -3,7 +3,7 @@
 // The room's timeline has all known messages, so one feed of changes keeps the replies true too.
 // The pages of the history leave out the replies, and each open thread reads its own.
 
-import { applyEvent, fieldsOf, storedMessage } from "../message.js";
+import { applyEvent, fieldsOf, newMessage, storedMessage } from "../message.js";
 import { Room } from "../state/room.js";
 import { Badges } from "./badges.js";
 import { Replies } from "./replies.js";
@@ -25,8 +25,8 @@ export class ThreadedRoom extends Room {
   #replies = new Map();
   /** The user lacks the roots below this sequence. Their replies stand in the conversation. */
   firstRoot = 0;
-  /** The history asks for each page with these fields. */
-  filter = { roots_only: true };
+  /** @type {WeakMap<Message, Message>} The markers that stand for the roots of blocked people. */
+  #markers = new WeakMap();
   /** Rises when the timeline restarts. A page that was requested earlier no longer fits. */
   #view = 0;
   /** @type {string[]} The ids of the last streams that the timeline lacks. */
@@ -49,6 +49,33 @@ export class ThreadedRoom extends Room {
     this.threadList = new ThreadList(session, this);
   }
 
+  /** The history asks for each page with these fields. */
+  get filter() {
+    return { roots_only: true, deleted_to_seq: this.row.deleted_to_seq || undefined };
+  }
+
+  /** @returns {Message[]} The messages that the conversation shows. */
+  get roots() {
+    return this.timeline.shown.flatMap((one) =>
+      this.folds(one) ? [] : this.shows(one) ? [one] : this.#markerFor(one),
+    );
+  }
+
+  /**
+   * Return a marker for a blocked person's root, so that the replies of others can be opened.
+   * @param {Message} root
+   * @returns {Message[]}
+   */
+  #markerFor(root) {
+    const { id, sequence, time, expiresAt, change, thread } = root;
+    const isOnlyHidden = !thread || (thread.count === 1 && this.hides(thread.lastSender));
+    const fields = { id, number: id, sequence, time, expiresAt, change, thread, isDeleted: true };
+    if (isOnlyHidden) return [];
+    const marker = Object.assign(this.#markers.get(root) ?? newMessage({}), fields);
+    this.#markers.set(root, marker);
+    return this.shows(marker) ? [marker] : [];
+  }
+
   /** @param {number} root */
   repliesTo(root) {
     const replies = this.#replies.get(root) ?? new Replies(this.#session, this, root);
@@ -58,7 +85,8 @@ export class ThreadedRoom extends Room {
 
   /** @param {Message} message Return true for a reply that only its thread shows. */
   folds({ threadRoot, sequence, isDeleted }) {
-    return threadRoot > 0 && (threadRoot >= this.firstRoot || isDeleted || !sequence);
+    const hasRoot = threadRoot >= this.firstRoot && threadRoot > (this.row.deleted_to_seq ?? 0);
+    return threadRoot > 0 && (hasRoot || isDeleted || !sequence);
   }
 
   /**

@@ -150,7 +150,9 @@ class Reader:
             # Only the same answer can tell which messages existed at the moment of the count.
             wanted.append(HeadWanted(*channel[:2], 0, messages=PULL_MESSAGES_MAX))
         key = route_key_of_channel(*channel[:2])
-        heads = (yield from reading(key, HeadsQuery(self.uid, wanted), HeadsPage)).heads
+        is_new = len(history.viewed) % 2 == 1  # The views take turns with the defaults of 0.7.
+        query = HeadsQuery(self.uid, wanted, only_openable=is_new)
+        heads = (yield from reading(key, query, HeadsPage)).heads
         head, ended = heads[0], self._world.now
         last = head.last_sequence
         self._lasts[channel] = max(last, self._lasts.get(channel, 0))
@@ -158,7 +160,7 @@ class Reader:
         counted = (unread_of(shown, head), read_to(shown, head))
         kept = seen_in(channel, heads[1]) if history.keep_us else None
         history.viewed.append(
-            Viewed(self.uid, channel, began, last, *places, *counted, ended, kept)
+            Viewed(self.uid, channel, began, last, *places, *counted, ended, kept, is_new)
         )
         if is_listed(row, head):
             # The checks of pulls also judge the newest message, which the list shows.
