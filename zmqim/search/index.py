@@ -21,7 +21,8 @@ from zmqim.chat.features.deletions.model import Bounds
 from zmqim.chat.features.deletions.retention import OTHERS
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.search.model import Hit, Hits
-from zmqim.ids import ERA_MS, HLC_COUNTER_BITS, expiry_of
+from zmqim.chat.reading.expiry import end_of_send
+from zmqim.ids import ERA_MS, HLC_COUNTER_BITS
 from zmqim.search.payloads import add_streamed, content_of, text_in, type_of
 from zmqim.search.requests import Cursor, Deletion, News, Readable, Search, Streamed, Unfinished
 from zmqim.search.text import phrases_of, tokenized
@@ -166,7 +167,7 @@ class Index:
                 continue
             add_streamed(content, streamed.text)
             number = self.progress.last_id = self.progress.last_id + 1
-            times = row.hlc, expiry_of(row.hlc, send.expire)
+            times = row.hlc, end_of_send(send, row.hlc)
             facts = _digest(send.from_uid), _digest(send.topic), type_of(content)
             messages.append((number, channel, row.sequence, *times, *facts, streamed.log_index))
             texts = [text_in(content, field) for field in self.fields]

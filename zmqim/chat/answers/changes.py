@@ -18,12 +18,10 @@ from zmqim.chat.features.changes.model import (
 )
 from zmqim.chat.features.history.rows import is_deleted, size_of_messages
 from zmqim.chat.features.messages.model import MessageRow, MessagesFound, StreamView
-from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.reading.blocked import without_blocked_reactions
 from zmqim.chat.reading.reader import Reader
-from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of, with_streams
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of
 from zmqim.limits import PULL_BYTES_MAX
 
 
@@ -35,16 +33,14 @@ def read_pins(state: Tables, query: PinsQuery, hlc: int) -> MessagesFound:
     pinned = [reader.message(key[1]) for key, _ in pins]
     shown = reader.shown([one for one in pinned if one is not None and not is_deleted(one)])[0]
     # If the streams are too large, the last messages come without theirs.
-    streams = (
-        with_streams(state, channel, shown, reader.uid, WITH_SNAPSHOTS, hlc)[1] if shown else []
-    )
+    streams = reader.with_streams(shown, WITH_SNAPSHOTS)[1]
     return MessagesFound(shown, streams=streams, epoch=state.changes.epoch)
 
 
 def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
     """Return a page of the feed. Its cost does not depend on the length of the history."""
     channel, changes = state.heads.find(query.channel_type, query.channel_id), state.changes
-    reader = Reader(state, channel, query.login_uid, hlc, query.past_removal)
+    reader = Reader(state, channel, query.login_uid, hlc, query.past_removal, query.blocked)
     if reader.is_removed:
         return ChangesPage(is_removed=True)
     if state.version.number < CHANGES_VERSION:
@@ -53,7 +49,7 @@ def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
     joined = 0 if membership is None else membership.version
     end = Cursor(changes.epoch, joined, changes.erasures, changes.counter(channel.chan16).change)
     start = query.cursor
-    if start is None or _needs_reset(state, channel, start, end):
+    if start is None or _needs_reset(reader, start, end):
         return ChangesPage(end, reset=True, epoch=end.epoch)
     limit = max(1, min(query.limit, UPDATES_MAX))
     messages: list[MessageRow] = []
@@ -65,21 +61,22 @@ def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
             cursor = replace(end, change=change - 1)
             break
         if message := reader.message(sequence):
-            shown, views = reader.shown([message], WITH_SNAPSHOTS)
+            shown, views = reader.with_streams([reader.form_of(message)], WITH_SNAPSHOTS)
             size += size_of_messages(shown) + sum([size_of(view) for view in views])
             messages += shown
             streams += views
-    messages = without_blocked_reactions(state, channel, messages, reader.uid, query.blocked)
+    messages = reader.without_blocked_reactions(messages)
     return ChangesPage(cursor, messages, streams, more=cursor != end, epoch=end.epoch)
 
 
-def _needs_reset(state: Tables, channel: Channel, start: Cursor, end: Cursor) -> bool:
+def _needs_reset(reader: Reader, start: Cursor, end: Cursor) -> bool:
     """Return True if messages may have changed since `start` that have no row in the feed."""
     if (start.epoch, start.membership) != (end.epoch, end.membership):
         return True
-    if not state.changes.counter(channel.chan16).cleared_at <= start.change <= end.change:
+    if not reader.cleared_at <= start.change <= end.change:
         return True
     # No row leads from a user to the user's messages. So each feed looks for erased senders itself.
+    state, channel = reader.state, reader.channel
     erased = state.changes.erased_after(start.erasures)
     return erased is None or any(state.senders.last(channel, uid) for uid in erased)
 

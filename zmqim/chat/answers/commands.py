@@ -15,9 +15,9 @@ from zmqim.chat.features.commands.model import (
 from zmqim.chat.features.history.rows import size_of_messages
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.parking.watching import can_watch
-from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.reader import Reader
 from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
 
@@ -32,7 +32,11 @@ def _commands(state: Tables, query: CommandsQuery, hlc: int) -> CommandsPage:
     for wanted in query.channels:
         channel = state.heads.find(wanted.channel_type, wanted.channel_id, command=True)
         last = channel.head.last_sequence
-        messages = _commands_of(state, channel, wanted, max(1, min(query.limit, PULL_MESSAGES_MAX)))
+        messages = _commands_of(
+            Reader(state, channel, wanted.uid, hlc),
+            wanted,
+            max(1, min(query.limit, PULL_MESSAGES_MAX)),
+        )
         room -= size_of_messages(messages)
         if room < 0 and found:
             break
@@ -44,15 +48,12 @@ def _commands(state: Tables, query: CommandsQuery, hlc: int) -> CommandsPage:
     return CommandsPage(found)
 
 
-def _commands_of(
-    state: Tables, channel: Channel, wanted: CommandsWanted, limit: int
-) -> list[MessageRow]:
-    membership = state.membership(wanted.uid, wanted.channel_type, wanted.channel_id)
-    if membership is not None and not membership.present:
+def _commands_of(reader: Reader, wanted: CommandsWanted, limit: int) -> list[MessageRow]:
+    if reader.is_removed:
         return []  # A removed member gets no commands, not even earlier ones.
-    end = channel.head.last_sequence
+    state, channel, end = reader.state, reader.channel, reader.last
     found: list[MessageRow] = []
-    start = max(wanted.above + 1, state.visible_from(wanted.uid, channel))
+    start = max(wanted.above + 1, reader.first)
     room = PULL_BYTES_MAX
     for first, last in (*wanted.taken, (end + 1, end)):
         stop = min(first - 1, end, start + limit - len(found) - 1)

@@ -28,12 +28,11 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.blocked import (
     is_from_blocked,
     last_shown,
-    without_blocked_reactions,
 )
 from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.leftovers import dead_channel
 from zmqim.chat.reading.reader import Reader
-from zmqim.chat.reading.streams import last_event_hlc, size_of, with_streams
+from zmqim.chat.reading.streams import last_event_hlc, size_of
 from zmqim.chat.reading.summaries import summary_of
 from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, PULL_BYTES_MAX
@@ -105,7 +104,7 @@ def _head(
     reader: Reader, messages_unread: UnreadMessages, wanted: HeadWanted, only_openable: bool
 ) -> tuple[HeadView, int]:
     """Return the channel as the person sees it, and the size of its messages and streams."""
-    state, channel, hlc, person = reader.state, reader.channel, reader.hlc, reader.person
+    state, channel, person = reader.state, reader.channel, reader.person
     if wanted.channel_type == _AGENT and person and person not in peers_of(wanted.channel_id):
         return EMPTY_HEAD, 0  # Version 0.2 let a third user activate this channel.
     last, sent = channel.head.last_sequence, messages_unread.sent
@@ -129,15 +128,14 @@ def _head(
     if blocked:
         messages = [message for message in messages if not is_from_blocked(message, blocked)]
         size = size_of_messages(messages)
-    shown = state.with_extras(channel, messages, uid, down=True)
+    shown = reader.shown(messages, 0, True)[0]
     if shown is not messages:
-        shown = without_blocked_reactions(state, channel, shown, uid, blocked)
         messages, size = shown, size_of_messages(shown)
     streams: list[StreamView] = []
     streams_hlc = 0
     if mode != 0 and (announced or newest.announces_stream):
         streams_hlc = last_event_hlc(state, channel, messages or [newest.row])
-        messages, streams = with_streams(state, channel, messages, uid, mode, hlc, down=True)
+        messages, streams = reader.with_streams(messages, mode, True)
         size = size_of_messages(messages) + sum([size_of(stream) for stream in streams])
     last_hlc = newest.hlc
     if top < last and only_openable:
@@ -147,7 +145,7 @@ def _head(
     view = HeadView(last, last_hlc, unread, sent, messages, read_to, streams, streams_hlc)
     if blocked and wanted.messages and not messages:
         view = replace(view, omits_messages=True)
-    return _with_changes(state, channel, uid, view), size
+    return _with_changes(reader, view), size
 
 
 def _hlc_of_last_shown(reader: Reader, top: int) -> int:
@@ -163,9 +161,10 @@ def _is_dead_for(state: Tables, channel: Channel, uid: str) -> bool:
     return dead_channel(state, channel) is not None
 
 
-def _with_changes(state: Tables, channel: Channel, uid: str, view: HeadView) -> HeadView:
+def _with_changes(reader: Reader, view: HeadView) -> HeadView:
+    state, channel = reader.state, reader.channel
     counter = state.changes.counter(channel.chan16)
-    if not counter.change or state.removed_at(uid, channel):
+    if not counter.change or reader.is_removed:
         return view
     last = state.changes.state(channel.chan16, view.last_sequence)
     is_updated = last.edit_index > 0 or last.revoker is not None

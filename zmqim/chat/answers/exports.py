@@ -29,6 +29,7 @@ from zmqim.chat.features.reports.rows import by_resolver, listed_report
 from zmqim.chat.machine.rows.heads import Channel, Head
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.reader import Reader
 from zmqim.limits import PULL_BYTES_MAX
 
 
@@ -72,7 +73,8 @@ def _last_of(state: Tables, channel: Channel, uid: str) -> int:
 
 def _next_sent(state: Tables, query: NextSentQuery, hlc: int) -> NextSent:
     channel = state.heads.find(query.channel_type, query.channel_id, query.command)
-    first = max(query.start, state.messages.first_kept(channel))
+    # Users export their own messages also from a history that is hidden from them.
+    first = max(query.start, Reader(state, channel, "", hlc).first)
     last = min(first + SEARCHED_ROWS_MAX - 1, channel.head.last_sequence)
     for one in state.messages.run(channel, first, last, down=False, bytes_max=PULL_BYTES_MAX):
         if decode_send(one.operation).from_uid == query.uid:
@@ -91,7 +93,7 @@ def _reactions(state: Tables, query: OwnReactionsQuery, hlc: int) -> OwnReaction
         chan16, sequence = REACTION.values_of(key)[:2]
         body = state.rows.get(HEAD, (chan16,))
         channel = changed.get(chan16) if body is None else _uncached(state, chan16, body)
-        if channel is not None and not state.messages.is_gone(chan16 + sequence.to_bytes(8, "big")):
+        if channel is not None and Reader(state, channel, "", hlc).has_content(sequence):
             kind, name = channel.head.channel_type, channel.head.channel_id
             message_id = state.messages.id_of(channel, sequence)
             emojis = state.changes.emojis_of(chan16, sequence, query.uid)

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.access.rights import access_of
 from zmqim.chat.features.files.holds import is_held
 from zmqim.chat.features.files.model import (
     BY_MESSAGE,
@@ -26,6 +25,7 @@ from zmqim.chat.features.files.model import (
 )
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.reader import Reader
 
 
 def _clean_up(state: Tables, query: CleanUpQuery, hlc: int) -> CleanUp:
@@ -39,7 +39,7 @@ def _file(state: Tables, query: FileQuery, hlc: int) -> FilesPage:
         return FilesPage([])
     if is_held(row, hlc) and not query.with_held:
         return FilesPage([])
-    return FilesPage([row] if not query.uid or _may_read(state, query.uid, row) else [])
+    return FilesPage([row] if not query.uid or _may_read(state, query.uid, row, hlc) else [])
 
 
 def _of_message(state: Tables, query: MessageFilesQuery, hlc: int) -> FilesPage:
@@ -52,18 +52,17 @@ def _is_served(state: Tables, row: FileRow, hlc: int) -> bool:
     return row.is_stored and not state.file_endings.has_ended(row, hlc)
 
 
-def _may_read(state: Tables, uid: str, row: FileRow) -> bool:
+def _may_read(state: Tables, uid: str, row: FileRow, hlc: int) -> bool:
     to = row.attachment
     if row.is_avatar or uid == to.uid:
         return True
-    if not access_of(state, uid, to.channel_type, to.channel_id).has_joined:
-        return False
     channel = state.heads.find(to.channel_type, to.channel_id)
     if channel.chan16 != row.chan16:
         channel = state.heads.find(to.channel_type, to.channel_id, True)
     elif to.channel_type == ChannelType.TEMPORARY:
         return False  # Users get only the commands of such a channel.
-    return state.hidden_upto(uid, channel) < row.sequence <= state.visible_to(uid, channel)
+    reader = Reader(state, channel, uid, hlc)
+    return not reader.is_stranger and reader.reaches(row.sequence)
 
 
 def _files(state: Tables, query: FilesQuery, hlc: int) -> FilesPage:

@@ -13,6 +13,7 @@ from zmqim.chat.features.groups.rows import (
 )
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.reader import Reader
 from zmqim.chat.roles import OWNER
 
 
@@ -25,7 +26,7 @@ def _roles(state: Tables, query: RolesQuery, hlc: int) -> Roles:
     owners = [uid for uid, role in group.roles.items() if role == OWNER]
     if query.with_heirs and owners == [query.uid]:
         heirs = [uid for uid in heirs_of(state, channel, group, hlc) if uid != query.uid]
-    hidden_upto = state.hidden_upto(query.uid, channel)
+    hidden_upto = Reader(state, channel, query.uid, hlc).hidden_upto
     return Roles(group.roles, access.is_member, is_moderator, hidden_upto, tuple(heirs))
 
 

@@ -123,9 +123,7 @@ def _unread(reader: Reader, messages: UnreadMessages, wanted: UnreadWanted) -> U
     message = messages.newest(first, last) if unread else None
     if message is None:
         return Unread(count)
-    return Unread(
-        count, True, state.with_extras(channel, [message], uid)[0], _title(state, channel)
-    )
+    return Unread(count, True, reader.form_of(message), _title(state, channel))
 
 
 def _with_shown(
@@ -167,7 +165,7 @@ def _with_threads(
             if wanted.first <= last <= wanted.last:
                 newest = max(newest, last)
     if newest > (0 if message is None else message.sequence):
-        message = state.with_extras(channel, [state.messages.get(channel, newest)], uid)[0]
+        message = reader.form_of(state.messages.get(channel, newest))
         title = _title(state, channel)
     # An app without threads counts no reply, so it may never send the mark that ends such a badge.
     count = unread.count + (len(roots) if wanted.shows_threads else 0)

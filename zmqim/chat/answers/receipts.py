@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.channels import named_in
 from zmqim.chat.features.receipts.model import (
     AnnounceRead,
     AnnounceReads,
@@ -26,9 +25,8 @@ from zmqim.chat.reading.unread import UnreadMessages
 def _readable(state: Tables, query: ReadableQuery, hlc: int) -> Positions:
     sequences: list[int] = []
     for mark in query.marks:
-        uid, kind, name = mark.uid, mark.channel_type, mark.channel_id
-        has_joined = uid in named_in(kind, name) or state.membership(uid, kind, name) is not None
-        sequences.append(state.visible_to(uid, state.heads.find(kind, name)) if has_joined else 0)
+        reader = Reader(state, state.heads.find(mark.channel_type, mark.channel_id), mark.uid, hlc)
+        sequences.append(0 if reader.is_stranger or not mark.uid else reader.last)
     return Positions(sequences)
 
 

@@ -6,14 +6,13 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.streams.model import EventsPage, EventsQuery
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.expiry import end_of
 from zmqim.chat.reading.look_up import streams_named
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.streams import events_of
-from zmqim.ids import expiry_of
 
 
 def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
@@ -23,7 +22,7 @@ def _events(state: Tables, query: EventsQuery, hlc: int) -> EventsPage:
     query = replace(query, uid=reader.uid)
     for stream in streams_named(state, channel, query):
         if message := reader.news(stream.sequence):
-            until_ms = expiry_of(message.hlc, decode_send(message.operation).expire)
+            until_ms = end_of(message)
             return events_of(state, channel, stream, query, hlc, until_ms)
     return EventsPage([], False)
 

@@ -35,7 +35,7 @@ def _threads(state: Tables, query: ThreadsQuery, hlc: int) -> ThreadsPage:
     if not is_member(state, channel, uid):
         return ThreadsPage([], [], [], state.changes.epoch)
     reader = Reader(state, channel, uid, hlc, False, query.blocked)
-    first = first_shown(state, channel, uid)
+    first = first_shown(reader)
     followed = UnreadMessages(reader, Counting(), 0, query.deleted, query.joined).threads()
     lasts = [(last_reply(state, channel, root, hlc), root) for root in followed.follows]
     views: list[ThreadView] = []

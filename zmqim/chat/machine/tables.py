@@ -7,7 +7,6 @@ from collections.abc import Callable
 from typing import Final
 
 import msgspec
-from msgspec.structs import replace
 
 from zmqim.chat.channels import (
     CHANNEL_TYPE_MAX,
@@ -31,11 +30,10 @@ from zmqim.chat.features.deletions.rows import Deletions
 from zmqim.chat.features.files.endings import FileEndings
 from zmqim.chat.features.files.rows import Files
 from zmqim.chat.features.followers.rows import Followers
-from zmqim.chat.features.history.rows import MessageRows, size_of_messages
+from zmqim.chat.features.history.rows import MessageRows
 from zmqim.chat.features.history.senders import Senders
 from zmqim.chat.features.long_changes.rows import LongChanges
 from zmqim.chat.features.members.rows import MemberSets, Membership
-from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
 from zmqim.chat.features.owners.erased import ErasedMessages
 from zmqim.chat.features.owners.rows import Owners
 from zmqim.chat.features.parking.rows import Parking
@@ -52,7 +50,6 @@ from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.notices import ChannelEvent, EventNotice
-from zmqim.limits import PULL_BYTES_MAX
 from zmqim.replicated.applied import read_applied
 from zmqim.replicated.view import RowView
 from zmqim.segments.source import SegmentSource
@@ -123,7 +120,7 @@ class Tables:
         self.shown_change = 0
         """Index of the last entry that has changed a profile, or disbanded or reopened a channel.
         Only the leader's hints depend on it."""
-        self._extras = extras
+        self.extras = extras
 
     def _numbers_of(self, start: bytes, stop: bytes) -> deque[int]:
         return deque(self.keys.number_of(key) for key, _ in self.view.scan(start, stop))
@@ -151,29 +148,16 @@ class Tables:
             return None
         return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
 
-    def removed_at(self, uid: str, channel: Channel) -> int:
-        """Return the log index at which `uid` was removed from the channel, or 0."""
-        membership = self.membership(uid, channel.head.channel_type, channel.head.channel_id)
-        return 0 if membership is None or membership.present else membership.version
-
     def serves(self, channel_type: int) -> bool:
         """Return True if channels of this type can exist at the partition's log version."""
         has_all = self.version.number >= LATER_RULES_VERSION
         return 1 <= channel_type <= (CHANNEL_TYPE_MAX if has_all else NAMED_TYPE_MAX)
 
-    def reader(self, uid: str, channel: Channel, past_removal: bool) -> str:
-        """Return the uid as which `uid` reads. With `past_removal` a removed member reads as the
-        backend does, with an empty uid."""
-        if not past_removal:
-            return uid
-        membership = self.membership(uid, channel.head.channel_type, channel.head.channel_id)
-        return uid if membership is None or membership.present else ""
-
     def visible_to(self, uid: str, channel: Channel) -> int:
-        """Return the last sequence of the channel that `uid` may see.
+        """Return the last sequence of the channel that an operation of `uid` may name.
 
-        A removed member sees no message from after the removal (promise P5). An
-        empty `uid` sees everything.
+        Only rules ask here and in `visible_from`, so these answers never change. Queries ask a
+        `Reader`. A removed member names no message from after the removal.
         """
         head = channel.head
         last, channel_type, channel_id = head.last_sequence, head.channel_type, head.channel_id
@@ -200,7 +184,7 @@ class Tables:
         return 0 if found is None else found[1] if head.command else found[0]
 
     def visible_from(self, uid: str, channel: Channel) -> int:
-        """Return the first sequence of the channel that exists, and that `uid` may see."""
+        """Return the first sequence of the channel that an operation of `uid` may name."""
         return max(self.messages.first_kept(channel), self.hidden_upto(uid, channel) + 1)
 
     def sequence_of(self, channel: Channel, message_id: int) -> int | None:
@@ -235,47 +219,6 @@ class Tables:
         return encode(
             ChannelEvent(channel_type, channel_id, [], name, self.applied.hlc, data, only)
         )
-
-    def with_extras(
-        self, channel: Channel, messages: list[MessageRow], uid: str, *, down: bool = False
-    ) -> list[MessageRow]:
-        """Return the messages as `uid` sees them: edited, and with the fields that features add.
-
-        If not all fit into one answer, the first ones are kept, or with `down` the last ones.
-        """
-        has_changes = self.changes.counter(channel.chan16).change > 0
-        if not self._extras and not has_changes:
-            return messages
-        removed_at = self.removed_at(uid, channel)
-        found: list[MessageRow] = []
-        size = 0
-        for message in messages[::-1] if down else messages:
-            fields: dict[str, object] = {}
-            for extras in self._extras:
-                fields.update(extras(self, channel, message.sequence, uid))
-            # The rows of a deleted message stay until its content leaves the disk.
-            if fields and decode_send(message.operation).flags & DELETED_FLAG:
-                fields = {}
-            if has_changes:
-                message, changed = self.changes.shown(channel.chan16, message, uid, removed_at)
-                fields.update(changed)
-                if self.threads.are_used and (changed or removed_at):
-                    fields.update(self._thread_of(channel, message.sequence, uid, removed_at))
-            if fields:
-                message = replace(message, extras=encode(fields))
-            size += size_of_messages([message])
-            if found and size > PULL_BYTES_MAX:
-                break
-            found.append(message)
-        return found[::-1] if down else found
-
-    def _thread_of(
-        self, channel: Channel, root: int, uid: str, removed_at: int
-    ) -> dict[str, object]:
-        visible = self.visible_to(uid if removed_at else "", channel)
-        summary = self.threads.summary(channel.chan16, root, visible)
-        is_cleared = root <= self.changes.counter(channel.chan16).cleared
-        return {} if summary is None or is_cleared else {"thread": summary}
 
 
 def _notice_for_user(uid: str, event: bytes) -> EventNotice:

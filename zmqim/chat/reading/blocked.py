@@ -69,7 +69,7 @@ def last_from_blocked(channel: Channel, blocked: bytes) -> int:
 def without_blocked_reactions(
     state: Tables, channel: Channel, messages: list[MessageRow], uid: str, blocked: bytes
 ) -> list[MessageRow]:
-    """Return the result of `Tables.with_extras` without the reactions of blocked people."""
+    """Return messages with their changes without the reactions of blocked people."""
     if not blocked:
         return messages
     shown: list[MessageRow] = []

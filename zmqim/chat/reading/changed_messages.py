@@ -13,7 +13,7 @@ from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.owners.model import EndErasure
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.operations import decode_logged
-from zmqim.chat.reading.reader import message_at
+from zmqim.chat.reading.reader import Reader
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, FOLLOWED_PAGE_BYTES_MAX
 
@@ -51,15 +51,16 @@ class ChangedMessages:
         else:
             found = state.messages.sequence_of_id(channel, operation.message_id, last)
             sequences = [] if found is None else [found]
+        reader = Reader(state, channel, "", hlc)
         for sequence in sequences:
             place = channel.chan16, sequence
             # An entry that was refused, or that changed nothing, has left an older stamp.
             if place in self._places or state.changes.state(channel.chan16, sequence).hlc < hlc:
                 continue
             self._places.add(place)
-            message = message_at(state, channel, sequence, hlc)
+            message = reader.message(sequence)
             if message is not None:
-                shown = state.with_extras(channel, [message], "")
+                shown = [reader.form_of(message)]
                 self.rows += shown
                 self._size += size_of_messages(shown)
 

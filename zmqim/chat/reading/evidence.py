@@ -12,9 +12,10 @@ from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.messages.model import MessagesBy, decode_send
 from zmqim.chat.features.reports.model import EVIDENCE_BYTES_MAX, Evidence, EvidenceQuery, Found
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.look_up import messages_by
-from zmqim.chat.reading.reader import message_at
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
+from zmqim.ids import ms_of
 
 _NO_MESSAGE: Final = Found(code="message_not_found", text="the channel has no such message")
 
@@ -44,8 +45,8 @@ def _message(state: Tables, query: EvidenceQuery, hlc: int) -> Found:
     found = messages_by(state, search, hlc)
     if not found.messages:
         return _NO_MESSAGE
-    message, channel = found.messages[0], state.heads.find(kind, name)
-    if is_deleted(message) or message_at(state, channel, message.sequence, hlc) is None:
+    message = found.messages[0]
+    if is_deleted(message) or has_expired(message, ms_of(hlc)):
         return _NO_MESSAGE
     evidence = Evidence(message, found.streams[0] if found.streams else None)
     if len(encode(evidence)) > EVIDENCE_BYTES_MAX:

@@ -39,7 +39,7 @@ class FollowedThreads:
         self._joined = joined
         self._floor = 0
         if self.follows:
-            self._floor = max(first_shown(state, channel, reader.person) - 1, floor)
+            self._floor = max(first_shown(reader) - 1, floor)
         self._blocked = blocked
         self._hlc = reader.hlc
 

@@ -54,7 +54,7 @@ def streams_named(state: Tables, channel: Channel, query: EventsQuery) -> Iterat
     if stream is not None:
         yield stream
         yield from streams.all_named(channel, query.client_msg_no)
-    if state.messages.first_kept(channel) == 1 and not state.owners.has_fences:
+    if Reader(state, channel, "", 0).first_kept == 1 and not state.owners.has_fences:
         return
     # When the stream of an old message is erased, a newer stream with the same client_msg_no loses
     # the row with its name. So search for the message.

@@ -1,22 +1,46 @@
-"""Decides whether a person sees a message, and in which form."""
+"""Decides whether a person sees a message, and in which form.
+
+Each answer with messages asks a `Reader`: history, look-ups, lists, pins, threads, streams, search,
+files, commands, receipts, reports, exports and the notifier.
+
+| cause | the reader gets |
+|---|---|
+| retention, hidden history | nothing before `first` |
+| the person's removal | nothing after `last`, and no later edit or event of a stream |
+| a recall, a deletion, a clear, an erasure | a marker, which `MessageRows` puts in its place |
+| expiry | no `message`; the gateway leaves the message out of a page (`expiry.py`) |
+| a block | no `news` of the blocked person, and none of that person's reactions (`blocked.py`) |
+
+A `Reader` does not keep strangers out, because a backend may read for any uid. The gateway checks
+the right of a user, and an answer that cannot rely on that check asks `is_stranger`.
+"""
 
 from __future__ import annotations
 
-from zmqim.chat.features.history.rows import is_deleted
-from zmqim.chat.features.messages.model import MessageRow, StreamView, decode_send
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import is_topic, named_in
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.history.rows import is_deleted, size_of_messages
+from zmqim.chat.features.members.rows import Membership
+from zmqim.chat.features.messages.model import MessageRow, StreamView
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.reading.blocked import (
-    blocks_in,
-    is_from_blocked,
-    without_blocked_reactions,
-)
+from zmqim.chat.reading.blocked import blocks_in, is_from_blocked, without_blocked_reactions
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.streams import with_streams
-from zmqim.ids import expiry_of, is_over, ms_of
+from zmqim.ids import ms_of
+from zmqim.limits import PULL_BYTES_MAX
+
+_TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 
 
 class Reader:
-    """`uid` is empty for a backend. `blocked` is as in `HeadsQuery`."""
+    """One channel as one person sees it at the stamp `hlc`. A list makes one for each channel, so
+    the constructor reads only the person's membership and hidden history."""
 
     def __init__(
         self,
@@ -27,39 +51,78 @@ class Reader:
         past_removal: bool = False,
         blocked: bytes = b"",
     ) -> None:
+        """`uid` is empty for a backend, which sees everything. With `past_removal` a removed member
+        reads as a backend does. `blocked` is a result of `packed_blocks`."""
+        head = channel.head
         self.state = state
         self.channel = channel
         self.hlc = hlc
         self.person = uid
-        self._blocked = blocked
-        self.uid = state.reader(uid, channel, past_removal)
-        self.hidden_upto = state.hidden_upto(self.uid, channel)
+        self.blocks = blocks_in(head.channel_type, blocked) if blocked else blocked
+        """The people whose messages and reactions are hidden in this channel."""
+        self.last = head.last_sequence
+        """The last sequence that the reader may see."""
+        self.is_removed = False
+        self.removed_at = 0
+        """The log index of the reader's removal, or 0."""
+        membership: Membership | None = None
+        # A topic and a channel of commands have the members of another head.
+        if head.member_version or head.channel_type == _TOPIC or head.command:
+            membership = state.membership(uid, head.channel_type, head.channel_id)
+        self._has_row = membership is not None
+        if membership is not None and not membership.present:
+            if past_removal:
+                uid = ""
+            else:
+                self.is_removed, self.removed_at = True, membership.version
+                self.last = min(self.last, _last_before(membership, channel))
+        self.uid = uid
+        """The uid as which the person reads."""
+        self.hidden_upto = state.hidden_upto(uid, channel) if uid else 0
         """The last sequence from before the reader's time."""
-        self.last = state.visible_to(self.uid, channel)
+
+    @property
+    def first_kept(self) -> int:
+        """The first sequence that retention has not removed."""
+        return self.state.messages.first_kept(self.channel)
 
     @property
     def first(self) -> int:
         """The first sequence that exists, and that the reader may see."""
-        return max(self.state.messages.first_kept(self.channel), self.hidden_upto + 1)
+        return max(self.first_kept, self.hidden_upto + 1)
 
     @property
-    def is_removed(self) -> bool:
-        """True if the reader was removed from the channel."""
-        return self.state.removed_at(self.uid, self.channel) > 0
+    def is_stranger(self) -> bool:
+        """True for a user who never belonged to the channel."""
+        if self._has_row or not self.uid:
+            return False
+        return self.uid not in named_in(
+            self.channel.head.channel_type, self.channel.head.channel_id
+        )
 
     @property
-    def blocks(self) -> bytes:
-        """The people whose messages the reader's lists leave out."""
-        return blocks_in(self.channel.head.channel_type, self._blocked)
+    def cleared_at(self) -> int:
+        """The number of the change that last cleared the channel, or 0."""
+        return self.state.changes.counter(self.channel.chan16).cleared_at
+
+    def reaches(self, sequence: int) -> bool:
+        """Return True if the sequence is from the reader's time in the channel. Read no message."""
+        return self.hidden_upto < sequence <= self.last
+
+    def has_content(self, sequence: int) -> bool:
+        """Return True if the reader reaches a message whose content the partition still holds. An
+        expired message has its content too."""
+        place = self.channel.chan16 + sequence.to_bytes(8, "big")
+        return self.reaches(sequence) and not self.state.messages.is_gone(place)
 
     def message(self, sequence: int) -> MessageRow | None:
-        """Return a message or its marker, or None if the reader cannot open it."""
-        if not self.hidden_upto < sequence <= self.last:
+        """Return a stored message or its marker, or None if the reader cannot open it."""
+        if not self.reaches(sequence):
             return None
         return message_at(self.state, self.channel, sequence, self.hlc)
 
     def news(self, sequence: int) -> MessageRow | None:
-        """Return a message if it may cause a mention or a notification."""
+        """Return a stored message that the reader can open, unless it is deleted or blocked."""
         message = self.message(sequence)
         if message is None or is_deleted(message) or is_from_blocked(message, self.blocks):
             return None
@@ -68,19 +131,84 @@ class Reader:
     def shown(
         self, messages: list[MessageRow], streams: int = 0, down: bool = False
     ) -> tuple[list[MessageRow], list[StreamView]]:
-        """Return the messages that fit into an answer, with their changes and their streams."""
-        state, channel, uid = self.state, self.channel, self.uid
-        shown = state.with_extras(channel, messages, uid, down=down)
-        shown = without_blocked_reactions(state, channel, shown, uid, self._blocked)
-        if not (streams and shown):
-            return shown, []
-        return with_streams(state, channel, shown, uid, streams, self.hlc, down=down)
+        """Return stored messages in the form that the reader sees, and their streams.
+
+        If not all fit into one answer, keep the first ones, or with `down` the last ones.
+        `streams` is as in `MessagesQuery`. If nothing has changed, return `messages` itself.
+        """
+        changed = self._with_changes(messages, down)
+        if changed is not messages:
+            changed = self.without_blocked_reactions(changed)
+        return self.with_streams(changed, streams, down)
+
+    def form_of(self, message: MessageRow) -> MessageRow:
+        """Return one stored message with its changes. It keeps the reactions of blocked people,
+        because a notification shows none, and a feed removes them from its whole page."""
+        return self._with_changes([message], False)[0]
+
+    def without_blocked_reactions(self, messages: list[MessageRow]) -> list[MessageRow]:
+        """Return results of `form_of` without the reactions of blocked people."""
+        return without_blocked_reactions(self.state, self.channel, messages, self.uid, self.blocks)
+
+    def with_streams(
+        self, messages: list[MessageRow], streams: int, down: bool = False
+    ) -> tuple[list[MessageRow], list[StreamView]]:
+        """Return the messages that fit into one answer with their streams, and these streams."""
+        if not (streams and messages):
+            return messages, []
+        state, channel = self.state, self.channel
+        return with_streams(state, channel, messages, self.uid, streams, self.hlc, down=down)
+
+    def _with_changes(self, messages: list[MessageRow], down: bool) -> list[MessageRow]:
+        """Return the messages that fit: edited, and with the fields that features add."""
+        state, channel, uid, removed_at = self.state, self.channel, self.uid, self.removed_at
+        has_changes = state.changes.counter(channel.chan16).change > 0
+        if not state.extras and not has_changes:
+            return messages
+        found: list[MessageRow] = []
+        size = 0
+        for message in messages[::-1] if down else messages:
+            fields: dict[str, object] = {}
+            for extras in state.extras:
+                fields.update(extras(state, channel, message.sequence, uid))
+            # The rows of a deleted message stay until its content leaves the disk.
+            if fields and is_deleted(message):
+                fields = {}
+            if has_changes:
+                message, changed = state.changes.shown(channel.chan16, message, uid, removed_at)
+                fields.update(changed)
+                # Each root counts as changed, but a removed member sees no later change.
+                if state.threads.are_used and (changed or removed_at):
+                    fields.update(self._thread_of(message.sequence))
+            if fields:
+                message = replace(message, extras=encode(fields))
+            size += size_of_messages([message])
+            if found and size > PULL_BYTES_MAX:
+                break
+            found.append(message)
+        return found[::-1] if down else found
+
+    def _thread_of(self, root: int) -> dict[str, object]:
+        chan16 = self.channel.chan16
+        summary = self.state.threads.summary(chan16, root, self.last)
+        if summary is None or root <= self.state.changes.counter(chan16).cleared:
+            return {}
+        return {"thread": summary}
 
 
 def message_at(state: Tables, channel: Channel, sequence: int, hlc: int) -> MessageRow | None:
-    """Return a message or its marker, or None if it is too old or has expired at `hlc`."""
+    """Return a message or its marker for a backend, or None if it is too old or has expired."""
     if sequence < state.messages.first_kept(channel):
         return None
     message = state.messages.get(channel, sequence)
-    until_ms = expiry_of(message.hlc, decode_send(message.operation).expire)
-    return None if is_over(until_ms, ms_of(hlc)) else message
+    return None if has_expired(message, ms_of(hlc)) else message
+
+
+def _last_before(removal: Membership, channel: Channel) -> int:
+    """Return the last sequence from before a removal. The member sees no later one (promise P5)."""
+    head = channel.head
+    # The removal stores only the last sequence of the community itself, so nobody knows which
+    # messages of the topics are older.
+    if is_topic(head.channel_type, head.channel_id):
+        return 0
+    return removal.last_command if head.command else removal.last_sequence

@@ -28,5 +28,5 @@ def summary_of(reader: Reader, unread: UnreadMessages) -> Summary:
         0 if group is None else head.member_count,
         badges,
         unread.falls_at_ms,
-        state.messages.first_kept(channel),
+        reader.first_kept,
     )

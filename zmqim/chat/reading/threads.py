@@ -13,13 +13,14 @@ from zmqim.chat.features.history.rows import size_of_messages
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.reader import Reader
 from zmqim.ids import is_over, ms_of
 from zmqim.limits import PULL_BYTES_MAX
 
 
-def first_shown(state: Tables, channel: Channel, uid: str) -> int:
-    """Return the first sequence that is neither too old, nor cleared, nor hidden from `uid`."""
-    return max(state.visible_from(uid, channel), state.changes.counter(channel.chan16).cleared + 1)
+def first_shown(reader: Reader) -> int:
+    """Return the first sequence that is neither too old, nor cleared, nor hidden history."""
+    return max(reader.first, reader.state.changes.counter(reader.channel.chan16).cleared + 1)
 
 
 def last_reply(state: Tables, channel: Channel, root: int, hlc: int) -> int:
@@ -31,12 +32,12 @@ def last_reply(state: Tables, channel: Channel, root: int, hlc: int) -> int:
 class ThreadPages:
     """Finds the sequences of a page for one reader, in the direction of the page."""
 
-    def __init__(self, state: Tables, channel: Channel, uid: str, down: bool, hlc: int) -> None:
-        self._state = state
-        self._channel = channel
-        self._first_shown = first_shown(state, channel, uid)
+    def __init__(self, reader: Reader, down: bool) -> None:
+        self._state = reader.state
+        self._channel = reader.channel
+        self._first_shown = first_shown(reader)
         self._down = down
-        self._hlc = hlc
+        self._hlc = reader.hlc
 
     def replies(self, root: int, first: int, last: int) -> Iterator[int]:
         """Yield the replies of one thread among the sequences `first` to `last`."""

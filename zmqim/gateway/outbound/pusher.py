@@ -26,6 +26,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.owners.model import of_channel
 from zmqim.chat.operations import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.queries import MembershipQuery, MessagesQuery
+from zmqim.chat.reading.expiry import end_of_send
 from zmqim.chat.results import Done, MessageRow, MessagesPage, decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.counters import Counters
@@ -37,7 +38,7 @@ from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
 from zmqim.gateway.trail import Trail
 from zmqim.gateway.wheel import Wheel
-from zmqim.ids import expiry_of, seconds_of
+from zmqim.ids import seconds_of
 from zmqim.wkproto.packets import Recv, Setting
 
 LAGGING_QUIET_MS_MAX = 10_000
@@ -113,7 +114,7 @@ class Message:
         self.expire: int = operation.expire
         self.topic: str = operation.topic
         self.origin: int = operation.origin
-        self.expires_at = expiry_of(hlc, self.expire)
+        self.expires_at = end_of_send(operation, hlc) if self.expire else 0
         self.key: ChannelKey = (self.channel_type, self.channel_id, self.flags & _SYNC_ONCE != 0)
         self.size = len(self.payload) + PUSH_OVERHEAD_BYTES
         self._others: Recv | None = None

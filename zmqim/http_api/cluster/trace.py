@@ -18,6 +18,7 @@ from zmqim.chat.channels import peers_of, shown_sender
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesBy
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.refusals import sentence_of
 from zmqim.chat.results import MessageRow
 from zmqim.errors import DeadlinePassed
@@ -34,7 +35,6 @@ from zmqim.http_api.cluster.shapes import (
     TraceRequest,
 )
 from zmqim.http_api.cluster.status import status_of
-from zmqim.http_api.messages.expiry import has_expired
 from zmqim.http_api.messages.look_up import next_query
 from zmqim.http_api.notifications.reports import message_reports
 from zmqim.http_api.partitions.caller import Caller

@@ -24,6 +24,7 @@ from zmqim.chat.operations import (
     decode_send,
 )
 from zmqim.chat.queries import CommandsWanted, MembershipQuery, OutboxQuery, PendingQuery
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.results import MessageRow
 from zmqim.chat.views.command_list import chosen
 from zmqim.gateway.partitions.asker import request_id
@@ -40,7 +41,7 @@ from zmqim.http_api.conversations.shapes import (
     CommandsAckRequest,
     CommandsRequest,
 )
-from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
+from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import commands_of
 from zmqim.http_api.partitions.names import channel_of, check_group, check_uid

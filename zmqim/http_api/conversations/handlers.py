@@ -23,6 +23,7 @@ from zmqim.chat.features.conversations.model import (
     decode_conversation,
 )
 from zmqim.chat.operations import MoveCursor, decode_send
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.results import HeadView, decode_head
 from zmqim.chat.views.conversation_list import (
     changed_at,
@@ -61,7 +62,7 @@ from zmqim.http_api.conversations.shapes import (
     RecentMessages,
     RecentMessagesRequest,
 )
-from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
+from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.history import page_of
 from zmqim.http_api.messages.shapes import SyncItem
 from zmqim.http_api.partitions.caller import Caller
@@ -229,7 +230,7 @@ async def sync_by_channels(
     known = {_channel(one): one for one in found.rows}
     channels = [_channel_or_none(uid, one) for one in data.channels]
     rows = [channel and (known.get(channel) or ConversationRow(*channel)) for channel in channels]
-    reads_all = caller.chat.removed_members_read_all
+    reads_all = caller.viewer.past_removal
     if reads_all:
         rows = [one and replace(one, deleted=0) for one in rows]
     valid = [one for one in rows if one and (reads_all or not _is_removed(one))]

@@ -21,6 +21,7 @@ from zmqim.chat.features.overview.model import (
 from zmqim.chat.features.parking.model import ListsQuery
 from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
 from zmqim.chat.features.threads.model import ThreadBadges
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.results import decode_head
 from zmqim.chat.views.conversation_list import (
     changed_at,
@@ -49,9 +50,9 @@ from zmqim.http_api.calls.shapes import (
 from zmqim.http_api.calls.slices import Pauses
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.conversations.directory import corrected, rows_in
-from zmqim.http_api.conversations.reader import ConversationReader, blocked_query
+from zmqim.http_api.conversations.reader import ConversationReader
 from zmqim.http_api.groups.shapes import Role
-from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
+from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import ask_application
 from zmqim.http_api.partitions.names import channel_of, check_uid
@@ -319,8 +320,8 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     answer.deleted = deleted or UNSET
     if data.since is not None:
         answer.unchanged, answer.read_at = unchanged, wall_ms
-    if not data.channels and reader.blocked is not None:
-        answer.blocked = reader.blocked
+    if not data.channels and caller.viewer.blocked is not None:
+        answer.blocked = caller.viewer.blocked
     answer.has_threads = caller.chat.threads or UNSET
     return answer
 
@@ -353,9 +354,9 @@ async def _own_rows(
         ]
         return await rows_in(caller, uid, page), settings, page.next
     scan = SettingsQuery(uid, [])  # Most lists have one page, and one scan finds their settings.
-    if blocks := blocked_query(caller):
-        own, page, blocked = await caller.read(scan, query, blocks)
-        reader.blocked = blocked.uids
+    if caller.viewer.hides_blocked:
+        own, page, blocked = await caller.read(scan, query, caller.viewer.blocks_query())
+        caller.viewer.blocked = blocked.uids
     else:
         own, page = await caller.read(scan, query)
     return await rows_in(caller, uid, page), [own], page.next

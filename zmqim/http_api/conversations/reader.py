@@ -13,15 +13,13 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.channels import named_in
-from zmqim.chat.codes import ChannelType, ListName
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow
-from zmqim.chat.features.profiles.blocks import packed_blocks
-from zmqim.chat.features.profiles.model import BLOCKED_MAX, Profile, Profiles
+from zmqim.chat.features.profiles.model import Profile, Profiles
 from zmqim.chat.queries import (
     HeadsQuery,
     HeadWanted,
-    ListQuery,
 )
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
 from zmqim.chat.results import (
@@ -61,8 +59,6 @@ class ConversationReader:
         """With cards, the reader checks the membership for a backend too."""
         self.watermark = _NEVER
         """The lowest watermark of the partitions that have answered."""
-        self.blocked: list[str] | None = None
-        """The answer to `blocked_query`. The reader asks itself if nobody has set the answer."""
         self.profiles: dict[str, Profile] = {}
         """The profiles of the `peers` whose partitions have answered."""
         self._caller = caller
@@ -87,10 +83,8 @@ class ConversationReader:
         message each does not fit, raise `AnswerTooLarge`, or with `may_omit` leave out large ones.
         """
         caller = self._caller
-        if self.blocked is None and (blocks := blocked_query(caller)):
-            self.blocked = (await caller.read(blocks)).uids
-        query = heads_query(caller, self._uid, self.blocked or [])
-        query = replace(query, past_removal=self._past_removal)
+        query = HeadsQuery(self._uid, [], past_removal=self._past_removal)
+        query = await caller.viewer.for_list(query, caller)
         messages = recents_of_each(messages, len(rows))
         while True:
             wanted = [
@@ -158,25 +152,6 @@ class ConversationReader:
         if self._with_cards or self._caller.user is None:
             return self._with_cards
         return any(self._uid not in named_in(one.channel_type, one.channel_id) for one in channels)
-
-
-def heads_query(caller: Caller, uid: str, blocked: list[str]) -> HeadsQuery:
-    """Return a query without channels that counts by the rules of the topology."""
-    return HeadsQuery(
-        uid,
-        [],
-        not caller.chat.unread_needs_red_dot,
-        blocked=packed_blocks(blocked),
-        only_openable=caller.topology.behaviours.badges_lead_to_messages,
-    )
-
-
-def blocked_query(caller: Caller) -> ListQuery | None:
-    """Return the query for the people whose messages the caller does not see in groups. Return None
-    for a backend, and without `hide_blocked`."""
-    if caller.user is None or not caller.topology.me.hide_blocked:
-        return None
-    return ListQuery(_PERSON, caller.uid, ListName.DENY, limit=BLOCKED_MAX)
 
 
 def complete(views: list[bytes | None]) -> list[bytes]:

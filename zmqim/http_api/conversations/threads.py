@@ -8,7 +8,6 @@ from msgspec import Meta, Struct
 
 from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.overview.model import SettingsQuery
-from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.threads.model import (
     COUNTED_REPLIES_MAX,
     FollowThread,
@@ -24,7 +23,6 @@ from zmqim.http_api.calls.example import DONE, MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, Ok, SequenceNumber, Text, TypeNumber, about
-from zmqim.http_api.conversations.reader import blocked_query
 from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
@@ -101,9 +99,8 @@ async def list_threads(data: ThreadListRequest, caller: GivenCaller) -> ThreadLi
     """Return the threads of a channel that `login_uid` follows, and that have replies."""
     uid, channel = data.login_uid, _channel_in(data)
     row = corrected_for_named_user(uid, (await caller.read(SettingsQuery(uid, [channel]))).rows[0])
-    blocks = blocked_query(caller)
-    blocked = packed_blocks((await caller.read(blocks)).uids) if blocks else b""
-    page = await caller.read(ThreadsQuery(*channel, uid, row.deleted, blocked, row.joined))
+    query = ThreadsQuery(*channel, uid, row.deleted, joined=row.joined)
+    page = await caller.read(await caller.viewer.for_list(query, caller))
     shown = stored_messages(page.roots, page.streams, channel_shown(*channel, uid), basic=False)
     roots = {one.message_seq: one for one in shown if one.message_seq > row.deleted}
     threads = [

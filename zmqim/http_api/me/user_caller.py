@@ -9,12 +9,9 @@ import asyncio
 from collections.abc import Awaitable, Callable, Sequence
 from typing import Any, Final
 
-from msgspec.structs import replace
-
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.features.access.model import Access, AccessQuery
 from zmqim.chat.features.messages.model import MessagesQuery
-from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.search.model import SearchQuery
 from zmqim.chat.schema.routing import Routed
 from zmqim.gateway.partitions.asker import R, Read, Write
@@ -23,7 +20,6 @@ from zmqim.gateway.partitions.bundles import size_in_bundle
 from zmqim.gateway.plugin import Answer
 from zmqim.http_api.admission.meter import Meter
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.conversations.reader import blocked_query
 from zmqim.http_api.me.blocked_reactions import reads_to_repeat
 from zmqim.http_api.partitions.caller import Caller, Shared, User
 from zmqim.ids import Channel
@@ -45,7 +41,6 @@ class UserCaller(Caller):
         self._login = login
         self._right: tuple[Routed, Callable[[Access], Problem | None]] | None = None
         self._refusal: Problem | None = None
-        self._blocked: bytes | None = None
 
     def require(self, channel: Channel, refusal_of: Callable[[Access], Problem | None]) -> None:
         """Let the first read also check the user's right in a channel."""
@@ -97,17 +92,15 @@ class UserCaller(Caller):
 
     async def _hide_blocked_reactions(self, queries: Sequence[Routed], found: list[Any]) -> None:
         """Replace the answers in `found` that may have reactions of blocked people."""
-        blocks = blocked_query(self)
-        if blocks is None or not (places := reads_to_repeat(self.uid, queries, found)):
+        viewer = self.viewer
+        if not viewer.hides_blocked or not (places := reads_to_repeat(self.uid, queries, found)):
             return
-        if self._blocked is None:
-            self._blocked = packed_blocks((await self.read(blocks)).uids)
-        if not (blocked := self._blocked):
+        if not (blocked := await viewer.blocks(self)):
             return
         count = _BLOCKS_BYTES_PER_TRIP // len(blocked)
         for start in range(0, len(places), count):
             some = places[start : start + count]
-            again = [_with_blocks(queries[place], blocked) for place in some]
+            again = [viewer.for_history(queries[place], blocked) for place in some]
             for place, answer in zip(some, await super()._read_routed(again, None), strict=True):
                 found[place] = answer
 
@@ -121,10 +114,6 @@ class UserCaller(Caller):
         partition = self._right[0].partition
         sizes = [size_in_bundle(one) if one.partition == partition else 0 for one in queries]
         return all(sizes) and sum(sizes) < HEADS_PER_QUERY_MAX
-
-
-def _with_blocks(asked: Routed, blocked: bytes) -> Routed:
-    return asked._replace(request=replace(asked.request, blocked=blocked))
 
 
 def _is_expensive(asked: Routed) -> bool:

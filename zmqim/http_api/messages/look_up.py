@@ -12,6 +12,7 @@ from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.chat.queries import MessagesBy
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
@@ -20,7 +21,7 @@ from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
-from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
+from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.shapes import (
     ClientMsgNo,
     MessageRequest,

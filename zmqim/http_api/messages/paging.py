@@ -18,6 +18,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.operations import DELETED_FLAG, decode_send
 from zmqim.chat.queries import MessagesQuery
+from zmqim.chat.reading.expiry import end_of_send
 from zmqim.chat.reading.streams import size_of
 from zmqim.chat.results import PackedMessages, StreamView, decode_message
 from zmqim.gateway.budgets.prices import SHOWN_MESSAGE_WORK
@@ -25,7 +26,7 @@ from zmqim.http_api.calls.slices import SLICE_ITEMS_MAX
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache, ShownMessage
 from zmqim.http_api.partitions.known_gaps import Gap
-from zmqim.ids import expiry_of, is_over
+from zmqim.ids import is_over
 from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
 READ_MESSAGES_MAX = 2_000
@@ -152,7 +153,7 @@ class _PageBuilder:
             self._gap = 0  # Pages with `thread` or `roots_only` skip live messages.
         self._sequence = row.sequence
         self._gap += 1
-        if is_over(expiry_of(row.hlc, send.expire), self._wall_ms):
+        if is_over(end_of_send(send, row.hlc), self._wall_ms):
             return
         if self._counts_markers or not send.flags & _DELETED:
             self._gap = 0

@@ -8,10 +8,11 @@ from zmqim.chat.features.files.ids import file_id_in
 from zmqim.chat.features.files.model import HELD, FileQuery, FileRow, MessageFilesQuery
 from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.reports.model import MESSAGE, Evidence, Report
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
 from zmqim.gateway.stored_message import StoredMessage, stored_messages
 from zmqim.http_api.files.addresses import kept_name, url_of
-from zmqim.http_api.messages.expiry import has_expired, wall_clock_ms
+from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.moderation.shapes import KeptFile, ReportContext
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.serving.signer import Signer

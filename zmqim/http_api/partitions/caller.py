@@ -17,7 +17,6 @@ from functools import lru_cache
 from typing import Final, NamedTuple, cast
 
 from lru import LRU
-from msgspec.structs import replace
 
 from zmqim import limits
 from zmqim.bus.messages import ItemKind, OnlineSession, OutcomeCode
@@ -29,7 +28,6 @@ from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.later_rules import guarded
 from zmqim.chat.operations import AppendEvent, Operation, SendMessage
 from zmqim.chat.results import Result, decode_result
-from zmqim.chat.schema.catalog import QUERIES
 from zmqim.chat.schema.routing import Routed
 from zmqim.gateway.budgets.prices import REQUEST_WORK
 from zmqim.gateway.partitions.asker import Asker
@@ -41,6 +39,7 @@ from zmqim.http_api.admission.meter import Meter, PortWithUsers
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.slices import Slices
 from zmqim.http_api.partitions.channel_queues import ChannelQueues
+from zmqim.http_api.partitions.viewer import Viewer
 from zmqim.http_api.scopes import ApiKey
 from zmqim.ring.partitions import partition_of
 from zmqim.topology.user_settings import UserFeature
@@ -49,7 +48,6 @@ from zmqim.topology.values import ChatSettings, Topology
 KNOWN_STREAMS_MAX: Final = 1_000
 """Maximum number of users' streams whose message a listener remembers. When reached: it forgets the
 least recent stream, and reads its message again."""
-_HISTORY_QUERIES: Final = frozenset(one for one, kind in QUERIES.items() if kind.reads_history)
 
 
 class User(NamedTuple):
@@ -101,6 +99,7 @@ class Caller(Asker):
         self.chat = shared.chat
         self.user = user
         self.uid = user.uid if user else ""
+        self.viewer = Viewer(self.uid, shared.chat, shared.port)
         self.key = key
         self.key_name = key.name if key else ""
         self.public = meter.public if meter else None
@@ -195,10 +194,7 @@ class Caller(Asker):
         return result
 
     def _routed(self, request: Request | Directed) -> Routed:
-        asked = super()._routed(request)
-        if self.chat.removed_members_read_all and type(asked.request) in _HISTORY_QUERIES:
-            return asked._replace(request=replace(asked.request, past_removal=True))
-        return asked
+        return self.viewer.for_history(super()._routed(request))
 
     def _encoded(self, request: Request) -> bytes:
         if self.chat.friends_only and isinstance(request, Operation):

@@ -16,12 +16,13 @@ from msgspec import Raw, Struct
 from zmqim import limits
 from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
 from zmqim.chat.operations import decode_send
+from zmqim.chat.reading.expiry import end_of
 from zmqim.chat.results import HeadView, StreamView, decode_head, decode_message
 from zmqim.chat.views.conversation_list import changed_at, is_listed, read_to, unread_of, version_of
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.shapes import about
 from zmqim.http_api.partitions.known_gaps import KnownGaps
-from zmqim.ids import expiry_of, is_over, seconds_of
+from zmqim.ids import is_over, seconds_of
 
 JSON_CACHE_ROW_BYTES_MAX = 768
 """Maximum size of a stored row whose JSON is cached. When reached: the JSON is made for each
@@ -50,7 +51,7 @@ def shown_message(packed: bytes, channel_id: str) -> ShownMessage:
     """Decode a `MessageRow` for readers who know its channel as `channel_id`."""
     row = decode_message(packed)
     (message,) = stored_messages([row], [], channel_id, basic=False)
-    ends = expiry_of(row.hlc, message.expire)
+    ends = end_of(row) if message.expire else 0  # Most messages need no second decoding.
     return ShownMessage(packed, row.sequence, _as_json(message), ends, message.is_deleted == 1)
 
 
@@ -167,7 +168,7 @@ def _answer(
     both = [
         (message, ends)
         for one, message in zip(messages, recents, strict=True)
-        if not is_over(ends := expiry_of(one.hlc, message.expire), wall_ms)
+        if not is_over(ends := end_of(one) if message.expire else 0, wall_ms)
     ]
     answer = ConversationAnswer(
         name,

@@ -143,7 +143,7 @@ async def _search(
     began = time.monotonic()
     page = max(data.page, 1)
     depth = page * data.limit
-    query = SearchQuery(uid, None, filters, depth, caller.chat.removed_members_read_all)
+    query = SearchQuery(uid, None, filters, depth)
     if channels is None:
         queries = [query.at(partition) for partition in caller.partitions]
     else:

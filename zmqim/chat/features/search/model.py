@@ -84,6 +84,6 @@ def _check(query: SearchQuery) -> None:
 FEATURE: Final = Feature(
     rows=[],
     operations=[],
-    queries=[QueryKind(SearchQuery, Route.ANY, _check, is_small=True)],
+    queries=[QueryKind(SearchQuery, Route.ANY, _check, is_small=True, reads_history=True)],
     results=[Hits],
 )
