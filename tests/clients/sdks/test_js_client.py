@@ -156,6 +156,10 @@ def test_the_outbox_read_marks_notices_and_deletions(project, server):
     run(project, *NODE, "outbox.mjs", env=environment(server))
 
 
+def test_an_outage_costs_few_sockets(project, server):
+    run(project, *NODE, "outage.mjs", env=environment(server))
+
+
 @pytest.mark.parametrize("members", ["20", "300"])
 def test_the_usual_actions_cost_few_calls_trips_and_frames(project, server, members):
     run(project, *NODE, "costs.mjs", members, env=environment(server))
@@ -191,6 +195,18 @@ def test_live_and_resumed_clients_equal_a_new_client_after_each_call(
         text = text.replace("[me]\n", me).replace("me = true", "me = true, bench = true")
         env = {"PATIENCE_SECONDS": str(stretched(40)), **environment(new_cluster(text).up())}
         run(project, "node", "equality/main.mjs", *changing_calls(), env=env, seconds=600)
+
+
+@pytest.mark.promise("P30")
+@pytest.mark.plain_source
+def test_badges_and_the_copy_lose_what_is_gone(project, new_cluster, tmp_path, monkeypatch):
+    folder = project / "counts"  # The storage watches the file `old` in this folder.
+    (folder / "aging").mkdir(parents=True)
+    (folder / "aging/sitecustomize.py").write_text(FAST_TIME)
+    monkeypatch.setenv("PYTHONPATH", str(folder / "aging"), prepend=":")
+    extra = 'defaults = "0.7"\npartitions = 2'
+    server = new_cluster(topology(tmp_path, UserFeature, "[retention]\ndays = 1\n", extra=extra))
+    run(folder, *NODE, "../counts.mjs", env=environment(server.up()))
 
 
 @pytest.mark.parametrize("case", ["sending", "failing", "wukong"])

@@ -77,6 +77,8 @@ class Copy {
   #stamps = new Map();
   /** @type {WeakMap<Room, string>} The state for which the client has read a room's history. */
   #asked = new WeakMap();
+  /** @type {WeakMap<Room, number>} The last `kept_from_seq` that the client has applied. */
+  #keptFrom = new WeakMap();
   /** @type {Map<string, string>} The records as this client has last written them. */
   #written = new Map();
   /** True if the client knows something that the server has told it since the last save. */
@@ -178,7 +180,10 @@ class Copy {
 
   #takeChange() {
     const { rooms, connection } = this.#session;
-    for (const room of rooms.all) room.marks.repeat();
+    for (const room of rooms.all) {
+      room.marks.repeat();
+      this.#dropRemoved(room);
+    }
     this.#report(this.#marks.keep());
     // A client without the server could write over the newer copy of another tab.
     const isInTouch = connection.state === "online" || rooms.listCount !== this.#listCount;
@@ -266,6 +271,15 @@ class Copy {
     if (room.isOpen || room.row.disbanded) return;
     await room.members.catchUp().catch(nullIfRefused);
     room.members.isOld ||= !room.isOpen; // The list of a closed room gets no new names.
+  }
+
+  /** @param {Room} room Retention changes no stamp, so only `kept_from_seq` tells of it. */
+  #dropRemoved(room) {
+    const first = room.row.kept_from_seq ?? 0;
+    if (first === (this.#keptFrom.get(room) ?? 0)) return;
+    this.#keptFrom.set(room, first);
+    room.timeline.forget(({ sequence }) => sequence > 0 && sequence < first);
+    this.#session.changed();
   }
 
   /** @param {Room} room */

@@ -1,11 +1,13 @@
-// Removes the messages whose time is over, and reads the streams that silence may have broken. The
-// server sends no event for either.
+// Removes the messages whose time is over. Reads the unread counts that an expiry may have lowered,
+// and the streams that silence may have broken. The server sends no event for any of these.
 
 /** @typedef {import("../message.js").Message} Message */
 
 const WAIT_MS_MAX = 3_600_000;
 /** A stream breaks after 30 minutes without an event. Most have their last one within a minute. */
 const SILENCE_MS = 31 * 60_000;
+/** Many expiring messages cause one read of their row in this time. */
+const RECOUNT_MS = 2_000;
 
 export class Expiry {
   #session;
@@ -19,17 +21,31 @@ export class Expiry {
 
   /** @param {Message | null} message A message that the client shows. */
   watch(message) {
+    const { now } = this.#session.connection;
+    this.#sweepAt(message?.expiresAt || Infinity);
+    if (message?.stream?.isOpen)
+      this.#sweepAt(now + SILENCE_MS - ((now - message.time) % SILENCE_MS));
+  }
+
+  /**
+   * Read a row again when a counted message expires. Only the server knows if it still counts.
+   * @param {import("./room.js").Room} room
+   * @param {number} [time]
+   */
+  recount(room, time) {
+    const due = Math.max(time || Infinity, this.#session.connection.now + RECOUNT_MS);
+    room.recountAt = Math.min(room.recountAt, due);
+    this.#sweepAt(due);
+  }
+
+  /** @param {number} due */
+  #sweepAt(due) {
     const { connection } = this.#session;
-    const { now } = connection;
-    const due = Math.min(
-      message?.expiresAt || Infinity,
-      message?.stream?.isOpen ? now + SILENCE_MS - ((now - message.time) % SILENCE_MS) : Infinity,
-    );
     if (due >= this.#due) return;
     clearTimeout(this.#timer);
     if (connection.state === "ended") return;
     this.#due = due;
-    this.#timer = setTimeout(() => this.sweep(), Math.min(due - now, WAIT_MS_MAX));
+    this.#timer = setTimeout(() => this.sweep(), Math.min(due - connection.now, WAIT_MS_MAX));
   }
 
   /** Remove the expired messages, and wait for the next one. */
@@ -54,6 +70,11 @@ export class Expiry {
         room.markOld();
         rooms.readSoon(room);
       }
+      if (room.recountAt <= connection.now) {
+        room.recountAt = Infinity;
+        if (room.unread.count) rooms.readSoon(room);
+      }
+      this.#sweepAt(room.recountAt);
       room.timeline.forget(isOver);
       if (!room.preview || !isOver(room.preview)) continue;
       room.row = { ...room.row, active_at: room.preview.time };

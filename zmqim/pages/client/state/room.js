@@ -23,6 +23,8 @@ const LIST_ATTEMPTS = 8;
 export class Room {
   timeline = new Timeline((message) => this.#session.expiry.watch(message));
   unread = new Unread();
+  /** The time at which an expiry may lower the unread count. */
+  recountAt = Infinity;
   /** @type {Json} The last row of the overview. */
   row = {};
   hasRow = false;
@@ -138,13 +140,16 @@ export class Room {
     if (isHidden) this.#lastHidden = sequence;
     else if (sequence > (this.preview?.sequence ?? 0)) this.preview = newMessage(kept);
     if (sender === uid && !kept.threadRoot) this.unread.readUpTo(sequence);
-    else if (hasRedDot && !kept.isDeleted && !isHidden)
+    else if (hasRedDot && !kept.isDeleted && !isHidden) {
       this.unread.add(sequence, kept.mentions(uid));
+      this.#session.expiry.recount(this, kept.expiresAt);
+    }
     this.#endTyping(sender);
     if (!this.isOpen) this.timeline.trim(CLOSED_MESSAGES_MAX);
     else if (kept.replyTo) this.#session.start(this.history.readQuoted());
     if (!this.hasRow) {
-      this.attemptsLeft = LIST_ATTEMPTS;
+      // The server decides whether a hidden message lists a deleted conversation again.
+      if (!isHidden) this.attemptsLeft = LIST_ATTEMPTS;
       this.#session.rooms.readSoon(this);
     }
     return isHidden ? null : kept;
@@ -166,6 +171,7 @@ export class Room {
     const isNewer = last?.sequence >= (preview?.sequence ?? 0) + Number(Boolean(isBehind));
     if (isNewer || !(isCrossed || isBehind) || this.hides(preview?.sender)) this.preview = last;
     this.#session.expiry.watch(last);
+    this.#session.expiry.recount(this, row.unread_expires_at);
     const known = last && this.timeline.find(last.sequence);
     if (known && !history.cursor) update(known, last);
     if (this.channel.type === PERSON && hasTitle) {
