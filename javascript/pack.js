@@ -1,0 +1,21 @@
+// Fills dist/ for `npm pack`: the client at the top, and the elements in dist/components/.
+
+import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+
+const PAGES = "../zmqim/pages";
+
+rmSync("dist", { recursive: true, force: true });
+cpSync(`${PAGES}/client`, "dist", { recursive: true });
+cpSync("types", "dist", { recursive: true });
+cpSync(`${PAGES}/components`, "dist/components", { recursive: true });
+cpSync("../LICENSE", "dist/LICENSE");
+for (const name of ["elements.js", "highlights.js", "icons.js"]) {
+  cpSync(`${PAGES}/${name}`, `dist/${name}`);
+}
+
+// The client has no folder of its own here, because apps name files such as dist/worker.js.
+for (const name of readdirSync("dist/components", { recursive: true })) {
+  if (!name.endsWith(".js")) continue;
+  const path = `dist/components/${name}`;
+  writeFileSync(path, readFileSync(path, "utf8").replaceAll("../client/", "../"));
+}

@@ -1,0 +1,45 @@
+/**
+ * @param {Payload} payload Any client may have written it.
+ * @returns {Attachment | null}
+ */
+export function attachmentIn(payload: Payload): Attachment | null;
+/**
+ * Return the payload for an uploaded file.
+ * @param {import("../message.js").Json} stored The server's answer.
+ * @param {string} givenType Only the sender knows that a WebM or MP4 file has no picture.
+ * @returns {Payload}
+ */
+export function payloadFor({ url, name, size, width, height, content_type: type }: import("../message.js").Json, givenType: string): Payload;
+export const PICTURE: number;
+export const GIF: number;
+export const VOICE: number;
+export const VIDEO: number;
+export const FILE: number;
+/** @type {Map<unknown, Attachment["kind"]>} */
+export const KINDS: Map<unknown, Attachment["kind"]>;
+export function stringOf(value: unknown): string;
+export function fileIdIn(url: unknown): string;
+export type Payload = import("../message.js").Payload;
+/**
+ * The file of a message, as its sender describes it.
+ */
+export type Attachment = {
+    kind: "picture" | "audio" | "video" | "file";
+    /**
+     * For `chat.fileAddress` and `chat.download`. Empty during the upload.
+     */
+    url: string;
+    /**
+     * The url of a video's still picture.
+     */
+    cover: string;
+    name: string;
+    caption: string;
+    /**
+     * Bytes. Each number is 0 if it is unknown.
+     */
+    size: number;
+    width: number;
+    height: number;
+    seconds: number;
+};

@@ -1,0 +1,17 @@
+export { Chat } from "./chat.js";
+export { Conversation } from "./conversation.js";
+export { ChatError } from "./errors.js";
+export type Options = import("./chat.js").Options;
+export type Link = import("./community/shapes.js").Link;
+export type Report = import("./community/shapes.js").Report;
+export type Rules = import("./community/shapes.js").Rules;
+export type Attachment = import("./files/shapes.js").Attachment;
+export type Source = import("./network/transfer.js").Source;
+export type Channel = import("./message.js").Channel;
+export type Lane = import("./message.js").Lane;
+export type Stream = import("./message.js").Stream;
+export type Payload = import("./message.js").Payload;
+export type Member = import("./state/members.js").Member;
+export type Role = import("./state/members.js").Role;
+export type Profile = import("./state/people.js").Profile;
+export { GROUP, Message, PERSON, SYSTEM_UID } from "./message.js";

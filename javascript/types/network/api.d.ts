@@ -1,0 +1,110 @@
+/**
+ * Return the JSON of an answer, or throw its refusal.
+ * @param {Response} answer
+ * @param {string} url
+ */
+export function jsonOf(answer: Response, url: string): Promise<any>;
+/** @param {import("./transfer.js").Source} file */
+export function checkedFile(file: import("./transfer.js").Source): import("./transfer.js").Source;
+export const UIDS_PER_CALL: 200;
+export class Api {
+    /**
+     * @param {Login} login
+     * @param {() => void} onRestore Runs before anybody gets the first answer of a new epoch.
+     */
+    constructor(login: Login, onRestore?: () => void);
+    /** @type {string[]} */
+    features: string[];
+    timeLimits: {
+        edit: number;
+        recall: number;
+    };
+    /** @type {{bytesMax: number, isPrivate: boolean} | null} */
+    files: {
+        bytesMax: number;
+        isPrivate: boolean;
+    } | null;
+    /** While this is true, each call fails. */
+    hasEnded: boolean;
+    /** @type {number | undefined} The content epoch. A restore of the cluster raises it. */
+    epoch: number | undefined;
+    /** The time of the last waking, or Infinity during a sleep. A sleep uses up no patience. */
+    wokeAt: number;
+    base: string;
+    uid: string;
+    deviceFlag: number;
+    /** Return the app's token. The app is asked again only after `forgetToken`. */
+    token(): Promise<string>;
+    forgetToken(): void;
+    /**
+     * Make a call, and repeat it while the cluster cannot answer. A null body makes a GET.
+     * @param {string} path
+     * @param {object | null} body
+     * @returns {Promise<any>}
+     */
+    call(path: string, body: object | null, patienceMs?: number): Promise<any>;
+    /**
+     * Make a call after the earlier changes of its channel, so that the later change wins. Many
+     * `uids` take several calls.
+     * @param {string} path
+     * @param {import("../message.js").Json} body
+     */
+    change(path: string, body: import("../message.js").Json): Promise<any>;
+    /**
+     * Make a call whose body is a file.
+     * @param {string} path
+     * @param {Record<string, any>} query
+     * @param {Transfer} transfer
+     */
+    upload(path: string, query: Record<string, any>, transfer: Transfer): Promise<any>;
+    /**
+     * Make a call whose answer is a file, without a retry.
+     * @param {string} path
+     * @returns {Promise<Response>}
+     */
+    download(path: string): Promise<Response>;
+    /**
+     * Repeat a call until the cluster answers or the chat ends.
+     * @param {string} path
+     * @param {object} body
+     */
+    insist(path: string, body: object): Promise<any>;
+    /**
+     * Yield each page of a call that has a cursor.
+     * @param {string} path
+     * @param {object} body
+     */
+    pages(path: string, body: object, patienceMs?: number): AsyncGenerator<any, void, unknown>;
+    /** Return the address of the user's WebSocket. */
+    socketAddress(): Promise<any>;
+    #private;
+}
+export function noSocket(address: string): ChatError;
+export type Transfer = import("./transfer.js").Transfer;
+export type Login = {
+    /**
+     * The listener that serves /me/.
+     */
+    address: string;
+    /**
+     * Returns a JWT or a registered token.
+     */
+    token: () => string | Promise<string>;
+    /**
+     * By default the JWT's `sub`.
+     */
+    uid?: string | undefined;
+    /**
+     * 0 app, 1 web (default), 2 PC.
+     */
+    deviceFlag?: number | undefined;
+    /**
+     * Makes one HTTP call in place of `fetch`. Returns the JSON, or throws a ChatError.
+     */
+    request?: ((path: string, body: object | null, accessToken: string, takeHeaders: (headers: Headers) => void) => Promise<any>) | undefined;
+    /**
+     * Does the same for an upload.
+     */
+    upload?: ((path: string, transfer: Transfer, accessToken: string) => Promise<any>) | undefined;
+};
+import { ChatError } from "../errors.js";

@@ -1,0 +1,71 @@
+export function lost(): ChatError;
+export class Connection {
+    /**
+     * @param {import("./api.js").Api} api
+     * @param {new (address: string) => any} Socket
+     * @param {Owner} owner
+     */
+    constructor(api: import("./api.js").Api, Socket: new (address: string) => any, owner: Owner);
+    /** @type {State} */
+    state: State;
+    /** @type {ChatError | null} */
+    problem: ChatError | null;
+    /** @type {{cursor?: string, heard?: number}} With this, the next socket resumes the last one. */
+    place: {
+        cursor?: string;
+        heard?: number;
+    };
+    /** The server's time. */
+    get now(): number;
+    /** True while the socket has not reached the server. */
+    get isOpening(): boolean;
+    connect(): Promise<void>;
+    /** Skip the pause before the next attempt. */
+    hurry(): void;
+    /** Close the socket, and open none until `connect`. */
+    sleep(): void;
+    /**
+     * Send a request. After a temporary error, the server may have carried it out.
+     * @param {string} method
+     * @param {object} [params]
+     * @returns {Promise<Json>}
+     */
+    request(method: string, params?: object): Promise<Json>;
+    /**
+     * Ask for events. Return the wishes that this gateway grants: it leaves out those it does not know.
+     * @param {object} wishes
+     * @returns {Promise<Record<string, boolean | undefined>>}
+     */
+    enable(wishes: object): Promise<Record<string, boolean | undefined>>;
+    /**
+     * Send an event. If the server answers, it does so with an event.
+     * @param {string} type
+     * @param {object} data
+     */
+    signal(type: string, data: object): void;
+    /** Give up this socket, and connect again after a pause. */
+    lose(problem?: ChatError, isGatewayAway?: boolean): void;
+    /** @param {ChatError | null} problem */
+    end(problem: ChatError | null): void;
+    #private;
+}
+export type Json = import("../message.js").Json;
+export type State = "connecting" | "online" | "lost" | "asleep" | "ended";
+export type Frame = {
+    method: string;
+    sent: string | null;
+    received: string;
+};
+export type Owner = {
+    /**
+     * Returns the lasting start of the device id.
+     */
+    deviceId: () => Promise<string>;
+    /**
+     * The state or the problem has changed.
+     */
+    changed: () => void;
+    notified: (method: string, params: Json) => void;
+    traced: (frame: Frame) => void;
+};
+import { ChatError } from "../errors.js";

@@ -1,0 +1,34 @@
+/** @typedef {import("../message.js").Json} Json */
+/** @typedef {"owner" | "admin" | "member"} Role */
+/** @typedef {{uid: string, name: string, avatar: string, role: Role}} Member */
+export class Members {
+    /**
+     * @param {import("../session.js").Session} session
+     * @param {import("../message.js").Channel} channel
+     */
+    constructor(session: import("../session.js").Session, channel: import("../message.js").Channel);
+    /** @type {Member[]} */
+    list: Member[];
+    hasMore: boolean;
+    isOld: boolean;
+    pageCount: number;
+    catchUp: () => Promise<void>;
+    /** Read an old list again. No event tells of a stranger's name, or of each join in a crowd. */
+    renew(): void;
+    /**
+     * Let another call bring the members, if one page is due. Return the function that takes its page.
+     * @returns {((page?: Json) => void) | null}
+     */
+    delegate(): ((page?: Json) => void) | null;
+    /** @param {import("./people.js").Profile} profile */
+    rename({ uid, name, avatar }: import("./people.js").Profile): void;
+    #private;
+}
+export type Json = import("../message.js").Json;
+export type Role = "owner" | "admin" | "member";
+export type Member = {
+    uid: string;
+    name: string;
+    avatar: string;
+    role: Role;
+};

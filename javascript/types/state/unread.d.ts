@@ -1,0 +1,21 @@
+export class Unread {
+    get count(): number;
+    get isMentioned(): boolean;
+    /** @param {import("../message.js").Json} row A row of the overview. */
+    takeRow(row: import("../message.js").Json): void;
+    /**
+     * @param {number} sequence
+     * @param {boolean} isMention
+     */
+    add(sequence: number, isMention: boolean): void;
+    /**
+     * Note a recall. Return false if only the server can tell the new count.
+     * @param {number} sequence
+     */
+    remove(sequence: number): boolean;
+    /** @param {number} sequence */
+    has(sequence: number): boolean;
+    /** @param {number} sequence */
+    readUpTo(sequence: number): void;
+    #private;
+}
