@@ -25,12 +25,12 @@ const ANSWERS = [
     "我并不是语言模型，而是由此页面扮演的。但我的文字到达的方式和真正的模型完全一样：它们是同一条消息的事件，历史记录中只有一条消息，即使进程崩溃也不会丢字。",
   ],
   [
-    "Open “What this page sends” at the top right. For this answer your backend would call /message/send once, and then /message/event for each few words.",
-    "点击右上角的“此页面发送的内容”。为了这个回答，您的后端只需调用一次 /message/send，然后每隔几个字调用一次 /message/event。",
+    "Open **What this page sends** at the top right. For this answer your backend would call:\n\n1. `/message/send` once\n2. `/message/event` for each few words",
+    "点击右上角的**此页面发送的内容**。为了这个回答，您的后端只需：\n\n1. 调用一次 `/message/send`\n2. 每隔几个字调用一次 `/message/event`",
   ],
   [
-    "Try this: run “zmqim restart gateway-1” while you write. The page says that the connection is gone, keeps your messages, and sends them once when it is back.",
-    "试试看：在输入消息时运行“zmqim restart gateway-1”。页面会提示连接已断开，保留您的消息，并在恢复后准确发送一次。",
+    "Run this while you write:\n\n```sh\nzmqim restart gateway-1\n```\n\nThe page says that the connection is gone, keeps your messages, and sends them once when it is back.",
+    "试试看：在输入消息时运行\n\n```sh\nzmqim restart gateway-1\n```\n\n页面会提示连接已断开，保留您的消息，并在恢复后准确发送一次。",
   ],
 ];
 let answered = 0;

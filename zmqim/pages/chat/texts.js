@@ -1,6 +1,7 @@
 // The texts of the page around the chat, in English and Chinese.
 
 import { TEXTS } from "../components/texts/chat.js";
+import { INBOX_TEXTS } from "../components/texts/inbox.js";
 import { language, textsOf } from "../words.js";
 
 /** Developers use this page, so it tells them more than <zmqim-chat> tells the users of a product. */
@@ -44,6 +45,7 @@ export const elementTexts = Object.fromEntries(
 
 export const say = textsOf({
   ...TEXTS,
+  ...INBOX_TEXTS,
   title: ["Chat", "聊天"],
   changePerson: ["Chat as somebody else", "换一个人聊天"],
   secondPerson: ["Second person in a new tab", "在新标签页中打开第二个人"],

@@ -7,6 +7,9 @@ export type { ElementEvents, People, Renderer, Texts } from "./elements/types.js
 
 /** `<zmqim-chat>`: the list of conversations and the open one. */
 export class ChatElement extends TalkElement {
+  findPeople?: (words: string) => Promise<{ uid: string; name?: string }[]> | { uid: string; name?: string }[];
+  /** Return the address of the app's page that calls `join(code)`. */
+  inviteAddress?: (code: string) => string;
   /** With this function, the profile has the button "Log out". */
   logOut?: () => unknown;
   /** True while the element shows the list or the conversation, but not both. */

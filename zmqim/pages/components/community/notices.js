@@ -2,11 +2,11 @@
 
 import { timeText } from "../dialogs/panel.js";
 
-/** `concerns(id)` says whether the element tells of a group. */
+/** `concerns(data)` says whether the element tells of an event. */
 export function watchNotices(ui, concerns) {
   ui.on("event", ({ type, data }) => {
     const text = type === "report.resolved" ? ui.say("reportResolved", { outcome: ui.say(`outcome_${data.outcome}`) }) : aboutGroup(ui, data);
-    if (text && concerns(data.channel_id)) ui.toast(text);
+    if (text && concerns(data)) ui.toast(text);
   });
 }
 

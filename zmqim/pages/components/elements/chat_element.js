@@ -5,11 +5,14 @@ import { INBOX_STYLE } from "../styles/inbox.js";
 import { MESSAGE_STYLE } from "../styles/messages.js";
 import { TALK_STYLE } from "../styles/talk.js";
 import { THEME } from "../styles/theme.js";
+import { TEXTS } from "../texts/chat.js";
+import { INBOX_TEXTS } from "../texts/inbox.js";
 import { InboxView } from "../views/inbox_view.js";
 import { TalkElement } from "./talk_element.js";
 
 export class ChatElement extends TalkElement {
   static styles = [THEME, CONTROLS, TALK_STYLE, MESSAGE_STYLE, INBOX_STYLE];
+  static builtInTexts = { ...TEXTS, ...INBOX_TEXTS };
 
   createView(ui, place) {
     return new InboxView(ui, place);
@@ -36,4 +39,4 @@ export class ChatElement extends TalkElement {
   }
 }
 
-TalkElement.addProperties(ChatElement, ["logOut"]);
+TalkElement.addProperties(ChatElement, ["findPeople", "inviteAddress", "logOut"]);

@@ -2,6 +2,7 @@
 // both when the element leaves the page.
 
 import { Context, emit } from "../context.js";
+import { TEXTS } from "../texts/chat.js";
 import { localeOf, textsFor } from "../texts/lookup.js";
 import { loginOf, useClient } from "./clients.js";
 import { watchProblems } from "./problems.js";
@@ -25,11 +26,11 @@ function sheetOf(text) {
   return sheets.get(text);
 }
 
-/**
- * A subclass has `static styles`, and `createView(ui)`. A view has `draw()` and `showProblem(problem)`.
- */
+/** A subclass has `static styles`, and `createView(ui)`. A view has `draw()`, and may have
+ * `showProblem(problem)`, `takeMove()`, and a `place` that the next view of the same user gets. */
 export class ClientElement extends Base {
   static observedAttributes = ["address", "uid", "device-flag", "lang"];
+  static builtInTexts = TEXTS;
 
   #values = {};
   #isDue = false;
@@ -144,7 +145,7 @@ export class ClientElement extends Base {
     this.#ui?.end();
     this.#ui = this.#view = null;
     if (!this.isConnected) return;
-    const texts = textsFor(locale, this.texts);
+    const texts = textsFor(this.constructor.builtInTexts, locale, this.texts);
     if (this.#use) this.#build(locale, texts, kept);
     else this.#waitForClient(texts, problem);
   }

@@ -56,7 +56,7 @@ function described(error) {
 
 async function causeOf({ problem: error, meAddress }, wasOnline, signal) {
   const lost = { error, code: "lost", hint: "The client connects again by itself." };
-  if (!navigator.onLine || (wasOnline && error.code === "unreachable")) return lost;
+  if (wasOnline && (error.code === "unreachable" || !navigator.onLine)) return lost;
   if (error.code !== "unreachable" && error.code !== "no_socket") return described(error);
   const ask = (path, options) => probe(new URL(path, `${meAddress}/`), options, signal);
   // Without CORS the page cannot read the answer, but learns that there is one.
@@ -64,7 +64,7 @@ async function causeOf({ problem: error, meAddress }, wasOnline, signal) {
   if (error.code === "no_socket") return isThere && (await ask("../readyz"))?.status !== 503 ? described(error) : lost;
   if (!isThere) {
     const hint = "Check the attribute address, that the gateway runs, and connect-src of the page's content policy.";
-    return { error, code: "unreachable", hint };
+    return { error, code: "unreachable", hint: navigator.onLine ? hint : `The browser says that it is offline. ${hint}` };
   }
   if (await ask("route")) return lost; // The gateway has just come back.
   const hint = `Add "${location.origin}" to cors_origins of the gateway's listener. If it is there, check the attribute address.`;

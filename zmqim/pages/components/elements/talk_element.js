@@ -20,4 +20,4 @@ export class TalkElement extends ClientElement {
   }
 }
 
-ClientElement.addProperties(TalkElement, ["renderers", "markdown", "usesMarkdown", "findPeople", "people", "inviteAddress"]);
+ClientElement.addProperties(TalkElement, ["renderers", "markdown", "usesMarkdown", "people"]);

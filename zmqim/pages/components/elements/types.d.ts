@@ -55,10 +55,7 @@ export class TalkElement extends ClientElement {
   markdown?: (text: string, message: Message) => Node;
   /** By default only streamed answers are Markdown. */
   usesMarkdown?: (message: Message) => boolean | undefined;
-  findPeople?: (words: string) => Promise<{ uid: string; name?: string }[]> | { uid: string; name?: string }[];
   people?: People;
-  /** Return the address of the app's page that calls `join(code)`. */
-  inviteAddress?: (code: string) => string;
   /** Write a text into the message field, at the caret. */
   insertText(text: string): void;
 }

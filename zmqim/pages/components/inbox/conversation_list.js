@@ -74,12 +74,12 @@ function fill(ui, button, conversation, { isOpen, isSeen }) {
     element(
       "span",
       { class: "conversation-name" },
-      element("span", { class: "truncate" }, name),
+      element("span", { class: "truncate", dir: "auto" }, name),
       notify !== "all" && mark(ui, "mute", "muted"),
       isPinned && mark(ui, "pin", "pinned"),
     ),
-    element("time", { class: "muted" }, time ? shortTime(ui, time) : ""),
-    element("span", { class: `truncate muted ${typers.length ? "is-typing" : ""}` }, element("bdi", {}, preview)),
+    element("time", { class: "muted", dir: "auto" }, time ? shortTime(ui, time) : ""),
+    element("span", { class: `preview truncate muted ${typers.length ? "is-typing" : ""}`, dir: "auto" }, preview),
     element(
       "span",
       { class: "badges" },

@@ -44,7 +44,7 @@ export function connectSearch(ui, field, place, show) {
       { class: "conversation hit", onclick: () => show(conversation, sequence) },
       face(ui, conversation),
       element("span", { class: "conversation-name truncate" }, nameOf(ui, conversation)),
-      element("time", { class: "muted" }, shortTime(ui, time)),
+      element("time", { class: "muted", dir: "auto" }, shortTime(ui, time)),
       element("span", { class: "hit-text muted" }, file && `${ui.say(file.kind)} · `, highlighted(file?.caption ?? text)),
     );
   }

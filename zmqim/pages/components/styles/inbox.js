@@ -13,6 +13,7 @@ export const INBOX_STYLE = `
 .me-name { display: grid; flex: 1; grid-template-columns: minmax(0, 1fr); min-width: 0; margin-inline-start: 6px; }
 #conversations, #hits { contain: size; flex: 1; overflow-y: auto; padding: 0 8px; list-style: none; }
 .conversation { outline-offset: -2px; }
+.preview { justify-self: start; max-width: 100%; }
 .badges { display: flex; justify-self: end; gap: 4px; }
 .badges .unread:has(svg) { display: flex; align-items: center; gap: 3px; }
 .badges svg { width: 13px; height: 13px; stroke-width: 2.6; }

@@ -1,10 +1,5 @@
 // Chooses the language of an element, and finds its texts: the app's own, or else the built-in ones.
 
-import { TEXTS } from "./chat.js";
-
-/** The name of the text that describes a payload type of the app, such as type100. */
-const OWN_TYPE = /^type\d+$/;
-
 /** Return the locale of the nearest `lang`, or else that of the browser. */
 export function localeOf(node) {
   const lang = node.closest("[lang]")?.getAttribute("lang");
@@ -17,19 +12,17 @@ export function localeOf(node) {
   }
 }
 
-/** Return the texts of a locale. A text of `own` is a string, or has a string for each plural form. */
-export function textsFor(locale, own = {}) {
+/** Return the texts of `table` for a locale. A text of `own` is a string, or has a string for each plural form. */
+export function textsFor(table, locale, own = {}) {
   const column = /^zh\b/.test(locale) ? 1 : 0;
   const plurals = new Intl.PluralRules(locale);
-  const unknown = Object.keys(own).filter((name) => !(name in TEXTS) && !OWN_TYPE.test(name));
-  if (unknown.length) console.warn(`zmqim: texts has unknown names: ${unknown.join(", ")}`);
   return {
-    has: (name) => name in own || name in TEXTS,
+    has: (name) => name in own || name in table,
     say(name, values = {}) {
       const given = own[name];
       const form = typeof given === "string" ? given : (given?.[plurals.select(values.count)] ?? given?.other);
       // A newer server can name an outcome or a role for which this build has no text.
-      const text = form ?? TEXTS[name]?.[column] ?? name;
+      const text = form ?? table[name]?.[column] ?? name;
       return text.replace(/\{(\w+)\}/g, (whole, key) => String(values[key] ?? whole));
     },
   };

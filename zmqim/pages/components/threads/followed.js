@@ -66,7 +66,7 @@ function partsOf(ui, thread, withoutRoot) {
   const title = root ? describe(ui, root, ui.chat.uid).slice(0, ROOT_LENGTH_MAX) : ui.say(withoutRoot);
   return [
     element("span", { class: "conversation-name truncate" }, title),
-    element("time", { class: "muted" }, count ? shortTime(ui, lastTime) : ""),
+    element("time", { class: "muted", dir: "auto" }, count ? shortTime(ui, lastTime) : ""),
     element("span", { class: "muted truncate" }, count ? `${repliesText(ui, count)} · ${nameFor(ui, lastSender, ui.chat.uid)}` : ""),
     element("span", { class: thread.isUnread ? "unread" : "" }, newsIn(ui, thread)),
   ];

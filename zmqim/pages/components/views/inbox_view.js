@@ -2,8 +2,9 @@
 
 import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
+import { groupButtons, memberControls, roleIn } from "../community/group_controls.js";
 import { openLink } from "../community/joining.js";
-import { startConversation } from "../community/new_members.js";
+import { addMembers, startConversation } from "../community/new_members.js";
 import { watchNotices } from "../community/notices.js";
 import { iconButton, showIfChanged } from "../drawing.js";
 import { face } from "../faces.js";
@@ -35,6 +36,7 @@ export class InboxView {
       if (type === "message_updated" && kind !== "reaction" && kind !== "pin") searchAgain();
     });
     part("new-chat").addEventListener("click", guarded(() => startConversation(ui, talk)));
+    part("add-members").addEventListener("click", guarded(() => addMembers(ui, talk.open)));
     part("change-name").addEventListener("click", guarded(() => showProfile(ui)));
     watchNotices(ui, () => true);
     if (place) this.#whenReady().then(guarded(() => talk.show(place.open, { focus: false, root: place.root })));
@@ -59,6 +61,24 @@ export class InboxView {
 
   focusRow(conversation) {
     this.#list.focus(conversation);
+  }
+
+  mayAddTo(group) {
+    return roleIn(this.#ui, group) !== "member";
+  }
+
+  groupButtons(group, act) {
+    return groupButtons(this.#ui, group, act);
+  }
+
+  memberControls(group, member, act) {
+    return memberControls(this.#ui, group, member, act);
+  }
+
+  async deleteOpen() {
+    const conversation = this.talk.open;
+    this.talk.leave();
+    await conversation.delete();
   }
 
   async open(channel, { thread = 0, message = 0, focus = false }) {

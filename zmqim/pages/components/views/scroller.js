@@ -59,7 +59,7 @@ export class Scroller {
   takeScroll() {
     const { isFollowing } = this;
     this.#readPosition();
-    return isFollowing !== this.isFollowing || this.#needsOtherRows;
+    return isFollowing !== this.isFollowing || this.#needsOtherRows(this.#hasAbove, this.#hasBelow);
   }
 
   /** Call `paint(start, end)` with the part of `messages` to draw. `target` comes to the middle. */
@@ -67,7 +67,7 @@ export class Scroller {
     this.#readPosition();
     if (target || hasNewer) this.isFollowing = false;
     const anchor = this.isFollowing || target ? null : this.#anchor();
-    const start = this.#startIn(messages, target ?? (this.#needsOtherRows ? anchor?.middle : null), anchor);
+    const start = this.#startIn(messages, target, anchor);
     const end = Math.min(messages.length, start + DRAWN_MAX);
     paint(start, end);
     this.#first = messages[start];
@@ -98,11 +98,13 @@ export class Scroller {
     this.#top = area.scrollTop;
   }
 
-  #startIn(messages, middle, anchor) {
+  #startIn(messages, target, anchor) {
     const last = Math.max(0, messages.length - DRAWN_MAX);
     if (this.isFollowing) return last;
-    const first = middle ? -1 : messages.indexOf(this.#first);
-    const start = first >= 0 ? first : messages.indexOf(middle ?? anchor?.middle) - DRAWN_MAX / 2;
+    const first = messages.indexOf(this.#first);
+    const mustMove = first < 0 || this.#needsOtherRows(first > 0, first < last);
+    const middle = target ?? (mustMove ? anchor?.middle : null);
+    const start = middle ? messages.indexOf(middle) - DRAWN_MAX / 2 : first;
     return Math.max(0, Math.min(start, last));
   }
 
@@ -111,7 +113,10 @@ export class Scroller {
     if (!this.#isLaidOut) return null;
     const { scrollTop, clientHeight } = this.#area;
     const isVisible = (row) => row.offsetTop + row.offsetHeight > scrollTop && row.offsetTop < scrollTop + clientHeight;
-    const visible = this.#rows.filter(isVisible);
+    const rows = this.#rows;
+    const visible = rows.filter(isVisible);
+    // A very low view can show only the line of a day.
+    if (!visible.length) visible.push(...rows.filter((one) => one.offsetTop > scrollTop).slice(0, 1));
     // The first row loses its sender's name when an older message of that sender comes above it.
     const row = visible.find((one) => one.message !== this.#first) ?? visible[0];
     return row && { row, offset: this.#offsetOf(row), middle: visible[visible.length >> 1].message };
@@ -125,9 +130,9 @@ export class Scroller {
     return [...this.#list.children].filter((row) => row.message);
   }
 
-  get #needsOtherRows() {
+  #needsOtherRows(hasAbove, hasBelow) {
     if (!this.#isLaidOut) return false;
-    return (this.#hasAbove && this.#area.scrollTop < EDGE_PX) || (this.#hasBelow && this.#pixelsBelow < EDGE_PX);
+    return (hasAbove && this.#area.scrollTop < EDGE_PX) || (hasBelow && this.#pixelsBelow < EDGE_PX);
   }
 
   get #isLaidOut() {

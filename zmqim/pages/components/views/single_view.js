@@ -17,7 +17,8 @@ export class SingleView {
     this.#ui = ui;
     this.#frame = new Frame(ui, talkLayout(ui));
     this.talk = new Talk(ui, null);
-    watchNotices(ui, (id) => id === this.#wanted?.id);
+    // Requests to join are for <zmqim-chat>, which can answer them.
+    watchNotices(ui, (data) => data.kind !== "requests" && data.channel_id === this.#wanted?.id);
   }
 
   showProblem(problem) {

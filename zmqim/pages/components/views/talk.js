@@ -2,7 +2,6 @@
 
 import { PERSON } from "../../client/message.js";
 import { retain } from "../../client/react/holder.js";
-import { addMembers } from "../community/new_members.js";
 import { hasDetails, showDetails } from "../dialogs/details.js";
 import { showIfChanged } from "../drawing.js";
 import { face, nameOf } from "../faces.js";
@@ -81,8 +80,7 @@ export class Talk {
     onClick("follow", () => this.thread.follow(!this.thread.isFollowed));
     onClick("threads", () => showFollowed(ui, this.open, ui.guarded((thread) => this.chooseThread(thread))));
     onClick("newest", () => this.#toEnd());
-    onClick("add-members", () => addMembers(ui, this.open));
-    onClick("show-details", () => showDetails(ui, this.open, this.#inbox && (() => this.#deleteOpen())));
+    onClick("show-details", () => showDetails(ui, this.open, this.#inbox));
   }
 
   #watchMessages() {
@@ -156,12 +154,6 @@ export class Talk {
     const earlier = this.#releases;
     this.#releases = places.filter(Boolean).map(retain);
     for (const release of earlier) release();
-  }
-
-  async #deleteOpen() {
-    const conversation = this.open;
-    this.leave();
-    await conversation.delete();
   }
 
   insertText(text) {
@@ -250,7 +242,7 @@ export class Talk {
     part("talk-name").textContent = thread ? say("thread") : nameOf(ui, open);
     part("talk-about").textContent = thread ? nameOf(ui, open) : about(ui, open);
     showIfChanged(part("talk-face"), face(ui, open));
-    part("add-members").hidden = open.role === "member" || open.isDisbanded || !ui.allows("groups");
+    part("add-members").hidden = !this.#inbox?.mayAddTo(open);
     part("show-details").hidden = !this.#inbox && !hasDetails(ui, open);
     part("composer").hidden = open.isDisbanded || (thread !== null && !chat.hasThreads);
     part("close-thread").hidden = !thread;
