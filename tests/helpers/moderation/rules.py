@@ -164,7 +164,10 @@ class MeasuresLast(Rule):
         self.require(not step.had("blacklist", group, uid), f"the blacklisted {uid} has come in")
         if step.path == "/group/join":
             self.require(not step.had("bar", group, uid), f"the barred {uid} has come in")
-            self.require(not step.had("ban", step.link.creator), "a banned admin's link works")
+            creator = step.link.creator
+            may_add = step.rank(group, creator) >= RANKS["admin"]
+            may_add = may_add and not (step.had("ban", creator) or step.had("send_ban", creator))
+            self.require(may_add or not creator, "a link has more rights than its creator")
 
     def _uses(self, step):
         """Yield the name of a limit for each use that surely counts."""

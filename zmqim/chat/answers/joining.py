@@ -51,7 +51,7 @@ def _requests(state: Tables, query: JoinRequestsQuery, hlc: int) -> JoinRequests
 
 def _preview(state: Tables, query: PreviewQuery, hlc: int) -> Preview | Decision:
     channel, group = channel_and_group(state, query.channel_id)
-    link = link_with(state, channel, group, live_entrance(state, channel, hlc), query.digest)
+    link = link_with(state, channel, group, query.digest, hlc)
     return preview_for(state, channel, group, link, query.uid)
 
 

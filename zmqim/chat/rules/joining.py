@@ -115,9 +115,7 @@ def _decide(state: Tables, decide: DecideRequests) -> Change | Decision:
 
 def _use(state: Tables, use: UseLink) -> Change | Preview | Decision:
     channel, group = channel_and_group(state, use.channel_id)
-    link = link_with(
-        state, channel, group, live_entrance(state, channel, state.applied.hlc), use.digest
-    )
+    link = link_with(state, channel, group, use.digest, state.applied.hlc)
     seen = preview_for(state, channel, group, link, use.uid)
     if link is None or isinstance(seen, Decision) or seen.standing == "member":
         return seen

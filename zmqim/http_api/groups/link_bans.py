@@ -15,14 +15,15 @@ from zmqim.http_api.partitions.user_reader import rows_of_users
 
 
 async def working_digest(caller: Caller, code: Code) -> bytes:
-    """Return the digest of a code, or a digest of no link while the link's creator is banned. So
-    the holder gets the same answers as for a revoked link."""
+    """Return the digest of a code, or a digest of no link while a ban or a send ban keeps the
+    link's creator from adding members. So the holder gets the answers for a revoked link."""
     try:
         found = await caller.read(LinksQuery(GROUP_TYPE, code.channel_id, ""))
     except Decided:  # A stranger must not learn that the group does not exist.
         return b""
-    creators = [one.creator for one in found.links if compare_digest(one.digest, code.digest)]
-    return b"" if await _banned_among(caller, creators) else code.digest
+    creators = {one.creator for one in found.links if compare_digest(one.digest, code.digest)}
+    rows = await rows_of_users(caller, sorted(creators - {""}))
+    return b"" if any(row.ban or row.send_ban for row in rows) else code.digest
 
 
 async def check_applicants(caller: Caller, data: DecideRequest) -> None:

@@ -73,7 +73,7 @@ async def create_link(
     data: CreateLinkRequest, caller: GivenCaller, signer: GivenSigner
 ) -> GroupLink:
     """Make a link, as an owner or an admin. Whoever has its `code` can join, or ask to join. The
-    link ends with the role of its creator, and lets nobody in while its creator is banned."""
+    link ends with the role of its creator. It lets nobody in while its creator may add nobody."""
     await admit(caller, "/group/link_create", data, reaches_others=True)
     link_id = secrets.token_hex(8)
     create = CreateLink(

@@ -11,6 +11,7 @@ from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.rules import groups, joining
 from zmqim.gateway.plugin import HookVerdict
 from zmqim.http_api.groups.codes import Code, read_code
+from zmqim.releases import V0_6
 
 OK, GONE, BARRED = 200, "link_not_found", "cannot_join"
 
@@ -247,9 +248,27 @@ def set_bans(rig, uid, **bans):
     rig.done("/channel/info", channel_id=uid, channel_type=1, **bans)
 
 
-def test_a_link_rests_while_the_server_bans_its_creator(rig):
+def test_a_link_rests_while_its_creator_is_muted(rig):
+    code = rig.link()
+    assert rig.tries("owner", "/group/mute", uids=["admin"], seconds=60) == OK
+    for path in ("/group/preview", "/group/join"):
+        assert rig.tries("ann", path, code=code) == GONE
+    rig.wait(61)
+    for path in ("/group/preview", "/group/join"):
+        assert rig.tries("ann", path, code=code) == OK
+
+
+def test_a_log_of_0_6_still_admits_by_the_link_of_a_muted_admin():
+    rig = GroupRig(release=V0_6)
+    code = rig.link()
+    assert rig.tries("owner", "/group/mute", uids=["admin"], seconds=60) == OK
+    assert rig.tries("ann", "/group/join", code=code) == OK
+
+
+@pytest.mark.parametrize("ban", ["ban", "send_ban"])
+def test_a_link_rests_while_the_server_bans_its_creator(rig, ban):
     code, other = rig.link(), rig.done("/group/link_create", **rig.group)["code"]
-    set_bans(rig, "admin", ban=1)
+    set_bans(rig, "admin", **{ban: 1})
     for path in ("/group/preview", "/group/join"):
         assert [rig.tries(uid, path, code=code) for uid in ("ann", "member")] == [GONE, OK]
     assert rig.tries("bob", "/group/join", code=other) == OK

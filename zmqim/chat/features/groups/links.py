@@ -6,7 +6,7 @@ from hmac import compare_digest
 from typing import Final
 
 from zmqim.chat.features.groups.model import GroupRow
-from zmqim.chat.features.groups.rows import acting_role, group_of
+from zmqim.chat.features.groups.rows import acting_role, group_of, moderates
 from zmqim.chat.features.joining.model import (
     Entrance,
     Link,
@@ -23,6 +23,7 @@ from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.roles import GROUP_TYPE, MEMBER
 from zmqim.ids import is_over, ms_of
+from zmqim.releases import V0_7
 
 NO_LINK: Final = Decision("link_not_found", "the link is wrong, revoked, expired or used up")
 BARRED: Final = Decision("cannot_join", "the group does not let this user join")
@@ -45,15 +46,23 @@ def _is_dead(link: Link, now_ms: int) -> bool:
 
 
 def link_with(
-    state: Tables, channel: Channel, group: GroupRow, entrance: Entrance, digest: bytes
+    state: Tables, channel: Channel, group: GroupRow, digest: bytes, hlc: int
 ) -> Link | None:
-    for link in entrance.links:
+    """Return the link with this digest if it works at the stamp `hlc`."""
+    for link in live_entrance(state, channel, hlc).links:
         if compare_digest(link.digest, digest):
-            is_valid = (
-                not link.creator or acting_role(state, channel, group, link.creator) != MEMBER
-            )
-            return link if is_valid else None
+            return link if _may_admit(state, channel, group, link.creator, hlc) else None
     return None
+
+
+def _may_admit(state: Tables, channel: Channel, group: GroupRow, creator: str, hlc: int) -> bool:
+    """Return True if the group lets a link's creator add members now. The gateway checks the bans
+    of the user, which another partition has."""
+    if not creator:
+        return True
+    if state.version.number >= V0_7.log_version:
+        return moderates(state, channel, group, creator, hlc)
+    return acting_role(state, channel, group, creator) != MEMBER
 
 
 def preview_for(
