@@ -58,6 +58,7 @@ class Step:
     """The groups whose devices must now read all messages again."""
     state: Any = None
     """The partition, while the rules judge the step."""
+    stage: Any = None
 
     @property
     def changed(self):

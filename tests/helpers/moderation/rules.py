@@ -1,4 +1,4 @@
-"""The five rules against a rude user. Each rule judges a step by the facts before and after it.
+"""The rules against a rude user. Each rule judges a step by the facts before and after it.
 
 The rules predict no answer. They say which changes a step may cause, and forbid all others. So they
 also hold for a call that they do not name.
@@ -11,6 +11,7 @@ from helpers.moderation.calls import SEND, USER_ROUTES
 from helpers.moderation.facts import BYSTANDERS, INVENTED, OPERATOR, RANKS, RUDE, USERS
 from helpers.moderation.stage import DAY, EVIDENCE_DAYS, LIMITS
 from helpers.moderation.threads import faults_in
+from helpers.notifications.meter import Meter
 
 from zmqim.chat.channels import named_in
 from zmqim.http_api.scopes import Right, Scope
@@ -321,4 +322,39 @@ class BadgesLeadToMessages(Rule):
                 self.require(not faults, faults)
 
 
-RULES = (CallsDoWhatTheyName, MeasuresLast, ReportsArrive, SharesHold, BadgesLeadToMessages)
+class MessagesStayCheap(Rule):
+    """A call adds a few rows to the next notification of another user, and none to later ones. The
+    badge is still that of a whole count."""
+
+    CHAT = (1, "owner@victim")
+    USUAL_ROWS_MAX = 20
+    ADDED_ROWS_MAX = 30
+
+    def __init__(self):
+        self._meter, self._usual = None, self.USUAL_ROWS_MAX
+
+    def judge(self, step):
+        if self._meter is None:
+            self._meter = Meter(step.stage.port, step.stage.run, "victim")
+            self._meter.plan(self.CHAT)
+        if not step.rows:
+            return
+        (plan, rows), (_, usual) = self._meter.plan(self.CHAT), self._meter.plan(self.CHAT)
+        whole, _ = self._meter.plan(self.CHAT, remembers=False)
+        self.require(plan.badge == whole.badge, f"the badge is {plan.badge}, not {whole.badge}")
+        self.require(usual <= self.USUAL_ROWS_MAX, f"each notification reads {usual} rows")
+        # An erasure has all unread conversations counted once more, and an account has only one.
+        if step.actor in RUDE and step.path != "/user/erase":
+            self.require(rows - usual <= self.ADDED_ROWS_MAX, f"the call adds {rows - usual} rows")
+            self.require(usual <= self._usual, f"later ones read {usual} rows, not {self._usual}")
+        self._usual = usual
+
+
+RULES = (
+    CallsDoWhatTheyName,
+    MeasuresLast,
+    ReportsArrive,
+    SharesHold,
+    BadgesLeadToMessages,
+    MessagesStayCheap,
+)

@@ -30,6 +30,7 @@ from zmqim.chat.notices import EventNotice, decode_pushed
 from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.chat.schema.row_kinds import Backup
 from zmqim.http_api.me.own_calls import WITHOUT_ACCESS_TOKEN
+from zmqim.http_api.me.stray_uids import _CALLS_ABOUT_A_GROUP, _TARGET_FIELDS
 
 _CLUSTER = "the cluster"
 _GROUPS = (
@@ -145,7 +146,9 @@ class World:
         is_filter = (step.path, name) == ("/audit/list", "uid")
         if USER_ROUTES.get(step.path) not in (None, *WITHOUT_ACCESS_TOKEN) and not is_filter:
             step.fields[name] = dice.choice([uid for uid in USERS if uid != step.actor])
-            step.names_another = True
+            # Beside an explicit target, a call ignores `uid`.
+            has_target = step.path in _CALLS_ABOUT_A_GROUP or step.fields.keys() & _TARGET_FIELDS
+            step.names_another = name == "login_uid" or not has_target
         self.take(step)
 
     def _user_sends_odd_text(self, dice):
@@ -193,7 +196,7 @@ class World:
         if step.actor in USERS and step.path != "/login":
             self.log_in(step.actor)
         self.steps.append(step)
-        step.before = self.facts
+        step.before, step.stage = self.facts, self.stage
         if step.actor == _CLUSTER:
             self._work(step)
         else:

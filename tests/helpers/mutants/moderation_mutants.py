@@ -6,6 +6,7 @@ from helpers.moderation.rules import (
     BadgesLeadToMessages,
     CallsDoWhatTheyName,
     MeasuresLast,
+    MessagesStayCheap,
     ReportsArrive,
     SharesHold,
 )
@@ -33,4 +34,5 @@ MISTAKES = {
     "a user stores invented uids": Mistake("check_known", _no_check, SharesHold),
     "a call ignores another uid": Mistake("check_stray_uids", _nothing, CallsDoWhatTheyName),
     "a blocked user raises a badge": Mistake("blocks_in", lambda *_: b"", BadgesLeadToMessages),
+    "each badge counts the whole list": Mistake("CHANGED_COUNTS_MAX", 0, MessagesStayCheap),
 }

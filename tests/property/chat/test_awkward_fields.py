@@ -34,6 +34,7 @@ from zmqim.chat.features.joining import model as joining
 from zmqim.chat.features.last_seen import model as last_seen
 from zmqim.chat.features.leftovers import model as leftovers
 from zmqim.chat.features.long_changes import model as long_changes
+from zmqim.chat.features.news.model import AwaitStreams
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.parking import model as parking
@@ -133,6 +134,7 @@ OPERATIONS = [
     devices.PutDevice("ada", devices.DeviceRow("fcm", "token"), 0),
     devices.DropDevice("ada", "#key", 1),
     devices.MarkDevice("ada", "#key", 1),
+    AwaitStreams([bytes(24)], [bytes(24)]),
     ChangeSettings("ada", GROUP, "g", "none", True),
     Announce(GROUP, "g", "", "group.updated", b"{}"),
     files.ReserveFile(GROUP, "g", "ada", "first", FRESH + FILE_ID[len(FRESH) :], 1, 1_000),

@@ -1,6 +1,6 @@
 """A rude user cannot undo a measure, in whatever order the calls come.
 
-docs/internals/testing.md describes this test, and `helpers.moderation.rules` has its five rules.
+docs/internals/testing.md describes this test, and `helpers.moderation.rules` has its rules.
 """
 
 import os
@@ -22,7 +22,7 @@ from hypothesis.stateful import RuleBasedStateMachine, rule, run_state_machine_a
 pytestmark = [
     pytest.mark.slow,
     pytest.mark.plain_source,
-    pytest.mark.promise("P25", "P26", "P27", "P28", "P30"),
+    pytest.mark.promise("P17", "P25", "P26", "P27", "P28", "P30"),
 ]
 
 TURNS = 150

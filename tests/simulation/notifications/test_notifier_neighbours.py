@@ -40,7 +40,9 @@ def test_a_long_list_of_conversations_delays_only_its_user(stage, monkeypatch):
     stage.say("one")
     assert (stage.got(), stage.got()) == ([("short", "one", 1)], [("long", "one", 1)])
     stage.say("two")
-    assert (stage.got(4), stage.got()) == ([("short", "two", 2)], [("long", "two", 2)])
+    # The long list needs one whole count, after which its user pauses.
+    assert stage.got(1) == [("short", "two", 2)]
+    assert stage.got(3) == [("long", "two", 2)]
 
 
 def test_the_failing_devices_of_one_user_do_not_slow_their_service(stage, monkeypatch):

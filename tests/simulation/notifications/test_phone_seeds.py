@@ -6,9 +6,12 @@ from math import inf
 import pytest
 from helpers.cores.seeds import SMALL_PLAN, seeds
 
+from zmqim.background.notifications import telling
+from zmqim.background.notifications.answers import Answers
 from zmqim.background.notifications.follower import Follower
 from zmqim.background.notifications.stages import delivery, plans, pushes
 from zmqim.background.notifications.stages.delivery import Delivery
+from zmqim.background.notifications.tallies import Tallies
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -51,7 +54,7 @@ def test_each_phone_is_notified_and_ends_with_the_right_badge(seed):
     "mistake",
     [
         pytest.param(
-            (Follower, "settle", lambda self, _: SETTLE(self, inf)),
+            (Follower, "settle", lambda self, _, untold: SETTLE(self, inf, untold)),
             id="the position passes a work item",
         ),
         pytest.param(
@@ -61,6 +64,13 @@ def test_each_phone_is_notified_and_ends_with_the_right_badge(seed):
         pytest.param(
             changed_pushes(done=()), id="a read leaves the notification", marks=pytest.mark.soak
         ),
+        pytest.param((Answers, "has_changes", False), id="a crash loses an awaited answer"),
+        pytest.param(
+            (telling, "tells_read_answer", lambda *_: False),
+            id="an early read mark swallows the answer",
+            marks=pytest.mark.soak,
+        ),
+        pytest.param((Tallies, "stale", lambda *_: []), id="a remembered count is never renewed"),
         pytest.param(changed_pushes(may_be_stored=True), id="a badge displaces the stored alert"),
         pytest.param(
             (plans, "_shown_in", lambda *_: 0), id="a recalled text stays", marks=pytest.mark.soak

@@ -2,7 +2,7 @@
 
 import pytest
 from helpers.scenarios.notifier_stage import NotifierStage
-from helpers.scenarios.push_stage import GROUP
+from helpers.scenarios.push_stage import GROUP, Phone
 
 from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.conversations.model import MoveCursor
@@ -64,3 +64,21 @@ def test_an_own_reply_does_not_swallow_the_notification_of_the_message_before(st
     stage.say("news")
     stage.say("reply", sender=stage.near, thread=root)
     assert [text for _, text, _ in stage.got() if text] == ["news"]
+
+
+def test_an_open_app_without_threads_is_notified_of_a_reply_that_it_does_not_read(stage):
+    author = stage.near
+    root = stage.say("root", sender=author, flags=0).sequence
+    other_root = stage.say("other root", flags=0).sequence
+    stage.register(author, "flat")
+    stage.register(author, "threads", shows_threads=True)
+    Phone(stage, author).link._note_event = lambda _: None  # The history knows only streams.
+    stage.say("reply", thread=root)
+    stage.say("plain")
+    assert stage.got(5) == [("flat", "reply", 1)]
+    unfollowed = stage.say("not for the author", thread=other_root)
+    assert (stage.got(5), stage.why(author, unfollowed)) == ([], ["acknowledged"] * 2)
+    reply = stage.say("seen", thread=root).sequence
+    stage.wait(1)
+    stage.commit(MoveCursor(author, GROUP, stage.group, reply))
+    assert [text for _, text, _ in stage.got(5) if text] == []

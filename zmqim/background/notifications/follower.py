@@ -4,14 +4,23 @@ from __future__ import annotations
 
 import asyncio
 from collections import deque
+from collections.abc import Container
 from typing import Final
 
 from zmqim.background.log_cursor import LogCursor
+from zmqim.background.notifications.answers import Answers
 from zmqim.background.notifications.stages.audience import BULK_MEMBERS_MIN, Audience
 from zmqim.background.notifications.stages.delivery import EVERY_LANE, OWED, Delivery
 from zmqim.background.notifications.tools import Tools
-from zmqim.background.notifications.work_items import Name, WorkItem, joined
-from zmqim.chat.features.news.model import NOTIFIER, NewsPage, NewsQuery, Run
+from zmqim.background.notifications.work_items import Name, WorkItem
+from zmqim.chat.features.news.model import (
+    NEWS_STREAMS_MAX,
+    NOTIFIER,
+    NewsPage,
+    NewsQuery,
+    Run,
+    joined,
+)
 
 BACKLOG_PAGES_MAX: Final = 4_096
 """Maximum number of pages of a partition that the notifier reads before it notifies. When reached:
@@ -33,6 +42,7 @@ class Follower:
         self._tools = tools
         self._audience = audience
         self._delivery = delivery
+        self._answers = Answers()
         self._last_ms = 0
         self._settled = 0
         """The log index up to which no work item needs the log."""
@@ -47,6 +57,7 @@ class Follower:
         channels: dict[Name, None] = {}
         uids: dict[str, None] = {}
         reads: dict[str, set[Name]] = {}
+        streams: set[bytes] = set()
         read_count = 0
         before = self._cursor.upto
         for _ in range(BACKLOG_PAGES_MAX):
@@ -55,16 +66,19 @@ class Follower:
                 break
             for kind, channel_id, run in page.runs:
                 runs[kind, channel_id] = joined(runs.get((kind, channel_id), run), run)
+            streams.update(one.place for one in page.awaited + page.streams)
             channels.update(dict.fromkeys(page.channels))
             uids.update(dict.fromkeys(page.uids))
             for uid, kind, channel_id in page.conversations:
                 names = reads.setdefault(uid, set())
                 read_count += (kind, channel_id) not in names
                 names.add((kind, channel_id))
-            size = len(runs) + len(channels) + max(len(uids), read_count)
+            size = len(runs) + len(channels) + len(streams) + max(len(uids), read_count)
             if not page.more or size >= BACKLOG_NAMES_MAX:
                 break
         now = asyncio.get_running_loop().time()
+        for name, run in self._answers.take_due(now, streams, self._tools.wall_ms()):
+            runs[name] = joined(runs.get(name, run), run)
         for name, run in runs.items():
             self._audience.add(name, WorkItem(now, {name: run}))
         for name in channels:
@@ -77,7 +91,8 @@ class Follower:
 
     async def _next_page(self) -> NewsPage | None:
         cursor, reads, sweeps = self._cursor, self._tools.reads, self._delivery.sweeps
-        query = NewsQuery(cursor.upto, reads.counts_all, reads.hides_blocked)
+        silent = self._answers.silent(self._tools.wall_ms())
+        query = NewsQuery(cursor.upto, reads.counts_all, reads.hides_blocked, silent)
         page = await reads.try_read(query.at(self._partition))
         if page is not None and page.position < 0 and cursor.upto < 0:
             # A process died after it had told only some partitions to keep their logs.
@@ -85,6 +100,10 @@ class Follower:
         if page is None or page.position < 0:
             return None
         now = asyncio.get_running_loop().time()
+        has_skipped = page.has_gap or page.position > cursor.upto
+        self._delivery.tallies.note(None if has_skipped else page.changed)
+        self._answers.note(page.awaited, are_stored=True)
+        self._answers.note(page.streams)
         if page.position > cursor.upto:
             # An earlier notifier may have sent badges, and left work items in device rows.
             self._delivery.forget_badges()
@@ -101,14 +120,32 @@ class Follower:
             self._wanted = page.upto
         return page
 
-    def settle(self, oldest: float) -> bool:
-        """Take the `taken_at` of the oldest work item. Return True if the position should move."""
+    def settle(self, oldest: float, untold: Container[int]) -> bool:
+        """Take the arguments of `Answers.settle`. Return True if there is something to store."""
         while self._steps and self._steps[0][0] < oldest:
             self._settled = self._steps.popleft()[1]
-        return self._cursor.stored < min(self._settled, self._wanted) and not self._is_storing
+        self._answers.settle(oldest, untold)
+        return (self._should_move or self._answers.has_changes) and not self._is_storing
+
+    @property
+    def _should_move(self) -> bool:
+        return self._cursor.stored < min(self._settled, self._wanted)
 
     async def store(self) -> None:
-        """Store the position in the partition's log."""
+        """Store the awaited answers in the partition's log, and then the position."""
         self._is_storing = True
-        await self._cursor.store(self._settled)
+        settled, should_move = self._settled, self._should_move
+        if await self._store_answers() and should_move:
+            await self._cursor.store(settled)
         self._is_storing = False
+
+    async def _store_answers(self) -> bool:
+        """Return True if the partition has all answers that were awaited at the call."""
+        while self._answers.has_changes:
+            change = self._answers.next_change()
+            if await self._tools.reads.try_write(change.at(self._partition)) is None:
+                return False
+            self._answers.stored(change)
+            if len(change.begun) < NEWS_STREAMS_MAX:
+                break
+        return True

@@ -17,6 +17,7 @@ from zmqim.background.notifications.screens import Screens
 from zmqim.background.notifications.services.values import Notification
 from zmqim.background.notifications.shift import Shift
 from zmqim.background.notifications.stages.plans import Planner
+from zmqim.background.notifications.tallies import Tallies
 from zmqim.background.notifications.tools import Tools
 from zmqim.background.notifications.work_items import WorkItem, target_of
 from zmqim.chat.features.news.model import NOTIFIER, NewsQuery
@@ -106,7 +107,7 @@ class Notifier:
         tools = self._tools
         (rows,) = await tools.reads.devices([uid])
         work_items = {target_of(uid, row): WorkItem(0, recounts=True) for row in rows or ()}
-        plans = await Planner(tools, Screens()).plans(work_items)
+        plans = await Planner(tools, Screens(), Tallies()).plans(work_items)
         banned = [
             tools.record(one.target, NotificationState.BANNED, None)
             for one in plans

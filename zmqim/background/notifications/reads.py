@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
+from itertools import accumulate
 from typing import Final, TypeVar
 
 from msgspec.structs import replace
@@ -32,6 +33,8 @@ _ItemT = TypeVar("_ItemT")
 _PageT = TypeVar("_PageT", bound=Result)
 _RowT = TypeVar("_RowT")
 _ITEMS_MAX: Final = min(DEVICE_USERS_MAX, NAMED_UIDS_MAX)
+_NAMES: Final = 500
+"""Number of conversations at which a `ReceiversQuery` ends. The next query takes the rest."""
 _BLOCKED_BYTES: Final = 64_000
 """Size of the users' blocks at which an `UnreadQuery` ends. The next query takes the rest."""
 
@@ -53,13 +56,18 @@ class Reads(Asker):
     async def claims(self, keys: Sequence[str]) -> list[Claim | None]:
         return await self._each(keys, self.partition_of_user, ClaimsQuery, lambda page: page.rows)
 
-    async def receivers(self, uids: Sequence[str]) -> list[Receiver | None]:
-        return await self._each(
-            uids,
-            self.partition_of_user,
-            lambda some: ReceiversQuery(some, self.hides_blocked),
-            lambda page: page.rows,
-        )
+    async def receivers(
+        self, uids: Sequence[str], only: Mapping[str, list[tuple[int, str]]]
+    ) -> list[Receiver | None]:
+        """`only` is as in `ReceiversQuery`."""
+
+        def query_of(some: list[str]) -> ReceiversQuery:
+            sizes = accumulate((len(only.get(uid, ())) for uid in some), initial=0)
+            first = [uid for uid, size in zip(some, sizes, strict=False) if size < _NAMES]
+            named = {uid: only[uid] for uid in first if uid in only}
+            return ReceiversQuery(first, self.hides_blocked, named)
+
+        return await self._each(uids, self.partition_of_user, query_of, lambda page: page.rows)
 
     async def profiles(self, uids: Sequence[str]) -> list[ProfileRow | None]:
         return await self._each(uids, self.partition_of_user, ProfilesQuery, lambda page: page.rows)

@@ -28,6 +28,8 @@ class Shown(NamedTuple):
     sequence: int
     message_id: int
     has_text: bool
+    was_read: bool = False
+    """True for an answer whose message the user had marked as read before its end."""
 
 
 @dataclass(slots=True)

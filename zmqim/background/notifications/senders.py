@@ -82,7 +82,6 @@ class Senders:
         if now - taken_at < BAN_LOOK_SECONDS:
             return False
         if now - looked_at >= BAN_LOOK_SECONDS:
-            self._bans[uid] = now, is_banned
             row = await self._reads.try_read(UserQuery(uid, 0))
             is_banned = is_banned if row is None else row.ban
             self._bans[uid] = now, is_banned

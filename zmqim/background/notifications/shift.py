@@ -49,7 +49,8 @@ class Shift:
 
     def device_work_items(self) -> Iterator[tuple[Target, WorkItem]]:
         """Yield the work items of devices that wait for an acknowledgement or a service."""
-        for login, work_item in self._acknowledgements.stage.work_items():
+        stages = self._acknowledgements.stage, self._acknowledgements.watched
+        for login, work_item in chain(*(stage.work_items() for stage in stages)):
             yield login.target, work_item
         yield from self._delivery.work_items()
 
@@ -63,9 +64,11 @@ class Shift:
             self._unmarked(),
         )
         oldest = min((work_item.taken_at for _, work_item in work_items), default=inf)
-        return [
-            self._tasks.create_task(one.store()) for one in self._followers if one.settle(oldest)
-        ]
+        # A waiting device does not hold the log, so its answers stay among the awaited streams.
+        runs = (run for _, one in self.device_work_items() for run in one.runs.values())
+        untold = {run.end.message_id for run in runs if run.end is not None}
+        followers = [one for one in self._followers if one.settle(oldest, untold)]
+        return [self._tasks.create_task(one.store()) for one in followers]
 
     def _unmarked(self) -> Iterator[tuple[Target, WorkItem]]:
         marks = self._delivery.marks

@@ -7,10 +7,8 @@ from typing import Final
 
 import orjson
 
+from zmqim.chat.features.news.model import NOTIFICATION_CHARACTERS_MAX
 from zmqim.formats.names import plain_file_name
-
-NOTIFICATION_CHARACTERS_MAX: Final = 1_000
-"""Maximum length of a notification's text. When reached: the text is cut."""
 
 _TEXT: Final = 1
 _FILE: Final = 8
@@ -55,6 +53,11 @@ def text_of(payload: bytes, language: str) -> str:
             text = payload.decode(errors="replace").strip()
             if not text or _DATA.search(text[:NOTIFICATION_CHARACTERS_MAX]):
                 text = hidden_text(language)
+    return shortened(text)
+
+
+def shortened(text: str) -> str:
+    """Return as much of a text as a notification shows."""
     if len(text) > NOTIFICATION_CHARACTERS_MAX:
         return f"{text[: NOTIFICATION_CHARACTERS_MAX - 1]}…"
     return text

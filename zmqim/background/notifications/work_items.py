@@ -12,7 +12,7 @@ from typing import Final, NamedTuple
 
 from zmqim.background.notifications.services.values import Device
 from zmqim.chat.features.devices.model import DeviceRow, key_of
-from zmqim.chat.features.news.model import Run
+from zmqim.chat.features.news.model import Run, joined
 
 Name = tuple[int, str]
 """The type and the canonical id of a channel."""
@@ -72,14 +72,6 @@ class WorkItem(NamedTuple):
     def since_ms(self, wall_ms: int) -> int:
         """Return the time of the oldest message, but at most `wall_ms`."""
         return min([wall_ms, *self.gaps.values(), *(run.first_ms for run in self.runs.values())])
-
-
-def joined(one: Run, other: Run) -> Run:
-    """Return a run that covers both."""
-    later = one if one.last > other.last else other
-    first, first_ms = min(one.first, other.first), min(one.first_ms, other.first_ms)
-    is_alone = one.is_of_one_client and other.is_of_one_client and one.sender == other.sender
-    return Run(first, later.last, first_ms, later.last_ms, later.sender, is_alone)
 
 
 class Target(NamedTuple):

@@ -5,12 +5,14 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.devices.model import DEVICE_BYTES_MAX, DEVICES
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import is_deleted
+from zmqim.chat.features.messages.model import STREAM_SETTING, MessageRow, decode_send
 from zmqim.chat.features.news.model import (
     NOTIFIER,
     NewsPage,
@@ -27,16 +29,24 @@ from zmqim.chat.features.overview.mentions import is_member
 from zmqim.chat.features.overview.model import SETTINGS, SETTINGS_MAX, Settings
 from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.profiles.model import BLOCKED_MAX
+from zmqim.chat.features.threads.model import root_in
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.reader import Reader, message_at
+from zmqim.chat.reading.stream_ends import answer_in, has_written_since
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS
 from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, FOLLOWED_PAGE_BYTES_MAX
 
+PAGE_THREADS_MAX: Final = 2_000
+"""Maximum number of unread threads in one answer to the notifier. When reached: it asks again for
+the other conversations, and the partition serves others meanwhile."""
+
 _PERSON: Final = int(ChannelType.PERSON)
+_NEVER: Final = 1 << 62
 _NOTHING: Final = Unread(0)
 _NO_MEMBER: Final = Unread(0, False)
 _decode_settings: Final = msgspec.msgpack.Decoder(Settings).decode
@@ -53,7 +63,7 @@ def _receivers(state: Tables, query: ReceiversQuery, hlc: int) -> Receivers:
     found: list[Receiver] = []
     size = 0
     for uid in query.uids:
-        one = _receiver(state, uid, query.with_blocked)
+        one = _receiver(state, uid, query.with_blocked, query.only.get(uid))
         found.append(one)
         size += len(one.conversations) + len(one.blocked) + len(one.devices) * DEVICE_BYTES_MAX
         size += sum([len(name) for _, name, _ in one.quiet])
@@ -62,13 +72,20 @@ def _receivers(state: Tables, query: ReceiversQuery, hlc: int) -> Receivers:
     return Receivers(found)
 
 
-def _receiver(state: Tables, uid: str, with_blocked: bool) -> Receiver:
-    quiet: list[tuple[int, str, str]] = []
-    for key, body in state.rows.scan(SETTINGS, (uid,), SETTINGS_MAX):
-        notify = _decode_settings(body).notify
-        if notify != "all":
-            quiet.append((key[1], key[2], notify))
-    rows, following = state.conversations.unparked_page(uid, b"", CONVERSATIONS_PAGE_MAX)
+def _receiver(
+    state: Tables, uid: str, with_blocked: bool, only: list[tuple[int, str]] | None
+) -> Receiver:
+    if only is None:
+        found = state.rows.scan(SETTINGS, (uid,), SETTINGS_MAX)
+        settings = [(key[1], key[2], body) for key, body in found]
+        page, following = state.conversations.unparked_page(uid, b"", CONVERSATIONS_PAGE_MAX)
+        rows = msgspec.msgpack.encode(page)
+    else:
+        settings = [(*one, state.rows.get(SETTINGS, (uid, *one)) or b"") for one in only]
+        rows = msgspec.msgpack.encode([state.conversations.get(uid, *one) for one in only])
+        following = b""
+    chosen = [(kind, name, _decode_settings(body).notify) for kind, name, body in settings if body]
+    quiet = [one for one in chosen if one[2] != "all"]
     user = state.users.find(uid)
     is_banned = user is not None and user.ban
     blocked = b""
@@ -76,14 +93,14 @@ def _receiver(state: Tables, uid: str, with_blocked: bool) -> Receiver:
         lists = state.heads.find(_PERSON, uid)
         if lists.head.deny_count:
             blocked = packed_blocks(state.sets.page(DENY_TAG, lists, "", BLOCKED_MAX).uids)
-    return Receiver(
-        devices_of(state, uid), is_banned, quiet, msgspec.msgpack.encode(rows), following, blocked
-    )
+    is_partial = only is not None
+    return Receiver(devices_of(state, uid), is_banned, quiet, rows, following, blocked, is_partial)
 
 
 def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
     found: list[Unread] = []
-    size = 0
+    size = threads = 0
+    answers: dict[int, str] = {}
     blocks = {wanted.uid: wanted.blocked for wanted in query.wanted if wanted.blocked}
     rules = Counting(query.counts_all, query.only_openable)
     for wanted in query.wanted:
@@ -95,11 +112,18 @@ def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
             one = _with_shown(reader, messages, wanted, one)
         if state.threads.may_have_replies(channel):
             one = _with_threads(reader, messages, wanted, one)
-        found.append(one)
+        if wanted.answer and (one.message is None or one.message.sequence < wanted.answer):
+            one = _with_read_answer(reader, messages, wanted, one)
         if one.message is not None:
             size += len(one.message.operation) + len(one.message.extras)
-            if size >= FOLLOWED_PAGE_BYTES_MAX:
-                break
+            one = replace(one, answer=_answer_of(reader, one.message, answers))
+            size += len(one.answer)
+        if messages.falls_at_ms:
+            one = replace(one, until_ms=min(messages.falls_at_ms, one.until_ms or _NEVER))
+        found.append(one)
+        threads += one.threads
+        if size >= FOLLOWED_PAGE_BYTES_MAX or threads >= PAGE_THREADS_MAX:
+            break
     return UnreadPage(found)
 
 
@@ -120,7 +144,7 @@ def _unread(reader: Reader, messages: UnreadMessages, wanted: UnreadWanted) -> U
         first, last = max(first, mention), min(last, mention)
     unread = messages.count()
     count = max(unread, wanted.marked_count)
-    message = messages.newest(first, last) if unread else None
+    message = messages.newest(first, last) if unread and not wanted.only_replies else None
     if message is None:
         return Unread(count)
     return Unread(count, True, reader.form_of(message), _title(state, channel))
@@ -147,11 +171,17 @@ def _with_threads(
 ) -> Unread:
     """Count each unread thread once, and let its newest reply notify."""
     state, channel, uid = reader.state, reader.channel, wanted.uid
-    followed = messages.threads(ends_with_channel=not wanted.shows_threads)
+    followed = messages.threads()
     badges = followed.badges()
     if badges is None or not badges.unread or not is_member(state, channel, uid):
         return unread
     roots = badges.mentioned if wanted.needs_mention else badges.unread
+    # All devices of the user share the notifier's memory, so each answer has this number.
+    threads, until_ms = len(roots), min(badges.until_ms.values(), default=0)
+    if not wanted.shows_threads:
+        followed = messages.threads(ends_with_channel=True)
+        last_of = followed.last_mention if wanted.needs_mention else followed.last_unread
+        roots = [root for root in roots if last_of(root)]
     message, title, seen = unread.message, unread.title, unread.seen
     newest = 0
     for root in roots:
@@ -168,8 +198,47 @@ def _with_threads(
         message = reader.form_of(state.messages.get(channel, newest))
         title = _title(state, channel)
     # An app without threads counts no reply, so it may never send the mark that ends such a badge.
-    count = unread.count + (len(roots) if wanted.shows_threads else 0)
-    return Unread(count, True, message, title, seen, unread.recalled)
+    counted = threads if wanted.shows_threads else 0
+    return Unread(
+        unread.count + counted,
+        True,
+        message,
+        title,
+        seen,
+        unread.recalled,
+        threads=threads,
+        threads_in_count=counted,
+        until_ms=until_ms,
+    )
+
+
+def _with_read_answer(
+    reader: Reader, messages: UnreadMessages, wanted: UnreadWanted, unread: Unread
+) -> Unread:
+    """Let a streamed message notify if nothing but the user's read mark stands against it."""
+    state, channel, uid, sequence = reader.state, reader.channel, wanted.uid, wanted.answer
+    if sequence <= wanted.deleted or wanted.needs_mention or not is_member(state, channel, uid):
+        return unread
+    message = reader.news(sequence)
+    if message is None or has_written_since(state, channel, uid, message):
+        return unread
+    root = root_in(decode_send(message.operation).setting)
+    if root and root not in messages.threads().follows:
+        return unread
+    shown = reader.form_of(message)
+    return replace(unread, message=shown, title=_title(state, channel), is_read=True)
+
+
+def _answer_of(reader: Reader, message: MessageRow, known: dict[int, str]) -> str:
+    """Return the text of a message's stream. A stream can have a megabyte, so the members share the
+    result in `known`. Only the sender would see other lanes."""
+    send = decode_send(message.operation)
+    if not send.setting & STREAM_SETTING or send.from_uid == reader.person:
+        return ""
+    if message.message_id not in known:
+        views = reader.shown([message], WITH_SNAPSHOTS)[1]
+        known[message.message_id] = answer_in(views[0]) if views else ""
+    return known[message.message_id]
 
 
 def _title(state: Tables, channel: Channel) -> str:

@@ -1,43 +1,46 @@
-"""Finds the log entries that may change unread counts."""
+"""Finds the log entries that may change unread counts, or that end a stream."""
 
 from __future__ import annotations
 
-from typing import Final
-
 from msgspec.structs import replace
 
-from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.leftovers.model import DropConversations
-from zmqim.chat.features.messages.model import SendMessage, decode_send
-from zmqim.chat.features.news.model import NewsPage, Run
+from zmqim.chat.features.messages.model import STREAM_SETTING, SendMessage, decode_send
+from zmqim.chat.features.news.model import NewsPage, NewsQuery, Run, joined, may_notify
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.receipts.model import MarkRead
+from zmqim.chat.features.streams.model import AppendEvent, StopStream
+from zmqim.chat.features.streams.snapshots import ENDING
 from zmqim.chat.features.threads.model import FollowThread, ReadThread, root_in
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import decode_logged
+from zmqim.chat.reading.changed_counts import ChangedCounts
 from zmqim.chat.reading.reader import message_at
+from zmqim.chat.reading.stream_ends import is_blank, place_named, place_of, run_of, stream_news
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import Content
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import ms_of
-
-_RED_DOT: Final = int(MessageFlag.RED_DOT)
-_SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
-_TEMPORARY: Final = int(ChannelType.TEMPORARY)
+from zmqim.releases import V0_7
 
 
 class News:
     """The news of some applied entries."""
 
-    def __init__(self, state: ChatState, counts_all: bool, hides_blocked: bool) -> None:
+    def __init__(self, state: ChatState, query: NewsQuery) -> None:
         self._state = state
-        self._counts_all = counts_all
-        self._hides_blocked = hides_blocked
+        self._counts_all = query.counts_all
+        self._hides_blocked = query.hides_blocked
+        # Fallback for 0.6: its notifier waits for no stream, and its log has no `AwaitStreams`.
+        self._awaits = query.streams is not None and state.version.number >= V0_7.log_version
+        self._streams = dict.fromkeys(query.streams or (), False)
+        """The places of streams, with True for those that begin in these entries."""
+        self._changed = ChangedCounts(state)
         self._runs: dict[tuple[int, str], Run] = {}
         self._senders: dict[tuple[int, str], str] = {}
         self._channels: dict[tuple[int, str], None] = {}
@@ -52,9 +55,13 @@ class News:
         operation = decode_logged(payload)
         if OPERATIONS[type(operation)].content is not Content.NONE:
             self._has_content = True
-        if isinstance(operation, SendMessage):
+        self._changed.add(operation)
+        if isinstance(operation, (SendMessage, AppendEvent, StopStream)):
             try:
-                self._add_message(hlc, payload, operation)
+                if isinstance(operation, SendMessage):
+                    self._add_message(hlc, payload, operation)
+                else:
+                    self._add_event(operation)
             except SegmentDamaged as fault:
                 if not self._state.sealed.is_known(fault):
                     raise
@@ -78,8 +85,8 @@ class News:
         self._conversations[uid, channel_type, channel_id] = None
 
     def _add_message(self, hlc: int, payload: bytes, send: SendMessage) -> None:
-        if send.flags & _SYNC_ONCE or send.channel_type == _TEMPORARY:
-            return
+        if not may_notify(send, True):
+            return  # It is no part of a conversation.
         message = self._state.message_again(hlc, payload)
         if message is None:
             return
@@ -89,12 +96,19 @@ class News:
             # An own message marks the earlier messages of its channel or thread as read.
             self._add_read(send.from_uid, send.channel_type, send.channel_id)
         self._senders[name] = "" if is_reply else send.from_uid
-        if is_reply or self._counts_all or send.flags & _RED_DOT:
-            run, ms = self._runs.get(name), self._last_ms
-            first, first_ms = (sequence, ms) if run is None else (run.first, run.first_ms)
-            is_alone = run is None or (run.is_of_one_client and run.sender == send.from_uid)
-            is_alone = is_alone and not (send.backend or send.privileged)
-            self._runs[name] = Run(first, sequence, first_ms, ms, send.from_uid, is_alone)
+        if not may_notify(send, self._counts_all):
+            return
+        if self._awaits and send.setting & STREAM_SETTING:
+            self._streams[place_of(self._state.heads.find(*name), sequence)] = True
+            if is_blank(send.payload):
+                return  # Only its end has something to tell.
+        run = run_of(send, sequence, self._last_ms)
+        self._runs[name] = joined(self._runs[name], run) if name in self._runs else run
+
+    def _add_event(self, event: AppendEvent | StopStream) -> None:
+        may_end = isinstance(event, StopStream) or event.event_type in ENDING
+        if self._awaits and may_end and (place := place_named(self._state, event)):
+            self._streams.setdefault(place, False)
 
     def _sender_before(self, name: tuple[int, str], sequence: int) -> str:
         if name in self._senders:
@@ -114,4 +128,9 @@ class News:
             channels=list(self._channels),
             uids=list(self._uids),
             conversations=list(self._conversations),
+            changed=self._changed.all(),
+            streams=[
+                replace(stream_news(self._state, place), is_new=is_new)
+                for place, is_new in self._streams.items()
+            ],
         )

@@ -11,7 +11,15 @@ from lru import LRU
 
 from zmqim.chat.channels import peer_of, shown_sender
 from zmqim.chat.codes import ChannelType
-from zmqim.gateway.outbound.receipt_values import ABSENT, ACKNOWLEDGED, WAITING, ReceiptWanted
+from zmqim.gateway.outbound.receipt_values import (
+    ABSENT,
+    ACKNOWLEDGED,
+    BY_WEIGHT,
+    HEARTBEAT_MS_MAX,
+    PUSHED,
+    WAITING,
+    ReceiptWanted,
+)
 from zmqim.gateway.outbound.window import Outbound
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 
@@ -27,6 +35,7 @@ CLOCKS_APART_MS: Final = 60_000
 class _Ended(NamedTuple):
     device_id: str
     outbound: Outbound
+    active_at: int
 
 
 class Receipts:
@@ -41,22 +50,46 @@ class Receipts:
         outbound = session.outbound
         if outbound.window or not 0 < len(outbound.cursors) <= ENDED_CURSORS_MAX:
             return
-        self._ended[session.uid, session.device_flag] = _Ended(session.device_id, outbound)
+        ended = _Ended(session.device_id, outbound, session.active_at)
+        self._ended[session.uid, session.device_flag] = ended
 
     def state_of(self, now: int, wanted: ReceiptWanted) -> int:
-        """Return ABSENT, WAITING or ACKNOWLEDGED."""
-        outbounds = [
-            one.outbound
+        """Return one of BY_WEIGHT."""
+        sessions = [
+            one
             for one in self._sessions.of_uid(wanted.uid)
-            if one.phase is OPEN
-            and one.device_flag == wanted.device_flag
-            and one.device_id.startswith(wanted.device_id)
+            if one.phase is OPEN and _is_device(one, wanted) != wanted.of_others
         ]
-        state = WAITING if outbounds else ABSENT
-        ended = self._ended.get((wanted.uid, wanted.device_flag))
+        states = [_of_open(now, one, wanted) for one in sessions]
+        ended = None if wanted.of_others else self._ended.get((wanted.uid, wanted.device_flag))
         if ended is not None and ended.device_id.startswith(wanted.device_id):
-            outbounds.append(ended.outbound)
-        return ACKNOWLEDGED if any(_has(now, one, wanted) for one in outbounds) else state
+            states.append(_of_ended(now, ended, wanted))
+        return max(states, key=BY_WEIGHT.index, default=ABSENT)
+
+
+def _is_device(session: Session, wanted: ReceiptWanted) -> bool:
+    has_flag = session.device_flag == wanted.device_flag
+    return has_flag and session.device_id.startswith(wanted.device_id)
+
+
+def _of_open(now: int, session: Session, wanted: ReceiptWanted) -> int:
+    if not wanted.event:
+        return ACKNOWLEDGED if _has(now, session.outbound, wanted) else WAITING
+    if not _got_event(now, session.outbound, session.active_at, wanted):
+        return WAITING
+    return ACKNOWLEDGED if session.active_at > now - wanted.age_ms else PUSHED
+
+
+def _of_ended(now: int, ended: _Ended, wanted: ReceiptWanted) -> int:
+    if wanted.event:
+        return ACKNOWLEDGED if _got_event(now, ended.outbound, ended.active_at, wanted) else ABSENT
+    return ACKNOWLEDGED if _has(now, ended.outbound, wanted) else ABSENT
+
+
+def _got_event(now: int, outbound: Outbound, active_at: int, wanted: ReceiptWanted) -> bool:
+    """Return True if the event went to a connection whose app had not missed a heartbeat."""
+    was_awake = active_at > now - wanted.age_ms - HEARTBEAT_MS_MAX
+    return was_awake and outbound.event_cursors.get(wanted.message_id, 0) >= wanted.event
 
 
 def _has(now: int, outbound: Outbound, wanted: ReceiptWanted) -> bool:

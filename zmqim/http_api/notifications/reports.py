@@ -15,12 +15,12 @@ from zmqim.background.notifications.port import NotifierPort, candidates, notifi
 from zmqim.background.notifications.reads import Reads
 from zmqim.background.notifications.records import NotificationState as State
 from zmqim.background.notifications.records import Record, RecordsCall, TrialCall
+from zmqim.background.notifications.telling import never_told
 from zmqim.bus.messages import CallKind
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
-from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.devices.model import DeviceRow, key_of, owner_of_token
 from zmqim.chat.features.members.model import MembersQuery
-from zmqim.chat.features.messages.model import DELETED_FLAG, MessageRow, decode_send
+from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.threads.model import root_in
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
@@ -127,16 +127,10 @@ async def message_reports(
         reports = await past_reports(port, RecordsCall(uids, name, message.sequence))
     except Problem as problem:
         return [], f"The notifications are unknown: {problem.msg}."
-    lacks_dot = caller.chat.unread_needs_red_dot and not send.flags & (
-        MessageFlag.RED_DOT | DELETED_FLAG
-    )
-    is_silent = (
-        lacks_dot and not root_in(send.setting)
-    ) or send.channel_type == ChannelType.TEMPORARY
+    counts_all = not caller.chat.unread_needs_red_dot
     for one in reports:
-        if one.uid == send.from_uid or is_silent:
-            one.state = State.OWN if one.uid == send.from_uid else State.SILENT
-            one.text = f"{_SENTENCES[one.state]}."
+        if state := never_told(one.uid, send, counts_all=counts_all):
+            one.state, one.text = state, f"{_SENTENCES[state]}."
         elif one.state == State.READ and root_in(send.setting):
             one.text = f"{_SENTENCES[State.READ]}, or the user does not follow its thread."
     told = {send.from_uid, SYSTEM_UID, *(one.uid for one in reports)}

@@ -479,11 +479,22 @@ class Phone:
     unread: dict[str, list[int]] = field(default_factory=dict)
     """The sequences that the user has not read, without muted channels."""
     recalled: set[tuple[str, int]] = field(default_factory=set)
+    answers: dict[str, int] = field(default_factory=dict)
+    """By channel: a last message whose stream has ended since the user last read the channel."""
+    answered: set[tuple[str, int]] = field(default_factory=set)
+    """The messages whose notifications had the text of their streams."""
+    read_early: set[tuple[str, int]] = field(default_factory=set)
+    """The messages that the user marked as read before their streams ended."""
     screen: dict[str, tuple[int, bool]] = field(default_factory=dict)
     """By channel: the sequence that the phone still shows, and True if it shows its text."""
     displaced: tuple[str, int] | None = None
     """The last notification, if a push without a new message has taken its place at APNs. This and
     `screen` cover only the notifications since the last change of the notifier."""
+
+    def read(self, channel: str) -> None:
+        """Note that the user has read a channel on another device."""
+        self.unread[channel].clear()
+        self.answers.pop(channel, None)
 
 
 @dataclass

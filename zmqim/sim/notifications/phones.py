@@ -1,5 +1,8 @@
 """Users whose phones are closed. They get messages, and read and reply on another device.
 
+A bot streams some of the messages. The user may read such a message while the bot still thinks,
+and the notifier may crash meanwhile.
+
 Each user keeps an own count of the unread messages, which the check compares with the phone. The
 services are slow, fail, lose answers, fail for single payloads, and stay away for seconds.
 """
@@ -10,6 +13,8 @@ import asyncio
 from collections.abc import Generator, Sequence
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.background.notifications.services.values import (
     Answer,
     BadgeUpdate,
@@ -19,11 +24,13 @@ from zmqim.background.notifications.services.values import (
 )
 from zmqim.background.notifications.shift import Shift
 from zmqim.chat.channels import canonical_channel_id
-from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.codes import ChannelType, EventType, MessageFlag
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.devices.model import DeviceRow
+from zmqim.chat.features.messages.model import STREAM_SETTING
 from zmqim.chat.features.overview.model import ChangeSettings
+from zmqim.chat.features.streams.model import MAIN_KEY, AppendEvent, StopStream
 from zmqim.chat.operations import AddMembers, MoveCursor, SendMessage, UpsertChannel
 from zmqim.chat.results import Result, Sent
 from zmqim.chat.schema.catalog import route_key_of
@@ -39,6 +46,9 @@ SERVICES: Final = ("apns", "fcm")
 FRIEND: Final = "phone-friend"
 _PERSON: Final = int(ChannelType.PERSON)
 _GROUP: Final = int(ChannelType.GROUP)
+_ANSWER: Final = "the answer"
+_ENDS: Final = (EventType.CLOSE, EventType.ERROR, EventType.FINISH, None)
+"""None stands for a stop."""
 
 
 def committing(operation: Operation) -> Generator[Call | int, Result | None, Result]:
@@ -100,6 +110,8 @@ class Phones:
                     phone.screen.pop(channel, None)
         if isinstance(what, Notification) and not what.is_recalled:
             phone.shown.append((what.uid, what.channel_id, what.message_seq))
+            if what.body == _ANSWER:
+                phone.answered.add((what.channel_id, what.message_seq))
             self._stored[token], phone.displaced = (what.channel_id, what.message_seq), None
         elif what.may_be_stored:
             phone.displaced = self._stored.get(token)
@@ -142,27 +154,55 @@ class Phones:
             name = canonical_channel_id(kind, shown, uid)
             sender = uid if random.randrange(6) == 0 else FRIEND
             send = SendMessage(kind, name, sender, str(number), b"{}", 0, int(MessageFlag.RED_DOT))
+            is_stream = sender == FRIEND and shown != muted and random.randrange(3) == 0
+            if is_stream:
+                send = replace(send, payload=b"", setting=STREAM_SETTING)
+            phone.answers.pop(shown, None)  # The newer message may take the notification.
             sent = yield from committing(send)
             assert isinstance(sent, Sent), sent
             unread = phone.unread.setdefault(shown, [])
             if sender == uid:
-                unread.clear()
+                phone.read(shown)
             elif shown != muted:
                 unread.append(sent.sequence)
                 phone.allowed.add((uid, shown, sent.sequence))
+            if is_stream:
+                yield from self._stream(uid, shown, send, sent)
             yield random.choice((0, 300, 1_500, 3_000)) * MS
             dice = random.random()
             if dice < 0.25:
                 yield from committing(MoveCursor(uid, kind, name, sent.sequence))
-                unread.clear()
+                phone.read(shown)
             elif dice < 0.4 and unread:
                 yield from committing(
                     RecallMessage(kind, name, uid=sender, message_id=sent.message_id)
                 )
                 phone.recalled.add((shown, unread.pop()))
+                phone.answers.pop(shown, None)
             elif dice < 0.7:
                 kind, other = (_GROUP, group) if shown == FRIEND else (_PERSON, FRIEND)
                 if earlier := phone.unread.get(other):
                     name = canonical_channel_id(kind, other, uid)
                     yield from committing(MoveCursor(uid, kind, name, earlier[-1]))
-                    earlier.clear()
+                    phone.read(other)
+
+    def _stream(self, uid: str, shown: str, send: SendMessage, sent: Sent) -> Steps:
+        """Write the answer, and end it in one of the ways in which a stream can end."""
+        random, phone = self._random, self._history.phones[uid]
+        channel = send.channel_type, send.channel_id
+        if random.randrange(2):
+            yield from committing(MoveCursor(uid, *channel, sent.sequence))
+            phone.read(shown)
+            phone.read_early.add((shown, sent.sequence))
+        yield random.choice((300, 3_000)) * MS
+        if random.randrange(8) == 0 and not self.is_quiet:
+            for plugin in self._plugins:
+                plugin.crash()
+        words = b'{"delta":"%s"}' % _ANSWER.encode()
+        delta = AppendEvent(*channel, FRIEND, "", sent.message_id, "1", EventType.DELTA, MAIN_KEY)
+        yield from committing(replace(delta, payload=words))
+        if end := random.choice(_ENDS):
+            yield from committing(replace(delta, event_id="2", event_type=end))
+        else:
+            yield from committing(StopStream(*channel, FRIEND, sent.message_id))
+        phone.answers[shown] = sent.sequence

@@ -5,6 +5,7 @@ from __future__ import annotations
 from zmqim.chat.features.news.model import NewsPage, NewsQuery
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.reading.news import News
+from zmqim.chat.reading.stream_ends import awaited_streams
 from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX
 from zmqim.raft.entry import OPERATION, decode_entry
 from zmqim.storage.partition.partition import Partition
@@ -23,7 +24,7 @@ def read_news(replica: Partition, journal: JournalReader, query: NewsQuery) -> N
     base = replica.raft.log.extent.first - 1
     upto = max(page.upto, base)
     last = min(upto + NEWS_ENTRIES_MAX, replica.durable)
-    news = News(replica.state, query.counts_all, query.hides_blocked)
+    news = News(replica.state, query)
     if last > upto:
         for body in journal.read(replica.partition, upto + 1, last, FOLLOWED_PAGE_BYTES_MAX):
             entry = decode_entry(body)
@@ -31,4 +32,7 @@ def read_news(replica: Partition, journal: JournalReader, query: NewsQuery) -> N
             if entry.kind == OPERATION:
                 news.add(entry.hlc, entry.payload)
     more, has_gap, is_cut = upto < replica.durable, page.upto < base, page.position < base
-    return news.added_to(NewsPage(page.position, upto, more, has_gap, is_cut))
+    # The asker has not seen the entries in which these streams began, or may have ended.
+    has_skipped = query.streams is not None and (has_gap or page.position > query.after)
+    awaited = awaited_streams(replica.state) if has_skipped else []
+    return news.added_to(NewsPage(page.position, upto, more, has_gap, is_cut, awaited=awaited))

@@ -6,6 +6,7 @@ import asyncio
 from collections.abc import Callable
 from typing import Final
 
+from zmqim.background.notifications import telling
 from zmqim.background.notifications.reads import Reads
 from zmqim.background.notifications.senders import Senders
 from zmqim.background.notifications.stages.stage import RETRY_SECONDS, Stage
@@ -59,11 +60,10 @@ class Audience:
         self._pass_on(name, work_item, list(named_in(*name)))
 
     def _pass_on(self, name: Name, work_item: WorkItem, uids: list[str]) -> None:
-        sender = "" if work_item.recounts else work_item.runs[name].sender
-        if sender and self._reads.has_threads:
+        sender = ""
+        if not work_item.recounts:
             run = work_item.runs[name]
-            if run.first < run.last and not run.is_of_one_client:
-                sender = ""  # The sender has not read the messages of others in another thread.
+            sender = telling.informed_sender(run, has_threads=self._reads.has_threads)
         for uid in uids:
             if uid != sender:
                 self.users.add(uid, work_item)

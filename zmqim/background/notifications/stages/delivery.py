@@ -18,6 +18,7 @@ from zmqim.background.notifications.services.values import Answer, Outcome
 from zmqim.background.notifications.stages.plans import DevicePlan, Planner
 from zmqim.background.notifications.stages.pushes import alerts_of, due_of, push_of, screen_after
 from zmqim.background.notifications.stages.stage import RETRY_SECONDS, Stage
+from zmqim.background.notifications.tallies import Tallies
 from zmqim.background.notifications.tools import Tools
 from zmqim.background.notifications.work_items import (
     EVERY_PARTITION,
@@ -72,10 +73,11 @@ class Delivery:
         """By partition and lane: work items of all devices there."""
         self.marks: dict[Target, int] = {}
         """The `owed_ms` of the devices that may have one. 0 if the value is in doubt."""
+        self.tallies = Tallies()
         self._tasks = tasks
         self._tools = tools
         self._screens = Screens()
-        self._planner = Planner(tools, self._screens)
+        self._planner = Planner(tools, self._screens, self.tallies)
         self._lanes: dict[str, _Lane] = {}
         self._badges: LRU[Target, tuple[int, int]] = LRU(KNOWN_BADGES_MAX)
         """The last badge of each device, with the serial of its registration."""

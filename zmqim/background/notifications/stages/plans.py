@@ -1,6 +1,7 @@
 """Decides what a device gets for its work item, from the present state of the user's conversations.
 
-The badge is counted anew each time, so no lost or repeated event can leave it wrong.
+A changed conversation is counted anew, so no repeated event can leave the badge wrong. `telling`
+has the rules, and `tallies` has the counts of the other conversations.
 """
 
 from __future__ import annotations
@@ -8,14 +9,17 @@ from __future__ import annotations
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from math import inf
 from typing import Final, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
 
+from zmqim.background.notifications import telling
 from zmqim.background.notifications.records import NotificationState
 from zmqim.background.notifications.screens import Screen, Screens
 from zmqim.background.notifications.stages.counts import SharedCounts
+from zmqim.background.notifications.tallies import Tallies, Tally
 from zmqim.background.notifications.tools import Tools
 from zmqim.background.notifications.work_items import (
     EVERY_PARTITION,
@@ -23,14 +27,13 @@ from zmqim.background.notifications.work_items import (
     Target,
     WorkItem,
     device_of,
-    joined,
 )
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, is_topic
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery
 from zmqim.chat.features.devices.model import Claim, DeviceRow, key_of, owner_of_token
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
-from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted
+from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted, joined
 from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.gateway.stored_message import channel_shown
@@ -49,6 +52,9 @@ the notifier counts this user's badge separately."""
 COUNTS_PER_SECOND_MAX = 5_000
 """Maximum number of such a user's conversations that the notifier counts per second, on average.
 When reached: the user's next notifications wait."""
+CHANGED_COUNTS_MAX: Final = HEADS_PER_QUERY_MAX
+"""Maximum number of a user's changed conversations that the notifier counts one by one. When
+exceeded: it counts the user's whole list."""
 ROW_WAIT_SECONDS_MAX: Final = 300
 """Maximum time for which a notification waits until a new conversation is in the user's list. When
 reached: the device gets no notification."""
@@ -108,6 +114,7 @@ class _Asked(NamedTuple):
     plan: DevicePlan
     wanted: UnreadWanted
     is_listed: bool
+    tally: Tally
 
 
 class _Rows(NamedTuple):
@@ -121,12 +128,16 @@ class _Owner(NamedTuple):
     plan: DevicePlan
     receiver: Receiver | None
     claim: Claim | None
+    tally: Tally
+    tick: int
+    """The tick of the tallies before the first request."""
 
 
 class Planner:
     """Makes the plans of many devices with three rounds of requests."""
 
-    def __init__(self, tools: Tools, screens: Screens) -> None:
+    def __init__(self, tools: Tools, screens: Screens, tallies: Tallies) -> None:
+        self._tallies = tallies
         self._screens = screens
         self._tools = tools
         self._reads = tools.reads
@@ -155,22 +166,45 @@ class Planner:
 
     async def _owners(self, batch: dict[Target, WorkItem]) -> list[_Owner]:
         plans = [DevicePlan(*one, self._screens.of(one[0])) for one in batch.items()]
-        uids = list(dict.fromkeys(one.uid for one in batch))
+        tick, (tallies, only) = self._tallies.tick, self._to_count(plans)
         receivers, claims, _ = await asyncio.gather(
-            self._reads.receivers(uids),
+            self._reads.receivers(list(tallies), only),
             self._reads.claims([one.key for one in batch]),
             self._drop_banned(plans),
         )
-        by_uid = dict(zip(uids, receivers, strict=True))
-        pairs = zip(plans, claims, strict=True)
-        return [_Owner(plan, by_uid[plan.target.uid], claim) for plan, claim in pairs]
+        by_uid = dict(zip(tallies, receivers, strict=True))
+        return [
+            _Owner(plan, by_uid[plan.target.uid], claim, tallies[plan.target.uid], tick)
+            for plan, claim in zip(plans, claims, strict=True)
+        ]
+
+    def _to_count(self, plans: list[DevicePlan]) -> tuple[dict[str, Tally], dict[str, list[Name]]]:
+        """Return the tally of each user, and the conversations to count if these are not all."""
+        named: dict[str, dict[Name, None]] = {}
+        for plan in plans:
+            item = plan.work_item
+            names = [*item.runs, *sorted(item.reads | item.recalls), *plan.screen.shown]
+            named.setdefault(plan.target.uid, {}).update(dict.fromkeys(names))
+        with_gaps = {plan.target.uid for plan in plans if plan.work_item.gaps}
+        tallies: dict[str, Tally] = {}
+        only: dict[str, list[Name]] = {}
+        for uid, wanted in named.items():
+            tally = None if uid in with_gaps else self._tallies.of(uid)
+            if tally is not None:
+                wanted.update(dict.fromkeys(self._tallies.stale(tally, self._tools.wall_ms())))
+            if tally is None or len(wanted) > CHANGED_COUNTS_MAX:
+                tallies[uid] = self._tallies.begin(uid)
+            else:
+                tallies[uid], only[uid] = tally, list(wanted)
+        return tallies, only
 
     async def _drop_banned(self, plans: list[DevicePlan]) -> None:
         """Remove the runs whose sender was banned while they waited."""
         since: dict[str, float] = {}
         for plan in plans:
-            taken_at = plan.work_item.taken_at
             for run in plan.work_item.runs.values():
+                # An answer has waited since its message, which is older than its work item.
+                taken_at = plan.work_item.taken_at if run.end is None else -inf
                 if run.is_of_one_client:
                     since[run.sender] = min(taken_at, since.get(run.sender, taken_at))
         banned = await self._tools.senders.banned_among(since)
@@ -185,16 +219,19 @@ class Planner:
         plans = [one.plan for one in owners]
         asked: list[_Asked] = []
         lists: dict[str, _Rows | None] = {}
-        for plan, receiver, claim in owners:
-            if receiver is None or claim is None:
-                plan.postpone()
-            else:
-                asked += await self._begin(plan, receiver, claim, lists)
+        for owner in owners:
+            asked += await self._begin(owner, lists)
         counts = await self._counts.unread([one.wanted for one in asked], rounds)
         for one, unread in zip(asked, counts, strict=True):
             self._count(one, unread)
             if unread is not None:
+                name = one.wanted.channel_type, one.wanted.channel_id
+                share = unread if one.is_listed else None
+                self._tallies.put(one.tally, name, owners[0].tick, share)
                 self._check_shown(one, unread)
+        for plan, _, _, tally, _ in owners:
+            if plan.row is not None:
+                plan.badge = tally.badge(shows_threads=plan.row.shows_threads)
         senders = sorted({uid for plan in plans for uid in _named_in(plan)})
         profiles = zip(senders, await self._reads.profiles(senders), strict=True)
         names = {uid: row.profile.name for uid, row in profiles if row is not None}
@@ -205,11 +242,13 @@ class Planner:
             plan.done = {name: one for name, one in plan.done.items() if name not in shown} | shown
         return plans
 
-    async def _begin(
-        self, plan: DevicePlan, receiver: Receiver, claim: Claim, lists: dict[str, _Rows | None]
-    ) -> list[_Asked]:
+    async def _begin(self, owner: _Owner, lists: dict[str, _Rows | None]) -> list[_Asked]:
         """Find the device, and return the conversations to count. `lists` has the rows that other
         devices of the batch have read, by uid."""
+        plan, receiver, claim, tally, tick = owner
+        if receiver is None or claim is None:
+            plan.postpone()
+            return []
         target, work_item = plan.target, plan.work_item
         found = [one for one in receiver.devices if key_of(one.service, one.token) == target.key]
         if not found:
@@ -221,16 +260,15 @@ class Planner:
             else:
                 plan.postpone()
             return []
-        if receiver.is_banned:
-            plan.is_banned = True
-            for name, run in work_item.runs.items():
-                self._tools.skip(target, NotificationState.BANNED, name, run)
-            return []
+        plan.is_banned = receiver.is_banned
         quiet = {(kind, name): notify for kind, name, notify in receiver.quiet}
-        muted = [name for name in work_item.runs if quiet.get(name) == "none"]
-        for name in muted:
-            self._tools.skip(target, NotificationState.MUTED, name, work_item.runs[name])
-        if len(muted) == len(work_item.runs) and not (work_item.recounts or work_item.gaps):
+        has_news = work_item.recounts or bool(work_item.gaps)
+        for name, run in work_item.runs.items():
+            if state := telling.before_count(quiet.get(name, "all"), is_banned=plan.is_banned):
+                self._tools.skip(target, state, name, run)
+            else:
+                has_news = True
+        if plan.is_banned or not has_news:
             return []
         if target.uid not in lists:
             lists[target.uid] = await self._list(target.uid, receiver)
@@ -241,11 +279,15 @@ class Planner:
         plan.row = found[0]
         if len(rows) > QUICK_COUNTS_MAX:
             plan.pause = len(rows) / COUNTS_PER_SECOND_MAX
-        asked = {
-            name: self._question(plan, name, row, receiver.blocked, needs_mention=name in quiet)
-            for name, row in rows.items()
-            if (row.present or name in work_item.runs) and quiet.get(name) != "none"
-        }
+        asked: dict[Name, _Asked] = {}
+        for name, row in rows.items():
+            is_muted = telling.before_count(quiet.get(name, "all"), is_banned=False) is not None
+            if (row.present or name in work_item.runs) and not is_muted:
+                wanted = self._question(plan, row, receiver.blocked, needs_mention=name in quiet)
+                asked[name] = _Asked(plan, wanted, row.present, tally)
+            elif receiver.is_partial or name in tally.shares:
+                self._tallies.put(tally, name, tick, None)
+        self._tallies.fill(tally, list(asked))
         is_cut = (listed := lists[target.uid]) is not None and listed.is_cut
         for name, shown in plan.screen.shown.items():
             if name not in asked and (name in rows or not is_cut):
@@ -285,14 +327,9 @@ class Planner:
         return found
 
     def _question(
-        self,
-        plan: DevicePlan,
-        name: Name,
-        row: ConversationRow,
-        blocked: bytes,
-        *,
-        needs_mention: bool,
-    ) -> _Asked:
+        self, plan: DevicePlan, row: ConversationRow, blocked: bytes, *, needs_mention: bool
+    ) -> UnreadWanted:
+        name = row.channel_type, row.channel_id
         if row.deleted and self._deleting_marks_read:
             row = with_deleted_as_read(row)
         floor = max(row.joined, row.read)
@@ -310,11 +347,14 @@ class Planner:
             plan.row is not None and plan.row.shows_threads,
             row.joined,
         )
+        run = plan.work_item.runs.get(name)
+        if run is not None and telling.tells_read_answer(run, row):
+            wanted = replace(wanted, answer=run.last)
         if plan.work_item.gaps and self._gap_ms(plan, name) < _NEWEST:
-            wanted = replace(wanted, last=_NEWEST)
-        elif run := plan.work_item.runs.get(name):
-            wanted = replace(wanted, first=run.first, last=run.last)
-        return _Asked(plan, wanted, row.present)
+            return replace(wanted, last=_NEWEST)
+        if run is None:
+            return wanted
+        return replace(wanted, first=run.first, last=run.last, only_replies=run.is_acknowledged)
 
     def _gap_ms(self, plan: DevicePlan, name: Name) -> int:
         """Return the time from which all unread messages of a channel are due, or `_NEWEST`."""
@@ -322,11 +362,9 @@ class Planner:
         return min(gaps.get(partition, _NEWEST), gaps.get(EVERY_PARTITION, _NEWEST))
 
     def _count(self, asked: _Asked, unread: Unread | None) -> None:
-        plan, wanted, is_listed = asked
+        plan, wanted, is_listed, _ = asked
         if unread is None:
             plan.is_counted = False
-        elif is_listed:
-            plan.badge += unread.count
         if not wanted.last:
             return
         name = wanted.channel_type, wanted.channel_id
@@ -344,12 +382,12 @@ class Planner:
         elif unread.message is not None and is_listed:
             self._add_due(plan, name, unread.message, unread)
         elif run is not None:
-            state = NotificationState.MUTED if wanted.needs_mention else NotificationState.READ
             belongs = is_listed and unread.is_member
-            plan.has_quiet_news |= belongs and unread.count > 0
-            self._tools.skip(
-                plan.target, state if belongs else NotificationState.NOT_MEMBER, name, run
+            plan.has_quiet_news |= belongs and unread.count > 0 and not run.is_acknowledged
+            state = telling.without_message(
+                run, is_member=belongs, needs_mention=wanted.needs_mention
             )
+            self._tools.skip(plan.target, state, name, run)
 
     def _expects_row(self, work_item: WorkItem, name: Name) -> bool:
         """Return True if the channel's partition may not have reported the member yet."""
@@ -372,6 +410,8 @@ class Planner:
             return
         assert plan.row is not None
         is_done = not (unread.count and asked.is_listed) or unread.seen >= shown.sequence
+        if shown.was_read and asked.is_listed and not unread.recalled:
+            is_done = is_done and name in plan.work_item.reads
         if unread.recalled and shown.has_text:
             if self._tools.settings.replace_recalled and device_of(plan.row).replaces_texts:
                 plan.recalled[name] = unread
@@ -389,7 +429,8 @@ class Planner:
                 return
             found = Run(message.sequence, message.sequence, ms, ms)
             run = joined(run or found, found)
-        if self._tools.wall_ms() - ms > self._tools.settings.ttl_seconds * 1_000:
+        oldest_ms = self._tools.wall_ms() - self._tools.settings.ttl_seconds * 1_000
+        if telling.is_too_old(run, message.sequence, ms, oldest_ms):
             self._tools.skip(plan.target, NotificationState.TOO_OLD, name, run)
             plan.work_item = plan.work_item._replace(recounts=True)
         else:

@@ -9,7 +9,7 @@ from typing import Final
 from zmqim.background.notifications.screens import DONE_PER_DEVICE_MAX, Screen, Shown
 from zmqim.background.notifications.services.values import BadgeUpdate, Done, Notification
 from zmqim.background.notifications.stages.plans import TYPES_OF_TWO, DevicePlan, Due
-from zmqim.background.notifications.texts import hidden_text, recalled_text, text_of
+from zmqim.background.notifications.texts import hidden_text, recalled_text, shortened, text_of
 from zmqim.background.notifications.work_items import Name, Payload, device_of
 from zmqim.chat.channels import shown_sender
 from zmqim.formats.names import plain_line
@@ -59,7 +59,9 @@ def screen_after(
     screen = plan.screen.copy()
     if payload.name is not None and isinstance(push, Notification):
         has_text = with_content and not push.is_recalled
-        screen.show(payload.name, Shown(push.message_seq, push.message_id, has_text))
+        due = due_of(plan, payload)
+        was_read = due is not None and due.unread.is_read
+        screen.show(payload.name, Shown(push.message_seq, push.message_id, has_text, was_read))
         if push.may_be_stored:
             screen.stored = payload.name
     assert plan.row is not None
@@ -76,7 +78,9 @@ def _message(plan: DevicePlan, due: Due, *, with_content: bool) -> Notification:
     uid, (kind, channel_id), language = plan.target.uid, due.name, plan.row.language
     sender = shown_sender(due.send.from_uid)
     title = name = plan.names.get(sender) or sender
-    body = text_of(due.send.payload, language) if with_content else hidden_text(language)
+    body = hidden_text(language)
+    if with_content:
+        body = shortened(due.unread.answer) or text_of(due.send.payload, language)
     if kind not in TYPES_OF_TWO:
         group = due.unread.title or channel_id
         title = f"{name} · {group}" if name else group

@@ -1,19 +1,56 @@
-"""Queries of the notifier (ADR 0049)."""
+"""Queries and the one operation of the notifier (ADR 0049)."""
 
 from __future__ import annotations
 
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
-from zmqim.chat.encoding import Query, Result, Value
+from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.devices.model import DEVICE_USERS_MAX, DeviceRow
-from zmqim.chat.features.messages.model import MessageRow
-from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
-from zmqim.chat.schema.feature import Feature, QueryKind, Route
+from zmqim.chat.features.messages.model import MessageRow, SendMessage
+from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.schema.checks import check_channel_type, check_count
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.chat.schema.row_kinds import CHAN_BYTES, Backup, Fate, Part, RowKind
+from zmqim.errors import WireError
+from zmqim.limits import HEADS_PER_QUERY_MAX
 
 NOTIFIER: Final = "zmqim-notifications"
 """The notifier's name as a follower of the logs."""
+AWAITED_STREAMS_MAX = 1_000
+"""Maximum number of streams per partition whose end the notifier waits for. When reached: the
+oldest stream notifies with its text so far."""
+NEWS_STREAMS_MAX: Final = 256
+"""Maximum number of streams per list in a request of the notifier. When reached: it sends another
+request."""
+NOTIFICATION_CHARACTERS_MAX: Final = 1_000
+"""Maximum length of a notification's text. When reached: the text is cut."""
+
+AWAITED_STREAM: Final = RowKind(
+    b"nw", (Part.REST,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""By its *place*, the chan16 and the sequence in 8 bytes: a stream whose end must still notify."""
+_PLACE_BYTES: Final = CHAN_BYTES + 8
+_RED_DOT: Final = int(MessageFlag.RED_DOT)
+_SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
+_TEMPORARY: Final = int(ChannelType.TEMPORARY)
+
+
+def may_notify(send: SendMessage, counts_all: bool) -> bool:
+    """Return False if this message can be unread for nobody, so that the notifier need not ask."""
+    if send.flags & _SYNC_ONCE or send.channel_type == _TEMPORARY:
+        return False
+    return counts_all or send.flags & _RED_DOT > 0 or root_in(send.setting) > 0
+
+
+class AwaitStreams(Operation[Done], tag=118, frozen=True):
+    """Write the rows AWAITED_STREAM of the places `begun`, and delete those of `ended`."""
+
+    begun: list[bytes]
+    ended: list[bytes]
 
 
 class NewsQuery(Query["NewsPage"], tag=120, frozen=True):
@@ -24,6 +61,18 @@ class NewsQuery(Query["NewsPage"], tag=120, frozen=True):
     """As in `HeadsQuery`."""
     hides_blocked: bool = False
     """True if a block changes unread counts."""
+    streams: list[bytes] | None = None
+    """The places of streams whose state the page should have. With None the asker waits for no
+    stream, so each stream is news at its beginning."""
+
+
+class StreamEnd(Value, frozen=True):
+    """A device has seen the end of a stream if it got the event with the number `event`."""
+
+    message_id: int
+    event: int
+    is_seen: bool = False
+    """The notifier sets this if another device of the user got the event."""
 
 
 class Run(Value, frozen=True):
@@ -37,6 +86,53 @@ class Run(Value, frozen=True):
     """The sender of the last message, for whom all these messages count as read."""
     is_of_one_client: bool = False
     """True if `sender` wrote all these messages, and is neither a backend nor a system uid."""
+    has_replies: bool = False
+    end: StreamEnd | None = None
+    """Only if the last message is news because its stream has ended, at `last_ms`."""
+    is_acknowledged: bool = False
+    """The notifier sets this if a device has all these messages."""
+
+
+def joined(one: Run, other: Run) -> Run:
+    """Return a run that covers both."""
+    # The end of a stream comes after its message, and has the same sequence.
+    later = one if (one.last, bool(one.end)) > (other.last, bool(other.end)) else other
+    return replace(
+        later,
+        first=min(one.first, other.first),
+        first_ms=min(one.first_ms, other.first_ms),
+        is_of_one_client=(
+            one.is_of_one_client and other.is_of_one_client and one.sender == other.sender
+        ),
+        has_replies=one.has_replies or other.has_replies,
+        is_acknowledged=one.is_acknowledged and other.is_acknowledged,
+    )
+
+
+class StreamNews(Value, frozen=True):
+    """The present state of a stream. `last_ms` is the time of its last event, or of its message."""
+
+    place: bytes
+    channel: tuple[int, str]
+    run: Run | None
+    """The news of its end, or None if the message is gone."""
+    has_ended: bool
+    last_ms: int
+    is_new: bool = False
+    """True if the page has the entry of its message."""
+
+
+class Changed(Value, frozen=True):
+    """The unread counts that some log entries may have changed."""
+
+    channels: list[tuple[int, str]] = msgspec.field(default_factory=list)
+    """The counts of all members."""
+    rows: list[tuple[str, int, str]] = msgspec.field(default_factory=list)
+    """The count of one user in one channel."""
+    users: list[str] = msgspec.field(default_factory=list)
+    """All counts of a user."""
+    has_losses: bool = False
+    """True if any count may have fallen, as after an erasure."""
 
 
 class NewsPage(Result, tag=120, frozen=True):
@@ -58,6 +154,12 @@ class NewsPage(Result, tag=120, frozen=True):
     """Users whose count may have changed without a new unread message."""
     conversations: list[tuple[str, int, str]] = msgspec.field(default_factory=list)
     """The conversations that some of these users have read, with the uid first."""
+    changed: Changed | None = None
+    """Fallback for 0.6: None if the storage does not know this field."""
+    streams: list[StreamNews] = msgspec.field(default_factory=list)
+    """The streams that may have begun or ended, and those that the query names."""
+    awaited: list[StreamNews] = msgspec.field(default_factory=list)
+    """The streams with a row AWAITED_STREAM, if the page begins at the stored position."""
 
 
 class ReceiversQuery(Query["Receivers"], tag=119, frozen=True):
@@ -65,6 +167,8 @@ class ReceiversQuery(Query["Receivers"], tag=119, frozen=True):
 
     uids: list[str]
     with_blocked: bool = False
+    only: dict[str, list[tuple[int, str]]] = msgspec.field(default_factory=dict)
+    """By uid: the only conversations whose rows and settings the asker needs."""
 
 
 class Receiver(Value, frozen=True):
@@ -79,6 +183,8 @@ class Receiver(Value, frozen=True):
     next: bytes
     blocked: bytes = b""
     """As in `HeadsQuery`, if the query is `with_blocked`."""
+    is_partial: bool = False
+    """True if `quiet` and `conversations` have only the conversations in the query's `only`."""
 
 
 class Receivers(Result, tag=119, frozen=True):
@@ -110,6 +216,10 @@ class UnreadWanted(Value, frozen=True):
     """As in `DeviceRow`. If False, no reply counts, and the channel's read mark covers replies."""
     joined: int = 0
     """As in `ConversationRow`."""
+    only_replies: bool = False
+    """True if no other message notifies."""
+    answer: int = 0
+    """If not 0: a streamed message that notifies even if it is not unread."""
 
 
 class UnreadQuery(Query["UnreadPage"], tag=118, frozen=True):
@@ -132,6 +242,16 @@ class Unread(Value, frozen=True):
     """For a query with `shown`: no message up to this one is unread."""
     recalled: int = 0
     """The sequence of the message `shown`, if it was recalled or deleted."""
+    answer: str = ""
+    """The beginning of the text in the stream of `message`."""
+    is_read: bool = False
+    """True if `message` notifies only as `UnreadWanted.answer`."""
+    threads: int = 0
+    """The number that an app with threads adds to the unread messages."""
+    threads_in_count: int = 0
+    """The part of `count` that stands for threads."""
+    until_ms: int = 0
+    """The time at which a count falls because a message expires, or 0."""
 
 
 class UnreadPage(Result, tag=118, frozen=True):
@@ -140,8 +260,27 @@ class UnreadPage(Result, tag=118, frozen=True):
     rows: list[Unread]
 
 
+def _check_places(places: list[bytes]) -> None:
+    check_count(places, NEWS_STREAMS_MAX, "streams in one list")
+    if any(len(place) != _PLACE_BYTES for place in places):
+        raise WireError(f"the place of a stream has {_PLACE_BYTES} bytes")
+
+
+def _check_awaited(operation: AwaitStreams) -> None:
+    _check_places(operation.begun)
+    _check_places(operation.ended)
+
+
+def _check_news(query: NewsQuery) -> None:
+    _check_places(query.streams or [])
+
+
 def _check_receivers(query: ReceiversQuery) -> None:
     check_count(query.uids, DEVICE_USERS_MAX, "uids in one query")
+    for names in query.only.values():
+        check_count(names, HEADS_PER_QUERY_MAX, "conversations of one user")
+        for channel_type, _ in names:
+            check_channel_type(channel_type)
 
 
 def _check_unread(query: UnreadQuery) -> None:
@@ -151,10 +290,14 @@ def _check_unread(query: UnreadQuery) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[],
-    operations=[],
+    rows=[AWAITED_STREAM],
+    operations=[
+        OperationKind(
+            AwaitStreams, Sender.GATEWAY, Route.ANY, Content.NONE, _check_awaited, log_version=7
+        )
+    ],
     queries=[
-        QueryKind(NewsQuery, Route.ANY, no_check, reads_log=True),
+        QueryKind(NewsQuery, Route.ANY, _check_news, reads_log=True),
         QueryKind(ReceiversQuery, Route.USERS, _check_receivers),
         QueryKind(UnreadQuery, Route.CHANNELS, _check_unread),
     ],

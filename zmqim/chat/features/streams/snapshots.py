@@ -131,7 +131,7 @@ def snapshot_after(snapshot: bytes, events: Iterable[tuple[int, bytes]]) -> byte
                 parts = []
                 continue
             if not parts:
-                parts.append(_text_of(snapshot))
+                parts.append(text_in_snapshot(snapshot))
             parts.append(_read_text(content.delta))
     return _encode(_Text(_TEXT, "".join(parts))) if parts else snapshot
 
@@ -146,7 +146,8 @@ def with_kind(snapshot: bytes) -> bytes:
     return _encode({"kind": _TEXT, **members})
 
 
-def _text_of(snapshot: bytes) -> str:
+def text_in_snapshot(snapshot: bytes) -> str:
+    """Return the text of a snapshot, or "" if it has another kind of content."""
     found = _read_content(snapshot) if snapshot else _Content()
     if found.kind != _TEXT or bytes(found.text)[:1] != b'"':
         return ""

@@ -1,0 +1,19 @@
+"""The rule of the streams whose end the notifier waits for."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.news.model import AWAITED_STREAM, AwaitStreams
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _await(state: Tables, operation: AwaitStreams) -> None:
+    for place in operation.ended:
+        state.rows.delete_one(AWAITED_STREAM, (place,))
+    for place in operation.begun:
+        state.rows.put(AWAITED_STREAM, (place,), b"")
+
+
+RULES: Final[Rules] = Rules(operations={AwaitStreams: _await})
