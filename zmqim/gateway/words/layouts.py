@@ -14,7 +14,7 @@ from contextlib import suppress
 from typing import Final, NamedTuple
 from unicodedata import category, east_asian_width
 
-from zmqim.gateway.words.decoration import is_numbered, undecorated, without_bullet
+from zmqim.gateway.words.decoration import list_marks, undecorated, without_bullet
 from zmqim.gateway.words.folding import STOP, spelled
 from zmqim.gateway.words.readings import Reading, Readings
 from zmqim.gateway.words.spelling import sign_in
@@ -36,7 +36,11 @@ _CHINESE_COMMA: Final = re.compile("(?<=[\u2e80-\ud7ff]),(?=[\u2e80-\ud7ff])")
 """People type this comma both in lists and in sentences."""
 _EXCLAMATIONS: Final = ("!", "?", "\uff01", "\uff1f")
 _THOUSANDS: Final = re.compile(r"(?<=\d),(?=000)")
-_NUMBER: Final = re.compile(r"[\d.]+")
+_DIGIT: Final = "[一二三四五六七八九]"
+_NUMBER: Final = re.compile(rf"[\d.]+|{_DIGIT}|{_DIGIT}?十{_DIGIT}?")
+_TOTAL: Final = re.compile(r"(?i)((grand )?total|sum|合计|总计):?")
+_ARRAY: Final = re.compile(r"\[ *('.*') *,? *\]")
+"""An array of Python or JavaScript in one line. Its quotes are no JSON."""
 _HEADER: Final = re.compile(r"(?i)(key|bad.?)?words?|text|term|phrase|profanity|敏感词|关键[词字]")
 _PATTERN: Final = re.compile(r'^\*\w|\w\*$|\.[*+]|\\[bdsw]|\s(#|//)\s|":')
 _WILDCARDS: Final = re.compile(r"(?:\.?\*)?(\w.*\w)(\.?\*)?")
@@ -119,12 +123,13 @@ def _in_json(text: str) -> list[tuple[_Line, str]]:
 def _lines_of(text: str) -> Iterator[_Line]:
     numbered = enumerate(map(str.strip, text.splitlines()), 1)
     lines = {number: one for number, one in numbered if one and not one.startswith("#")}
-    has_numbers = is_numbered(list(lines.values()))
+    marks = list_marks(list(lines.values()))
     for number, written in lines.items():
         if written.isalnum():
             yield _Line(number, REFUSE, written, [written])
             continue
-        line = without_bullet(written, has_numbers=has_numbers)
+        array = _ARRAY.fullmatch(written)
+        line = array[1] if array else without_bullet(written, marks)
         prefix, colon, rest = line.partition(":")
         action = _PREFIXES.get(prefix.lower(), REFUSE) if colon else REFUSE
         if body := (line if action == REFUSE else rest).strip().rstrip(_SEPARATORS + " "):
@@ -168,6 +173,9 @@ def _in_lines(lines: list[_Line], warn: Warn, readings: Readings) -> Iterator[tu
         if column is not None and line.action == REFUSE:
             is_header = line is rows[0] and any(map(_HEADER.fullmatch, line.cells))
             words = [] if is_header else list(filter(None, line.cells[column : column + 1]))
+            if line is rows[-1] and any(map(_TOTAL.fullmatch, line.cells[: column + 1])):
+                words = []
+                warn(f"line {line.number} is left out, because it counts as the table's total")
             readings.add(Reading.ONE_COLUMN, line.number, line.text)
         elif not is_list or line.number in sentences:
             words = [line.text]

@@ -72,6 +72,7 @@ def readings_of(text):
         *((line, "the casino is open") for line in ("- casino", "* casino", "•casino", "casino!")),
         *((line, "a casino") for line in ("[casino]", "(casino).", "**casino**", '- "casino"')),
         *((line, "来赌博吧") for line in ("【赌博】", "《赌博》", "「赌博」", "· 赌博", "赌博!")),
+        *((line, "请加我微信") for line in ("加我微信\uff01", "加我微信\u3002", "加我微信\uff1f")),
         ("buy now!", "buy now"),
         ("free money!!!", "free money!"),
         ("send me money.", "send me money please"),
@@ -93,9 +94,41 @@ def test_the_numbers_of_a_numbered_list_do_not_count(form):
     assert read(f"{text}\n4.诈骗") == ([*WORDS, "诈骗"], [])
 
 
-def test_a_number_can_belong_to_its_entry():
-    for entries in (["163.com", "58.com"], ["1. FC Spam", "casino", "lotto"]):
-        assert read("\n".join(entries)) == (entries, [])
+@pytest.mark.parametrize("form", ["-{1}", "{0}.{1}", "{0}: {1}", "{0} - {1}", "{0} {1}", "{0}){1}"])
+def test_a_doubtful_mark_does_not_count_if_most_lines_have_it(form):
+    words = ["casino", "buy now", "sex"]
+    assert read("\n".join(form.format(*one) for one in enumerate(words, 1))) == (words, [])
+
+
+@pytest.mark.parametrize(
+    ("text", "words"),
+    [
+        ("- 888\n- 69\n- casino", ["888", "69", "casino"]),
+        ("1. 888casino\n2. 1xbet\n3. lotto", ["888casino", "1xbet", "lotto"]),
+        ("\u2460 赌博\n\u2461 色情", ["赌博", "色情"]),
+        ("一\u3001赌博\n二\u3001色情", ["赌博", "色情"]),
+        ("['casino', 'buy now', 'sex']", ["casino", "buy now", "sex"]),
+        ("word,count\ncasino,3\nlotto,4\nTotal,7", ["casino", "lotto"]),
+        ("id,word,count\n1,casino,3\n2,lotto,4\nSum,2,7", ["casino", "lotto"]),
+    ],
+)
+def test_the_frame_of_a_list_is_no_part_of_an_entry(text, words):
+    assert read(text)[0] == words
+
+
+@pytest.mark.parametrize(
+    "entries",
+    [
+        ["163.com", "58.com"],
+        ["1.com", "2.com", "3.com"],
+        ["1. FC Spam", "casino", "lotto"],
+        ["1 man 1 jar", "2 girls 1 cup", "69 position"],
+        ["-ass", "casino", "lotto"],
+        ["+49 170", "+49 171"],
+    ],
+)
+def test_a_number_or_a_dash_can_belong_to_its_entry(entries):
+    assert read("\n".join(entries)) == (entries, [])
 
 
 @pytest.mark.parametrize(
@@ -139,8 +172,8 @@ def test_a_sentence_with_commas_is_one_phrase_and_its_line_is_named(lines, named
         ("赌\u3001毒\n黄\u3001骗", "赌毒黄骗", {Reading.SPLIT: [1, 2]}),
         ("a, 1\nb, 2", "ab", {Reading.ONE_COLUMN: [1, 2]}),
         (
-            "a\nbuy now\nbuy-now\n赌博\uff01\n🖕",
-            ["a", "buy now", "buy-now", "赌博\uff01", "🖕"],
+            "a\nbuy now\nbuy-now\n操\uff01\n🖕",
+            ["a", "buy now", "buy-now", "操\uff01", "🖕"],
             {},
         ),
     ],
