@@ -30,6 +30,7 @@ from zmqim.background.webhooks.events import (
     removals_body,
     stored_body,
 )
+from zmqim.background.webhooks.mutes import MuteReader
 from zmqim.background.webhooks.recipients import Unanswered, offline_of
 from zmqim.backoff import growing_pause
 from zmqim.chat.queries import FollowQuery
@@ -90,6 +91,7 @@ class WebhookFollower:
         self._port = port
         self._settings = settings
         self._behaviours = behaviours or Behaviours()
+        self._mutes = MuteReader() if self._behaviours.offline_skips_muted else None
         self._sharing = sharing
         self._delivery = delivery
         self._asker = Asker(port, partitions)
@@ -192,10 +194,8 @@ class WebhookFollower:
         name, events = self._settings.name, self._settings.events
         deliver = partial(self._delivery.deliver, read_at=monotonic())
         rows: list[MessageRow] = page.messages
-        offline = None
-        if MESSAGE_OFFLINE in events:
-            skips_muted = self._behaviours.offline_skips_muted
-            offline = await offline_of(self._port, rows, skips_muted=skips_muted)
+        wants_offline = MESSAGE_OFFLINE in events
+        offline = await offline_of(self._port, rows, self._mutes) if wants_offline else None
         if page.lost_upto:
             self._port.count("webhook_gaps")
             await deliver(GAP, gap_body(name, cursor.partition, page.lost_from, page.lost_upto))

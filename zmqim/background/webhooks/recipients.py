@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from collections.abc import Container, Iterator, Mapping, Sequence
 
-from zmqim.background.webhooks.mutes import Muted, mutes_of, without_muted
+from zmqim.background.webhooks.mutes import Muted, MuteReader, without_muted
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
 from zmqim.chat.codes import MASTER, ChannelType
 from zmqim.chat.features.threads.model import ThreadFollowersQuery, root_in
@@ -61,10 +61,10 @@ class Offline:
 
 
 async def offline_of(
-    port: GatewayPort, rows: Sequence[MessageRow], *, skips_muted: bool = False
+    port: GatewayPort, rows: Sequence[MessageRow], mutes: MuteReader | None = None
 ) -> Offline:
-    """Return the offline members of these messages' channels. Raise `Unanswered` if a partition or
-    router does not answer."""
+    """Return the offline members of these messages' channels. With `mutes`, leave out those who
+    have muted them. Raise `Unanswered` if a partition or router does not answer."""
     asker = Asker(port, port.context.topology.partitions)
     members: dict[_Name, list[str]] = {}
     roots: dict[_Name, set[int]] = {}
@@ -81,7 +81,7 @@ async def offline_of(
     wanted = sorted({uid for uids in members.values() for uid in uids})
     online = await _online(port, wanted)
     offline = {name: [uid for uid in uids if uid not in online] for name, uids in members.items()}
-    return Offline(offline, followers, await mutes_of(asker, offline) if skips_muted else {})
+    return Offline(offline, followers, await mutes.read(asker, offline) if mutes else {})
 
 
 async def _members(asker: Asker, channel_type: int, channel_id: str) -> list[str]:

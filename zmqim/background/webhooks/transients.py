@@ -12,6 +12,7 @@ import msgspec
 
 from zmqim.background.webhooks.delivery import Delivery
 from zmqim.background.webhooks.events import offline_body
+from zmqim.background.webhooks.mutes import MuteReader
 from zmqim.background.webhooks.recipients import Unanswered, offline_of
 from zmqim.chat.operations import decode_send
 from zmqim.chat.results import MessageRow
@@ -36,7 +37,7 @@ class Transients:
         skips_muted: bool = False,
     ) -> None:
         self._skip_typing = skip_typing
-        self._skips_muted = skips_muted
+        self._mutes = MuteReader() if skips_muted else None
         self._delivery = delivery
         self._port = port
         self._waiting: asyncio.Queue[TransientSent] = asyncio.Queue(WEBHOOK_TRANSIENTS_MAX)
@@ -60,7 +61,7 @@ class Transients:
         """Post msg.offline if the message has recipients who are offline."""
         row = MessageRow(0, sent.message_id, sent.hlc, 0, sent.operation)
         try:
-            offline = await offline_of(self._port, [row], skips_muted=self._skips_muted)
+            offline = await offline_of(self._port, [row], self._mutes)
         except Unanswered:
             self._port.count("webhook_offline_dropped")
             return

@@ -7,6 +7,7 @@ import pytest
 from helpers.cores.storage_world import message, private
 from helpers.cores.webhook_gateway import Gateway
 
+from zmqim.background.webhooks.mutes import MuteReader
 from zmqim.background.webhooks.transients import Transients
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import person_channel_id, route_key_of_user
@@ -17,6 +18,7 @@ from zmqim.chat.features.overview.model import ChangeSettings, MutesQuery
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure
 from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.queries import Together, decode_query
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import Answer, TransientSent
 from zmqim.ids import seconds_of
 from zmqim.topology.behaviours import Behaviours
@@ -100,6 +102,27 @@ def test_users_count_as_not_muted_while_their_partition_is_silent():
     watch_mutes(gateway, fails=True)
     gateway.world.send(message("ada", "g", "1"))
     assert [body["to_uids"] for _, body in told(gateway)] == [["bob", "cid", "dan"]]
+
+
+def test_a_silent_partition_does_not_delay_each_page():
+    gateway, now = gateway_with("msg.offline"), [0]
+    mute(gateway, "bob", "none")
+    answering = gateway.ask
+
+    async def timing_out(*request):
+        now[0] += 5
+        return Answer(OutcomeCode.UNAVAILABLE, b"")
+
+    reader = MuteReader(lambda: now[0])
+
+    def muted():
+        asker = Asker(gateway, gateway.context.topology.partitions)
+        return asyncio.run(reader.read(asker, {(2, "g"): ["bob"]}))[2, "g"]
+
+    gateway.ask = timing_out
+    assert ([muted() for _ in range(10)], now) == ([{}] * 10, [5])
+    gateway.ask, now[0] = answering, 20
+    assert muted() == {"bob": "none"}
 
 
 def removal(kind, channel_id="g", channel_type=2, message_seq=0, from_uid=""):
