@@ -8,6 +8,7 @@ import msgspec
 from msgspec import UNSET, Meta, Struct, UnsetType
 from xxhash import xxh3_64_hexdigest
 
+from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery, HeadView
@@ -276,9 +277,7 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     settings = {(kind, name): one for page in pages for kind, name, one in page.settings}
     rows = [one for one in stored if one.present and one.channel_type != _TEMPORARY]
     names = [channel_shown(one.channel_type, one.channel_id, uid) for one in rows]
-    peers = [
-        name for name, one in zip(names, rows, strict=True) if one.channel_type in _TYPES_OF_TWO
-    ]
+    peers = [peer_of(one.channel_id, uid) for one in rows if one.channel_type in _TYPES_OF_TWO]
     has_profiles = caller.has(UserFeature.PROFILES)
     views = await reader.read(rows, 1, may_omit=True, peers=peers if has_profiles else ())
     profiles = dict.fromkeys(peers, NO_PROFILE)
@@ -294,7 +293,9 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
     answer, pauses = Overview([], [], following.hex()), Pauses(caller.pause)
     for row, name, view in zip(rows, names, views, strict=True):
         kind = row.channel_type
-        profile = profiles.get(name) if kind in _TYPES_OF_TWO else NO_PROFILE
+        profile = (
+            profiles.get(peer_of(row.channel_id, uid)) if kind in _TYPES_OF_TWO else NO_PROFILE
+        )
         if view is None or profile is None:
             answer.unresolved.append(ChannelKey(name, kind))
             continue

@@ -107,7 +107,7 @@ def test_a_stored_message_shows_the_person_in_each_call(channel_type):
     site, chat = Site(), {**ADA, "channel_type": channel_type}
     assert site.eve_sends(**chat) == 200
     assert site.knows_ada()
-    assert channel_type == 11 or site.titles() == ["Secret"]  # An agent's row has no title.
+    assert site.titles() == ["Secret"]
     assert site.call(site.eve, "/channel/members", **chat).json()["members"][0]["name"] == "Secret"
 
 
