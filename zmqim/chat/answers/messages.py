@@ -32,7 +32,7 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
         bound = max(end + 1, kept)
         first = max(bound, last - limit + 1)
     if query.thread or (query.roots_only and state.threads.may_have_replies(channel)):
-        pages = ThreadPages(reader, not upwards)
+        pages = ThreadPages(reader, not upwards, query.deleted)
         low, high = (first, bound) if upwards else (bound, last)
         wanted = pages.replies(query.thread, low, high) if query.thread else pages.roots(low, high)
         sequences = list(islice(wanted, limit + 1))

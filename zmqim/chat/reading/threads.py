@@ -32,10 +32,12 @@ def last_reply(state: Tables, channel: Channel, root: int, hlc: int) -> int:
 class ThreadPages:
     """Finds the sequences of a page for one reader, in the direction of the page."""
 
-    def __init__(self, reader: Reader, down: bool) -> None:
+    def __init__(self, reader: Reader, down: bool, deleted: int) -> None:
+        """The reader has deleted the conversation up to the sequence `deleted`."""
         self._state = reader.state
         self._channel = reader.channel
         self._first_shown = first_shown(reader)
+        self._first_root = max(self._first_shown, deleted + 1)
         self._down = down
         self._hlc = reader.hlc
 
@@ -58,7 +60,7 @@ class ThreadPages:
             if low > high:
                 continue
             yield from self._all(high + 1, last) if down else self._all(first, low - 1)
-            lacking = [root for root in run.roots if root < self._first_shown]
+            lacking = [root for root in run.roots if root < self._first_root]
             yield from merge(*[self.replies(root, low, high) for root in lacking], reverse=down)
             first, last = (first, low - 1) if down else (high + 1, last)
         yield from self._all(first, last)

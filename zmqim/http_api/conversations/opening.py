@@ -27,7 +27,7 @@ from zmqim.http_api.messages.changes.feed import changes_query, pins, start_feed
 from zmqim.http_api.messages.changes.shapes import PinsRequest, UpdatesAnswer, UpdatesRequest
 from zmqim.http_api.messages.history import covered_by, history_query, page_of
 from zmqim.http_api.messages.look_up import find_messages
-from zmqim.http_api.messages.shapes import Covered, RootsOnly, SyncItem
+from zmqim.http_api.messages.shapes import Covered, DeletedTo, RootsOnly, SyncItem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
@@ -54,6 +54,7 @@ class OpenRequest(PinsRequest):
     limit: Annotated[int, Meta(ge=1, le=100, description="Maximum number of messages.")] = 40
     with_members: Annotated[Flag, about("True adds the first page of the members.")] = False
     roots_only: RootsOnly = False
+    deleted_to_seq: DeletedTo = 0
     exact_read_seq: Annotated[Flag, about("False saves reads, if you use `tick_seq`.")] = True
 
 
@@ -145,7 +146,16 @@ async def open_channel(
     kind, uid = data.channel_type, data.login_uid
     channel = kind, channel_read_by(kind, data.channel_id, uid)
     updates = UpdatesRequest(data.channel_id, kind, uid, data.update_cursor)
-    newest = SyncItem(data.channel_id, kind, 0, 0, data.limit, 0, roots_only=data.roots_only)
+    newest = SyncItem(
+        data.channel_id,
+        kind,
+        0,
+        0,
+        data.limit,
+        0,
+        roots_only=data.roots_only,
+        deleted_to_seq=data.deleted_to_seq,
+    )
     of_feed, of_history = changes_query(updates), history_query(uid, newest).packed()
     clock = asyncio.get_running_loop().time
     began = clock()

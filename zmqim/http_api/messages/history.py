@@ -139,6 +139,7 @@ def history_query(login_uid: str, wanted: SyncItem) -> MessagesQuery:
         streams=WITHOUT_SNAPSHOTS if wanted.event_summary_mode == "basic" else WITH_SNAPSHOTS,
         thread=wanted.thread,
         roots_only=bool(wanted.roots_only),
+        deleted=wanted.deleted_to_seq,
     )
 
 

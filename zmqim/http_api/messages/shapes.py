@@ -35,6 +35,9 @@ ClientMsgNo = Annotated[
 
 
 RootsOnly = Annotated[Flag, about("True leaves out the replies whose roots the reader can see.")]
+DeletedTo = Annotated[
+    SequenceNumber, about("With `roots_only`: the user hides the roots up to this sequence.")
+]
 Covered = Annotated[
     list[int] | None,
     about("With `thread` or `roots_only`: the first and the last sequence that the page covers."),
@@ -126,6 +129,7 @@ class SyncItem(JsonObject):
     event_summary_mode: OptionalText = ""
     thread: Annotated[int, Meta(ge=0, le=2**63 - 1, description="Only replies to this root.")] = 0
     roots_only: RootsOnly = False
+    deleted_to_seq: DeletedTo = 0
 
 
 class MessageSyncRequest(SyncItem, kw_only=True):

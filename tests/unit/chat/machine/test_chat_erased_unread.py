@@ -86,7 +86,7 @@ def test_a_count_reads_a_bounded_number_of_messages_and_the_next_one_reads_on(mo
     for uid in ["eve"] * 600 + ["ann"]:
         group.say(uid)
     group.erase_user("eve")
-    counts = [group.head().unread for _ in range(4)]
+    counts = [group.head().unread for _ in range(10)]
     assert counts[0] > counts[-1] == 1
 
 

@@ -72,6 +72,14 @@ def test_the_history_is_flat_or_has_the_roots_or_one_thread(rig):
     assert rig.tries("admin", "/channel/messagesync", thread=1, roots_only=1) == "bad_request"
 
 
+def test_a_page_of_roots_has_the_replies_to_the_roots_of_a_deleted_conversation(rig):
+    for thread in (None, 1, 2):
+        rig.write("member", thread)
+    assert list(rig.page(roots_only=True, deleted_to_seq=1)) == [1, 2, 3]
+    opened = rig.do("admin", "/channel/open", roots_only=True, deleted_to_seq=2)["messages"]
+    assert [one["message_seq"] for one in opened] == [1, 2, 3, 4]
+
+
 def test_a_page_names_the_range_that_it_covers(rig):
     for thread in (1, None, 1, 1):
         rig.write("member", thread)

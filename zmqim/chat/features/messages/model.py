@@ -133,6 +133,9 @@ class MessagesQuery(Query["MessagesPage"], tag=6, frozen=True):
     """If not 0, the page has only the replies to this root."""
     roots_only: bool = False
     """True if the page leaves out the replies whose roots the reader can see."""
+    deleted: int = 0
+    """With `roots_only`: the reader has deleted the conversation up to this sequence, and so lacks
+    these roots."""
 
     def packed(self) -> Directed[PackedMessages]:
         """Return this query for a reader who wants the messages still encoded."""

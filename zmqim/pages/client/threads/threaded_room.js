@@ -214,12 +214,7 @@ export class ThreadedRoom extends Room {
    */
   async endOfRootsAfter(last) {
     if (this.timeline.find(last)?.threadRoot === 0) return 0;
-    const body = {
-      start_message_seq: last + 1,
-      limit: ROOTS_AHEAD,
-      pull_mode: 1,
-      roots_only: true,
-    };
+    const body = { start_message_seq: last + 1, limit: ROOTS_AHEAD, pull_mode: 1, ...this.filter };
     return (await this.read("/channel/messagesync", body)).covered?.[1] ?? 0;
   }
 
