@@ -61,6 +61,7 @@ BEHAVIOURS_OF_0_7 = {
     "edits_free_files",
     "updated_tells_removals",
     "badges_lead_to_messages",
+    "public_modules",
 }
 
 

@@ -119,6 +119,8 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
         wait_for(lambda: marks(cluster) == {CURRENT.disk_mark}, 60, "the new log version")
         run(cluster, "apply", str(advised), "--yes")
         use_a_group(apis[1], "finished")
+        # Or the previous release would stop at the key, before it finds the disk mark.
+        run(cluster, "apply", "--undo", "--yes")
         run(cluster, "backup", "create", finished)
     assert [one for name in names for one in cluster.log(name) if one["level"] == "error"] == []
 
