@@ -1,16 +1,19 @@
 export class ThreadedRoom extends Room {
     /** The user lacks the roots below this sequence. Their replies stand in the conversation. */
     firstRoot: number;
-    /** The history asks for each page with these fields. */
-    filter: {
-        roots_only: boolean;
-    };
     /** @type {Badges} */
     badges: Badges;
     /** @type {ThreadMarks} */
     threadMarks: ThreadMarks;
     /** @type {ThreadList} */
     threadList: ThreadList;
+    /** The history asks for each page with these fields. */
+    get filter(): {
+        roots_only: boolean;
+        deleted_to_seq: any;
+    };
+    /** @returns {Message[]} The messages that the conversation shows. */
+    get roots(): Message[];
     /** @param {number} root */
     repliesTo(root: number): Replies;
     /** @param {Message} message Return true for a reply that only its thread shows. */

@@ -46,6 +46,7 @@ last_message_seq last_msg_seqs limit login_uid message_id message_ids message_se
 msg_count on only_unread order_by_last page page_size payload payload_types pull_mode request_id
 start_message_seq start_time topic uid unread update_cursor version since with_members
 avatar extra members name notify owner pinned role uids roots_only thread exact_read_seq
+deleted_to_seq
 as_client event_id event_type headers occurred_at visibility
 comment note outcome reason report_id status target_uid
 accept code for_good hide_history link_id needs_approval recall rights seconds slow_seconds uses_max
