@@ -128,6 +128,10 @@ def test_a_bundler_that_ignores_exports_finds_the_modules_for_phones(project):
         assert (package / name / fields["types"]).samefile(package / exports[name]["types"])
 
 
+def test_the_packed_file_has_the_elements(project):
+    run(project, "node", "--input-type=module", "--eval", 'import "zmqim/components"')
+
+
 def test_the_worker_closes_young_notifications_in_safari(project):
     run(project, *NODE, "safari.mjs")
 

@@ -1,0 +1,2 @@
+// This script runs before the element is defined.
+document.querySelector("zmqim-chat").token = () => fetch(`/token${location.search}`).then((answer) => answer.text());
