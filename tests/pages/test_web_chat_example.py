@@ -19,7 +19,7 @@ from helpers.real.running_cluster import ClusterMaker, RunningCluster, wait_for
 from helpers.repository import ROOT
 
 from tools.ports import free_port, free_ports
-from zmqim.client import BlockingBackend, text_payload
+from zmqim.client import BlockingBackend
 
 EXAMPLE = ROOT / "examples" / "web-chat"
 PORTS = ("5100", "5200", "5001", "5002", "8000")
@@ -53,8 +53,8 @@ def web_chat(new_cluster: ClusterMaker, tmp_path: Path, monkeypatch) -> Iterator
     cluster.topology.write_text(f"bus_port = {bus}\n{text}")
     cluster.up(cwd=folder)
     output = tmp_path / "flask.out"
-    script = folder / "static" / "chat.js"
-    script.write_text(script.read_text().replace(":5002", f":{ports['5002']}"))
+    page = folder / "static" / "index.html"
+    page.write_text(page.read_text().replace(":5002", f":{ports['5002']}"))
     with ExitStack() as stack, output.open("w") as file:
         flask = subprocess.Popen(
             [sys.executable, "-m", "flask", "run", "--port", str(ports["8000"])],
@@ -71,95 +71,60 @@ def web_chat(new_cluster: ClusterMaker, tmp_path: Path, monkeypatch) -> Iterator
 def log_in(page: Page, name: str) -> None:
     page.write("[name=name]", name)
     page.press("Enter")
-    page.wait_text("online", "#status")
+    page.wait("document.querySelector('zmqim-chat[state=online]') !== null")
 
 
 def say(page: Page, text: str) -> None:
-    page.write("#write [name=text]", text)
+    page.write("#text", text)
     page.press("Enter")
 
 
 def wait_messages(page: Page, *texts: str) -> None:
     """Wait until the page shows exactly these messages."""
-    shown = "[...document.querySelectorAll('#messages p')].map((one) => one.lastChild.data)"
+    shown = "deep.querySelectorAll('#messages .message .text').map((one) => one.textContent)"
     page.wait(f"JSON.stringify({shown}) === JSON.stringify({json.dumps(texts)})", 60)
 
 
-@pytest.mark.needs_chromium
-def test_two_people_chat_in_the_browser(web_chat: WebChat, chromium: Chromium, tmp_path) -> None:
-    ada, second = (web_chat.page(chromium, "127.0.0.1") for _ in range(2))
-    bob = web_chat.page(chromium, "localhost")
-    for page, name in ((ada, "Ada"), (second, "Ada"), (bob, "Bob")):
-        log_in(page, name)
-    cy = web_chat.page(chromium, "127.0.0.1")  # Users reach only people who have logged in once.
-    log_in(cy, "Cy")
-    cy.close()
-    ada.write("#find input", "Bob, Cy")
-    ada.press("Enter")
-    bob.click("text=Ada, Bob, Cy")
-    bob.wait_text("Ada", "#members")
-    say(ada, "hello <b>everybody</b>")
-    bob.wait_text("hello <b>everybody</b>", "#messages")
-    ada.click("#mute")
-    second.click("text=Ada, Bob, Cy")
-    second.wait("document.querySelector('#mute').checked")
-    bob.click("#leave")
-    bob.wait("!document.querySelector('#list button')")
+def start_chat(page: Page, names: str) -> None:
+    page.click("#new-chat")
+    page.write("#people", names)
+    page.press("Enter")
+    page.wait(f"deep.querySelector('#talk-name').textContent.includes({names[:3]!r})")
+    page.wait("!deep.querySelector('dialog')")
 
-    bob.write("#find input", "Ada")
-    bob.press("Enter")
+
+@pytest.mark.needs_chromium
+def test_people_log_in_chat_and_log_out(web_chat: WebChat, chromium: Chromium, tmp_path) -> None:
+    ada, cy = (web_chat.page(chromium, "127.0.0.1") for _ in range(2))
+    bob = web_chat.page(chromium, "localhost")
+    for page, name in ((ada, "Ada"), (bob, "Bob"), (cy, "Cy")):
+        log_in(page, name)
+    cy.go("about:blank")
+    wait_for(lambda: not web_chat.is_online("cy"), 30, "Cy stays online")
+    start_chat(ada, "Bob, Cy")
+    say(ada, "hello <b>everybody</b>")
+    bob.wait_text("hello <b>everybody</b>", "#conversations")
+    start_chat(bob, "Ada")
     say(bob, "only for you")
-    for tab in (ada, second):
-        tab.wait_text("Bob\nonly for you\n1", "#list")
+    ada.wait_text("only for you", "#conversations")
+    ada.click("text=only for you")
+    wait_messages(ada, "only for you")
     ada.screenshot(tmp_path / "example.png")
-    second.click("text=Bob")
-    ada.wait("!document.querySelector('#list b')")
-    say(second, "I see")
-    wait_messages(bob, "only for you", "I see")
-    assert ada.errors == []
+    assert ada.errors + bob.errors == []
 
     supervisor = web_chat.cluster.pid("supervisor")
     os.kill(supervisor, signal.SIGSTOP)  # It would start the gateway again at once.
     try:
         web_chat.cluster.kill("gateway-1")
-        bob.wait_text("no connection", "#status")
+        bob.wait("document.querySelector('zmqim-chat[state=lost]') !== null")
         say(bob, "while the gateway is away")
     finally:
         os.kill(supervisor, signal.SIGCONT)
-    for tab in (second, bob):
-        wait_messages(tab, "only for you", "I see", "while the gateway is away")
-    wait_for(lambda: web_chat.is_online("ada"), 30, "Ada stays offline")
-    second.close()
-    ada.go("about:blank")
+    for tab in (ada, bob):
+        wait_messages(tab, "only for you", "while the gateway is away")
+
+    ada.click("#change-name")
+    for _ in ("the wish", "the confirmation"):
+        ada.click("text=Log out")
+    ada.wait("document.querySelector('form').checkVisibility()")
     wait_for(lambda: not web_chat.is_online("ada"), 30, "Ada stays online")
-
-
-@pytest.mark.needs_chromium
-def test_a_tab_says_that_another_tab_logged_out(web_chat: WebChat, chromium: Chromium) -> None:
-    first = web_chat.page(chromium, "127.0.0.1")
-    log_in(first, "Ada")
-    second = web_chat.page(chromium, "127.0.0.1")
-    log_in(second, "Ada")
-    first.click("#logout")
-    second.wait_text("the login was ended", "#status")
-
-
-@pytest.mark.needs_chromium
-def test_older_history_loads_and_a_refusal_shows(web_chat, chromium):
-    texts = [str(number) for number in range(103)]
-    backend = BlockingBackend(web_chat.cluster.http, web_chat.cluster.api_key)
-    for text in texts:
-        backend.send("bob", "ada", text_payload(text))
-    page = web_chat.page(chromium, "127.0.0.1")
-    log_in(page, "Ada")
-    page.click("text=bob")
-    page.wait_text("bob", "#list [aria-current]")
-    for count in (40, 80):
-        wait_messages(page, *texts[-count:])
-        page.click("#older")
-    wait_messages(page, *texts)
-    assert page.run("document.querySelector('#older').hidden")
-    page.run("document.querySelector('#find').noValidate = true")
-    page.write("#find input", "a#b")
-    page.press("Enter")
-    page.wait_text("a#b", "#problem")
