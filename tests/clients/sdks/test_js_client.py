@@ -147,6 +147,7 @@ def test_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
     text = topology(tmp_path, UserFeature, "[search]\n", extra=THREADS)
     server = new_cluster(text.replace("[me]\n", "[me]\nhide_blocked = true\n")).up()
     run(project, *NODE, "blocks.mjs", env=environment(server))
+    run(project, *NODE, "blocked_root.mjs", env=environment(server))
     run(project, *NODE, "thread_alerts.mjs", env=environment(server))
     run(project, *NODE, *AS_REACT_NATIVE, "offline.mjs", env=environment(server))
 

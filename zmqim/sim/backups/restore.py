@@ -25,7 +25,7 @@ from zmqim.sim.world import MS
 from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.memory import MemoryRowStore
 
-_NOT_COMPARED: Final = (b"A", b"K", b"G", b"D", b"V", b"M", b"L", b"Z", b"cx", b"rt")
+_NOT_COMPARED: Final = (b"A", b"K", b"G", b"D", b"V", b"M", b"L", b"Z", b"cx", b"rt", b"vg", b"vn")
 """The tags of rows that a backup lacks or changes, or that each replica removes at its own time."""
 _PAGE_ROWS: Final = 1_000
 

@@ -32,24 +32,14 @@ async function team(name, options) {
 }
 
 await runCases({
-  async hiddenRoots(name) {
-    const { ann, hers, his, post } = await team(name);
+  async rootOfADeletedConversation(name) {
+    const { ann, hers, his } = await team(name);
     await hers.delete();
     await stored(his.thread(1).send("late"));
     await becomes(() => [hers.last?.text, texts(hers)], ["late", ["late"]]);
     const tablet = (await start(ann.uid)).group(his.id);
     await tablet.open();
     assert.deepEqual(texts(tablet), ["late"]);
-
-    const eve = `${name}-eve`;
-    await ann.block([eve]);
-    await post({ type: 1, content: "rude" }, { from_uid: eve });
-    await becomes(() => texts(his), ["root", "rude"]);
-    await stored(his.thread(3).send("kind"));
-    await becomes(() => hers.messages.map((one) => [one.text, one.isDeleted]), [["late", false], ["", true]]);
-    const thread = hers.thread(hers.messages[1]);
-    await thread.open();
-    assert.deepEqual([thread.root, texts(thread)], [null, ["kind"]]);
   },
 
   async badges(name) {
