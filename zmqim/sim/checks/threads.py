@@ -47,8 +47,12 @@ class Discussion:
                 threads.setdefault(root, []).append(sequence)
         return threads
 
-    def takes_replies(self, root: int) -> bool:
-        return root > self.cleared and (root not in self.deleted or root in self.threads())
+    def takes_replies(self, root: int, named: int) -> bool:
+        """Return True if a reply that names the message `named` joins this root. A cleared root
+        takes replies while its thread goes on, but a cleared reply no longer leads to its root."""
+        if root != named <= self.cleared:
+            return False
+        return root in self.threads() or (root > self.cleared and root not in self.deleted)
 
     def follow(self, uid: str, root: int, mark: int) -> None:
         self.marks[uid, root] = mark
