@@ -10,14 +10,12 @@ from dataclasses import dataclass, field, fields
 from zmqim.releases import V0_7, Release
 
 
-def _since(release: Release, effect: str, *, storages: bool = False) -> bool:
+def _since(release: Release, effect: str) -> bool:
     """Declare a behaviour of the defaults of `release`. `check` and `doctor` print `effect`.
 
-    `zmqim apply` restarts the gateways when a behaviour changes, and with `storages` the storages
-    too.
+    Only gateways may read a behaviour, because `zmqim apply` restarts only them when it changes.
     """
-    facts = {"release": release, "effect": effect, "storages": storages}
-    return field(default=False, metadata=facts)
+    return field(default=False, metadata={"release": release, "effect": effect})
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -35,11 +33,6 @@ class Behaviours:
     public_modules: bool = _since(
         V0_7, "a page of any origin may import the client and the elements from /me/"
     )
-
-
-def read_by_storages(behaviours: Behaviours) -> list[bool]:
-    """Return the values that a storage reads at its start."""
-    return [getattr(behaviours, one.name) for one in fields(Behaviours) if one.metadata["storages"]]
 
 
 def behaviours_of(release: Release) -> dict[str, str]:

@@ -11,7 +11,6 @@ from typing import NamedTuple
 from zmqim.bus.messages import Role
 from zmqim.ids import NodeName
 from zmqim.topology import Gateway, Process, Topology, read_learned, without_layout
-from zmqim.topology.behaviours import read_by_storages
 
 _STORAGE_LIMITS = (
     "disk_free_min_bytes",
@@ -102,7 +101,6 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
             topology.search_fields,
             topology.chat.friends_only,
             topology.chat.threads,
-            read_by_storages(topology.behaviours),
             [getattr(limits, name) for name in _STORAGE_LIMITS],
         )
     return ()
