@@ -35,6 +35,7 @@ from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.counting import Counting
+from zmqim.chat.reading.followed import FollowedThreads
 from zmqim.chat.reading.reader import Reader, message_at
 from zmqim.chat.reading.stream_ends import answer_in, has_written_since
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
@@ -172,28 +173,23 @@ def _with_threads(
     """Count each unread thread once, and let its newest reply notify."""
     state, channel, uid = reader.state, reader.channel, wanted.uid
     followed = messages.threads()
-    badges = followed.badges()
-    if badges is None or not badges.unread or not is_member(state, channel, uid):
+    lasts = _lasts(followed, wanted)
+    if not lasts or not is_member(state, channel, uid):
         return unread
-    roots = badges.mentioned if wanted.needs_mention else badges.unread
     # All devices of the user share the notifier's memory, so each answer has this number.
-    threads, until_ms = len(roots), min(badges.until_ms.values(), default=0)
+    threads, until_ms = len(lasts), min(followed.expiries(lasts).values(), default=0)
     if not wanted.shows_threads:
         followed = messages.threads(ends_with_channel=True)
-        last_of = followed.last_mention if wanted.needs_mention else followed.last_unread
-        roots = [root for root in roots if last_of(root)]
+        lasts = _lasts(followed, wanted)
     message, title, seen = unread.message, unread.title, unread.seen
     newest = 0
-    for root in roots:
-        seen = min(seen, followed.read_upto(root))
-        if wanted.last:
-            last = (
-                followed.last_mention(root)
-                if wanted.needs_mention
-                else followed.last_unread(root, wanted.last)
-            )
-            if wanted.first <= last <= wanted.last:
-                newest = max(newest, last)
+    for root, last in lasts.items():
+        if seen:
+            seen = min(seen, followed.read_upto(root))
+        is_later = 0 < wanted.last < last and not wanted.needs_mention
+        found = followed.last_unread(root, wanted.last) if is_later else last
+        if wanted.first <= found <= wanted.last:
+            newest = max(newest, found)
     if newest > (0 if message is None else message.sequence):
         message = reader.form_of(state.messages.get(channel, newest))
         title = _title(state, channel)
@@ -210,6 +206,16 @@ def _with_threads(
         threads_in_count=counted,
         until_ms=until_ms,
     )
+
+
+def _lasts(followed: FollowedThreads, wanted: UnreadWanted) -> dict[int, int]:
+    """Return by root the last reply that counts, for each thread that has one."""
+    found: dict[int, int] = {}
+    for root in followed.follows:
+        last = followed.last_mention(root) if wanted.needs_mention else followed.last_unread(root)
+        if last:
+            found[root] = last
+    return found
 
 
 def _with_read_answer(

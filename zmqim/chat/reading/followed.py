@@ -9,7 +9,7 @@ of each thread's replies, and a badge reads no row of a thread that has not chan
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Final
 
@@ -89,13 +89,17 @@ class FollowedThreads:
         followed = sorted(self.follows)
         unread = [root for root in followed if self.last_unread(root)]
         mentioned = [root for root in unread if self.last_mention(root)]
+        read = {root: self.mark(root) for root in unread}
+        return ThreadBadges(followed, unread, mentioned, self.expiries(unread), read)
+
+    def expiries(self, roots: Iterable[int]) -> dict[int, int]:
+        """Return by root the time at which a thread expires, for those of these threads that do."""
         until_ms: dict[int, int] = {}
-        for root in unread:
+        for root in roots:
             thread = self._state.threads.get(self._channel.chan16, root)
             if thread is not None and thread.until_ms:
                 until_ms[root] = thread.until_ms
-        read = {root: self.mark(root) for root in unread}
-        return ThreadBadges(followed, unread, mentioned, until_ms, read)
+        return until_ms
 
     def _last(self, root: int) -> int:
         return last_reply(self._state, self._channel, root, self._hlc)
