@@ -337,14 +337,17 @@ class MessagesStayCheap(Rule):
         if self._meter is None:
             self._meter = Meter(step.stage.port, step.stage.run, "victim")
             self._meter.plan(self.CHAT)
-        if not step.rows:
+        if not step.rows and step.actor in (*USERS, OPERATOR):
             return
         (plan, rows), (_, usual) = self._meter.plan(self.CHAT), self._meter.plan(self.CHAT)
         whole, _ = self._meter.plan(self.CHAT, remembers=False)
+        if whole.row is None:  # The victim is banned, or has muted the chat.
+            self._usual = None
+            return
         self.require(plan.badge == whole.badge, f"the badge is {plan.badge}, not {whole.badge}")
         self.require(usual <= self.USUAL_ROWS_MAX, f"each notification reads {usual} rows")
         # An erasure has all unread conversations counted once more, and an account has only one.
-        if step.actor in RUDE and step.path != "/user/erase":
+        if step.actor in RUDE and step.path != "/user/erase" and self._usual is not None:
             self.require(rows - usual <= self.ADDED_ROWS_MAX, f"the call adds {rows - usual} rows")
             self.require(usual <= self._usual, f"later ones read {usual} rows, not {self._usual}")
         self._usual = usual

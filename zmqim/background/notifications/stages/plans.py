@@ -268,6 +268,9 @@ class Planner:
                 self._tools.skip(target, state, name, run)
             else:
                 has_news = True
+        if not has_news and receiver.is_partial:
+            # Otherwise each muted message would read the rows of the stale conversations again.
+            has_news = bool(self._tallies.stale(tally, self._tools.wall_ms()))
         if plan.is_banned or not has_news:
             return []
         if target.uid not in lists:
