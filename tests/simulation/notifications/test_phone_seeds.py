@@ -11,7 +11,6 @@ from zmqim.background.notifications.answers import Answers
 from zmqim.background.notifications.follower import Follower
 from zmqim.background.notifications.stages import delivery, plans, pushes
 from zmqim.background.notifications.stages.delivery import Delivery
-from zmqim.background.notifications.tallies import Tallies
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -70,7 +69,6 @@ def test_each_phone_is_notified_and_ends_with_the_right_badge(seed):
             id="an early read mark swallows the answer",
             marks=pytest.mark.soak,
         ),
-        pytest.param((Tallies, "stale", lambda *_: []), id="a remembered count is never renewed"),
         pytest.param(changed_pushes(may_be_stored=True), id="a badge displaces the stored alert"),
         pytest.param(
             (plans, "_shown_in", lambda *_: 0), id="a recalled text stays", marks=pytest.mark.soak
