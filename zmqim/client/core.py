@@ -139,13 +139,19 @@ def refusal(what: str, reason: int) -> RefusedByServer:
     """Return the error for a refusal with this WKProto reason code."""
     known = {int(member): member.name.lower().replace("_", " ") for member in Reason}
     text = known.get(reason, "unknown")
-    hint = _WRONG_TOKEN if reason == Reason.AUTH_FAILED else ""
+    hint = ""
+    if reason == Reason.AUTH_FAILED:
+        hint = _EXPIRED_JWT if "the JWT has expired" in what else _WRONG_TOKEN
     return RefusedByServer(f"{what}: {text} (reason {reason})", reason=reason, hint=hint)
 
 
 _WRONG_TOKEN = (
     "A user has one token for each device flag: 0 app (the default), 1 web, 2 PC. The backend "
     "stores it with POST /user/token."
+)
+_EXPIRED_JWT = (
+    "Connect again with a new JWT. A bot can use a token from POST /user/token, which does not "
+    "expire."
 )
 
 
