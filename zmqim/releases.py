@@ -21,7 +21,7 @@ class Advice:
     effect: str
     """What the value changes. `check` and `doctor` print this."""
     needs: str = ""
-    """A key of the same table. A topology that sets it to false does not get the value."""
+    """A top key or ``table.key``. A topology that sets it to false does not get the value."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -189,7 +189,7 @@ V0_7: Final = Release(
             "threads",
             True,
             "a message whose payload has the field thread is a reply in that thread",
-            needs="unread_needs_red_dot",
+            needs="chat.unread_needs_red_dot",
         ),
         Advice("me", "hide_blocked", True, "a block also hides the person's messages in groups"),
         Advice("me", "evidence_days", 30, "a report keeps its evidence after the author's erasure"),
@@ -201,7 +201,7 @@ V0_7: Final = Release(
             "strict_videos",
             True,
             "a video whose location cannot be removed is refused",
-            needs="remove_location",
+            needs="files.remove_location",
         ),
         Advice(
             "notifications",
@@ -214,6 +214,7 @@ V0_7: Final = Release(
             "known_uids_only",
             True,
             "users reach only uids that have had a token or a login",
+            needs="check_tokens",  # Without tokens no uid is known, so nobody could start a chat.
         ),
     ),
 )

@@ -105,6 +105,13 @@ def test_an_advised_value_yields_to_a_key_that_contradicts_it():
         read_learned(f"{text}threads = true\n")
 
 
+def test_users_without_tokens_can_still_reach_each_other():
+    text = f"check_tokens = false\n{PLAIN}[public]\n"
+    assert not read_learned(KEY + text).public.known_uids_only
+    assert "public.known_uids_only" not in [one.name for one in newer_defaults(read_learned(text))]
+    assert read_learned(f"{KEY}{text}known_uids_only = true\n").public.known_uids_only
+
+
 def test_a_written_key_can_rely_on_an_advised_value():
     assert read_learned(f"{KEY}{PLAIN}[files]\nstrict_videos = true\n").files.remove_location
 
@@ -200,6 +207,7 @@ def test_apply_says_what_the_key_changes():
     plan = plan_of(before, after, 0)
     assert plan[0] == 'defaults becomes "0.7"'
     assert "from now on, only the members of a channel can open its files" in plan
+    assert "[me] hide_blocked becomes true" in plan
     assert not [one for one in plan if "location" in one]
     assert plan_of(after, next_topology(after, before.text), 0)[0].startswith("defaults is removed")
 

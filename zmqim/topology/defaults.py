@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from typing import Final, NamedTuple
 
 from zmqim.formats.toml_tables import Document, Table
@@ -45,7 +45,7 @@ def read_defaults(root: Table) -> tuple[str, Behaviours]:
     # The latest release goes first, because the first value of a key stays.
     for release in reversed(chosen):
         for advice in release.advised:
-            if applies(advice, root.get(advice.table)):
+            if applies(advice, root.get):
                 root.add(advice.table, advice.key, advice.value)
     return name, Behaviours(**{one: True for release in chosen for one in behaviours_of(release)})
 
@@ -70,7 +70,7 @@ def _differences(text: str, releases: Sequence[Release]) -> Iterator[Difference]
     root = Document(text).root
     for release in releases:
         for one in release.advised:
-            if applies(one, root.get(one.table)):
+            if applies(one, root.get):
                 yield Difference(release.name, f"{one.table}.{one.key}", one.value, one.effect)
         for name, effect in behaviours_of(release).items():
             yield Difference(release.name, name, value=True, effect=effect)
@@ -111,11 +111,14 @@ def _up_to(name: str) -> tuple[Release, ...]:
     return _WITH_DEFAULTS[: names.index(name)]
 
 
-def applies(advice: Advice, written: object) -> bool:
-    """Return True if the advice's table is in effect, and no key of it decides otherwise. `written`
-    is that table, or None if the topology lacks it."""
-    if written is None:
-        return advice.table in _ALWAYS_IN_EFFECT
+def applies(advice: Advice, top_value: Callable[[str], object]) -> bool:
+    """Return True if the advice's table is in effect, and no written key decides otherwise.
+    `top_value` returns a top key or a table of the topology, or None if the topology lacks it."""
+    written = top_value(advice.table)
+    if written is None and advice.table in _ALWAYS_IN_EFFECT:
+        written = {}
     if not isinstance(written, dict) or advice.key in written:
         return False
-    return not advice.needs or written.get(advice.needs) is not False
+    top, _, key = advice.needs.partition(".")
+    needed = top_value(top) if top else None
+    return (needed.get(key) if isinstance(needed, dict) else needed) is not False

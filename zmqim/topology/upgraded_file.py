@@ -67,5 +67,5 @@ def _keep_defaults(values: dict[str, Any], last: Topology) -> None:
     for release in defaults.releases_after(last.defaults):
         for advice in release.advised:
             value = written.get(advice.table, {}).get(advice.key)
-            if value is not None and defaults.applies(advice, values.get(advice.table)):
+            if value is not None and defaults.applies(advice, values.get):
                 values.setdefault(advice.table, {})[advice.key] = value

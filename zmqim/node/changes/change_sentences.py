@@ -173,7 +173,8 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
             yield f"[chat] {key} becomes {str(value).lower()}"
     for key, value in asdict(after.me).items():
         if value != getattr(before.me, key):
-            yield f"[me] {key} becomes {list(value) if isinstance(value, tuple) else value}"
+            shown = list(value) if isinstance(value, tuple) else str(value).lower()
+            yield f"[me] {key} becomes {shown}"
     if after.jwt != before.jwt:
         yield "users log in with the JWTs of the new [jwt]" if after.jwt else "JWTs become invalid"
     if after.notifications and after.notifications != before.notifications:
