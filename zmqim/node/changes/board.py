@@ -46,6 +46,8 @@ class HostReport(msgspec.Struct, frozen=True, omit_defaults=True):
     """Number of checks and retries that the supervisor has begun."""
     failed_try: int = 0
     """The number of the last one that has failed."""
+    defaults: str = ""
+    """The topology's `defaults`. Before the first `zmqim apply`, each host reads its own file."""
 
 
 class Post(msgspec.Struct, frozen=True, omit_defaults=True):

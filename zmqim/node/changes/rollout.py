@@ -165,6 +165,7 @@ class Rollout:
             waits=waits,
             tries=self._tries,
             failed_try=self._failed_try,
+            defaults=self._topology.defaults,
         )
 
     def unproven(self, now: int) -> list[NodeName]:

@@ -19,20 +19,32 @@ TOPOLOGY_VERSION: Final = "topology_version"
 def topology_problems(
     taken: Topology, here: str, answers: Mapping[str, Mapping[str, Any]], board: View | None
 ) -> list[str]:
-    """Return a sentence for each host that is behind. `taken` is the topology of this host's
-    supervisor, and `answers` are those of its processes."""
-    versions = {
-        host: entry.report.version
+    """Return a sentence for each host that is behind or has other defaults. `taken` is the topology
+    of this host's supervisor, and `answers` are those of its processes."""
+    reports = {
+        host: entry.report
         for host, entry in (board.entries.items() if board else ())
         # A host that is down takes the topology when it starts, and has its own sentence.
         if entry.is_fresh or (board and any(p.name in board.alive for p in taken.processes(host)))
     }
+    versions = {host: report.version for host, report in reports.items()}
     versions[here] = taken.version
     present = max([*versions.values(), *(one.get(TOPOLOGY_VERSION, 0) for one in answers.values())])
-    return [
+    behind = [
         f"{f'Host {host}' if host else 'This host'} has not taken the present topology: it has"
         f" version {version}, not {present}, so it serves with old settings. The output of its"
         " `zmqim up` says why. After an upgrade, run `zmqim restart --all` there."
         for host, version in sorted(versions.items())
         if version < present
     ]
+    return behind + [
+        f"Host {host} has {_named(report.defaults)}, but this host has {_named(taken.defaults)}, so"
+        " they treat messages differently. Give all hosts the same topology file, and restart the"
+        " hosts whose file has changed with `zmqim down` and `zmqim up`."
+        for host, report in sorted(reports.items())
+        if host != here and report.version == taken.version and report.defaults != taken.defaults
+    ]
+
+
+def _named(defaults: str) -> str:
+    return f'defaults = "{defaults}"' if defaults else "no defaults"
