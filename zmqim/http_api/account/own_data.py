@@ -40,10 +40,12 @@ from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.features.reports.model import ReportsQuery
 from zmqim.chat.features.threads.model import OwnFollows, OwnFollowsQuery
 from zmqim.chat.features.users.model import UserQuery
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.gateway.partitions.asker import Read
 from zmqim.gateway.partitions.refusals import StorageTooOld
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.profile_fields import extra_of
 from zmqim.ids import seconds_of
@@ -280,7 +282,13 @@ class OwnData:
                 _WITH_SNAPSHOTS,
             )
             page = await self._read(query)
-            own = [one for one in page.messages if decode_send(one.operation).from_uid == self._uid]
+            wall_ms = wall_clock_ms()
+            own = [
+                one
+                for one in page.messages
+                if decode_send(one.operation).from_uid == self._uid
+                and not has_expired(one, wall_ms)
+            ]
             if own:
                 await self.check_login()
             shown = stored_messages(own, page.streams, name, basic=False)
