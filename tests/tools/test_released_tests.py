@@ -34,7 +34,7 @@ def test_an_import_follows_an_internal_name_but_no_public_one(tmp_path):
         "zmqim/chat/new.py": "def moved(): ...\nclass Client: ...",
         "zmqim/far/away.py": "moved = 2",
         "tests/test_it.py": (
-            "from zmqim.chat.old import (\n    STAYS,\n    moved as it,\n)\n"
+            "from zmqim.chat.old import (\n    STAYS,\n    moved as it,\n    GONE,\n)\n"
             "from zmqim.client import Client\n"
         ),
     }
@@ -43,6 +43,7 @@ def test_an_import_follows_an_internal_name_but_no_public_one(tmp_path):
         (tmp_path / name).write_text(text)
     follow_moves(tmp_path / "zmqim", [tmp_path / "tests"])
     assert (tmp_path / "tests" / "test_it.py").read_text() == (
-        "from zmqim.chat.old import STAYS; from zmqim.chat.new import moved as it\n\n\n\n"
+        "from zmqim.chat.old import STAYS; from zmqim.chat.new import moved as it; GONE = None\n"
+        "\n\n\n\n"
         "from zmqim.client import Client\n"
     )

@@ -54,7 +54,13 @@ class _Homes:
         if set(homes) == {module}:
             return ""
         both = zip(homes, node.names, strict=True)
-        imports = [f"from {home} import {ast.unparse(alias)}" for home, alias in both]
+        # A name that is gone becomes None, so that only the tests which use it fail.
+        imports = [
+            f"from {home} import {ast.unparse(alias)}"
+            if home
+            else f"{alias.asname or alias.name} = None"
+            for home, alias in both
+        ]
         return " " * node.col_offset + "; ".join(imports)
 
     def _add(self, module: str, name: str, *, is_defined: bool) -> None:
@@ -63,11 +69,12 @@ class _Homes:
             self._defining.setdefault(name, []).append(module)
 
     def _home_of(self, module: str, name: str) -> str:
-        """Of several modules that define the name, return the one with the most similar path."""
+        """Return the module that has the name, or an empty string. Of several modules, return the
+        one with the most similar path."""
         if (module, name) in self._offered:
             return module
         return max(
-            sorted(self._defining.get(name, [module])),
+            sorted(self._defining.get(name, [""])),
             key=lambda home: SequenceMatcher(None, module, home).ratio(),
         )
 
