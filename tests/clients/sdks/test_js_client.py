@@ -137,7 +137,11 @@ def test_the_worker_closes_young_notifications_in_safari(project):
 
 
 @pytest.mark.parametrize(
-    "case", ["renewal", "closing", "refusals", "reload", "gaps", "pages", "later_calls", "wukong"]
+    "case",
+    [
+        *("renewal", "closing", "refusals", "reload", "gaps", "pages", "later_calls", "wukong"),
+        "order",
+    ],
 )
 def test_a_case_of_the_client(project, server, case):
     run(project, *NODE, "cases.mjs", case, env=environment(server))

@@ -1,5 +1,6 @@
 // node cases.mjs NAME: one case of the client. The process must end by itself after `close`.
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import WebSocket from "ws";
 import { installProviders } from "zmqim/wukong";
 import { address, backend, chatOf, eventually, jwtOf, online, stretched } from "./users.mjs";
@@ -192,6 +193,30 @@ const CASES = {
       [true, false].flatMap((on) => [team.configure({ pinned: on }), team.react(message, "👍", on), ann.setProfile({ name: `${on}` })]),
     );
     await becomes(() => [failing, team.isPinned, message.reactions, ann.nameOf(ann.uid)], [[], false, [], "false"]);
+  },
+
+  /** The server gives messages whole seconds. An own message and a join have milliseconds. */
+  async order() {
+    const firstId = () => ann.conversations[0]?.id;
+    const startOfSecond = () => sleep(1_020 - (Date.now() % 1_000));
+    await receive("hello", { from_uid: "cy", header: {} });
+    await becomes(() => firstId(), "cy");
+    await ann.person("cy").open();
+    await startOfSecond();
+    const own = ann.person("cy").send("older");
+    await becomes(() => own.state, "sent");
+    await receive("newer");
+    await becomes(() => [ann.unread, firstId()], [1, BEN]);
+
+    for (const isJoinLast of [false, true]) {
+      let id;
+      const create = async () => ({ channel_id: id } = await backend("/group/create", { login_uid: ann.uid, name: "Team", request_id: `${isJoinLast}` }));
+      const steps = [create, () => receive("again")];
+      await startOfSecond();
+      for (const step of isJoinLast ? steps.reverse() : steps) await step().then(() => sleep(5));
+      await becomes(() => [ann.group(id).title, ann.unread], ["Team", isJoinLast ? 3 : 2]);
+      assert.equal(firstId(), isJoinLast ? id : BEN);
+    }
   },
 
   async without_features() {

@@ -7,6 +7,9 @@ import { Room } from "./room.js";
 const CHANNELS_PER_CALL = 200;
 const GATHER_MS = 300;
 const RETRY_MS = 1_000;
+/** A message id counts the milliseconds since 2024 in its upper bits. */
+const ID_EPOCH_MS = 1_704_067_200_000;
+const IDS_PER_MS = 2 ** 22;
 
 export class Rooms {
   /** How often the server has sent the whole list, or all changes of it. */
@@ -36,16 +39,19 @@ export class Rooms {
 
   /** Pinned conversations stand first, then the newest. */
   get listed() {
-    const time = (/** @type {Room} */ room) => room.conversation.time || Number.MAX_SAFE_INTEGER;
+    // The server gives messages whole seconds, but an own message and a join have milliseconds.
+    const second = (/** @type {Room} */ room) =>
+      Math.floor(room.conversation.time / 1_000) || Number.MAX_SAFE_INTEGER;
     const pin = (/** @type {Room} */ room) => Number(room.conversation.isPinned);
-    // Times have whole seconds. Within a second, the ids give each device the same order.
-    const id = (/** @type {Room} */ room) => Number(room.preview?.id ?? 0);
+    // Within a second, the ids give each device the same order. A join gets the id of its time.
+    const id = (/** @type {Room} */ { conversation: { last, time } }) =>
+      Number(last?.id || (time - ID_EPOCH_MS) * IDS_PER_MS);
     return this.all
       .filter((room) => room.isListed)
       .sort(
         (one, other) =>
           pin(other) - pin(one) ||
-          time(other) - time(one) ||
+          second(other) - second(one) ||
           id(other) - id(one) ||
           (one.channel.id < other.channel.id ? -1 : 1),
       );
