@@ -34,7 +34,7 @@ export class Room {
     /** @param {string | undefined} sender Return true if a block hides this sender here. */
     hides(sender?: string | undefined): boolean;
     /** @param {Message} message Return false if a block or a deletion hides the message. */
-    shows({ sequence, sender }: Message): boolean;
+    shows({ id, sequence, sender }: Message): boolean;
     /** @param {Message} message */
     isUnread({ sequence }: Message): boolean;
     /** Note that anything may be missing. An open conversation reads it at once. */

@@ -219,6 +219,22 @@ const CASES = {
     }
   },
 
+  /** The first page of a new chat comes before its row. */
+  async first_row() {
+    const { fetch } = globalThis;
+    let release;
+    const held = new Promise((resolve) => (release = resolve));
+    globalThis.fetch = async (url, options) => (url.endsWith("/overview") && (await held), fetch(url, options));
+    const place = ann.person(BEN);
+    await receive("hello");
+    await becomes(() => texts(place), ["hello"]);
+    const opened = place.open();
+    await becomes(() => place.isLoaded, true);
+    assert.deepEqual(texts(place), ["hello"]);
+    release();
+    await opened;
+  },
+
   async without_features() {
     const errors = [];
     ann.on("error", (error) => errors.push(error));

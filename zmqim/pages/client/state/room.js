@@ -76,9 +76,11 @@ export class Room {
   }
 
   /** @param {Message} message Return false if a block or a deletion hides the message. */
-  shows({ sequence, sender }) {
+  shows({ id, sequence, sender }) {
     // The first page of an unlisted conversation waits until `open` knows what is deleted.
-    const deleted = this.row.deleted_to_seq ?? (this.isOpen ? this.history.pageEnd : 0);
+    // A pushed message is new, and the user may see it already.
+    const waits = this.isOpen && !this.#seen.has(id);
+    const deleted = this.row.deleted_to_seq ?? (waits ? this.history.pageEnd : 0);
     return (!sequence || sequence > deleted) && !this.hides(sender);
   }
 
