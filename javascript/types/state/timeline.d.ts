@@ -22,7 +22,7 @@ export class Timeline {
     /** @param {(message: Message) => boolean} test */
     notedWith(test: (message: Message) => boolean): import("../message.js").Message[];
     /** @param {number} sequence */
-    find(sequence: number): import("../message.js").Message | undefined;
+    find(sequence: number, among?: import("../message.js").Message[]): import("../message.js").Message | undefined;
     /** @param {Partial<Message>} wanted Return the message with this number and sender. */
     withNumber({ number, sender }: Partial<Message>): import("../message.js").Message | undefined;
     /**
@@ -35,6 +35,12 @@ export class Timeline {
      * @param {Message} given
      */
     put(given: Message): import("../message.js").Message;
+    /**
+     * Put different messages, and return the kept objects. This passes over `messages` only a few
+     * times, however long the page is.
+     * @param {Message[]} page
+     */
+    putAll(page: Message[]): import("../message.js").Message[];
     /**
      * @param {Message} message
      * @param {import("../errors.js").ChatError} problem

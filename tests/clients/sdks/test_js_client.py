@@ -140,7 +140,7 @@ def test_the_worker_closes_young_notifications_in_safari(project):
     "case",
     [
         *("renewal", "closing", "refusals", "reload", "gaps", "pages", "later_calls", "wukong"),
-        *("order", "first_row"),
+        *("order", "first_row", "older_page"),
     ],
 )
 def test_a_case_of_the_client(project, server, case):

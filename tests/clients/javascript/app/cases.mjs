@@ -235,6 +235,25 @@ const CASES = {
     await opened;
   },
 
+  async older_page() {
+    const place = ann.person(BEN);
+    for (let line = 1; line <= 90; line++) place.send(`line ${line}`);
+    await becomes(() => place.last.sequence, 90);
+    const other = await online(ann.uid);
+    const loaded = other.person(BEN);
+    await loaded.open();
+    const { sort } = Array.prototype;
+    let sorts = 0;
+    Array.prototype.sort = function (compare) {
+      if (this.length >= 40) sorts += 1;
+      return sort.call(this, compare);
+    };
+    while (loaded.hasOlder) await loaded.loadOlder();
+    Array.prototype.sort = sort;
+    assert.deepEqual([texts(loaded), sorts], [texts(place), 2]);
+    other.close();
+  },
+
   async without_features() {
     const errors = [];
     ann.on("error", (error) => errors.push(error));

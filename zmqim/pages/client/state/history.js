@@ -296,7 +296,7 @@ export class History {
     // Meanwhile a newer page may have joined the excerpt to the newest messages.
     if (excerpt && excerpt === timeline.excerpt) timeline.putExcerpt(page, last, hasOlder);
     else if (!timeline.excerpt && last + 1 === timeline.firstSequence) {
-      for (const message of page) timeline.put(message);
+      timeline.putAll(page);
       timeline.hasOlder = hasOlder && page.length > 0 && timeline.firstSequence > 1;
     }
     this.#showPage();

@@ -54,8 +54,8 @@ export class Timeline {
   }
 
   /** @param {number} sequence */
-  find(sequence) {
-    return this.#noted.get(sequence) ?? this.messages.findLast((one) => one.sequence === sequence);
+  find(sequence, among = this.messages) {
+    return this.#noted.get(sequence) ?? among.findLast((one) => one.sequence === sequence);
   }
 
   /** @param {Partial<Message>} wanted Return the message with this number and sender. */
@@ -78,19 +78,35 @@ export class Timeline {
    * @param {Message} given
    */
   put(given) {
-    const { number, sender, sequence } = given;
-    const unsent = this.messages.find(
-      (one) => !one.sequence && one.number === number && one.sender === sender,
-    );
-    const stored = sequence ? this.find(sequence) : undefined;
-    const kept = unsent ?? stored ?? given;
-    this.#update(kept, given);
-    // A change can overtake the answer to the send.
-    if (unsent && stored) update(kept, stored);
-    if (this.#noted.has(sequence)) this.#noted.set(sequence, kept);
-    this.messages = [...this.messages.filter((one) => one !== kept && one !== stored), kept];
+    return this.putAll([given])[0];
+  }
+
+  /**
+   * Put different messages, and return the kept objects. This passes over `messages` only a few
+   * times, however long the page is.
+   * @param {Message[]} page
+   */
+  putAll(page) {
+    const sequences = new Set(page.map((one) => one.sequence));
+    const near = this.messages.filter((one) => !one.sequence || sequences.has(one.sequence));
+    const replaced = new Set();
+    const added = page.map((given) => {
+      const { number, sender, sequence } = given;
+      const unsent = near.find(
+        (one) => !one.sequence && one.number === number && one.sender === sender,
+      );
+      const stored = sequence ? this.find(sequence, near) : undefined;
+      const kept = unsent ?? stored ?? given;
+      this.#update(kept, given);
+      // A change can overtake the answer to the send.
+      if (unsent && stored) update(kept, stored);
+      if (this.#noted.has(sequence)) this.#noted.set(sequence, kept);
+      replaced.add(kept).add(stored);
+      return kept;
+    });
+    this.messages = [...this.messages.filter((one) => !replaced.has(one)), ...added];
     this.messages.sort((one, other) => this.#placeOf(one) - this.#placeOf(other));
-    return kept;
+    return added;
   }
 
   /**
@@ -128,7 +144,7 @@ export class Timeline {
    * @param {boolean} hasOlder
    */
   putNewest(page, hasOlder, coveredTo = 0) {
-    for (const message of page) this.put(message);
+    this.putAll(page);
     this.remove((one) => this.#stale.has(one));
     const known = new Set(this.messages.map((one) => one.sequence));
     let first = page[0]?.sequence ?? 0;
@@ -152,7 +168,7 @@ export class Timeline {
     if (first <= excerpt.first) Object.assign(excerpt, { first, hasOlder: hasOlder && first > 1 });
     excerpt.last = Math.max(excerpt.last, last);
     if (excerpt.last + 1 < this.firstSequence) return;
-    for (const message of this.shown) this.put(message);
+    this.putAll(this.shown);
     this.hasOlder = excerpt.hasOlder;
     this.excerpt = null;
   }
