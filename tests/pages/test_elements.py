@@ -444,7 +444,7 @@ def test_the_elements_offer_only_the_features_of_the_server(new_cluster, chromiu
     offered = """deep.querySelectorAll("button, select, input").filter(one => one.checkVisibility())
       .map(one => one.id || one.dataset.action || one.classList[1])"""
     denied = {"change-name", "add-members", "record", "report", "notify", "keep-on-top", "block"}
-    denied |= {"invite", "rules", "reports", "rename", "leave", "disband", "recall"}
+    denied |= {"invite", "rules", "reports", "rename", "leave", "disband", "recall", "add-file"}
     for channel, text in (
         ({"type": 2, "id": shop.order}, "hello"),
         ({"type": 1, "id": shop.ben}, "Th"),
@@ -456,6 +456,9 @@ def test_the_elements_offer_only_the_features_of_the_server(new_cluster, chromiu
             assert {*page.run(offered)} & {shown, *denied} == {shown}
             page.press("Escape")
     assert page.run(count(".stop-answer")) == 0
+    page.run("inside(one, '#file').onclick = event => event.preventDefault(); true")
+    page.click("#add-picture")
+    assert page.run("inside(one, '#file').accept") == "image/*"
     page.click("#new-chat")
     page.write("#people", "cy, dan")
     page.press("Enter")

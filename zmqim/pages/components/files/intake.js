@@ -2,7 +2,9 @@
 
 /** Call `take(files)` with each list of files. */
 export function watchFiles(ui, take) {
-  ui.part("add-file").addEventListener("click", () => ui.part("file").click());
+  const pick = (accept) => Object.assign(ui.part("file"), { accept }).click();
+  ui.part("add-file").addEventListener("click", () => pick(""));
+  ui.part("add-picture").addEventListener("click", () => pick("image/*"));
   ui.part("file").addEventListener("change", ({ target }) => {
     take([...target.files]);
     target.value = "";

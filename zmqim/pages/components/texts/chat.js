@@ -101,6 +101,7 @@ export const TEXTS = {
   disbanded: ["This group was disbanded", "此群聊已解散"],
   lastOwner: ["Make somebody else an owner first.", "请先将其他成员设为群主。"],
   // files
+  addPicture: ["Send a picture", "发送图片"],
   addFile: ["Send a picture or file", "发送图片或文件"],
   dropHere: ["Drop files here to send them", "将文件拖放到此处即可发送"],
   filesToSend: ["Files to send", "待发送的文件"],

@@ -64,6 +64,7 @@ function composerLayout(ui) {
     element("ul", { id: "offers", class: "offers", role: "listbox", "aria-label": ui.say("people"), hidden: true }),
     element("input", { id: "file", type: "file", multiple: true, hidden: true }),
     iconButton(ui, "add-file", "clip", "addFile"),
+    iconButton(ui, "add-picture", "picture", "addPicture"),
     element("slot", { name: "tools" }),
     element("textarea", { ...field, "aria-label": ui.say("writeHere") }),
     iconButton(ui, "record", "microphone", "record"),

@@ -103,8 +103,12 @@ export class Composer {
     if (isEdit || this.#ui.part("composer").hidden) this.#recorder.stop();
     const showsNote = this.#showsNote;
     this.#ui.part("note").hidden = this.#ui.part("drop-note").hidden = !showsNote;
-    this.#field.hidden = this.#ui.part("add-file").hidden = showsNote;
-    this.#ui.part("record").hidden = showsNote || isEdit || !this.#ui.chat.files;
+    this.#field.hidden = showsNote;
+    // Without [files], a picture still fits into its message.
+    const hasFiles = Boolean(this.#ui.chat.files);
+    this.#ui.part("add-file").hidden = showsNote || !hasFiles;
+    this.#ui.part("add-picture").hidden = showsNote || hasFiles;
+    this.#ui.part("record").hidden = showsNote || isEdit || !hasFiles;
     this.#ui.part("tray").hidden = isEdit || showsNote || this.#tray.files.length === 0;
     const invitation = this.#place === this.#conversation ? "writeHere" : "replyInThread";
     this.#field.placeholder = this.#ui.say((isEdit ? message.file : this.#tray.files.some(isPicture)) ? "addCaption" : invitation);
