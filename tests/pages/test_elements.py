@@ -345,6 +345,10 @@ def test_an_answer_shows_markdown_while_it_streams_and_loads_no_picture(shop):
     wait_in(page, "one", "It is worth it.")
     assert page.run(f"[deep.activeElement.className, {count('img')}]") == ["md-copy", 0]
     assert faults_of(page) == []
+    add("delta", delta="\n\n- outer\n  - inner\n")
+    wait_in(page, "one", "inner")
+    bullets = "deep.querySelectorAll('.markdown ul').map(it => getComputedStyle(it).listStyleType)"
+    assert page.run(bullets) == ["disc", "circle"]
     page.click(".markdown a")
     assert page.run("link") == "https://example.com/castle"
     page.click(".stop-answer button")
@@ -355,6 +359,16 @@ def test_an_answer_shows_markdown_while_it_streams_and_loads_no_picture(shop):
     page.run("one.usesMarkdown = () => true; one.markdown = text => new Text(text.toUpperCase())")
     page.wait("one.innerText.includes('TRAM 28') && one.innerText.includes('PLAIN')")
     assert page.errors == []
+
+
+def test_the_list_shows_an_answer_without_the_marks_of_markdown(shop):
+    shop.stream("# Go\n*By* **tram**, ~~bus~~ or [foot](https://example.com): 2*3*4 * 5 km")
+    page = shop.start("window.one = add('zmqim-chat')")
+    wait_in(page, "one", "Go By tram, bus or foot: 2*3*4 * 5 km", ".preview")
+    shop.receive("a **plain** text")
+    wait_in(page, "one", "a **plain** text", ".preview")
+    page.run("one.usesMarkdown = () => true; true")
+    wait_in(page, "one", "a plain text", ".preview")
 
 
 def test_an_app_has_its_own_texts_renderers_people_and_tools(shop):

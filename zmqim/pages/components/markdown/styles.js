@@ -11,6 +11,8 @@ export const MARKDOWN_STYLES = `
 .markdown li, .markdown li > :is(ul, ol) { margin-block-start: 0.2em; }
 .markdown > :first-child:not(li), .markdown :is(li, blockquote) > :first-child { margin-block-start: 0; }
 .markdown :is(ul, ol) { padding-inline-start: 1.6em; }
+.markdown ul { list-style-type: disc; }
+.markdown li ul { list-style-type: circle; }
 .markdown blockquote { padding-inline-start: 0.8em; border-inline-start: 3px solid var(--md-line); }
 .markdown hr { border: 0; border-block-start: 1px solid var(--md-line); }
 .markdown a { color: inherit; text-decoration: underline; unicode-bidi: isolate; }

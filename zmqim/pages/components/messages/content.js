@@ -7,7 +7,7 @@ import { Attachment } from "../files/attachment.js";
 import { Markdown } from "../markdown/index.js";
 import { copyText } from "./clipboard.js";
 import { withLinks } from "./links.js";
-import { describe, isNotice } from "./summaries.js";
+import { describe, isNotice, usesMarkdown } from "./summaries.js";
 
 const ONLY_EMOJI = /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(?:\u{200D}\p{Extended_Pictographic}\u{FE0F}?)*){1,3}$/u;
 let slotCount = 0;
@@ -35,7 +35,7 @@ export class Content {
     const message = this.#message;
     const { payload, stream, version, isDeleted } = message;
     const renderer = Number.isInteger(payload.type) && host.renderers?.[payload.type];
-    const isMarkdown = Boolean(stream || message.text) && Boolean(host.usesMarkdown?.(message) ?? stream);
+    const isMarkdown = usesMarkdown(this.#ui, message);
     const text = message.text || (stream || message.file ? "" : describe(this.#ui, message, chat.uid));
     const hooks = [Boolean(renderer), isMarkdown, Boolean(host.markdown)];
     const shows = JSON.stringify([text, version, stream?.isOpen, isDeleted, message.id, hooks]);

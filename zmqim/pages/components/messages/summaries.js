@@ -32,13 +32,20 @@ export function previewOf(ui, { type, last }, me) {
 export const wordsOf = ({ text, file }) => (file ? file.caption : text);
 
 /** A summary has one line, in which the marks of Markdown would only disturb. */
-const withoutMarks = (text) => text.slice(0, SUMMARY_LENGTH_MAX).replace(/\*\*|`+|^(?:#+|>|[-*]) /gm, "");
+const withoutMarks = (text) =>
+  text
+    .slice(0, SUMMARY_LENGTH_MAX)
+    .replace(/\*\*|~~|`+|^(?:#+|>|[-*]) /gm, "")
+    .replace(/!?\[([^[\]]*)\]\([^\s()]*\)/g, "$1")
+    .replace(/\B\*([^\s*][^\n*]*)\*\B/g, "$1");
+
+export const usesMarkdown = ({ host }, message) =>
+  Boolean(message.stream || message.text) && Boolean(host.usesMarkdown?.(message) ?? message.stream);
 
 /** Return a message in a few words, also if it is no text. */
 export function describe(ui, message, me) {
   const { payload, stream, sender, text, file } = message;
-  if (stream) return withoutMarks(text) || "…";
-  if (text) return text;
+  if (stream || text) return (usesMarkdown(ui, message) ? withoutMarks(text) : text) || "…";
   if (message.revoker) return ui.say("recalled", { name: nameFor(ui, message.revoker, me) });
   if (message.isDeleted) return ui.say("deleted");
   if (ui.hasText(`type${typeOf(message)}`)) return ui.say(`type${typeOf(message)}`);
