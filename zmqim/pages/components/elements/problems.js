@@ -8,7 +8,7 @@ const HINTS = {
   login_failed: "Check the token, and uid and deviceFlag. A JWT must fit the table [jwt] of the topology.",
   no_token: "Let the token function return a string.",
   no_uid: "Check what the token function returns. For a token that is no JWT, set the attribute uid.",
-  not_zmqim: "Set the attribute address to the gateway's HTTP listener that has me = true.",
+  not_zmqim: "Set the attribute address to the gateway's HTTP listener that has me or me_only.",
   no_listener: "Add a ws:// or wss:// listener to the gateway.",
   no_secure_listener: "Add a wss:// listener, or let the ws:// listener advertise the wss:// address of your proxy.",
   no_socket: "Check the listener's advertise and certificate, and connect-src of the page's content policy.",
