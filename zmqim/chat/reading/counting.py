@@ -168,12 +168,13 @@ class Counter:
             among &= span.red
         among &= ~self._state.changes.recalled_from(self._channel.chan16, number * SPAN)
         hidden = among & (span.deleted if self._only_openable else span.erased if has_erased else 0)
-        if blocked:
-            hidden |= span.sent_by(blocked, among & ~hidden)
+        # The blocks come last, so that all members can share the span's answer about expiry.
         if self._only_openable and span.expiring:
             expired, next_ms = span.expired(among & ~hidden, ms_of(self._hlc))
             hidden |= expired
             self.note_expiry(next_ms)
+        if blocked:
+            hidden |= span.sent_by(blocked, among)
         return hidden
 
     def note_expiry(self, until_ms: int) -> None:

@@ -19,6 +19,7 @@ from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.threads.model import FollowThread, ThreadsQuery
+from zmqim.chat.features.unread import spans
 from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.ids import ms_of
 
@@ -161,6 +162,34 @@ def test_a_flood_of_hidden_messages_never_counts_and_costs_a_bounded_number_of_r
     assert counts == sorted(counts)
     assert counts[-1] == 2
     assert group.view.work < 50, "no message is read twice"
+
+
+@pytest.mark.plain_source
+@pytest.mark.parametrize("blocked", [(), ("eve",)])
+def test_a_repeated_count_visits_no_single_message(monkeypatch, blocked):
+    group = Group()
+    for _ in range(200):
+        group.say("eve", 2, expire=5)
+        group.say("eve")
+        group.say("ann", expire=60)
+    group.wait(10)
+    group.head(blocked=["cy"])
+    visits = []
+    places = spans._places
+    monkeypatch.setattr(spans, "_places", lambda bits: visits.append(bits) or places(bits))
+    assert group.head(blocked=blocked).unread == (200 if blocked else 400)
+    assert not visits
+    group.wait(60)
+    assert group.head(blocked=blocked).unread == (0 if blocked else 200)
+
+
+def test_a_block_finds_each_of_256_senders_in_a_span():
+    group = Group()
+    for number in range(520):
+        group.say(f"u{number}")
+    for number in (254, 255, 256, 509, 510):
+        assert group.head(blocked=[f"u{number}"]).unread == 519
+        assert group.head(floor=number + 1, blocked=[f"u{number}"]).unread == 519 - number
 
 
 def test_a_count_reads_only_the_spans_with_hidden_messages():

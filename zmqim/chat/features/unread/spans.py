@@ -27,6 +27,7 @@ _READ_MESSAGES: Final = 64
 _ERASURES_CHECKED_MAX: Final = 16
 """After more erasures it is cheaper to read a span again than to look for the erased senders."""
 _ZEROS: Final = bytes(8 * SPAN)
+_NEVER: Final = 1 << 61
 
 
 def bits_of(first: int, last: int) -> int:
@@ -35,7 +36,11 @@ def bits_of(first: int, last: int) -> int:
 
 
 class Span:
-    """The messages of one span that somebody has read."""
+    """The messages of one span that somebody has read.
+
+    Each new message makes the notifier count for each member. So a repeated count must not visit
+    the messages of a span one by one.
+    """
 
     def __init__(self, erasures: int) -> None:
         self.erasures = erasures
@@ -46,29 +51,44 @@ class Span:
         """The messages whose content is gone, for any cause."""
         self.erased = 0
         self.expiring = 0
-        self.senders: array[int] = array("Q", _ZEROS)
-        """The hash of each sender's uid."""
+        self.senders: array[int] = array("Q")
+        """The hashes of the senders' uids, each only once."""
+        self._sender_at: array[int] = array("B", bytes(SPAN))
+        """For each message: the index of its sender in `senders`."""
         self.until_ms: array[int] = array("Q")
         """The time at which each message expires. Empty while none is `expiring`."""
+        self._asked = 0
+        self._expired = 0
+        self._from_ms = 0
+        self._next_ms = 0
+        """From `_from_ms` until `_next_ms`, the messages `_expired` of `_asked` have expired."""
+
+    def note_sender(self, place: int, sender: int) -> None:
+        if sender not in self.senders:
+            self.senders.append(sender)
+        self._sender_at[place] = self.senders.index(sender)
 
     def sent_by(self, senders: set[int], among: int) -> int:
         """Return the messages of these senders."""
-        found = 0
-        for place in _places(among):
-            if self.senders[place] in senders:
-                found |= 1 << place
-        return found
+        if senders.isdisjoint(self.senders):
+            return 0
+        digits = b"".join([b"1" if one in senders else b"0" for one in self.senders])
+        return among & int(self._sender_at.tobytes().translate(digits.ljust(256))[::-1], 2)
 
     def expired(self, among: int, now_ms: int) -> tuple[int, int]:
         """Return the expired messages, and the time at which the next one expires or 0."""
-        found = next_ms = 0
-        for place in _places(among & self.expiring):
-            until_ms = self.until_ms[place]
-            if until_ms <= now_ms:
-                found |= 1 << place
-            elif not next_ms or until_ms < next_ms:
-                next_ms = until_ms
-        return found, next_ms
+        among &= self.expiring
+        if among != self._asked or not self._from_ms <= now_ms < self._next_ms:
+            found, next_ms = 0, _NEVER
+            for place in _places(among):
+                until_ms = self.until_ms[place]
+                if until_ms <= now_ms:
+                    found |= 1 << place
+                elif until_ms < next_ms:
+                    next_ms = until_ms
+            self._asked, self._expired = among, found
+            self._from_ms, self._next_ms = now_ms, next_ms
+        return self._expired, 0 if self._next_ms == _NEVER else self._next_ms
 
 
 def _places(bits: int) -> list[int]:
@@ -86,7 +106,7 @@ class Spans:
         erased: ErasedMessages,
         cached_max: int,
     ) -> None:
-        """Cache `cached_max` spans of 2 to 4 KB, but at least those of one count."""
+        """Cache `cached_max` spans of 1 to 5 KB, but at least those of one count."""
         self._view = view
         self._messages = messages
         self._changes = changes
@@ -135,7 +155,7 @@ class Spans:
     def _add(self, channel: Channel, span: Span, message: MessageRow) -> None:
         send, place = decode_send(message.operation), message.sequence % SPAN
         bit = 1 << place
-        span.senders[place] = xxh3_64_intdigest(send.from_uid.encode())
+        span.note_sender(place, xxh3_64_intdigest(send.from_uid.encode()))
         if send.flags & RED_DOT:
             span.red |= bit
         if send.flags & DELETED_FLAG:
