@@ -49,6 +49,8 @@ class Tally:
     """True once `shares` has each conversation of the user's list."""
     is_kept: bool = True
     """False once `Tallies` has forgotten the user."""
+    was_needless: bool = False
+    """True if the notifier read the user's list, and then had nothing to tell, as after a mute."""
 
     def badge(self, *, shows_threads: bool) -> int:
         shares = self.shares.values()
@@ -93,6 +95,11 @@ class Tallies:
             return None
         self._tallies.move_to_end(uid)
         return tally
+
+    def was_needless(self, uid: str) -> bool:
+        """Return True if the last read of the user's whole list led to no count."""
+        tally = self._tallies.get(uid)
+        return tally is not None and tally.was_needless
 
     def begin(self, uid: str) -> Tally:
         """Return an empty tally. Call this before the list is read, so that no change is missed."""

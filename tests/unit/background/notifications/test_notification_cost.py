@@ -93,6 +93,21 @@ def test_the_rows_do_not_grow_with_the_unread_threads():
     assert max(many) < 40
 
 
+def test_muted_messages_do_not_read_the_list_of_a_user_without_a_notification():
+    def rows_with(groups):
+        bob = Bob(groups)
+        bob.do(ChangeSettings("bob", GROUP, "1", "none"))
+        bob.gets(2)
+        for _ in range(3):
+            bob.gets(1)
+            plan, rows = bob.meter.plan((GROUP, "1"))
+            assert not plan.due
+        assert [bob.notified()[0] for _ in range(2)] == [2, 3]
+        return rows
+
+    assert rows_with(3) == rows_with(50)
+
+
 def test_a_remembered_count_follows_each_change():
     bob = Bob(3)
     other = GROUP, "1"

@@ -167,12 +167,18 @@ class Planner:
     async def _owners(self, batch: dict[Target, WorkItem]) -> list[_Owner]:
         plans = [DevicePlan(*one, self._screens.of(one[0])) for one in batch.items()]
         tick, (tallies, only) = self._tallies.tick, self._to_count(plans)
+        unlisted = {uid for uid in only if not tallies[uid].is_whole}
         receivers, claims, _ = await asyncio.gather(
             self._reads.receivers(list(tallies), only),
             self._reads.claims([one.key for one in batch]),
             self._drop_banned(plans),
         )
         by_uid = dict(zip(tallies, receivers, strict=True))
+        lacking = [plan for plan in plans if plan.target.uid in unlisted]
+        uids = sorted({one.target.uid for one in lacking if _needs_list(one, by_uid)})
+        if uids:
+            tallies.update({uid: self._tallies.begin(uid) for uid in uids})
+            by_uid.update(zip(uids, await self._reads.receivers(uids, {}), strict=True))
         return [
             _Owner(plan, by_uid[plan.target.uid], claim, tallies[plan.target.uid], tick)
             for plan, claim in zip(plans, claims, strict=True)
@@ -192,6 +198,8 @@ class Planner:
             tally = None if uid in with_gaps else self._tallies.of(uid)
             if tally is not None:
                 wanted.update(dict.fromkeys(self._tallies.stale(tally, self._tools.wall_ms())))
+            elif uid not in with_gaps and self._tallies.was_needless(uid):
+                tally = Tally(is_kept=False)  # First see whether these messages are muted too.
             if tally is None or len(wanted) > CHANGED_COUNTS_MAX:
                 tallies[uid] = self._tallies.begin(uid)
             else:
@@ -272,6 +280,7 @@ class Planner:
             # Otherwise each muted message would read the rows of the stale conversations again.
             has_news = bool(self._tallies.stale(tally, self._tools.wall_ms()))
         if plan.is_banned or not has_news:
+            tally.was_needless = True
             return []
         if target.uid not in lists:
             lists[target.uid] = await self._list(target.uid, receiver)
@@ -438,6 +447,18 @@ class Planner:
             plan.work_item = plan.work_item._replace(recounts=True)
         else:
             plan.due.append(Due(name, run, message, decode_send(message.operation), unread))
+
+
+def _needs_list(plan: DevicePlan, receivers: dict[str, Receiver | None]) -> bool:
+    """Return True if a plan may send a badge, but has only some of its user's conversations."""
+    receiver, work_item = receivers[plan.target.uid], plan.work_item
+    if receiver is None or not receiver.is_partial or receiver.is_banned:
+        return False
+    quiet = {(kind, name): notify for kind, name, notify in receiver.quiet}
+    return work_item.recounts or any(
+        telling.before_count(quiet.get(name, "all"), is_banned=False) is None
+        for name in work_item.runs
+    )
 
 
 def _has_long_list(receiver: Receiver | None) -> bool:
