@@ -22,6 +22,9 @@ SYSTEM_UIDS: Final = (0, SYSTEM_UID)
 NAMED_TYPE_MAX: Final = int(max(ChannelType))
 """Channels of higher types act as groups."""
 _GROUP: Final = int(ChannelType.GROUP)
+_TYPES_OF_TWO: Final = (int(ChannelType.PERSON), int(ChannelType.AGENT))
+_VISITORS: Final = int(ChannelType.VISITORS)
+_CUSTOMER_SERVICE: Final = int(ChannelType.CUSTOMER_SERVICE)
 _TOPIC: Final = int(ChannelType.COMMUNITY_TOPIC)
 CHANNEL_TYPE_MAX: Final = 255
 """A route key has one byte for the type of a channel."""
@@ -67,12 +70,12 @@ def named_in(channel_type: int, channel_id: str) -> tuple[str, ...]:
 
     These users need no place in the channel's member list.
     """
-    if channel_type in (ChannelType.PERSON, ChannelType.AGENT):
+    if channel_type in _TYPES_OF_TWO:
         one, other = peers_of(channel_id)
         return (one, other) if one != other else (one,)
-    if channel_type == ChannelType.VISITORS:
+    if channel_type == _VISITORS:
         return (channel_id,)
-    if channel_type == ChannelType.CUSTOMER_SERVICE and "|" in channel_id:
+    if channel_type == _CUSTOMER_SERVICE and "|" in channel_id:
         return (channel_id.partition("|")[0],)
     return ()
 

@@ -128,7 +128,7 @@ def _head(
     if blocked:
         messages = [message for message in messages if not is_from_blocked(message, blocked)]
         size = size_of_messages(messages)
-    shown = reader.shown(messages, 0, True)[0]
+    shown = reader.changed(messages, True)
     if shown is not messages:
         messages, size = shown, size_of_messages(shown)
     streams: list[StreamView] = []

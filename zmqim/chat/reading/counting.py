@@ -54,6 +54,8 @@ class Counter:
     def after(self, floor: int) -> int:
         """Return the count after the sequence `floor`."""
         state, channel = self._state, self._channel
+        if floor >= channel.head.last_sequence:
+            return 0
         if self._only_openable:
             floor = max(floor, state.changes.counter(channel.chan16).cleared)
         count = self._stored(floor)

@@ -27,6 +27,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.history.rows import is_deleted, size_of_messages
 from zmqim.chat.features.members.rows import Membership
 from zmqim.chat.features.messages.model import MessageRow, StreamView
+from zmqim.chat.features.overview.mentions import is_member
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.blocked import blocks_in, is_from_blocked, without_blocked_reactions
@@ -69,7 +70,7 @@ class Reader:
         # A topic and a channel of commands have the members of another head.
         if head.member_version or head.channel_type == _TOPIC or head.command:
             membership = state.membership(uid, head.channel_type, head.channel_id)
-        self._has_row = membership is not None
+        self._membership = membership
         if membership is not None and not membership.present:
             if past_removal:
                 uid = ""
@@ -94,11 +95,17 @@ class Reader:
     @property
     def is_stranger(self) -> bool:
         """True for a user who never belonged to the channel."""
-        if self._has_row or not self.uid:
+        if self._membership is not None or not self.uid:
             return False
-        return self.uid not in named_in(
-            self.channel.head.channel_type, self.channel.head.channel_id
-        )
+        head = self.channel.head
+        return self.uid not in named_in(head.channel_type, head.channel_id)
+
+    @property
+    def is_member(self) -> bool:
+        """True if the person gets the channel's messages."""
+        if self._membership is not None:
+            return self._membership.present
+        return is_member(self.state, self.channel, self.person)
 
     @property
     def cleared_at(self) -> int:
@@ -136,10 +143,12 @@ class Reader:
         If not all fit into one answer, keep the first ones, or with `down` the last ones.
         `streams` is as in `MessagesQuery`. If nothing has changed, return `messages` itself.
         """
+        return self.with_streams(self.changed(messages, down), streams, down)
+
+    def changed(self, messages: list[MessageRow], down: bool) -> list[MessageRow]:
+        """Return the messages of `shown`, for a caller that wants no streams yet."""
         changed = self._with_changes(messages, down)
-        if changed is not messages:
-            changed = self.without_blocked_reactions(changed)
-        return self.with_streams(changed, streams, down)
+        return changed if changed is messages else self.without_blocked_reactions(changed)
 
     def form_of(self, message: MessageRow) -> MessageRow:
         """Return one stored message with its changes. It keeps the reactions of blocked people,

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from zmqim.chat.features.conversations.model import Summary
 from zmqim.chat.features.groups.rows import group_of
-from zmqim.chat.features.overview.mentions import is_member
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.chat.roles import MEMBER
@@ -14,7 +13,7 @@ def summary_of(reader: Reader, unread: UnreadMessages) -> Summary:
     """Return the summary, which is empty for a stranger. Count `unread` first, because the summary
     says when that count falls."""
     state, channel, uid = reader.state, reader.channel, reader.person
-    if not is_member(state, channel, uid):
+    if not reader.is_member:
         return Summary(0, False, 0, role="")
     mention = unread.mention()
     badges = unread.threads().badges() if state.threads.are_used else None

@@ -60,7 +60,8 @@ class ErasedMessages:
         """Return a sequence after which no message is erased."""
         if self._version.number < V0_5.log_version:
             return 0
-        return max(self._last_of_erased(channel), self._last_of_removed(channel))
+        last = self._last_of_removed(channel)
+        return max(last, self._last_of_erased(channel)) if self._owners.has_fences else last
 
     def covers(self, channel: Channel, uid: str, message: MessageRow) -> bool:
         """Return True if a message of `uid` is erased."""
@@ -92,8 +93,6 @@ class ErasedMessages:
 
     def _last_of_erased(self, channel: Channel) -> int:
         """Return a sequence after which no erased user has sent."""
-        if not self._owners.has_fences:
-            return 0
         erasures, known = self._changes.erasures, self._lasts.get(channel.chan16)
         if known is not None and known[0] == erasures:
             return known[1]
