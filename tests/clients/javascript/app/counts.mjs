@@ -38,6 +38,15 @@ const BADGES = {
   clear: lowers(async (message) => (await backend("/channel/clear", message), 1)),
   expiry: lowers(() => 2, { expire: 4 }),
 
+  async mentionWithoutDot(uid) {
+    const { write } = await groupOf(uid);
+    await write("mention", { header: {}, expire: 8 });
+    const chat = await online(uid);
+    await becomes(() => badgeOf(chat.group(uid)), [0, true]);
+    await becomes(() => badgeOf(chat.group(uid)), [0, false]);
+    chat.close();
+  },
+
   async block(uid) {
     const [old, deleted, recent] = await Promise.all(["old", "deleted", "recent"].map((id) => groupOf(uid, id)));
     for (const group of [old, deleted, recent]) await group.write("hello");

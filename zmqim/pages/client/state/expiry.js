@@ -72,7 +72,7 @@ export class Expiry {
       }
       if (room.recountAt <= connection.now) {
         room.recountAt = Infinity;
-        if (room.unread.count) rooms.readSoon(room);
+        if (room.unread.count || room.unread.isMentioned) rooms.readSoon(room);
       }
       this.#sweepAt(room.recountAt);
       room.timeline.forget(isOver);
