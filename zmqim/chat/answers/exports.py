@@ -91,8 +91,10 @@ def _reactions(state: Tables, query: OwnReactionsQuery, hlc: int) -> OwnReaction
     found: list[OwnReaction] = []
     for key in keys:
         chan16, sequence = REACTION.values_of(key)[:2]
-        body = state.rows.get(HEAD, (chan16,))
-        channel = changed.get(chan16) if body is None else _uncached(state, chan16, body)
+        # The row of a changed head lacks the newest messages, so the head in memory comes first.
+        channel = changed.get(chan16)
+        if channel is None and (body := state.rows.get(HEAD, (chan16,))) is not None:
+            channel = _uncached(state, chan16, body)
         if channel is not None and Reader(state, channel, "", hlc).has_content(sequence):
             kind, name = channel.head.channel_type, channel.head.channel_id
             message_id = state.messages.id_of(channel, sequence)
