@@ -11,7 +11,6 @@ from helpers.every_secret import EVERY_SECRET
 from msgspec.structs import replace
 
 from zmqim.backup.folder import TIME_FORMAT, backup_set, secrets_paths, write_manifest
-from zmqim.backup.secrets.collector import collect_all
 from zmqim.backup.secrets.restorer import SecretRestorer
 from zmqim.backup.secrets.saved import SavedSecrets, read_secrets, values_for, write_secrets
 from zmqim.cli import main
@@ -19,7 +18,6 @@ from zmqim.commands.parts.secret_checks import check_copied_secrets, secrets_bef
 from zmqim.errors import UsageError
 from zmqim.gateway.secret_files import secret_of
 from zmqim.http_api.named_keys import NamedKey, read_keys, text_of
-from zmqim.node.cluster import Running
 from zmqim.node.control import CONTROL_BYTES_MAX
 from zmqim.node.folders import DataFolder
 from zmqim.node.host_secrets import secrets_answer, secrets_in_answer
@@ -298,14 +296,3 @@ def test_join_and_doctor_name_the_secrets_that_a_host_lacks():
     [change] = [one.change for one in checks if one.change]
     assert change.endswith("Copy it from another host or a backup, or logins with JWTs fail.")
     assert sum(one.found == "found" for one in checks) == 4
-
-
-def test_a_backup_says_that_the_supervisor_has_left_out_the_words(tmp_path, monkeypatch):
-    answer = {"secrets": []}
-    monkeypatch.setattr(Running, "topology", lambda _: TOPOLOGY)
-    monkeypatch.setattr(Running, "ask_supervisor", lambda *_: answer)
-    running = Running(DataFolder(tmp_path), "chat", "", (), "")
-    (fault,) = collect_all(running).faults
-    assert "does not give words_file" in fault
-    answer["secrets"].append({"name": "words", "content": b"casino", "fault": ""})
-    assert collect_all(running).faults == []

@@ -11,6 +11,7 @@ from zmqim.background.erasure import runner
 from zmqim.background.erasure.run import JobRun
 from zmqim.background.erasure.runner import ErasureJobs
 from zmqim.bus.messages import OutcomeCode
+from zmqim.chat.answers import erasure_jobs as answers
 from zmqim.chat.features.erasure_jobs.model import (
     ERASURE,
     ErasureJobQuery,
@@ -18,7 +19,6 @@ from zmqim.chat.features.erasure_jobs.model import (
     MadeGroupsQuery,
     StartErasureJob,
 )
-from zmqim.chat.rules import erasure_jobs as rules
 from zmqim.gateway.partitions.asker import Asker
 
 ONE, OTHER = b"1" * 16, b"2" * 16
@@ -84,7 +84,7 @@ def test_a_purge_gives_the_victim_the_list_back_and_keeps_the_ban(rig):
 
 
 def test_a_purge_ends_the_groups_that_the_user_made_and_no_others(rig, monkeypatch):
-    monkeypatch.setattr(rules, "JOB_ROWS_MAX", 2)
+    monkeypatch.setattr(answers, "JOB_ROWS_MAX", 2)
     given_away, *_ = [make_group(rig, f"Buy {number}") for number in range(5)]
     spam(rig, given_away, sender="member")
     rig.done("/group/set_role", channel_id=given_away, uids=["member"], role="owner")

@@ -10,6 +10,7 @@ from helpers.cores.served_cluster import PARTITIONS, Device, ServedCluster
 from msgspec.structs import replace
 
 from zmqim.bus.messages import Deliver, Dirty, DirtyChannel, GatewayCall, PushReport
+from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.deletions.model import Expire
@@ -310,7 +311,7 @@ def test_a_gateway_seldom_asks_for_hints_during_a_long_upgrade(scene, monkeypatc
     position = known._positions[0]
     before = position.answers = positions.EAGER_ASKS
     with monkeypatch.context() as patch:
-        patch.setattr(positions, "V0_6", SimpleNamespace(log_version=7))
+        patch.setattr(positions, "V0_6", SimpleNamespace(log_version=LOG_VERSION + 1))
         known.without_hints.add(0)
         scene.cluster.wait(3_000)
     assert (position.answers - before, scene.core.offers_tracking) == (1, False)

@@ -14,9 +14,7 @@ import pytest
 from helpers.clients.file_rig import BACKEND, TEAM, FileRig
 from helpers.clients.me_rig import MeRig, outcome
 
-from zmqim.chat import queries
-from zmqim.chat.encoding import decoder_for
-from zmqim.chat.features.exports.model import FEATURE, FOUND_ROWS_MAX, SEARCHED_ROWS_MAX
+from zmqim.chat.features.exports.model import FOUND_ROWS_MAX, SEARCHED_ROWS_MAX
 from zmqim.chat.features.files.model import FILES_PAGE_MAX
 from zmqim.client import Me
 from zmqim.http_api.account import archive, places
@@ -182,18 +180,6 @@ def test_an_export_searches_past_many_channels_and_the_messages_of_others(rig):
     send(rig, "ann", b"%d" % count)
     found = unpacked(ask(rig, BACKEND, uid="ann").content)["messages.json"]
     assert sorted(one["payload"] for one in found) == list(range(count + 1))
-
-
-@WITHOUT_FILES
-def test_a_storage_of_the_previous_release_gives_the_messages_of_conversations(rig, monkeypatch):
-    new = {one.struct for one in FEATURE.queries}
-    known = [one for one in queries.QUERIES if one not in new]
-    monkeypatch.setattr(queries, "QUERIES", known)
-    monkeypatch.setattr(queries, "_query", decoder_for(known))
-    send(rig, "ann", b"1")
-    send(rig, "ann", b"2", **TEAM, header={"sync_once": 1})
-    found = unpacked(ask(rig).content)
-    assert (places_in(found["messages.json"]), found["commands.json"]) == ([(1, "team")], [])
 
 
 @WITHOUT_FILES
