@@ -229,8 +229,9 @@ def _led(
                 one["name"],
                 "down" if one["name"] in ended else one["state"],
                 int(one["match_lag"]),
-                one["lag_bytes"],
-                one["is_late"],
+                # `restart` also reads the status of a release that is too old, to refuse it.
+                one.get("lag_bytes"),
+                one.get("is_late", False),
             )
             for one in entry[key]
         )
