@@ -34,6 +34,7 @@ def blocks_in(channel_type: int, blocked: bytes) -> bytes:
 
 
 def is_blocked(blocked: bytes, uid: str) -> bool:
+    """Return True if the packed blocks name this uid."""
     return bool(blocked) and xxh3_64_digest(uid.encode()) in blocked
 
 

@@ -57,5 +57,6 @@ def end_devices(state: Tables, uid: str, device_flag: int) -> list[Derived]:
 
 
 def claim_of(state: Tables, key: str) -> Claim:
+    """Return the stored claim of a push token, or an empty claim."""
     body = state.rows.get(CLAIM, (key,))
     return Claim() if body is None else _decode_claim(body)

@@ -30,6 +30,7 @@ BARRED: Final = Decision("cannot_join", "the group does not let this user join")
 
 
 def channel_and_group(state: Tables, channel_id: str) -> tuple[Channel, GroupRow]:
+    """Return the channel of a group and its row, which is empty if none is stored."""
     channel = state.heads.find(GROUP_TYPE, channel_id)
     return channel, group_of(state, channel) or GroupRow()
 

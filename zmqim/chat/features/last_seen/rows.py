@@ -17,5 +17,6 @@ _decode: Final = msgspec.msgpack.Decoder(LastSeen).decode
 
 
 def last_seen_of(state: Tables, uid: str) -> LastSeen:
+    """Return a user's row of last seen, or an empty row."""
     body = state.rows.get(LAST_SEEN, (uid,))
     return _NO_ROW if body is None else _decode(body)

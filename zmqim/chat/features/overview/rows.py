@@ -17,5 +17,6 @@ decode_settings: Final = msgspec.msgpack.Decoder(Settings).decode
 
 
 def settings_of(state: Tables, uid: str, channel_type: int, channel_id: str) -> Settings:
+    """Return a user's settings of a conversation, or the defaults."""
     body = state.rows.get(SETTINGS, (uid, channel_type, channel_id))
     return DEFAULT_SETTINGS if body is None else decode_settings(body)

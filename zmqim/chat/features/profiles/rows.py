@@ -17,5 +17,6 @@ _decode: Final = msgspec.msgpack.Decoder(ProfileRow).decode
 
 
 def profile_row_of(state: Tables, uid: str) -> ProfileRow:
+    """Return the row of a user's profile, or an empty row."""
     body = state.rows.get(PROFILE, (uid,))
     return _NO_ROW if body is None else _decode(body)

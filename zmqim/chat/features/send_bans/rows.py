@@ -21,20 +21,24 @@ NOT_FOUND: Final = Rejected(Reason.CHANNEL_NOT_FOUND)
 
 
 def is_user(channel_type: int, name: str) -> bool:
+    """Return True if the name stands for one user, and not for a channel."""
     return channel_type == _PERSON and "@" not in name
 
 
 def can_be_banned(state: Tables, channel_type: int, name: str) -> bool:
+    """Return True if a send ban can apply: to any person, or to a channel that exists."""
     return channel_type == _PERSON or state.heads.find(*members_channel(channel_type, name)).exists
 
 
 def row_of_bans(state: Tables, channel_type: int, name: str) -> tuple[RowKind, KeyValue]:
+    """Return the kind and the key of the row that counts the ended send bans."""
     if is_user(channel_type, name):
         return USER_BANS, name
     return CHANNEL_BANS, state.heads.find(channel_type, name).chan16
 
 
 def ban_of(state: Tables, channel_type: int, name: str) -> SendBan:
+    """Return the send ban of a user or a channel, with the number of its changes."""
     if is_user(channel_type, name):
         is_banned = (state.users.find(name) or User()).send_ban
     else:

@@ -40,6 +40,7 @@ def _count(state: Tables, uid: str, flag: int) -> int:
 
 
 def time_of_logout(state: Tables, uid: str, number: int) -> int:
+    """Return the time of a user's logout in milliseconds since 1970, or 0 without a logout."""
     ms = int.from_bytes(state.rows.get(LOGOUT, (uid, number)) or b"", "big")
     # A logout in a wrong future would refuse each JWT until then.
     return state.version.latest_ms(ms << HLC_COUNTER_BITS) if state.version.era else ms
