@@ -1,0 +1,31 @@
+"""The choices of the operator for one import."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+from zmqim.backup.folder import BackupSet
+from zmqim.topology import Topology
+
+
+class Onto(NamedTuple):
+    """The backup to which an import adds. The import restores it as `zmqim backup restore` does."""
+
+    backup: BackupSet
+    files_topology: Topology | None = None
+    """The topology with the backup's keys of the file store, if the other one lacks them."""
+    reuses_files: bool = False
+    """True if the new cluster takes over the files in the old cluster's bucket or folder."""
+    finish: Callable[[], None] = lambda: None
+    """Writes the secrets at the end, while `zmqim up` still refuses the folder."""
+
+
+class Options(NamedTuple):
+    """How to import."""
+
+    is_dry: bool = False
+    """True to check and count everything in a temporary folder, and to leave nothing behind."""
+    onto: Onto | None = None
+    accepts_retention: bool = False
+    """True if the topology's retention may remove imported messages. Otherwise that is a fault."""

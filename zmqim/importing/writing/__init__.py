@@ -1,0 +1,1 @@
+"""Writes records into the partitions of a new cluster."""
