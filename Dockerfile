@@ -1,5 +1,5 @@
-# The image of zmqim: `docker build -t zmqim .`, then `docker run --network host -v
-# zmqim-data:/srv/zmqim-data zmqim`. docs/operate/deploy.md says how to run it in production.
+# The image of zmqim. `docker compose up` builds it and serves the quickstart: see
+# docs/start/quickstart.md. docs/operate/deploy.md says how to run it in production.
 # `--target wukongim` builds an image for WuKongIM's compose files: docs/start/move-from-wukongim.md.
 # `--target backup` adds restic and the script for nightly backups: docs/operate/backup.md.
 # `--build-arg ZMQIM_COMPILE=0` skips the compiler: the build is quicker, and the server slower.
@@ -24,8 +24,10 @@ COPY tools/build_backend.py /source/tools/
 COPY topology /source/topology
 COPY zmqim /source/zmqim
 # ZMQIM_COMPILE=1 ends the build if zmqim cannot be compiled to C. compileall writes the .pyc files
-# here, because a container cannot write into its image.
-RUN python3 -m venv --system-site-packages /opt/zmqim \
+# here, because a container cannot write into its image. A clone on Windows has a text file in
+# place of the link to the topologies.
+RUN ln -sfn ../topology /source/zmqim/topologies \
+ && python3 -m venv --system-site-packages /opt/zmqim \
  && export PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt \
  && /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile '/source[notifications]' \
  && /opt/zmqim/bin/pip uninstall --quiet --yes pip \
@@ -51,8 +53,9 @@ EXPOSE 5001 5100 5200 5300
 ENTRYPOINT ["zmqim", "wukongim", "up"]
 CMD []
 
+# With `auto`, `docker run -p` reaches the quickstart. With `--network host` it stays on loopback.
 FROM installed AS server
-ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin
+ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin ZMQIM_PUBLISHED=auto
 WORKDIR /srv
 USER 10001:10001
 VOLUME /srv/zmqim-data

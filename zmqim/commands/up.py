@@ -74,6 +74,14 @@ from zmqim.sizing.shape import Shape, memory_warning
 from zmqim.store.folder.disk import free_reserve
 from zmqim.store.folder.identity import read_birth
 from zmqim.system.process_limits import files_warning, raise_soft_limits, shortages
+from zmqim.system.published import (
+    PUBLISHED_VARIABLE,
+    container_id,
+    from_outside,
+    is_published,
+    publish_by_default,
+    published_ports,
+)
 from zmqim.system.resolver import RESOLVER
 from zmqim.telemetry.logs import file_logger
 from zmqim.topology import (
@@ -125,6 +133,9 @@ def run(arguments: Mapping[str, str | None]) -> int:
     wait_for_own_name(topology.processes(host))
     topology, named_keys = _learn_from_cluster(topology, host, data)
     processes = topology.processes(host)
+    if not given:
+        publish_by_default(guarded_ports(topology))
+    published_ports()  # A fault in the variable must end the start before it leaves any file.
     remarks = check_settings(topology, processes)
     if not data.locked():
         check_stored_data(topology, data, processes)
@@ -169,6 +180,18 @@ def run(arguments: Mapping[str, str | None]) -> int:
             " this host with the old file, and then run `zmqim apply`, which keeps the ports."
         )
     return _supervise(topology, data, host, lock_fd, terminal)
+
+
+def guarded_ports(topology: Topology) -> list[int]:
+    """Return the ports of the listeners that ask each caller for a key or a token. Only these may
+    leave loopback unasked, because other containers reach a published port too."""
+    listeners = [one for gateway in topology.gateways for one in gateway.listeners]
+    return [
+        one.port
+        for one in listeners
+        if topology.check_tokens and not one.connects
+        if one.needs_key and ("wukongim_key", "no") not in one.settings
+    ]
 
 
 def _go_on(before: Handover) -> int:
@@ -397,7 +420,9 @@ class Terminal:
         rows: list[tuple[str, str]] = []
         for gateway in topology.gateways:
             if gateway.listeners and self._host in ("", gateway.host):
-                rows.append((gateway.name, "  ".join(one.url for one in gateway.listeners)))
+                rows.append(
+                    (gateway.name, "  ".join(from_outside(one.url) for one in gateway.listeners))
+                )
         serves_clients = bool(rows)
         rows.append(("guarantee", guarantee(topology)))
         rows.append(("data", str(self._data.path)))
@@ -409,6 +434,9 @@ class Terminal:
             words = f"{_own_command()} chat --as demo-bob --with demo-alice"
             rows.append(("try", words + self._data_option()))
             rows += self._browser()
+        if ports := published_ports():
+            pairs = ",".join(f"{outside}:{inside}" for inside, outside in ports.items())
+            rows.append(("ports", f"{PUBLISHED_VARIABLE}={pairs} must match the published ports"))
         width = max(len(name) for name, _ in rows)
         self.say(f"Serving after {time.monotonic() - self._began:.1f} s. Ctrl-C stops it.\n")
         for name, text in rows:
@@ -420,16 +448,20 @@ class Terminal:
 
     def _browser(self) -> list[tuple[str, str]]:
         """Return the row with the link to the chat. Only a person at a terminal gets a link with a
-        key, because other output may go into a log."""
+        key, because other output may go into a log. The exception is the quickstart behind a
+        published port: its container has only the log to show the link."""
         listener = local_listener(self._topology, self._host)
         if listener is None:
             return []
-        if not sys.stdout.isatty():
-            return [("browser", f"{listener.url}/")]
+        is_tried_out = self._path == shipped(QUICKSTART) and is_published(
+            listener.host, listener.port
+        )
+        if not (sys.stdout.isatty() or is_tried_out):
+            return [("browser", f"{from_outside(listener.url)}/")]
         try:
             link = new_link(self._data, listener)
         except ZmqimError:  # The named keys are damaged or too many. `zmqim keys` says so.
-            link = f"{listener.url}/"
+            link = f"{from_outside(listener.url)}/"
         return [("browser", link)]
 
     def changed(self, topology: Topology) -> None:
@@ -548,6 +580,8 @@ def _addresses(gateway: Gateway) -> dict[str, str]:
 
 def _own_command() -> str:
     """Return `zmqim`, or the words that started it if the shell would not find it."""
+    if published_ports() and container_id():
+        return f"docker exec -it {container_id()} zmqim"
     command = sys.argv[0]
     if command.endswith("__main__.py"):
         return f"{quote(sys.executable)} -m zmqim"

@@ -2,7 +2,8 @@
 this module, so an address means the same everywhere.
 
 ``::`` serves IPv6 and IPv4, whatever the machine's default is. ``0.0.0.0`` serves only IPv4. A host
-name serves each of its addresses that this machine has.
+name serves each of its addresses that this machine has. In a container, ``127.0.0.1`` with a
+published port serves as ``0.0.0.0`` does.
 """
 
 from __future__ import annotations
@@ -16,6 +17,7 @@ from contextlib import ExitStack, suppress
 from itertools import islice
 from typing import Any, Final
 
+from zmqim.system.published import is_published
 from zmqim.system.resolver import RESOLVER, is_host_name
 
 FIRST_ANSWER_S_MAX: Final = 15.0
@@ -55,12 +57,16 @@ def has_other_listener(host: str, port: int, own_hosts: Iterable[str]) -> bool:
 
     A trial bind cannot tell this: our own listener on 127.0.0.1 refuses a bind to 0.0.0.0 too.
     """
-    others = set(_listening_at(port)) - _numbers_of(own_hosts)
+    others = set(_listening_at(port)) - _numbers_of(_host_to_bind(one, port) for one in own_hosts)
     return any(
         _covers(one, other) or _covers(other, one)
-        for one in _numbers_of([host])
+        for one in _numbers_of([_host_to_bind(host, port)])
         for other in others
     )
+
+
+def _host_to_bind(host: str, port: int) -> str:
+    return "0.0.0.0" if is_published(host, port) else host
 
 
 def _numbers_of(hosts: Iterable[str]) -> set[str]:
@@ -91,7 +97,7 @@ def _bound_sockets(host: str, port: int, is_shared: bool) -> list[socket.socket]
     sockets: list[socket.socket] = []
     missing: OSError | None = None
     with ExitStack() as opened:
-        for family, address in _addresses_of(host, port):
+        for family, address in _addresses_of(_host_to_bind(host, port), port):
             try:
                 sockets.append(opened.enter_context(_bound(family, address, is_shared)))
             except OSError as error:

@@ -17,6 +17,7 @@ from zmqim.errors import UsageError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.ids import ClusterId, NodeName, gateway_of
 from zmqim.layout import FIRST_VERSION, Layout
+from zmqim.system.published import from_outside
 from zmqim.topology import http_settings, webhook_settings
 from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.file_settings import FileSettings
@@ -65,6 +66,11 @@ class Listener:
     def advertised_host(self) -> str:
         """The host in `advertise`. Empty if `advertise` is not an address."""
         return host_in(self.advertise)
+
+    @property
+    def address_for_clients(self) -> str:
+        """`advertise`. Without that key, the URL with the port that a container has outside."""
+        return from_outside(self.url) if self.advertise == self.url else self.advertise
 
     @property
     def local_address(self) -> str:

@@ -16,10 +16,10 @@ QUICKSTART = shipped("quickstart.toml").read_text()
 URL = "http://127.0.0.1:5001"
 
 
-def browser_row(text: str, data: DataFolder) -> str:
+def browser_row(text: str, data: DataFolder, path: Path = Path("t.toml")) -> str:
     """Return what `zmqim up` prints beside "browser" for a topology."""
     topology = parse(text, "t.toml", api_key_given=True)
-    terminal = Terminal(topology, data, "", data.api_key, Path("t.toml"), has_bus_key=False)
+    terminal = Terminal(topology, data, "", data.api_key, path, has_bus_key=False)
     printed: list[str] = []
     terminal.say = printed.append  # type: ignore[method-assign]
     terminal.serves([])
@@ -57,3 +57,14 @@ def test_other_listeners_get_no_key(
     data = DataFolder(tmp_path)
     data.create()
     assert browser_row(text, data) == shown
+
+
+@pytest.mark.promise("P10")
+def test_only_the_quickstart_behind_a_published_port_logs_a_key(tmp_path, monkeypatch):
+    data, path = DataFolder(tmp_path), shipped("quickstart.toml")
+    data.create()
+    monkeypatch.setenv("ZMQIM_PUBLISHED", "5200")
+    assert browser_row(QUICKSTART, data, path) == f"{URL}/"
+    monkeypatch.setenv("ZMQIM_PUBLISHED", "8001:5001")
+    assert browser_row(QUICKSTART, data, path).startswith("http://127.0.0.1:8001/chat/#key=")
+    assert browser_row(QUICKSTART, data) == "http://127.0.0.1:8001/"

@@ -13,6 +13,7 @@ from typing import Final
 from zmqim.commands.parts.key_file import add_key
 from zmqim.http_api.scopes import FULL_SCOPES
 from zmqim.node.folders import DataFolder
+from zmqim.system.published import from_outside
 from zmqim.topology import Listener, Topology, is_loopback
 from zmqim.topology.values import is_any_address
 
@@ -38,7 +39,7 @@ def reachable_listener(topology: Topology, host: str) -> Listener | None:
 
 def new_link(data: DataFolder, listener: Listener) -> str:
     """Return the address of the chat at `listener`, with a new key."""
-    address = f"{listener.scheme}://{listener.local_address}/chat/"
+    address = from_outside(f"{listener.scheme}://{listener.local_address}") + "/chat/"
     if not listener.needs_key:
         return address
     name = f"link-{secrets.token_hex(4)}"

@@ -319,7 +319,7 @@ def api_address(port: GatewayPort, name: str) -> str:
     for gateway in port.context.topology.gateways:
         for listener in gateway.listeners:
             if gateway.name == name and listener.serves_backends:
-                return listener.advertise
+                return listener.address_for_clients
     return ""
 
 

@@ -22,6 +22,7 @@ from zmqim.http_api.serving.dependencies import GivenGateway, GivenOrigin, Given
 from zmqim.http_api.wire.exchange import Origin
 from zmqim.ids import gateway_of
 from zmqim.limits import HTTP_LIST_MAX
+from zmqim.system.published import is_published
 from zmqim.topology.values import Gateway, Listener, host_in, is_any_address, is_loopback
 
 METRICS_TYPE: Final = "text/plain; version=0.0.4"
@@ -188,7 +189,7 @@ def gateway_for(port: GatewayPort, uid: str) -> Gateway:
 
 def _intranet_url(gateway: Gateway, listener: Listener, origin: Origin) -> str:
     """Return the URL of a listener, with the address of its host in place of 0.0.0.0."""
-    if not is_any_address(listener.host):
+    if not (is_any_address(listener.host) or is_published(listener.host, listener.port)):
         return listener.url
     host, reached = gateway.bus_host.strip("[]"), plain_host(host_in(origin.listener))
     is_served = ":" in listener.host or ":" not in reached
@@ -201,7 +202,9 @@ def addresses_of(port: GatewayPort, gateway: Gateway, intranet: Origin | None) -
     """Return the advertised addresses, or those for the caller on the connection `intranet`."""
     found: dict[str, Any] = {"wkproto": "", "wkproto+tls": "", "ws": "", "wss": ""}
     for listener in gateway.listeners:
-        address = _intranet_url(gateway, listener, intranet) if intranet else listener.advertise
+        address = (
+            _intranet_url(gateway, listener, intranet) if intranet else listener.address_for_clients
+        )
         if not found.get(listener.scheme, ""):
             found[listener.scheme] = address
     tcp = found["wkproto"].removeprefix("wkproto://").removeprefix("tcp://")

@@ -1,0 +1,31 @@
+# `docker compose up` builds the image, serves the quickstart, and prints the link to a chat.
+# docs/start/quickstart.md goes on from there. For production, see docs/operate/deploy.md.
+#
+# If a port is taken, set its variable in your shell or in the file .env: ZMQIM_HTTP_PORT=8001.
+
+name: zmqim-quickstart
+
+services:
+  zmqim:
+    build:
+      context: .
+      args:
+        # With 1, the build takes some minutes longer, and the server is faster.
+        ZMQIM_COMPILE: ${ZMQIM_COMPILE:-0}
+    # Otherwise the old image would run after `git pull`.
+    pull_policy: build
+    # Only this machine reaches these ports.
+    ports:
+      - 127.0.0.1:${ZMQIM_HTTP_PORT:-5001}:5001
+      - 127.0.0.1:${ZMQIM_TCP_PORT:-5100}:5100
+      - 127.0.0.1:${ZMQIM_WS_PORT:-5200}:5200
+    environment:
+      # The link and /route name the ports that they have outside of the container.
+      ZMQIM_PUBLISHED: ${ZMQIM_HTTP_PORT:-5001}:5001,${ZMQIM_TCP_PORT:-5100}:5100,${ZMQIM_WS_PORT:-5200}:5200
+    volumes:
+      - data:/srv/zmqim-data
+    # `zmqim up` stops its processes in order.
+    stop_grace_period: 45s
+
+volumes:
+  data:
