@@ -2,34 +2,41 @@
 
 Usage:
   zmqim render (systemd | compose | kubernetes) TOPOLOGY [--out FOLDER] [--image IMAGE]
-               [--backup-gb N]
+               [--load-balancer] [--volume-gb N] [--storage-class NAME] [--backup-gb N]
 
 Options:
-  --out FOLDER   Write the files into this folder. The default is the name of the target.
-  --image IMAGE  The image for containers [default: zmqim:latest].
-  --backup-gb N  kubernetes: give each pod a volume of N GB for its backups, at /backup.
-  -h --help      Show this.
+  --out FOLDER          Write the files into this folder. The default is the name of the target.
+  --image IMAGE         The image for containers. The default is zmqim:latest.
+  --load-balancer       kubernetes: open the Service *-public to the internet.
+  --volume-gb N         kubernetes: the size of each pod's volume. The default is 20.
+  --storage-class NAME  kubernetes: the class of these volumes.
+  --backup-gb N         kubernetes: give each pod a volume of N GB for its backups, at /backup.
+  -h --help             Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The files have no secrets. Each
 host of the topology becomes one service, container or pod, which runs all processes of the host.
+
+Keep the folder. Its render.toml remembers your options for the next run. It does so for the image
+and the backup volume only if the topology has `defaults = "0.7"`.
 
 docs/operate/deploy.md says how to install the files, and how to change and upgrade the cluster.
 """
 
 from __future__ import annotations
 
-import re
 from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from zmqim.errors import EXIT_OK, UsageError
+from zmqim.errors import EXIT_OK
 from zmqim.meta.zone_warnings import quick_zone_warnings
-from zmqim.node.folders import write_error
+from zmqim.render.choices import FROM_0_6, Choices, Values, as_words, choices_of, given_values
 from zmqim.render.compose import files_for_compose
 from zmqim.render.exposure import firewall_advice, is_keyless, outer_listeners
-from zmqim.render.kubernetes import files_for_kubernetes
+from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kubernetes, kustomization
+from zmqim.render.kubernetes_edits import with_edits
 from zmqim.render.needs import upload_folders, variables_of
+from zmqim.render.output import RECORD, OutputFolder, Rendered
 from zmqim.render.systemd import files_for_systemd
 from zmqim.ring.guarantee import guarantee, warnings
 from zmqim.topology import Topology, find, load, read_learned
@@ -41,16 +48,22 @@ def run(arguments: Mapping[str, Any]) -> int:
     """Write the files, and print their names and what the operator should know."""
     (target,) = (one for one in TARGETS if arguments[one])
     topology = load(find(arguments["TOPOLOGY"]), key_needed=False)
-    found = _files(target, topology, arguments["--image"], _backup_gb(arguments))
     folder = Path(arguments["--out"] or target)
-    for name, text in found.items():
-        _write(folder / name, text)
+    output = OutputFolder(folder, target)
+    values, notes = _values(output, given_values(target, arguments), topology)
+    rendered = _rendered(target, topology, choices_of(values), output)
+    notes += [*rendered.notes, *output.write(rendered, values)]
+    for name in rendered.files:
         print(folder / name)
-    described = next(text for name, text in found.items() if name.endswith("topology.toml"))
+    described = next(
+        text for name, text in rendered.files.items() if name.endswith("topology.toml")
+    )
     topology = read_learned(described)
     print(f"\nGuarantee: {guarantee(topology)}.")
     for note in (*warnings(topology), *quick_zone_warnings(topology), *topology.notes()):
         print(f"Note: {note}.")
+    for note in notes:
+        print(f"Note: {note}")
     if target == "kubernetes":
         print("Open only the Service *-public to the internet. Backends call *-backends.")
         if any(map(is_keyless, outer_listeners(topology))):
@@ -64,34 +77,36 @@ def run(arguments: Mapping[str, Any]) -> int:
         print(f"Create {what}the folder {uploads}. The user of zmqim must be able to write there.")
     if variables := variables_of(topology):
         print(f"The cluster needs these secrets: {', '.join(variables)}.")
-    print("docs/operate/deploy.md says how to go on.")
+    page = "kubernetes" if target == "kubernetes" else "deploy"
+    print(f"docs/operate/{page}.md says how to go on.")
     return EXIT_OK
 
 
-def _backup_gb(arguments: Mapping[str, Any]) -> int:
-    given = arguments["--backup-gb"]
-    if given is None:
-        return 0
-    if not arguments["kubernetes"]:
-        raise UsageError("--backup-gb works only with `zmqim render kubernetes`.")
-    if not re.fullmatch("[1-9][0-9]{0,5}", given):
-        raise UsageError(f"--backup-gb {given!r} is no number from 1 to 999,999.")
-    return int(given)
+def _values(output: OutputFolder, given: Values, topology: Topology) -> tuple[Values, list[str]]:
+    """Return the options of this run, with those of earlier runs, and notes on the latter."""
+    earlier = {name: value for name, value in output.remembered.items() if name not in given}
+    forgets = () if topology.defaults else FROM_0_6
+    dropped = {name: earlier.pop(name) for name in forgets if name in earlier}
+    notes = []
+    if words := as_words(earlier):
+        notes.append(f"{output.path / RECORD} adds {words}.")
+    if words := as_words(dropped):
+        notes.append(f'this run lacks {words}. With `defaults = "0.7"`, `render` remembers that.')
+    return earlier | given, notes
 
 
-def _files(target: str, topology: Topology, image: str, backup_gb: int) -> dict[str, str]:
+def _rendered(target: str, topology: Topology, choices: Choices, output: OutputFolder) -> Rendered:
     match target:
         case "systemd":
-            return files_for_systemd(topology)
+            return Rendered(files_for_systemd(topology))
         case "compose":
-            return files_for_compose(topology, image)
+            return Rendered(files_for_compose(topology, choices.image))
         case _:
-            return files_for_kubernetes(topology, image, backup_gb)
+            return _for_kubernetes(topology, choices, output)
 
 
-def _write(path: Path, text: str) -> None:
-    try:
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.write_text(text, encoding="utf-8")
-    except OSError as error:
-        raise write_error(path, error) from None
+def _for_kubernetes(topology: Topology, choices: Choices, output: OutputFolder) -> Rendered:
+    files = files_for_kubernetes(topology, choices.image, choices)
+    files[MANIFESTS], notes = with_edits(files[MANIFESTS], output.text_of(MANIFESTS), choices)
+    own = next(filter(output.text_of, KUSTOMIZATIONS), KUSTOMIZATIONS[0])
+    return Rendered(files, {own: kustomization(topology)}, notes)

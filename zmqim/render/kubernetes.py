@@ -12,7 +12,9 @@ from collections.abc import Callable, Mapping, Sequence
 from textwrap import indent
 from typing import NamedTuple
 
+from zmqim.errors import UsageError
 from zmqim.node.supervising.ports import PRIVILEGED_PORTS
+from zmqim.render.choices import Choices
 from zmqim.render.exposure import is_keyless, outer_listeners
 from zmqim.render.needs import STOP_SECONDS, file_folders, needs_of, upload_folders, variables_of
 from zmqim.render.pods import cluster_name, pod_topology
@@ -26,7 +28,18 @@ USER = 10_001
 """The user of the image."""
 REQUESTED_SHARE = 4
 """A pod requests this part of its maximum memory."""
-HEAD = "# `zmqim render kubernetes` wrote this file. docs/operate/deploy.md says how to use it.\n"
+VOLUME_GB = 20
+"""The size of a pod's volume without `--volume-gb`."""
+MANIFESTS = "zmqim.yaml"
+HEAD = """\
+# `zmqim render kubernetes` wrote this file, and replaces it. Your changes go into Kustomization.
+# docs/operate/kubernetes.md says how to use both.
+"""
+LOAD_BALANCER = "  type: LoadBalancer  # --load-balancer\n"
+"""The comment tells the option's line from a line that the site has written."""
+KUSTOMIZATIONS = ("Kustomization", "kustomization.yaml", "kustomization.yml")
+"""The names that kustomize accepts. It refuses a folder with two of them. We write the first,
+because `kubectl apply -f FOLDER` would take the others for manifests and fail."""
 
 
 class _Side(NamedTuple):
@@ -37,12 +50,13 @@ class _Side(NamedTuple):
     has: Callable[[Listener], bool]
 
 
+_PUBLIC = _Side(
+    "public",
+    "Where users connect. An Ingress or `--load-balancer` opens it to the internet.",
+    lambda listener: not listener.serves_backends,
+)
 _SIDES = (
-    _Side(
-        "public",
-        "Where users connect. An Ingress or `type: LoadBalancer` opens it to the internet.",
-        lambda listener: not listener.serves_backends,
-    ),
+    _PUBLIC,
     _Side(
         "backends",
         "The HTTP API and the console. Keep it inside the cluster.",
@@ -57,22 +71,58 @@ _SIDES = (
 )
 
 
-def files_for_kubernetes(given: Topology, image: str, backup_gb: int = 0) -> dict[str, str]:
+def files_for_kubernetes(
+    given: Topology, image: str, choices: Choices | None = None
+) -> dict[str, str]:
     """Return the manifests, the script for updates, and the topology with pods as hosts."""
+    choices = choices or Choices()
     topology = pod_topology(given)
     name = cluster_name(given)
+    if choices.load_balancer and not any(map(_PUBLIC.has, outer_listeners(topology))):
+        raise UsageError(
+            "--load-balancer has nothing to open: the topology has no listener for users only.",
+            hint="Add a ws:// listener, or an http:// listener with `me_only = true`.",
+        )
     parts = [
         _config_map(name, topology.text),
         _bus_service(name),
-        *[one for side in _SIDES for one in _services(name, topology, side)],
+        *[
+            service
+            for side in _SIDES
+            for service in _services(name, topology, side, choices.load_balancer)
+        ],
         _disruption_budget(name),
-        _stateful_set(name, topology, image, backup_gb),
+        _stateful_set(name, topology, image, choices),
     ]
     return {
-        "zmqim.yaml": HEAD + "---\n".join(parts),
+        MANIFESTS: HEAD + "---\n".join(parts),
         "rollout.sh": rollout_script(name),
         "topology.toml": topology.text,
     }
+
+
+def kustomization(given: Topology) -> str:
+    """Return the first version of the site's own file."""
+    name = cluster_name(given)
+    return f"""\
+# This file is yours: `zmqim render` never overwrites it. `kubectl apply -k` reads it.
+apiVersion: kustomize.config.k8s.io/v1beta1
+kind: Kustomization
+resources:
+  - {MANIFESTS}
+# patches:
+#   - patch: |
+#       apiVersion: apps/v1
+#       kind: StatefulSet
+#       metadata: {{name: {name}}}
+#       spec:
+#         template:
+#           spec:
+#             imagePullSecrets: [{{name: registry}}]
+#             containers:
+#               - name: zmqim
+#                 resources: {{limits: {{memory: 16Gi}}}}
+"""
 
 
 def secret_name(name: str, number: int = 0) -> str:
@@ -105,7 +155,7 @@ spec:
 """
 
 
-def _services(name: str, topology: Topology, side: _Side) -> list[str]:
+def _services(name: str, topology: Topology, side: _Side, load_balancer: bool) -> list[str]:
     """Return one Service if all pods have the same listeners, otherwise one for each pod."""
     listeners = {host.name: outer_listeners(topology, host.name) for host in topology.hosts}
     # A port may need a key in one pod, and no key in another pod.
@@ -114,8 +164,9 @@ def _services(name: str, topology: Topology, side: _Side) -> list[str]:
         label, listeners = "app", {name: listeners[topology.hosts[0].name]}
     else:
         label = "statefulset.kubernetes.io/pod-name"
+    is_open = load_balancer and side is _PUBLIC
     return [
-        _service(f"{owner}-{side.suffix}", side.comment, {label: owner}, ports)
+        _service(f"{owner}-{side.suffix}", side.comment, {label: owner}, ports, is_open)
         for owner, own in listeners.items()
         if (ports := [_port(one) for one in own if side.has(one)])
     ]
@@ -127,7 +178,11 @@ def _port(listener: Listener) -> tuple[str, int]:
 
 
 def _service(
-    name: str, comment: str, selector: Mapping[str, str], ports: Sequence[tuple[str, int]]
+    name: str,
+    comment: str,
+    selector: Mapping[str, str],
+    ports: Sequence[tuple[str, int]],
+    is_open: bool,
 ) -> str:
     chosen = ", ".join(f"{key}: {value}" for key, value in selector.items())
     lines = "".join(f"    - {{name: {title}, port: {port}}}\n" for title, port in ports)
@@ -138,6 +193,7 @@ kind: Service
 metadata:
   name: {name}
 spec:
+{LOAD_BALANCER if is_open else ""}\
   selector: {{{chosen}}}
   ports:
 {lines}"""
@@ -156,7 +212,8 @@ spec:
 """
 
 
-def _stateful_set(name: str, topology: Topology, image: str, backup_gb: int) -> str:
+def _stateful_set(name: str, topology: Topology, image: str, choices: Choices) -> str:
+    backup_gb = choices.backup_gb
     needs = [needs_of(topology, host.name) for host in topology.hosts]
     memory_mb = max(one.memory_mb for one in needs)
     low_ports = any(one.has_low_ports for one in needs)
@@ -243,10 +300,15 @@ spec:
     - metadata:
         name: data
       spec:
+{_storage_class(choices.storage_class)}\
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {{storage: 20Gi}}
+          requests: {{storage: {choices.volume_gb or VOLUME_GB}Gi}}
 """
+
+
+def _storage_class(name: str) -> str:
+    return f'        storageClassName: "{name}"\n' if name else ""
 
 
 def _update_strategy(topology: Topology) -> str:

@@ -13,7 +13,7 @@ from typing import Final
 
 _SCRIPT: Final = r"""#!/bin/sh
 # `zmqim render kubernetes` wrote this file. Run it after `kubectl apply`: it replaces each outdated
-# pod, but never while another pod is down. You may interrupt it and run it again.
+# pod. It stops no working pod while another pod is down. You may interrupt it and run it again.
 # The arguments go to kubectl, for example: sh rollout.sh --namespace chat
 set -eu
 name=@NAME@
@@ -43,6 +43,15 @@ END
     done
 }
 
+# Succeeds if $pod has never started, or ends at each start. Such a pod serves nobody.
+cannot_start() {
+    fields='{.status.phase}/{.status.containerStatuses[?(@.name=="zmqim")].state.waiting.reason}'
+    case $(kubectl "$@" get pod "$pod" -o jsonpath="$fields" 2> /dev/null) in
+        Pending/* | */CrashLoopBackOff) return 0 ;;
+        *) return 1 ;;
+    esac
+}
+
 is_replicated() {
     states=$(kubectl "$@" exec "$name-0" -- zmqim status --json |
         grep -o '"fully_replicated": *[a-z]*') || return 1
@@ -58,7 +67,7 @@ while :; do
         why="not ready:$down"
         # The only pod that is down may go, for example to get rid of a broken image.
         for pod in $outdated; do
-            [ "$down" != " $pod" ] || next=$pod
+            if [ "$down" = " $pod" ] || cannot_start "$@"; then next=$pod; fi
         done
     elif ! is_replicated "$@"; then
         why="some partitions are not fully replicated"

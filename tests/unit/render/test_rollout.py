@@ -1,4 +1,4 @@
-"""rollout.sh never stops a pod while another one is down. A script stands in for kubectl."""
+"""rollout.sh stops no working pod while another one is down. A script stands in for kubectl."""
 
 from __future__ import annotations
 
@@ -18,6 +18,11 @@ KUBECTL = """#!/bin/sh
 shift
 case "$*" in
     "get statefulset "*) echo "2 2 3 new" ;;
+    "get pod "*phase*)
+        pod=${3##*-}
+        if [ -e pending-$pod ]; then echo Pending/ImagePullBackOff
+        elif [ -e crashing-$pod ]; then echo Running/CrashLoopBackOff
+        else echo Running/; fi ;;
     "get pod "*)
         pod=${3##*-}
         [ ! -e missing-$pod ] || exit 1
@@ -51,6 +56,10 @@ def test_kubernetes_itself_replaces_no_pod():
         ("down-0", "021", 0),
         ("down-0 new-0", "", 1),
         ("down-0 down-1", "", 1),
+        ("down-0 down-1 down-2 pending-0 pending-1 pending-2", "210", 0),
+        ("down-0 down-1 down-2 crashing-0 crashing-1 crashing-2", "210", 0),
+        ("down-0 down-1 pending-0 broken-image", "0", 1),
+        ("down-0 down-1 pending-0 pending-1 new-0 new-1", "", 1),
         ("missing-1", "", 1),
         ("ending-1", "", 1),
         ("behind", "", 1),

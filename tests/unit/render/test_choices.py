@@ -1,0 +1,165 @@
+"""A site's options, files and edits survive the next `zmqim render`."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import pytest
+import yaml
+
+from zmqim.cli import main
+from zmqim.errors import EXIT_OK, EXIT_USAGE
+from zmqim.topology import shipped
+
+MANIFESTS = Path("kubernetes/zmqim.yaml")
+RECORD = Path("kubernetes/render.toml")
+TOPOLOGY = Path("t.toml")
+PUBLIC = "name: shop-public\nspec:\n"
+
+
+@pytest.fixture(autouse=True)
+def site(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+    TOPOLOGY.write_text(shipped("quickstart.toml").read_text())
+    edit(TOPOLOGY, 'cluster = "quickstart"', 'cluster = "shop"')
+
+
+@pytest.fixture
+def render(capsys):
+    def run(*options, target="kubernetes", code=EXIT_OK):
+        assert main(["render", target, str(TOPOLOGY), *options]) == code
+        return "".join(capsys.readouterr())
+
+    return run
+
+
+def edit(path, old, new):
+    assert old in path.read_text()
+    path.write_text(path.read_text().replace(old, new))
+
+
+def manifest(kind, name="shop"):
+    found = yaml.safe_load_all(MANIFESTS.read_text())
+    return next(one for one in found if (one["kind"], one["metadata"]["name"]) == (kind, name))
+
+
+def service(side="public"):
+    return manifest("Service", f"shop-{side}")["spec"]
+
+
+def volume():
+    claim = manifest("StatefulSet")["spec"]["volumeClaimTemplates"][0]["spec"]
+    return claim["resources"]["requests"]["storage"], claim.get("storageClassName")
+
+
+def test_the_next_run_reuses_each_option(render):
+    options = "--image im:1 --backup-gb 7 --volume-gb 100 --storage-class ssd --load-balancer"
+    render(*options.split())
+    first = MANIFESTS.read_text()
+    assert (service()["type"], volume()) == ("LoadBalancer", ("100Gi", "ssd"))
+    assert "type" not in service("backends") | service("clients")
+    MANIFESTS.unlink()
+    assert f"adds {options}." in render()
+    assert MANIFESTS.read_text() == first
+    assert "edits" not in render("--image", "im:2")
+    assert MANIFESTS.read_text() == first.replace("im:1", "im:2")
+
+
+def test_a_deleted_line_drops_its_option(render):
+    render("--load-balancer")
+    edit(RECORD, "load-balancer = true\n", "")
+    render()
+    assert "type" not in service()
+
+
+def test_options_of_0_6_last_for_one_run_without_newer_defaults(render):
+    edit(TOPOLOGY, 'defaults = "0.7"', "")
+    render("--image", "im:1", "--load-balancer")
+    assert "lacks --image im:1." in render()
+    assert "image: zmqim:latest" in MANIFESTS.read_text()
+    assert service()["type"] == "LoadBalancer"
+
+
+def test_targets_in_one_folder_keep_their_own_options(render):
+    render("--load-balancer")
+    render("--out", "kubernetes", "--image", "im:1", target="compose")
+    assert "adds --load-balancer." in render()
+
+
+@pytest.mark.parametrize("name", ["Kustomization", "kustomization.yaml"])
+def test_the_file_of_the_site_stays_the_only_one_of_its_kind(name, render):
+    render()
+    first = Path("kubernetes/Kustomization")
+    assert yaml.safe_load(first.read_text())["resources"] == [MANIFESTS.name]
+    first.rename(first.with_name(name)).write_text("namespace: chat\n")
+    render()
+    assert [one.read_text() for one in first.parent.glob("?ustomization*")] == ["namespace: chat\n"]
+
+
+@pytest.mark.parametrize("is_from_0_6", [False, True])
+def test_a_replaced_edit_is_saved_and_named(is_from_0_6, render):
+    render(target="systemd")
+    unit = Path("systemd/zmqim.service")
+    edit(unit, "RestartSec=5", "RestartSec=9")
+    if is_from_0_6:
+        Path("systemd/render.toml").unlink()
+    said = render(target="systemd")
+    (copy,) = Path("systemd/replaced.old").iterdir()
+    assert "RestartSec=9" in copy.read_text()
+    assert f"diff {copy} {unit}" in said
+    assert "diff" not in render(target="systemd")
+
+
+@pytest.mark.parametrize("options", [[], ["--load-balancer", "--volume-gb", "100"]])
+def test_edits_that_0_6_advised_survive_each_run(options, render):
+    render()
+    RECORD.unlink()
+    edit(MANIFESTS, PUBLIC, "name: shop-public\n  annotations: {a: b}\nspec:\n  type: NodePort\n")
+    edit(MANIFESTS, "name: shop-clients\nspec:\n", "name: shop-clients\nspec:\n  type: NodePort\n")
+    edit(MANIFESTS, "{storage: 20Gi}", "{storage: 100Gi}\n        storageClassName: ssd")
+    edit(TOPOLOGY, ":5200", ":5201")
+    for _ in range(2):
+        said = render(*options)
+        assert (service()["type"], service("clients")["type"]) == ("NodePort", "NodePort")
+        assert manifest("Service", "shop-public")["metadata"]["annotations"] == {"a": "b"}
+        assert [one["port"] for one in service()["ports"]] == [5100, 5201]
+        assert volume() == ("100Gi", "ssd")
+        assert "shop-public keeps your edits." in said
+        assert "volumes differ" not in said
+
+
+def test_edited_ports_stay_with_a_note(render):
+    render("--load-balancer")
+    edit(MANIFESTS, "port: 5200}", "port: 80, targetPort: 5200}")
+    assert "leads only to 5100, 5200." in render()
+    assert (service()["type"], service()["ports"][1]["port"]) == ("LoadBalancer", 80)
+
+
+def test_other_volumes_get_a_warning(render):
+    render()
+    for size, name in (("50", "ssd"), ("60", "ssd-2")):
+        assert "volumes differ" in render("--volume-gb", size, "--storage-class", name)
+        assert volume() == (f"{size}Gi", name)
+
+
+@pytest.mark.parametrize(
+    ("target", "options", "cause"),
+    [
+        ("compose", "--load-balancer", "works only with `zmqim render kubernetes`"),
+        ("kubernetes", "--volume-gb 0", "'0' is no number"),
+        ("kubernetes", "--storage-class a:b", "'a:b' is no name"),
+    ],
+)
+def test_a_wrong_option_writes_nothing(target, options, cause, render):
+    assert cause in render(*options.split(), target=target, code=EXIT_USAGE)
+    assert not Path(target).exists()
+
+
+@pytest.mark.parametrize(
+    "text", ["[", "image = 1", "[kubernetes]\nsize = 1", "[kubernetes]\nload-balancer = 'no'"]
+)
+def test_a_damaged_record_is_named(text, render):
+    RECORD.parent.mkdir()
+    RECORD.write_text(text)
+    assert f"'{RECORD}' is invalid" in render(code=EXIT_USAGE)
+    assert not MANIFESTS.exists()

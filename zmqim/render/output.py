@@ -1,0 +1,105 @@
+"""The folder that `zmqim render` writes into, and what a site keeps there from run to run.
+
+`render.toml` holds the site's options, and a checksum of each written file. So the next run knows
+which files somebody has edited, and saves a copy before it replaces them.
+"""
+
+from __future__ import annotations
+
+import hashlib
+import json
+import tomllib
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any, NamedTuple
+
+from zmqim.errors import UsageError
+from zmqim.node.folders import write_error
+from zmqim.render.choices import Values, checked_values
+from zmqim.render.pods import toml_text
+
+RECORD = "render.toml"
+COPIES = "replaced.old"
+"""The folder for copies. No host has this name, and no pattern such as `zmqim*` matches it."""
+_CHECKSUMS = "checksums"
+_HEAD = """\
+# `zmqim render` remembers your options here. To drop an option, delete its line and render again.
+# The checksums tell which files you have edited.
+"""
+
+
+class Rendered(NamedTuple):
+    """The result for one target. Files are texts by their path inside the folder."""
+
+    files: Mapping[str, str]
+    """Files that each run replaces."""
+    site_files: Mapping[str, str] = {}
+    """First versions of the files that belong to the site. No run overwrites them."""
+    notes: Sequence[str] = ()
+
+
+class OutputFolder:
+    """The files of one target, and the record of the last run."""
+
+    def __init__(self, path: Path, target: str) -> None:
+        self.path = path
+        self._target = target
+        try:
+            self._record: dict[str, Any] = tomllib.loads(self.text_of(RECORD))
+            if not all(isinstance(table, dict) for table in self._record.values()):
+                raise UsageError(f"Options belong below the line [{target}].")
+            self.remembered = checked_values(target, self._record.get(target, {}))
+        except (tomllib.TOMLDecodeError, UsageError) as error:
+            raise UsageError(
+                f"{str(path / RECORD)!r} is invalid: {error}", hint="Correct or delete that line."
+            ) from None
+
+    def text_of(self, name: str) -> str:
+        """Return the present text of a file, or an empty text if the file is missing."""
+        try:
+            return (self.path / name).read_text(encoding="utf-8", errors="surrogateescape")
+        except (FileNotFoundError, NotADirectoryError):
+            return ""
+        except OSError as error:
+            raise UsageError(
+                f"{str(self.path / name)!r} cannot be read: {error.strerror}."
+            ) from None
+
+    def write(self, rendered: Rendered, values: Values) -> list[str]:
+        """Write the files and the record. Return a note for each edited file that was replaced."""
+        checksums = dict(self._record.get(_CHECKSUMS, {}))
+        notes = []
+        for name, text in rendered.files.items():
+            present = self.text_of(name)
+            if present not in ("", text) and _checksum(present) != checksums.get(name):
+                copy = self._save_copy(name, present)
+                edits = "had your edits" if name in checksums else "may have had your edits"
+                notes.append(f"{name} {edits}. Before you go on: diff {copy} {self.path / name}")
+            self._write(name, text)
+            checksums[name] = _checksum(text)
+        for name, text in rendered.site_files.items():
+            if not (self.path / name).exists():
+                self._write(name, text)
+        tables = {name: table for name, table in self._record.items() if name != _CHECKSUMS}
+        tables[self._target] = values
+        tables[_CHECKSUMS] = {json.dumps(name): one for name, one in checksums.items()}
+        self._write(RECORD, _HEAD + toml_text(tables))
+        return notes
+
+    def _save_copy(self, name: str, text: str) -> Path:
+        # The checksum in the name keeps the copies of earlier runs.
+        copy = f"{COPIES}/{name}.{_checksum(text)[:8]}"
+        self._write(copy, text)
+        return self.path / copy
+
+    def _write(self, name: str, text: str) -> None:
+        path = self.path / name
+        try:
+            path.parent.mkdir(parents=True, exist_ok=True)
+            path.write_text(text, encoding="utf-8", errors="surrogateescape")
+        except OSError as error:
+            raise write_error(path, error) from None
+
+
+def _checksum(text: str) -> str:
+    return hashlib.sha256(text.encode(errors="surrogateescape")).hexdigest()[:16]
