@@ -1,22 +1,28 @@
 """Measure this machine and the network of a cluster, and say what to change.
 
 Usage:
-  zmqim doctor [TOPOLOGY] [--host NAME] [--data DIR] [--json]
+  zmqim doctor [TOPOLOGY] [--host NAME] [--data DIR] [--public URL] [--json]
 
 Options:
-  --host NAME  The host of the topology that this machine will be.
-  --data DIR   The data folder. By default the one that TOPOLOGY names, or else zmqim-data.
-  --json       For programs: {"checks": [{"name", "found", "change"}], "defaults",
-               "newer_defaults": [{"release", "name", "value", "effect"}]}. `change` is a sentence,
-               or empty if nothing needs a change.
-  -h --help    Show this.
+  --host NAME   The host of the topology that this machine will be.
+  --data DIR    The data folder. By default the one that TOPOLOGY names, or else zmqim-data.
+  --public URL  The address under which users reach /me/, such as https://chat.example.com. By
+                default the topology's domain, if it has one.
+  --json        For programs: {"checks": [{"name", "found", "change"}], "defaults",
+                "newer_defaults": [{"release", "name", "value", "effect"}]}. `change` is a sentence,
+                or empty if nothing needs a change.
+  -h --help     Show this.
 
 Without TOPOLOGY, the command checks the cluster that runs on the data folder: the time of a write
 to the disk, free space, memory, open files, the clock, the versions, the secrets, the file store,
 and the round trips and the clocks between the hosts. It writes to the disk for a second, which
 makes the cluster a little slower.
 
-With TOPOLOGY, the command checks this machine before the first start of this cluster.
+It also tries the public address as a user would: the name, the certificate, a login, the socket and
+an upload, and that the backend's API is closed there. For this it logs in as the user zmqim-doctor,
+who sends no message. It calls from this machine, so a firewall may treat your users differently.
+
+With TOPOLOGY, the command checks this machine and the public name before the first start.
 
 If the topology does not name the newest `defaults`, a line says each thing that they would change.
 These lines are only advice. The exit code is 0 only if nothing needs a change.
@@ -33,6 +39,8 @@ from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.commands.parts.notification_checks import check_service_key, contact_fault, services_of
+from zmqim.commands.parts.public.address import PublicAddress, check_name, read_address
+from zmqim.commands.parts.public.checks import check_address
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.node.cluster import Running, ask_all, running_cluster
@@ -73,10 +81,15 @@ def run(arguments: Mapping[str, Any]) -> int:
             *check_evidence(topology),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
+        if public := _public_address(arguments, topology):
+            checks.append(check_name(public)[0])
     else:
         cluster = running_cluster(arguments["--data"] or DATA_FOLDER_DEFAULT)
         topology = cluster.topology()
+        public = _public_address(arguments, topology)
         checks = _check_running(cluster, topology)
+        if public:
+            checks += check_address(public, cluster, topology)
     newer = newer_defaults(topology)
     if arguments["--json"]:
         facts = {"checks": [one._asdict() for one in checks], "defaults": topology.defaults}
@@ -84,6 +97,11 @@ def run(arguments: Mapping[str, Any]) -> int:
     else:
         _show(checks, newer)
     return EXIT_FAILED if any(one.change for one in checks) else EXIT_OK
+
+
+def _public_address(arguments: Mapping[str, Any], topology: Topology) -> PublicAddress | None:
+    given = arguments["--public"]
+    return read_address(given) if given else None
 
 
 def _show(checks: list[Check], newer: list[Difference]) -> None:

@@ -10,6 +10,8 @@ from threading import Event
 import pytest
 
 from zmqim.commands.doctor import _versions, check_host
+from zmqim.commands.parts.public.address import read_address
+from zmqim.errors import UsageError
 from zmqim.node import machine_checks
 from zmqim.node.machine_checks import check_clock, check_machine, check_syncs
 from zmqim.topology import load, shipped
@@ -85,3 +87,16 @@ def test_the_doctor_finds_the_open_files_of_another_users_gateway() -> None:
     with subprocess.Popen(["cat"], stdin=subprocess.PIPE, user=12_345) as gateway:
         files = resource.getrlimit(resource.RLIMIT_NOFILE)[0]
         assert machine_checks._files(50_000, [gateway.pid])[1].startswith(f"{files:,}, ")
+
+
+@pytest.mark.parametrize(
+    "text", ["chat.example.com", " https://chat.example.com/ ", "https://chat.example.com/me/"]
+)
+def test_a_public_address_is_read_as_people_write_it(text):
+    assert read_address(text) == ("https://chat.example.com", "chat.example.com", 443)
+
+
+@pytest.mark.parametrize("text", ["http://a.example", "https://", "a.example:port", "a..b", "a@b"])
+def test_another_public_address_gets_an_example(text):
+    with pytest.raises(UsageError, match="not a public address"):
+        read_address(text)
