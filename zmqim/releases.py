@@ -182,7 +182,7 @@ V0_7: Final = Release(
     feature_level=8,
     disk_mark=9,
     backup_format=5,
-    topology_keys={"": "defaults", "me": "private_profiles"},
+    topology_keys={"": "defaults domain", "jwt": "generate_secret", "me": "private_profiles"},
     advised=(
         Advice(
             "chat",

@@ -49,7 +49,7 @@ def test_each_key_that_the_parser_knows_for_a_secret_or_a_file_is_in_the_list(mo
     # A new table must get into the topology of this test, or its keys would stay unseen.
     assert tables - set(re.findall(r"(?m)^\[*(\w+)", EVERY_SECRET)) == {
         "id", "replicas", "partitions", "bus_port", "insecure_bus", "encrypt_bus", "metrics",
-        "trusted_proxies", "replace_after", "check_tokens", "storage_teams", "defaults",
+        "trusted_proxies", "replace_after", "check_tokens", "storage_teams", "defaults", "domain",
     }  # fmt: skip
     suspects = {key for key in known if SUSPECT.search(key.rpartition(".")[2])}
     assert suspects - HARMLESS == {key for kind in KINDS for key in kind.keys}

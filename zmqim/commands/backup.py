@@ -41,9 +41,10 @@ Options:
                  "outdated": [partition]};
                  restore: {"name", "time", "messages", "channels", "other_backups", "lost":
                  [{"channel_id", "channel_type", "commands", "first", "last"}], "folders":
-                 [{"storage", "host", "folder"}], "ahead": [partition]}; remove: {"removed":
-                 [name], "bytes", "of_gone_hosts": [name], "in_doubt": [name], "last_copies":
-                 {name: [partition]}}. About uploaded files, create adds "files_copied",
+                 [{"storage", "host", "folder"}], "ahead": [partition], "archived_until"};
+                 remove: {"removed": [name], "bytes", "of_gone_hosts": [name], "in_doubt": [name],
+                 "last_copies": {name: [partition]}}.
+                 About uploaded files, create adds "files_copied",
                  "files_shared" and "files_problem", and restore "files" and "files_lost": [id].
                  create also has "same_disk", "secrets": [name] and "secrets_problems"; verify
                  "secrets": [name] and "secrets_missing": [name]; restore "topology" and "secrets":
@@ -79,6 +80,7 @@ exit code is 6 if something is damaged or missing. It warns of partitions from a
 partitions and hosts than the old one. The default is the topology in the backup. `restore` puts the
 newest secrets back, names each missing secret, and prints the command that starts the cluster.
 If two backups may be the newest because a clock was wrong, `restore` names both and needs --name.
+Without --at and --name, `restore` takes the newest backup, and warns if the archived log is newer.
 
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the

@@ -1,12 +1,15 @@
 """Write a commented topology for the cores of this machine, or for a list of hosts.
 
 Usage:
-  zmqim init [FILE] [--hosts LIST]... [--domain NAME] [--cores N] [--memory SIZE] [--force] [--json]
+  zmqim init [FILE] [--hosts LIST]... [--domain NAME] [--origin URL]... [--cores N] [--memory SIZE]
+             [--force] [--json]
 
 Options:
   --hosts LIST   The addresses or names of the machines: 10.0.0.1,10.0.0.2,10.0.0.3
-  --domain NAME  The name under which clients reach the hosts. The listeners get TLS, with the files
-                 fullchain.pem and privkey.pem in /etc/zmqim.
+  --domain NAME  The name under which clients reach the chat. Without --hosts, this is one public
+                 server behind Caddy: docs/start/one-server.md. With --hosts, the listeners get TLS,
+                 with the files fullchain.pem and privkey.pem in /etc/zmqim.
+  --origin URL   With --domain: a web site that shows the chat, such as https://www.example.com.
   --cores N      The cores of each machine. Without it: those of this machine or container.
   --memory SIZE  The memory of each machine, such as 16G. Without it: as for --cores.
   --force        Replace FILE. A cluster that has data cannot start with the new file.
@@ -16,8 +19,9 @@ Options:
   -h --help      Show this.
 
 FILE is topology.toml by default, and - prints the topology. Three hosts or more get three
-replicas. Without --hosts, only this machine reaches the cluster. See docs/operate/sizing.md.
-If another cluster has used zmqim-data, FILE names a new data folder, such as zmqim-data-2.
+replicas. Without --hosts and --domain, only this machine reaches the cluster. See
+docs/operate/sizing.md. If another cluster has used zmqim-data, FILE names a new data folder, such
+as zmqim-data-2.
 """
 
 from __future__ import annotations
@@ -39,6 +43,8 @@ from zmqim.node.folders import DataFolder, write_error
 from zmqim.ring.guarantee import guarantee
 from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, read
+from zmqim.topology.domain import is_domain
+from zmqim.topology.http_settings import as_origin
 from zmqim.topology.values import is_any_address, is_loopback
 
 _HOST_NAME = re.compile(r"(?![\d.]+$)\w[\w-]*(\.[\w-]+)*\.?", re.ASCII)
@@ -57,7 +63,9 @@ def run(arguments: Mapping[str, Any]) -> int:
         )
     addresses = _addresses(arguments["--hosts"])
     domain = _domain(arguments["--domain"], addresses)
-    cluster = NewCluster(machine_of(arguments), addresses, domain)
+    cluster = NewCluster(
+        machine_of(arguments), addresses, domain, _origins(arguments["--origin"], domain)
+    )
     if (count := sum(cluster.shape) * len(cluster.addresses)) > PROCESSES_MAX:
         raise UsageError(
             f"These hosts would get {count:,} processes, and a cluster can have {PROCESSES_MAX:,}.",
@@ -110,14 +118,26 @@ def _addresses(lists: Sequence[str]) -> list[str]:
 def _domain(word: str | None, addresses: Sequence[str]) -> str:
     if word is None:
         return ""
-    if not _HOST_NAME.fullmatch(word):
+    domain = word.lower().removesuffix(".")
+    if not (_HOST_NAME.fullmatch(word) if addresses else is_domain(domain)):
         raise UsageError(
             f"--domain {word!r} is not a host name.",
-            hint="Give the name in your certificate, such as chat.example.com.",
+            hint="Give the whole name in the DNS, such as chat.example.com, without https://. "
+            "Write a name with other letters than a-z in its form with xn--.",
         )
-    if not addresses:
-        raise UsageError("--domain needs --hosts, with the address of each machine.")
-    return word.lower().removesuffix(".")
+    return domain
+
+
+def _origins(words: Sequence[str], domain: str) -> list[str]:
+    if words and not domain:
+        raise UsageError("--origin needs --domain, the name under which that page reaches zmqim.")
+    for word in words:
+        if not as_origin(word):
+            raise UsageError(
+                f"--origin {word!r} is not the origin of a web page.",
+                hint="Give the scheme and the host without a path: https://www.example.com",
+            )
+    return list(dict.fromkeys(map(as_origin, words)))
 
 
 def _ip_address_in(word: str) -> str:
@@ -160,6 +180,11 @@ def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str
     if option:
         print(f"{DATA_FOLDER_DEFAULT} belongs to another cluster. If it runs, stop it first.")
         print(f"The new cluster starts empty in {data}. Give other commands{option}.")
+    if cluster.is_behind_caddy:
+        if not cluster.origins:
+            print("No web page may show the chat yet. Add its origin to cors_origins in the file.")
+        print(f"`zmqim render compose {file}` or `render systemd` adds Caddy and a nightly backup.")
+        return
     if not cluster.addresses:
         print(f"Start the cluster with `zmqim up {file}`.")
         return

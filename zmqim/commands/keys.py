@@ -7,6 +7,7 @@ Usage:
   zmqim keys list [--json] [--data DIR]
   zmqim keys revoke NAME [--data DIR]
   zmqim keys link [--data DIR]
+  zmqim keys jwt [--data DIR]
   zmqim keys bus (show | new | use | forget) [--data DIR]
 
 Options:
@@ -26,6 +27,8 @@ in a running cluster. The other hosts of a cluster need a copy of the file that 
 
 `link` prints a link that opens the pages in a browser on this machine, and logs it in. The key in
 the link may do everything, and is valid for one hour.
+
+`jwt` prints the secret with which your backend signs JWTs, if [jwt] has `generate_secret = true`.
 
 The bus key encrypts the connections between the processes. Change it in three steps, while the
 cluster runs. With several hosts, finish each step on all hosts before the next step:
@@ -60,6 +63,7 @@ from zmqim.http_api.scopes import Scope
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, new_api_key, read_api_key, write_whole
 from zmqim.topology import API_KEY_VARIABLE, given_api_key, load
+from zmqim.topology.secrets import JWT_SECRET, Secret
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
 
@@ -76,6 +80,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         "list": lambda: _list(data, as_json=arguments["--json"]),
         "revoke": lambda: _revoke(data, arguments["NAME"]),
         "link": lambda: _link(data),
+        "jwt": lambda: _show_jwt_secret(data),
     }
     next(command for word, command in commands.items() if arguments[word])()
     return EXIT_OK
@@ -83,6 +88,19 @@ def run(arguments: Mapping[str, Any]) -> int:
 
 def _show(data: DataFolder) -> None:
     print(read_api_key(None) if given_api_key() else _stored_key(data))
+
+
+def _show_jwt_secret(data: DataFolder) -> None:
+    data.check_exists()
+    jwt = load(data.topology, key_needed=False).jwt if data.topology.exists() else None
+    secret = Secret(JWT_SECRET, ()).value(data.path) if jwt and jwt.generate_secret else ""
+    if not secret:
+        raise UsageError(
+            f"The cluster in {str(data.path)!r} has generated no secret for JWTs.",
+            hint="It does so at its start, if [jwt] has generate_secret = true. With secret_file "
+            "or secret_env, the secret is in that file or variable.",
+        )
+    print(secret)
 
 
 def _replace(data: DataFolder) -> None:

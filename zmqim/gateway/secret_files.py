@@ -10,8 +10,11 @@ from __future__ import annotations
 import asyncio
 import os
 import re
+import tempfile
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
+from pathlib import Path
 from typing import TYPE_CHECKING, Final, Generic, Protocol, TypeVar
 
 from zmqim.errors import COPY_HINT, UsageError
@@ -103,6 +106,19 @@ def watch_of(
     gateway can have the same title."""
     read, take = partial(secret_of, settings), partial(setattr, user, "secret")
     return SecretWatch(title or settings.title, user.secret, read, take, port, logger)
+
+
+def create_secret(path: Path, text: str) -> bool:
+    """Write a new secret and return True, unless the file exists. Workers may try at once."""
+    try:
+        with suppress(FileExistsError), tempfile.NamedTemporaryFile("w", dir=path.parent) as file:
+            print(text, file=file, flush=True)
+            os.fsync(file.fileno())
+            os.link(file.name, path)
+            return True
+    except OSError as error:
+        raise UsageError(f"The key {str(path)!r} cannot be written: {error.strerror}.") from None
+    return False
 
 
 def secret_of(settings: SecretPlace) -> bytes:

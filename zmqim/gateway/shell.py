@@ -47,7 +47,7 @@ from zmqim.gateway.effects import (
 )
 from zmqim.gateway.file_upkeep import open_store, watch_store
 from zmqim.gateway.jwts.checker import JwtChecker
-from zmqim.gateway.jwts.keys import local_keys
+from zmqim.gateway.jwts.keys import local_keys, with_secret
 from zmqim.gateway.jwts.upkeep import RefusalLog, renew_keys
 from zmqim.gateway.listeners.bounded_socket import SHARED
 from zmqim.gateway.plugin import (
@@ -261,7 +261,8 @@ class Shell:
             self._call_application(self._word_watch.run())
         if not context.topology.check_tokens:
             self._core.accept_any_token()
-        if jwt := context.topology.jwt:
+        if context.topology.jwt is not None:
+            jwt = with_secret(context.topology.jwt, context.data)
             checker = self.jwt_checker = JwtChecker(jwt, local_keys(jwt), CLOCK.lag_ms)
             self._core.accept_jwts(checker)
             self._call_application(renew_keys(checker, self, context.logger))

@@ -1,58 +1,82 @@
 """A file for Docker Compose on each host.
 
-The container uses the network of its machine. So all addresses of the topology stay right, and
-clients keep their own addresses.
+The containers use the network of their machine. So all addresses of the topology stay right, and
+clients keep their own addresses. A site's own settings go into `compose.override.yaml`.
 """
 
 from __future__ import annotations
 
 import json
+import zlib
 from collections.abc import Sequence
 
-from zmqim.render.needs import STOP_SECONDS, HostNeeds, file_folders, needs_of, upload_folders
+from zmqim.render.caddy import CADDYFILE, FOLDER, caddyfile
+from zmqim.render.choices import Choices
+from zmqim.render.needs import (
+    BACKUP_HOUR,
+    STOP_SECONDS,
+    HostNeeds,
+    backup_folder,
+    file_folders,
+    needs_of,
+    upload_folders,
+)
 from zmqim.topology import Topology
 
 DATA = "/srv/zmqim-data"
 """The data folder in the image. The image starts in /srv, so commands need no --data."""
 TOPOLOGY = "/etc/zmqim-topology"
 """A folder and not a file: Docker would not show a replaced file to a running container."""
+CADDY_IMAGE = "docker.io/library/caddy:2"
+_NO_CHOICES = Choices()
 
 
-def files_for_compose(topology: Topology, image: str) -> dict[str, str]:
+def files_for_compose(
+    topology: Topology, image: str, choices: Choices = _NO_CHOICES
+) -> dict[str, str]:
     """Return the files of each host. With several hosts, each one has a folder."""
     found = {}
     binds = [f"{one}:{one}:ro" for one in file_folders(topology)]
     binds += [f"{one}:{one}" for one in upload_folders(topology)]
+    common = _common(image, binds)
     for host in topology.hosts:
         is_alone = len(topology.hosts) == 1
         folder = "" if is_alone else f"{host.name}/"
         words = ["up", f"{TOPOLOGY}/topology.toml", "--data", DATA]
         words += [] if is_alone else ["--host", host.name]
-        needs = needs_of(topology, "" if is_alone else host.name)
-        found[f"{folder}compose.yaml"] = _compose(topology.cluster, words, needs, binds, image)
+        needs = needs_of(topology, "" if is_alone else host.name, choices.memory_gb)
+        services, volumes = [_zmqim(words, needs) + common], ["data"]
+        if backups := backup_folder(topology, choices.backup_folder):
+            services.append(_backup(choices.backup_keep) + common + _backup_mount(backups))
+        if topology.domain:
+            found[CADDYFILE] = caddyfile(topology, can_reload=False)
+            services.append(_caddy(found[CADDYFILE]))
+            volumes.append("caddy")
+        found[f"{folder}compose.yaml"] = _compose(topology.cluster, services, volumes)
         found[f"{folder}topology/topology.toml"] = topology.text
     return found
 
 
-def _compose(
-    cluster: str, words: Sequence[str], needs: HostNeeds, binds: Sequence[str], image: str
-) -> str:
-    # JSON is YAML too. Its quotation marks keep a name such as 2026 from becoming a number.
-    volumes = [json.dumps(bind, ensure_ascii=False) for bind in binds]
-    # Compose takes a single `$` for the start of a variable.
-    mounts = "".join(f"      - {volume}\n" for volume in volumes).replace("$", "$$")
-    capability = "    cap_add: [NET_BIND_SERVICE]\n" if needs.has_low_ports else ""
+def _compose(cluster: str, services: Sequence[str], volumes: Sequence[str]) -> str:
+    all_services = "\n".join(services)
+    all_volumes = "".join(f"  {name}:\n" for name in volumes)
     return f"""\
-# `zmqim render compose` wrote this file. docs/operate/deploy.md says how to use it.
+# `zmqim render compose` wrote this file, and will replace it. Put your own settings into
+# compose.override.yaml. docs/operate/deploy.md says how to use both.
 
-name: {json.dumps(cluster)}
+name: {_quoted(cluster)}
 
 services:
+{all_services}
+volumes:
+{all_volumes}"""
+
+
+def _zmqim(words: Sequence[str], needs: HostNeeds) -> str:
+    capability = "    cap_add: [NET_BIND_SERVICE]\n" if needs.has_low_ports else ""
+    return f"""\
   zmqim:
-    image: {image}
     command: {json.dumps(words)}
-    network_mode: host
-    restart: unless-stopped
     # `zmqim up` stops its processes in order.
     stop_grace_period: {STOP_SECONDS}s
     healthcheck:
@@ -60,24 +84,88 @@ services:
       interval: 15s
       timeout: 20s
       start_period: 60s
+    mem_limit: {needs.memory_mb}m
+    ulimits:
+      nofile: {needs.files}
+{capability}"""
+
+
+def _common(image: str, binds: Sequence[str]) -> str:
+    """Return the keys of each service with zmqim's image. The list of volumes comes last."""
+    mounts = "".join(f"      - {_quoted(bind)}\n" for bind in binds)
+    return f"""\
+    image: {image}
+    network_mode: host
+    restart: unless-stopped
     # Keys and other secrets, as lines VARIABLE=value.
     env_file:
       - path: secrets.env
         required: false
-    volumes:
-      - data:{DATA}
-      - ./topology:{TOPOLOGY}:ro
-{mounts}\
     read_only: true
     # `zmqim recover` and `zmqim segment` read a stopped storage through temporary copies.
     tmpfs: [/tmp]
     cap_drop: [ALL]
-{capability}\
     security_opt: ["no-new-privileges:true"]
-    mem_limit: {needs.memory_mb}m
-    ulimits:
-      nofile: {needs.files}
+    volumes:
+      - data:{DATA}
+      - ./topology:{TOPOLOGY}:ro
+{mounts}"""
 
-volumes:
-  data:
+
+def _backup(keep: int) -> str:
+    # A backup at each start would save an empty cluster after a lost volume, as the newest backup.
+    return f"""\
+  # Makes a backup with secrets at {BACKUP_HOUR:02}:00 UTC.
+  backup:
+    entrypoint: [sh, -c]
+    command:
+      - |
+        trap exit TERM
+        while true; do
+          sleep $$((86400 - ($$(date +%s) - {BACKUP_HOUR} * 3600) % 86400)) & wait
+          zmqim backup create /backup --with-secrets && zmqim backup remove /backup --keep {keep}
+        done
+    healthcheck:
+      disable: true
 """
+
+
+def _backup_mount(folder: str) -> str:
+    return f"""\
+      # Docker would create a missing folder for root, and every backup would fail.
+      - type: bind
+        source: {_quoted(folder)}
+        target: /backup
+        bind: {{create_host_path: false}}
+"""
+
+
+def _caddy(configuration: str) -> str:
+    return f"""\
+  # Gets the certificate, and serves port 443.
+  caddy:
+    image: {CADDY_IMAGE}
+    command: [caddy, run, --config, /etc/caddy/Caddyfile]
+    network_mode: host
+    restart: unless-stopped
+    # With another label, `up` restarts Caddy, which then reads a changed Caddyfile.
+    labels:
+      zmqim.caddyfile: "{zlib.crc32(configuration.encode()):08x}"
+    environment:
+      XDG_DATA_HOME: /data
+      XDG_CONFIG_HOME: /tmp
+    read_only: true
+    tmpfs: [/tmp]
+    cap_drop: [ALL]
+    cap_add: [NET_BIND_SERVICE]
+    security_opt: ["no-new-privileges:true"]
+    volumes:
+      - caddy:/data
+      - ./{FOLDER}:/etc/caddy:ro
+"""
+
+
+def _quoted(text: str) -> str:
+    # JSON is YAML too. Its quotation marks keep a name such as 2026 from becoming a number.
+    # Compose takes a single `$` for the start of a variable.
+    return json.dumps(text, ensure_ascii=False).replace("$", "$$")

@@ -21,6 +21,8 @@ STOP_SPARE_S = 15
 """Time between the last SIGKILL of `zmqim up` and that of the service manager."""
 STOP_SECONDS = len(STOP_ORDER) * limits.DRAIN_MS_MAX // 1_000 + STOP_SPARE_S
 """Time that a service manager must give `zmqim up` to stop its processes in order."""
+BACKUP_FOLDER = "/var/backups/zmqim"
+BACKUP_HOUR = 4
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,8 +36,8 @@ class HostNeeds:
     """True if a gateway listens on a port below 1,024."""
 
 
-def needs_of(topology: Topology, host: str) -> HostNeeds:
-    """Return the needs of `host`."""
+def needs_of(topology: Topology, host: str, memory_gb: int = 0) -> HostNeeds:
+    """Return the needs of `host`. With `memory_gb`, the site has chosen the limit of memory."""
     processes = topology.processes(host)
     ports = [
         listener.port
@@ -45,9 +47,14 @@ def needs_of(topology: Topology, host: str) -> HostNeeds:
     ]
     return HostNeeds(
         files=files_for(topology.limits.sessions_max),
-        memory_mb=sum(MEMORY_MB[process.role] for process in processes),
+        memory_mb=memory_gb * 1_024 or sum(MEMORY_MB[process.role] for process in processes),
         has_low_ports=any(port < PRIVILEGED_PORTS for port in ports),
     )
+
+
+def backup_folder(topology: Topology, chosen: str) -> str:
+    """Return the folder of the nightly backup, or an empty string if the files make none."""
+    return chosen or (BACKUP_FOLDER if topology.domain else "")
 
 
 def variables_of(topology: Topology) -> list[str]:

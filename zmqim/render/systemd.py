@@ -1,4 +1,7 @@
-"""Units for systemd: the service of a host, and a check every minute."""
+"""Units for systemd: the service of a host, a check every minute, and a nightly backup.
+
+A site's own settings go into drop-ins, which `systemctl edit` writes outside of these files.
+"""
 
 from __future__ import annotations
 
@@ -6,7 +9,17 @@ import json
 from pathlib import PurePosixPath
 
 from zmqim.errors import UsageError
-from zmqim.render.needs import STOP_SECONDS, HostNeeds, file_folders, needs_of, upload_folders
+from zmqim.render.caddy import CADDYFILE, caddyfile
+from zmqim.render.choices import Choices
+from zmqim.render.needs import (
+    BACKUP_HOUR,
+    STOP_SECONDS,
+    HostNeeds,
+    backup_folder,
+    file_folders,
+    needs_of,
+    upload_folders,
+)
 from zmqim.topology import Topology
 
 PROGRAM = "/opt/zmqim/bin/zmqim"
@@ -14,9 +27,10 @@ SETTINGS = "/etc/zmqim"
 DATA = "/var/lib/zmqim"
 HIDDEN = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")
 """Folders that the service does not see, because of ProtectHome and PrivateTmp."""
+_NO_CHOICES = Choices()
 
 
-def files_for_systemd(topology: Topology) -> dict[str, str]:
+def files_for_systemd(topology: Topology, choices: Choices = _NO_CHOICES) -> dict[str, str]:
     """Return the files of each host. With several hosts, each one has a folder."""
     _check_files(topology)
     found = {}
@@ -24,11 +38,16 @@ def files_for_systemd(topology: Topology) -> dict[str, str]:
         is_alone = len(topology.hosts) == 1
         folder = "" if is_alone else f"{host.name}/"
         words = f"{SETTINGS}/topology.toml" + ("" if is_alone else f" --host {host.name}")
-        needs = needs_of(topology, "" if is_alone else host.name)
+        needs = needs_of(topology, "" if is_alone else host.name, choices.memory_gb)
         found[f"{folder}zmqim.service"] = _service(topology, words, needs)
         found[f"{folder}zmqim-check.service"] = CHECK_SERVICE
         found[f"{folder}zmqim-check.timer"] = CHECK_TIMER
+        if backups := backup_folder(topology, choices.backup_folder):
+            found[f"{folder}zmqim-nightly.service"] = _nightly(backups, choices.backup_keep)
+            found[f"{folder}zmqim-nightly.timer"] = NIGHTLY_TIMER
         found[f"{folder}topology.toml"] = topology.text
+    if topology.domain:
+        found[CADDYFILE] = caddyfile(topology, can_reload=True)
     return found
 
 
@@ -56,7 +75,8 @@ def _service(topology: Topology, words: str, needs: HostNeeds) -> str:
     writable = "".join(f"ReadWritePaths={path}\n" for path in paths).replace("%", "%%")
     mounts = " remote-fs.target" if paths else ""
     return f"""\
-# `zmqim render systemd` wrote this file. docs/operate/deploy.md says how to install it.
+# `zmqim render systemd` wrote this file, and will replace it. Put your own settings into a drop-in,
+# with `systemctl edit zmqim`. docs/operate/deploy.md says how to install it.
 
 [Unit]
 Description=zmqim, cluster {topology.cluster}
@@ -118,6 +138,41 @@ WantedBy=multi-user.target
 """
 
 
+def _nightly(folder: str, keep: int) -> str:
+    return f"""\
+# `zmqim render systemd` wrote this file. Add OnFailure= in a drop-in to be told of a failed backup.
+
+[Unit]
+Description=Backup of this zmqim host, with its secrets
+After=zmqim.service
+RequiresMountsFor={folder}
+
+[Service]
+Type=oneshot
+ExecStart={PROGRAM} backup create {folder} --with-secrets --data {DATA}
+ExecStart={PROGRAM} backup remove {folder} --keep {keep}
+User=zmqim
+EnvironmentFile=-{SETTINGS}/secrets.env
+Nice=10
+NoNewPrivileges=yes
+# A backup that hangs must fail before the next one is due.
+TimeoutStartSec=23h
+"""
+
+
+NIGHTLY_TIMER = f"""\
+# `zmqim render systemd` wrote this file.
+
+[Unit]
+Description=Backup of this zmqim host every night
+
+[Timer]
+OnCalendar={BACKUP_HOUR:02}:00
+Persistent=true
+
+[Install]
+WantedBy=timers.target
+"""
 CHECK_SERVICE = f"""\
 # `zmqim render systemd` wrote this file. It fails while the cluster has a problem. Add OnFailure=
 # to be told.

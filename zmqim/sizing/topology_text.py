@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
@@ -26,7 +27,7 @@ partitions = {partitions}
 
 # Copies of each message. Three replicas on three hosts survive the loss of any host.
 replicas = {replicas}
-{teams}
+{teams}{behind_caddy}
 # The processes talk to each other on this port and the next ones. Each process takes two.
 bus_port = 5600
 
@@ -59,6 +60,13 @@ _TEAMS: Final = """\
 storage_teams = true
 """
 
+_BEHIND_CADDY: Final = """
+# `zmqim render` puts Caddy in front of the gateway, with a certificate for this name. Caddy tells
+# the gateway the address of each client: docs/start/one-server.md
+domain = "{domain}"
+trusted_proxies = ["127.0.0.1"]
+"""
+
 _LOCAL_FILES: Final = """\
 [files]                    # pictures and files, in the data folder: docs/operate/files.md
 """
@@ -86,6 +94,32 @@ listeners = [
 ]
 """
 
+_PUBLIC_SERVER: Final = """\
+[jwt]                      # your backend logs its users in: docs/build/jwt.md
+algorithms = ["HS256"]
+issuer = "app"
+audience = "chat"
+generate_secret = true     # `zmqim keys jwt` prints the secret
+
+[notifications.webpush]    # for browsers whose users switch it on: docs/operate/notifications.md
+contact = "https://{domain}"
+
+# The gateway holds the clients. Its workers share its ports, and each worker uses one core.
+[[gateway]]
+name = "gateway-1"
+workers = {workers}
+listeners = [
+    # Caddy opens these two to the internet. cors_origins names the web pages that show the chat.
+    {{ url = "ws://127.0.0.1:5200", advertise = "wss://{domain}/im" }},
+    {{ url = "http://127.0.0.1:5002", me_only = true, cors_origins = {origins} }},
+    # Only this machine reaches these two.
+    "wkproto://127.0.0.1:5100",                     # SDKs over TCP
+    {{ url = "http://127.0.0.1:5001", me = true }},   # backends and the console
+    # For a backend in your private network, uncomment this line, with this server's address there.
+    # "http://10.0.0.1:5003",
+]
+"""
+
 _ABOUT_GATEWAYS: Final = """\
 # A gateway holds clients. Its workers share its ports, and each worker uses one core.
 # `advertise` is the address that clients get from /route.
@@ -96,7 +130,7 @@ _ABOUT_GATEWAYS: Final = """\
 _ABOUT_TLS_GATEWAYS: Final = """\
 # A gateway holds clients. Its workers share its ports, and each worker uses one core.
 # Port 443 serves users' own calls and their files. Port 5444 is for backends and the console.
-# Web pages of another origin need cors_origins on port 443: docs/build/me.md"""
+# cors_origins on port 443 names the web pages of other origins that may call: docs/build/me.md"""
 
 _GATEWAY: Final = """\
 [[gateway]]
@@ -117,7 +151,7 @@ _PLAIN_LISTENERS: Final = """\
 _TLS_LISTENERS: Final = """\
     {{ url = "wkproto+tls://{any_address}:5100", advertise = "{address}:5100", {files} }},
     {{ url = "wss://{any_address}:5200", advertise = "wss://{address}:5200", {files} }},
-    {{ url = "https://{any_address}:443", me_only = true, {files} }},
+    {{ url = "https://{any_address}:443", me_only = true, cors_origins = {origins}, {files} }},
     {{ url = "https://{any_address}:5444", {files} }},
 """
 _TLS_FILES: Final = 'tls_cert = "/etc/zmqim/fullchain.pem", tls_key = "/etc/zmqim/privkey.pem"'
@@ -131,6 +165,13 @@ class NewCluster(NamedTuple):
     """The hosts. Empty for a cluster that only this machine reaches."""
     domain: str = ""
     """The name under which clients reach all hosts with TLS. Empty for listeners without TLS."""
+    origins: Sequence[str] = ()
+    """The origins of the web pages that show the chat."""
+
+    @property
+    def is_behind_caddy(self) -> bool:
+        """True for one public server, whose certificate Caddy gets."""
+        return bool(self.domain) and not self.addresses
 
     @property
     def replicas(self) -> int:
@@ -160,6 +201,7 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
         partitions=cluster.partitions,
         replicas=cluster.replicas,
         teams=_TEAMS if cluster.replicas > 1 else "",
+        behind_caddy=_BEHIND_CADDY.format(domain=cluster.domain) if cluster.is_behind_caddy else "",
     )
     parts = [
         head,
@@ -173,7 +215,10 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
 
 
 def _hosts_and_gateways(cluster: NewCluster) -> Iterator[str]:
-    workers = cluster.shape.workers
+    workers, origins = cluster.shape.workers, json.dumps(list(cluster.origins))
+    if cluster.is_behind_caddy:
+        yield _PUBLIC_SERVER.format(workers=workers, domain=cluster.domain, origins=origins)
+        return
     if not cluster.addresses:
         yield _LOCAL_GATEWAY.format(workers=workers)
         return
@@ -184,7 +229,10 @@ def _hosts_and_gateways(cluster: NewCluster) -> Iterator[str]:
     for number, address in enumerate(cluster.addresses, 1):
         any_address, shown = ("[::]", f"[{address}]") if ":" in address else ("0.0.0.0", address)
         listeners = (_TLS_LISTENERS if cluster.domain else _PLAIN_LISTENERS).format(
-            any_address=any_address, address=cluster.domain or shown, files=_TLS_FILES
+            any_address=any_address,
+            address=cluster.domain or shown,
+            files=_TLS_FILES,
+            origins=origins,
         )
         yield _GATEWAY.format(number=number, workers=workers, listeners=listeners)
 

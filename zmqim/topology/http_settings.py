@@ -73,9 +73,15 @@ def origins_of(settings: Mapping[str, str]) -> list[str]:
     return settings.get("cors_origins", "").split()
 
 
-def _origin(table: Table, given: object) -> str:
-    """Return an origin as browsers write it."""
+def as_origin(given: object) -> str:
+    """Return an origin as browsers write it, or an empty string if `given` is no origin."""
     origin = str(given).lower().removesuffix("/")
     if origin != ANY_ORIGIN and not _ORIGIN.fullmatch(origin):
-        table.fault("cors_origins", f"{given!r} is not an origin such as https://app.example.com")
+        return ""
     return origin.removesuffix(":443" if origin.startswith("https:") else ":80")
+
+
+def _origin(table: Table, given: object) -> str:
+    if not (origin := as_origin(given)):
+        table.fault("cors_origins", f"{given!r} is not an origin such as https://app.example.com")
+    return origin

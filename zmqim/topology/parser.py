@@ -28,6 +28,7 @@ from zmqim.ids import NodeName, worker_name
 from zmqim.layout import TABLE, Layout, read_layout
 from zmqim.topology import webhook_settings
 from zmqim.topology.defaults import read_defaults
+from zmqim.topology.domain import faults_of_domain
 from zmqim.topology.file_settings import read_files
 from zmqim.topology.listeners import (
     faults_of_url,
@@ -71,7 +72,7 @@ _RESERVED = ("logs", "run", "secrets", "supervisor", "cluster", "lock", "topolog
 _TOP_KEYS = (
     "cluster", "id", "defaults", "replicas", "partitions", "bus_port", "insecure_bus",
     "encrypt_bus", "api_key_file", "trusted_proxies", "replace_after", "metrics", "check_tokens",
-    "storage_teams",
+    "storage_teams", "domain",
 )  # fmt: skip
 _TABLES = (
     "data", "host", "gateway", "router", "storage", "limits", "retention", "before_send", "chat",
@@ -142,6 +143,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         encrypt_bus=root.flag("encrypt_bus", False),
         before_send=_before_send(root),
         trusted_proxies=_trusted_proxies(root),
+        domain=root.text("domain", "") if "domain" in root else "",
         layout=layout,
         replace_after=root.integer("replace_after", 0, 0, _MINUTES_MAX),
         storage_teams=root.flag("storage_teams", False),
@@ -163,6 +165,13 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
     _check_webhooks(readers, topology)
     _check_proxies(readers, topology)
     _check_notifiers(root, readers[Role.GATEWAY], topology)
+    for sentence in faults_of_domain(topology):
+        root.fault("domain", sentence)
+    if topology.jwt and topology.jwt.generate_secret and len(hosts) > 1:
+        root.table("jwt").fault(
+            "generate_secret",
+            "would give each host another secret: put the secret into a secret_file on each host",
+        )
     if topology.files and any(one.name == topology.files.folder for one in topology.processes()):
         root.fault("files", "a process is named 'files' and has that folder: name another folder")
     if topology.encrypt_bus and topology.insecure_bus:

@@ -79,7 +79,14 @@ NAMED_KEYS: Final = SecretKind(
 BUS_KEY: Final = SecretKind(
     "bus_key", "bus key", (), True, "the hosts cannot reach each other", "secrets/bus_key"
 )
-JWT_SECRET: Final = SecretKind("jwt", "JWT secret", _keys("jwt"), True, "logins with JWTs fail")
+JWT_SECRET: Final = SecretKind(
+    "jwt",
+    "JWT secret",
+    (*_keys("jwt"), "jwt.generate_secret"),
+    True,
+    "logins with JWTs fail",
+    "secrets/jwt_secret",
+)
 JWT_PUBLIC_KEY: Final = SecretKind(
     "jwt_public_key", "JWT public key", ("jwt.public_key_files",), True, "logins with JWTs fail"
 )
@@ -249,6 +256,8 @@ def _of_gateway(topology: Topology, gateway: Gateway) -> Iterator[Secret]:
     if jwt := topology.jwt:
         if jwt.secret_file or jwt.secret_env:
             yield Secret(JWT_SECRET, hosts, jwt.secret_file, jwt.secret_env)
+        if jwt.generate_secret:
+            yield Secret(JWT_SECRET, hosts, is_required=False)
         for file in jwt.public_key_files:
             yield Secret(JWT_PUBLIC_KEY, hosts, file, label=file)
     if topology.words_file:

@@ -13,7 +13,13 @@ _NUMBER_MAX: Final = 10**10
 _EVIDENCE_DAYS_MAX: Final = 90
 """Maximum of `evidence_days`, because no report gets older. When reached: the file is refused."""
 _MAY_BE_ZERO: Final = ("edit_seconds", "recall_seconds")
-_KEY_PLACES: Final = ("secret_file", "secret_env", "public_key_files", "jwks_url")
+_KEY_PLACES: Final = (
+    "secret_file",
+    "secret_env",
+    "public_key_files",
+    "jwks_url",
+    "generate_secret",
+)
 _WITH_SECRET: Final = ("HS256", "HS384", "HS512")
 _WITH_PUBLIC_KEY: Final = (
     "RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512", "EdDSA",
@@ -79,6 +85,8 @@ class JwtSettings:
     disconnect_at_expiry: bool = False
     backdated_seconds: int = 0
     """The time by which the issuer sets `iat` back."""
+    generate_secret: bool = False
+    """True if the gateways create the secret, and keep it in the data folder."""
 
     @property
     def title(self) -> str:
@@ -136,6 +144,7 @@ def read_jwt(table: Table, read_url: Callable[[Table, str], str]) -> JwtSettings
         device_level_claim=table.text("device_level_claim", ""),
         disconnect_at_expiry=table.flag("disconnect_at_expiry", False),
         backdated_seconds=table.integer("backdated_seconds", 0, 0, 3_600),
+        generate_secret=table.flag("generate_secret", False),
     )
     if sum(bool(getattr(settings, key)) for key in _KEY_PLACES) != 1:
         table.fault("", f"needs exactly one of {', '.join(_KEY_PLACES)}")

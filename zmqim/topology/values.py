@@ -274,6 +274,8 @@ class Topology:
     """The release whose advised values the topology has; empty for none. Code never compares this
     name. It reads the settings and `behaviours`."""
     behaviours: Behaviours = field(default_factory=Behaviours)
+    domain: str = ""
+    """The name of one public server, which `zmqim render` puts behind Caddy; empty for none."""
     text: str = field(default="", repr=False, compare=False)
     """The text from which this topology was read."""
 

@@ -14,6 +14,7 @@ TEXTS = {
     "init-one-host": topology_text(NewCluster(MACHINE, ["a"]), "id"),
     "init-three-hosts": topology_text(NewCluster(MACHINE, ["a", "b", "c"]), "id"),
     "init-domain": topology_text(NewCluster(MACHINE, ["a", "b", "c"], "im.example"), "id"),
+    "init-public": topology_text(NewCluster(MACHINE, [], "im.example"), "id"),
     **{name: shipped(name).read_text() for name in shipped_names()},
 }
 EXAMPLE = re.compile(r'(?m)(?:^ *# *(?:\[+[\w.]+\]|[\w.]+ *= |\{|"\w+://).*\n)+')

@@ -7,6 +7,7 @@ import pytest
 
 from zmqim import cli
 from zmqim.topology import load, read
+from zmqim.topology.domain import calls_listener
 
 
 @pytest.fixture(autouse=True)
@@ -20,6 +21,7 @@ def in_an_empty_folder(tmp_path, monkeypatch):
         ([], "2", 1, (1, 1, 1)),
         ([], "8", 1, (3, 1, 3)),
         ([], "256", 1, (8, 3, 8)),
+        (["--domain", "chat.example.com"], "8", 1, (3, 1, 3)),
         (["--hosts", "10.0.0.1, IM2.example,"], "4", 1, (4, 2, 4)),
         (["--hosts", "a,b,c", "--domain", "chat.example.com"], "2", 3, (3, 3, 3)),
         (["--hosts", "fd00::1 [fd00::2]", "--hosts", "im3"], "8", 3, (9, 6, 9)),
@@ -34,6 +36,19 @@ def test_the_topology_fits_the_machines(capsys, hosts, cores, replicas, processe
     assert (workers, len(topology.routers), len(topology.storages)) == processes
     assert cli.main(["check", "topology.toml"]) == 0
     assert "Note" not in capsys.readouterr().out
+
+
+def test_one_public_server_has_all_that_a_public_app_needs_and_listens_on_loopback():
+    origins = ["--origin", "https://WWW.example.com:443/", "--origin", "http://localhost:8000"]
+    assert cli.main(["init", "--domain", "Chat.example.com.", *origins]) == 0
+    topology = load("topology.toml")
+    assert (topology.domain, topology.defaults) == ("chat.example.com", "0.7")
+    assert all((topology.public, topology.files, topology.notifications.webpush))
+    assert topology.jwt.generate_secret
+    assert {one.host for one in topology.gateways[0].listeners} == {"127.0.0.1"}
+    assert dict(calls_listener(topology).settings)["cors_origins"] == (
+        "https://www.example.com http://localhost:8000"
+    )
 
 
 def test_each_storage_of_a_large_cluster_can_lead_a_partition(capsys):
@@ -80,7 +95,13 @@ def test_only_force_replaces_a_file(capsys):
         (["--hosts", "10.0.0.256"], "not the address"),
         (["--hosts", 'a"b'], "not the address"),
         (["--hosts", "a", "--domain", "https://im"], "not a host name"),
-        (["--domain", "im"], "needs --hosts"),
+        (["--domain", "im"], "not a host name"),
+        (["--domain", "203.0.113.7"], "not a host name"),
+        (["--domain", "chat.example.com:443"], "not a host name"),
+        (["--domain", "bücher.example"], "xn--"),
+        (["--origin", "https://www.example.com"], "needs --domain"),
+        (["--domain", "im.example", "--origin", "www.example.com"], "not the origin"),
+        (["--domain", "im.example", "--origin", "https://example.com/chat"], "without a path"),
         (["--hosts", "a", "b"], "with commas"),
         (["10.0.0.1,10.0.0.2"], "looks like a host"),
         (["--hosts", ",".join(f"im{number}" for number in range(400))], "fewer hosts"),

@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+import os
 import re
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
 from typing import Any, Final, NamedTuple
 
 import jwt
@@ -15,8 +18,9 @@ from cryptography.hazmat.primitives.serialization import load_pem_public_key
 
 from zmqim.errors import UsageError, WireError
 from zmqim.formats.saved_text import read_secret_file
-from zmqim.gateway.secret_files import secret_of
+from zmqim.gateway.secret_files import create_secret, secret_of
 from zmqim.system.paths import absolute_path
+from zmqim.topology.secrets import JWT_SECRET
 from zmqim.topology.user_settings import JwtSettings
 
 PROVIDER_KEYS_MAX: Final = 100
@@ -39,6 +43,18 @@ class Key(NamedTuple):
 
 class _KeySet(msgspec.Struct):
     keys: list[Any]
+
+
+def with_secret(settings: JwtSettings, data: Path) -> JwtSettings:
+    """Return settings that name their keys. For `generate_secret`, name the secret in the data
+    folder, and create that secret at its first use."""
+    if not settings.generate_secret:
+        return settings
+    path = data / JWT_SECRET.data_file
+    if not os.path.exists(path):
+        # 64 bytes are enough for HS512 too.
+        create_secret(path, os.urandom(32).hex())
+    return replace(settings, secret_file=str(path))
 
 
 def local_keys(settings: JwtSettings) -> list[Key]:

@@ -159,6 +159,8 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
         yield f"replace_after becomes {f'{minutes} min' if minutes else never}"
     if after.metrics != before.metrics:
         yield f"metrics are served at {after.metrics}" if after.metrics else "no metrics are served"
+    if after.domain != before.domain:
+        yield "domain changes: Caddy follows only after `zmqim render` and a restart of Caddy"
     if after.data_folder != before.data_folder:
         yield (
             "the data does not move to the new [data] folder: move it yourself between `zmqim down`"

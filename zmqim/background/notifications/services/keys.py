@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import os
-import tempfile
-from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import Annotated
@@ -20,7 +18,7 @@ from cryptography.hazmat.primitives.serialization import (
 
 from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.base64_text import base64_bytes, base64_url
-from zmqim.gateway.secret_files import secret_of
+from zmqim.gateway.secret_files import create_secret, secret_of
 from zmqim.topology.notification_settings import NotificationSettings, ServiceSettings
 
 _SCALAR_SIZE = 32
@@ -106,12 +104,4 @@ def create_vapid_key(path: Path) -> bool:
     if os.path.exists(path):
         return False
     scalar = ec.generate_private_key(ec.SECP256R1()).private_numbers().private_value
-    try:
-        with suppress(FileExistsError), tempfile.NamedTemporaryFile("w", dir=path.parent) as file:
-            print(base64_url(scalar.to_bytes(_SCALAR_SIZE)), file=file, flush=True)
-            os.fsync(file.fileno())
-            os.link(file.name, path)
-            return True
-    except OSError as error:
-        raise UsageError(f"The key {str(path)!r} cannot be written: {error.strerror}.") from None
-    return False
+    return create_secret(path, base64_url(scalar.to_bytes(_SCALAR_SIZE)))

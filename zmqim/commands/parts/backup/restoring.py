@@ -40,7 +40,7 @@ from zmqim.commands.parts.backup.restored_secrets import (
 )
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
-from zmqim.errors import EXIT_OK, DamagedData, UsageError
+from zmqim.errors import EXIT_OK, DamagedData, UsageError, ZmqimError
 from zmqim.formats.words import amount, listed
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.node.folders import DataFolder, write_whole
@@ -110,6 +110,8 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
     main = found.main
     if replay is None:
         warn_of_outdated(found)
+    has_chosen = arguments["--at"] or arguments["--name"]
+    archived_until = "" if has_chosen else _warn_of_newer_log(arguments, found)
     ahead = _warn_of_future_changes(next_times)
     restored_files = _warn_of_files(files, topology)
     if arguments["--json"]:
@@ -125,6 +127,7 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
             "other_backups": [] if replay else facts_of_others(found),
             "folders": folders,
             "ahead": ahead,
+            "archived_until": archived_until or None,
             "files": restored_files,
             "files_lost": sorted(files.lost),
             "topology": file,
@@ -209,6 +212,26 @@ def _is_newer(backups: BackupSet, bases: list[Base]) -> bool:
         return is_later
     gains = [bases[one.partition.id].run.last - one.partition.applied for one in backups.sources]
     return max(gains) <= 0 or (min(gains) < 0 and is_later)
+
+
+def _warn_of_newer_log(arguments: Mapping[str, Any], found: BackupSet) -> str:
+    """Warn if the archived log has changes that the restored backup lacks. Return the time at which
+    that log ends, or else an empty string."""
+    try:
+        bases = Archive(folders_of(arguments)).latest()
+    except ZmqimError as error:  # The restore is complete, and has needed no log.
+        print(f"Warning: the archived log cannot be read. {error.what}", file=sys.stderr)
+        return ""
+    if not bases or _is_newer(found, bases):
+        return ""
+    until = text_of(end_of(bases))
+    print(
+        f"Warning: the archived log goes on until {until}, and has changes that backup"
+        f" {found.main.name} lacks. To restore them too, empty {arguments['--data']}, and restore"
+        " with `--at latest`. Do this before the first start.",
+        file=sys.stderr,
+    )
+    return until
 
 
 def _warn_of_files(files: FileRestorer, topology: Topology) -> int:
