@@ -3,6 +3,7 @@
 Usage:
   zmqim render (systemd | compose | kubernetes) TOPOLOGY [--out FOLDER] [--image IMAGE]
                [--load-balancer] [--volume-gb N] [--storage-class NAME] [--backup-gb N]
+               [--memory-gb N] [--backup-folder DIR] [--backup-keep N]
 
 Options:
   --out FOLDER          Write the files into this folder. The default is the name of the target.
@@ -11,10 +12,15 @@ Options:
   --volume-gb N         kubernetes: the size of each pod's volume. The default is 20.
   --storage-class NAME  kubernetes: the class of these volumes.
   --backup-gb N         kubernetes: give each pod a volume of N GB for its backups, at /backup.
+  --memory-gb N         systemd, compose: the limit of memory for each host.
+  --backup-folder DIR   systemd, compose: make a backup with secrets into DIR every night. If the
+                        topology has `domain`, the default is /var/backups/zmqim.
+  --backup-keep N       systemd, compose: keep N of these backups. The default is 7.
   -h --help             Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The files have no secrets. Each
 host of the topology becomes one service, container or pod, which runs all processes of the host.
+If the topology has `domain`, systemd and Compose also get Caddy, which serves HTTPS.
 
 Keep the folder. Its render.toml remembers your options for the next run. It does so for the image
 and the backup volume only if the topology has `defaults = "0.7"`.
@@ -28,14 +34,15 @@ from collections.abc import Mapping
 from pathlib import Path
 from typing import Any
 
-from zmqim.errors import EXIT_OK
+from zmqim.errors import EXIT_OK, UsageError
 from zmqim.meta.zone_warnings import quick_zone_warnings
+from zmqim.render.caddy import SITE_FILES
 from zmqim.render.choices import FROM_0_6, Choices, Values, as_words, choices_of, given_values
 from zmqim.render.compose import files_for_compose
 from zmqim.render.exposure import firewall_advice, is_keyless, outer_listeners
 from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kubernetes, kustomization
 from zmqim.render.kubernetes_edits import with_edits
-from zmqim.render.needs import upload_folders, variables_of
+from zmqim.render.needs import backup_folder, upload_folders, variables_of
 from zmqim.render.output import RECORD, OutputFolder, Rendered
 from zmqim.render.systemd import files_for_systemd
 from zmqim.ring.guarantee import guarantee, warnings
@@ -51,7 +58,11 @@ def run(arguments: Mapping[str, Any]) -> int:
     folder = Path(arguments["--out"] or target)
     output = OutputFolder(folder, target)
     values, notes = _values(output, given_values(target, arguments), topology)
-    rendered = _rendered(target, topology, choices_of(values), output)
+    choices = choices_of(values)
+    backups = "" if target == "kubernetes" else backup_folder(topology, choices.backup_folder)
+    if arguments["--backup-keep"] and not backups:
+        raise UsageError("--backup-keep needs --backup-folder, which adds the nightly backup.")
+    rendered = _rendered(target, topology, choices, output)
     notes += [*rendered.notes, *output.write(rendered, values)]
     for name in rendered.files:
         print(folder / name)
@@ -75,6 +86,9 @@ def run(arguments: Mapping[str, Any]) -> int:
     for uploads in upload_folders(topology):
         what = "the claim *-uploads for " if target == "kubernetes" else ""
         print(f"Create {what}the folder {uploads}. The user of zmqim must be able to write there.")
+    if backups:
+        owner = "zmqim" if target == "systemd" else "10001"
+        print(f"The nightly backup needs its folder: install -d -m 700 -o {owner} {backups}")
     if variables := variables_of(topology):
         print(f"The cluster needs these secrets: {', '.join(variables)}.")
     page = "kubernetes" if target == "kubernetes" else "deploy"
@@ -96,11 +110,12 @@ def _values(output: OutputFolder, given: Values, topology: Topology) -> tuple[Va
 
 
 def _rendered(target: str, topology: Topology, choices: Choices, output: OutputFolder) -> Rendered:
+    site_files = SITE_FILES if topology.domain else {}
     match target:
         case "systemd":
-            return Rendered(files_for_systemd(topology))
+            return Rendered(files_for_systemd(topology, choices), site_files)
         case "compose":
-            return Rendered(files_for_compose(topology, choices.image))
+            return Rendered(files_for_compose(topology, choices.image, choices), site_files)
         case _:
             return _for_kubernetes(topology, choices, output)
 

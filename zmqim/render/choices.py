@@ -26,6 +26,12 @@ class _Form(NamedTuple):
 
 
 _GIGABYTES = _Form("[1-9][0-9]{0,5}", "number from 1 to 999,999")
+_COUNT = _Form("[1-9][0-9]{0,3}", "number from 1 to 9,999")
+# The files of both targets can hold such a path without quoting. Without a second part, it could
+# be a folder of the system.
+_FOLDER = _Form(
+    r"(/\w[\w.+@-]*){2,}/?", "absolute path of two parts or more, without spaces: /mnt/backups"
+)
 _FLAG = _Form("True|False", "boolean")
 
 
@@ -45,6 +51,9 @@ class Choices:
         "", _Form("[a-z0-9][a-z0-9.-]{0,252}", "name of a storage class"), "kubernetes"
     )
     load_balancer: bool = _option(False, _FLAG, "kubernetes")
+    memory_gb: int = _option(0, _GIGABYTES, "systemd", "compose")
+    backup_folder: str = _option("", _FOLDER, "systemd", "compose")
+    backup_keep: int = _option(7, _COUNT, "systemd", "compose")
 
 
 _OPTIONS = {one.name.replace("_", "-"): one for one in fields(Choices)}
