@@ -18,6 +18,7 @@ from importlib import import_module
 
 from helpers.cores.http_rig import HttpRig
 from helpers.repository import ROOT
+from helpers.schemas.forms import widened
 from zmqim import cli, client
 from zmqim.client import http
 from zmqim.gateway import plugin
@@ -48,6 +49,7 @@ class HttpFacts:
     """The routes of an OpenAPI document, with the fields of their requests and answers."""
 
     def __init__(self, document):
+        document = widened(document)
         self._paths = document["paths"]
         self._schemas = document["components"]["schemas"]
 
@@ -58,6 +60,8 @@ class HttpFacts:
 
     def _call(self, route, call):
         yield f"{route}: route"
+        if "operationId" in call:
+            yield f"{route} in generated clients: {call['tags'][0]}.{call['operationId']}"
         for one in call.get("parameters", []):
             yield from self._value(f"{route} {one['in']}.{one['name']}", one["schema"], True)
             if one.get("required"):

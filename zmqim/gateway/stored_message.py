@@ -30,7 +30,7 @@ _decode_object: Final = msgspec.json.Decoder(dict[str, Any]).decode
 EditCount = Annotated[str, Meta(description="Number of edits. A recall or deletion counts as one.")]
 
 
-class HeaderAnswer(Struct, gc=False):
+class StoredHeader(Struct, gc=False):
     """The flags of a stored message. Each flag is 0 or 1, as the SDKs expect."""
 
     no_persist: int
@@ -39,7 +39,7 @@ class HeaderAnswer(Struct, gc=False):
 
 
 _HEADERS: Final = [
-    HeaderAnswer(
+    StoredHeader(
         int(bool(flags & _NO_PERSIST)), int(bool(flags & _RED_DOT)), int(bool(flags & _SYNC_ONCE))
     )
     for flags in range(1 << 8)
@@ -103,7 +103,7 @@ class StoredMessage(Struct, omit_defaults=True, gc=False):
     base64.
     """
 
-    header: HeaderAnswer
+    header: StoredHeader
     setting: int
     message_id: int
     message_idstr: str

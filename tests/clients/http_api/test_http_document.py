@@ -10,10 +10,12 @@ import os
 from collections.abc import Iterator
 from typing import Any
 
+import httpx
 import pytest
 import schemathesis
 from helpers.clients.http_examples import EXAMPLES
 from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.schemas.forms import widened
 from hypothesis import HealthCheck, Phase, given, settings
 from schemathesis import Case, GenerationMode
 from schemathesis.checks import not_a_server_error
@@ -56,7 +58,8 @@ def cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[RunningCluster
 def operations(cluster: Any) -> Operations:
     """Every call of the document that the cluster serves."""
     # The gateway builds the document at the first request. A busy machine needs more than 10 s.
-    schema = schemathesis.openapi.from_url(f"{cluster.http}/docs/openapi.json", timeout=120)
+    document = httpx.get(f"{cluster.http}/docs/openapi.json", timeout=120).json()
+    schema = schemathesis.openapi.from_dict(widened(document))
     found = [operation.ok() for operation in schema.get_all_operations()]
     return {f"{one.method.upper()} {one.path}": one for one in found}
 
@@ -78,7 +81,9 @@ def test_each_example_of_the_document_is_answered_as_it_says(
     query = {one["name"]: one["example"] for one in call.get("parameters", []) if "example" in one}
     if "requestBody" in call:
         media_type, content = next(iter(call["requestBody"]["content"].items()))
-        case = operation.Case(query=query, body=content["example"], media_type=media_type)
+        case = operation.Case(
+            query=query, body=content["schema"]["examples"][0], media_type=media_type
+        )
     else:
         case = operation.Case(query=query)
     assert ask(case, cluster) < 500

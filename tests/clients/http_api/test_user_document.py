@@ -44,7 +44,8 @@ def test_the_manual_and_the_example_of_each_call_compile(document, tmp_path):
     for method, path, call in calls_of(document):
         given = {}
         if "requestBody" in call:
-            given["body"] = next(iter(call["requestBody"]["content"].values()))["example"]
+            (content,) = call["requestBody"]["content"].values()
+            given["body"] = content["schema"]["examples"][0]
         if "{file_id}" in path:
             given["params"] = {"path": {"file_id": "9c1f"}}
         if query := [one for one in call.get("parameters", ()) if "example" in one]:

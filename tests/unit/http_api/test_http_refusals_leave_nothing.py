@@ -24,7 +24,8 @@ async def post(rig, path, body, key=KEY):
 def examples_of(rig):
     for path, methods in rig.document["paths"].items():
         if "post" in methods and not path.startswith("/cluster/"):  # These call other gateways.
-            yield path, next(iter(methods["post"]["requestBody"]["content"].values()))["example"]
+            (content,) = methods["post"]["requestBody"]["content"].values()
+            yield path, content["schema"]["examples"][0]
 
 
 def failing_after(ask, count, code):

@@ -33,7 +33,7 @@ from zmqim.gateway.application.http_post import Poster, Taken, Verdict
 from zmqim.gateway.application.reporter import Reporter
 from zmqim.gateway.plugin import ALLOWED, Draft, HookVerdict
 from zmqim.gateway.secret_files import secret_of, watch_of
-from zmqim.gateway.stored_message import HeaderAnswer
+from zmqim.gateway.stored_message import StoredHeader
 from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX
 from zmqim.topology.webhook_settings import HookSettings
 
@@ -66,7 +66,7 @@ class Question(msgspec.Struct):
     channel_type: int
     client_msg_no: str
     payload: str
-    header: HeaderAnswer
+    header: StoredHeader
     setting: int
     topic: str
     expire: int
@@ -188,7 +188,7 @@ def question_of(draft: Draft) -> bytes:
         # A sender may write both uids, and must not avoid a rule about the receiver in this way.
         channel_id = peer_of(channel_id, draft.from_uid)
     flags = draft.flags
-    header = HeaderAnswer(
+    header = StoredHeader(
         int(bool(flags & MessageFlag.NO_PERSIST)),
         int(bool(flags & MessageFlag.RED_DOT)),
         int(bool(flags & MessageFlag.SYNC_ONCE)),

@@ -42,6 +42,8 @@ class Route:
     """The section of the page /docs."""
     example: Example
     """The tests run each example against a cluster."""
+    name: str = ""
+    """The call's name in generated clients, if that differs from the name of the handler."""
     task: str = ""
     """The name on the page /docs, and after a bar further words for its search. Without a name, the
     page shows the first clause of the handler's docstring."""
@@ -70,6 +72,13 @@ class Route:
     """The word in `[me] features` without which users lack the call."""
     cost: Cost | None = None
     """The cost of the call for a user under `[public]`, if that differs from `user_cost`'s rule."""
+
+    @property
+    def operation_id(self) -> str:
+        """The name of the call in the OpenAPI document, such as `sendMessage`. Generated clients
+        name their methods after it, so it stays the same in later releases."""
+        first, *others = (self.name or self.fn.__name__).split("_")
+        return first + "".join(one.title() for one in others)
 
     @property
     def user_cost(self) -> Cost:

@@ -21,8 +21,8 @@ from zmqim.http_api.channels.shapes import (
     ChannelKey,
     ChannelRequest,
     ListRequest,
-    ListRow,
     SubscribersRequest,
+    WhitelistRow,
 )
 from zmqim.http_api.partitions.batches import read_list
 from zmqim.http_api.partitions.caller import Caller
@@ -82,13 +82,14 @@ async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
 
 @post(
     "/channel/info",
+    name="update_channel",
     scope=Scope.MANAGE,
     for_moderators=True,
     audit=Audit("ban"),
     of_wukongim=True,
     tag="channels",
     task="Ban or configure a channel or user | group flags unban",
-    example=Example({**TEAM, "send_ban": 0}, DONE, "The channel has these flags."),
+    example=Example({**TEAM, "send_ban": False}, DONE, "The channel has these flags."),
 )
 async def channel_info(data: ChannelRequest, caller: GivenCaller) -> Ok:
     """Set the flags of a channel. Flags that the request leaves out get their default values. For a
@@ -290,6 +291,7 @@ LIST_CHANGES: Final = (
 
 @get(
     "/channel/whitelist",
+    name="list_whitelist",
     scope=Scope.READ,
     of_wukongim=True,
     tag="lists",
@@ -300,10 +302,10 @@ LIST_CHANGES: Final = (
 )
 async def whitelist(
     channel_id: ChannelId, channel_type: TypeOfChannel, caller: GivenCaller
-) -> list[ListRow]:
+) -> list[WhitelistRow]:
     """Return the whitelist of a channel or user, in byte order. For a user, set channel_type to 1
     and channel_id to the uid."""
     _check_list(channel_type, channel_id)
     await caller.wait_for_change(WorkQuery(channel_type, channel_id))
     uids = await read_list(caller, ListQuery(channel_type, channel_id, ListName.ALLOW))
-    return [ListRow(number, uid) for number, uid in enumerate(uids, 1)]
+    return [WhitelistRow(number, uid) for number, uid in enumerate(uids, 1)]

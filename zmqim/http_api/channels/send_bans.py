@@ -93,6 +93,7 @@ class ChannelBanAnswer(Struct):
 
 @get(
     "/user/send_ban",
+    name="get_user_send_ban",
     scope=Scope.READ,
     for_moderators=True,
     of_wukongim=True,
@@ -115,7 +116,7 @@ async def user_send_ban(uid: Uid, caller: GivenCaller) -> UserBanAnswer:
     of_wukongim=True,
     tag="users",
     task="Mute a user | mute unmute silence 禁言",
-    example=Example({**_ALICE, "send_ban": 0}, _OF_ALICE, "The user has this send ban."),
+    example=Example({**_ALICE, "send_ban": False}, _OF_ALICE, "The user has this send ban."),
 )
 async def set_user_send_ban(data: UserBanRequest, caller: GivenCaller) -> UserBanAnswer:
     """Ban a user's clients from sending, or end this ban. The user need not have a token yet."""
@@ -125,6 +126,7 @@ async def set_user_send_ban(data: UserBanRequest, caller: GivenCaller) -> UserBa
 
 @get(
     "/channel/send_ban",
+    name="get_channel_send_ban",
     scope=Scope.READ,
     of_wukongim=True,
     tag="channels",
@@ -150,7 +152,7 @@ async def channel_send_ban(
     tag="channels",
     may_lack=True,
     task="Mute a channel | group mute unmute silence 禁言",
-    example=Example({**TEAM, "send_ban": 0}, _OF_TEAM, "The channel has this send ban."),
+    example=Example({**TEAM, "send_ban": False}, _OF_TEAM, "The channel has this send ban."),
 )
 async def set_channel_send_ban(data: ChannelBanRequest, caller: GivenCaller) -> ChannelBanAnswer:
     """Ban clients from sending to a channel, or end this ban. In a person channel the ban stops

@@ -65,7 +65,7 @@ class ListRequest(JsonObject):
     uids: Uids = msgspec.field(default_factory=list)
 
 
-class ListRow(Struct):
+class WhitelistRow(Struct):
     """One row of /channel/whitelist."""
 
     id: int

@@ -53,11 +53,12 @@ _EXAMPLE_LETTER: Final = {
 
 @post(
     _LIST,
+    name="list_dead_letters",
     scope=Scope.READ,
     tag="cluster",
     task="List dead letters | webhooks",
     example=Example(
-        {"only_here": 0},
+        {"only_here": False},
         {
             "letters": [
                 {

@@ -13,6 +13,7 @@ from zmqim.http_api.serving.dependencies import GivenCaller
 
 @post(
     "/cluster/user",
+    name="get_user_state",
     scope=Scope.READ,
     for_moderators=True,
     tag="cluster",
@@ -34,6 +35,7 @@ async def user_state(data: UserKey, caller: GivenCaller) -> UserState:
 
 @post(
     "/cluster/channel",
+    name="get_channel_state",
     scope=Scope.READ,
     tag="cluster",
     task="List a channel's members | group subscribers flags",

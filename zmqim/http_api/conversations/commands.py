@@ -63,6 +63,7 @@ _EXAMPLE_IN_TEAM: Final = {**_EXAMPLE_ALICE, **TEAM}
 
 @post(
     "/message/sync",
+    name="sync_commands",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
@@ -91,6 +92,7 @@ async def commands_sync(data: CommandsRequest, caller: GivenCaller) -> list[Stor
 
 @post(
     "/message/syncack",
+    name="acknowledge_commands",
     scope=Scope.MANAGE,
     cost=Cost.BYTES,
     for_users=Right.OWN,
@@ -112,6 +114,7 @@ async def commands_acknowledged(data: CommandsAckRequest, caller: GivenCaller) -
 
 @post(
     "/message/cmd/bind",
+    name="bind_commands",
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="messages",
@@ -131,6 +134,7 @@ async def bind(data: CommandChannelRequest, caller: GivenCaller) -> Ok:
 
 @post(
     "/message/cmd/unbind",
+    name="unbind_commands",
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="messages",

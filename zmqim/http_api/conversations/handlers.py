@@ -67,9 +67,9 @@ from zmqim.http_api.messages.history import page_of
 from zmqim.http_api.messages.shapes import SyncItem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import (
-    ConversationAnswer,
     JsonCache,
     ShownConversation,
+    SyncedConversation,
     answer_without_messages,
 )
 from zmqim.http_api.partitions.names import channel_of, check_uid
@@ -134,6 +134,7 @@ _EXAMPLE_CHANNELS: Final = {**_EXAMPLE_ALICE, "channels": [TEAM]}
 
 @post(
     "/conversation/sync",
+    name="sync_conversations",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
@@ -149,7 +150,7 @@ _EXAMPLE_CHANNELS: Final = {**_EXAMPLE_ALICE, "channels": [TEAM]}
 )
 async def conversation_sync(
     data: ConversationSyncRequest, caller: GivenCaller, json_cache: GivenJsonCache
-) -> list[ConversationAnswer]:
+) -> list[SyncedConversation]:
     """Return the conversations of a person that changed since `version`, with the unread count and
     the newest messages. In the next call, pass the highest `version` of the answer. An unchanged
     conversation may come again. The conversation with `____system` is left out."""
@@ -219,7 +220,7 @@ async def conversation_sync(
 )
 async def sync_by_channels(
     data: ConversationsByChannelsRequest, caller: GivenCaller, json_cache: GivenJsonCache
-) -> list[ConversationAnswer]:
+) -> list[SyncedConversation]:
     """Return one row for each channel in the request, in the same order, even if the channel is not
     among the person's conversations. `recents` is empty if there are no messages that the person
     may read. A person who never was a member gets the messages of a group, so your backend must
@@ -247,7 +248,7 @@ async def sync_by_channels(
     for named, one in zip(data.channels, rows, strict=True):
         if one is None:
             name = (named.channel_id, named.channel_type)
-            answers.append(ConversationAnswer(*name, 0, 0, 0, "", 0, 0, 0, []))
+            answers.append(SyncedConversation(*name, 0, 0, 0, "", 0, 0, 0, []))
             continue
         head = head_of.get(_channel(one), _NO_HEAD)
         await pauses.before(len(head) // BYTES_PER_WORK)
@@ -261,6 +262,7 @@ async def sync_by_channels(
 
 @post(
     "/conversation/channels",
+    name="list_conversation_channels",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
@@ -284,6 +286,7 @@ async def conversation_channels(data: UidRequest, caller: GivenCaller) -> list[C
 
 @post(
     "/conversation/syncMessages",
+    name="sync_recent_messages",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=CHANNEL_LIST,
@@ -332,6 +335,7 @@ async def sync_messages(
 
 @post(
     "/conversation/list",
+    name="list_conversations",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
@@ -378,6 +382,7 @@ async def conversation_list(
 
 @post(
     "/conversation/retry",
+    name="retry_conversations",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=CHANNEL_LIST,
@@ -403,6 +408,7 @@ async def conversation_retry(
 
 @post(
     "/conversations/activate",
+    name="activate_conversations",
     scope=Scope.MANAGE,
     cost=Cost.BYTES,
     for_users=Right.MEMBER,

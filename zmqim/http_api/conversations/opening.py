@@ -45,7 +45,7 @@ would only make the client call again."""
 _PartT = TypeVar("_PartT")
 
 
-class OpenRequest(PinsRequest):
+class OpenChannelRequest(PinsRequest):
     """Body of /channel/open."""
 
     update_cursor: Annotated[
@@ -58,7 +58,7 @@ class OpenRequest(PinsRequest):
     exact_read_seq: Annotated[Flag, about("False saves reads, if you use `tick_seq`.")] = True
 
 
-class OpenAnswer(Struct, omit_defaults=True):
+class OpenChannelAnswer(Struct, omit_defaults=True):
     """A chat with its newest messages."""
 
     messages: Annotated[list[StoredMessage], about("The newest messages, in ascending order.")]
@@ -139,8 +139,8 @@ _decode_reply: Final = msgspec.json.Decoder(_Replying).decode
     ),
 )
 async def open_channel(
-    data: OpenRequest, caller: GivenCaller, json_cache: GivenJsonCache
-) -> OpenAnswer:
+    data: OpenChannelRequest, caller: GivenCaller, json_cache: GivenJsonCache
+) -> OpenChannelAnswer:
     """Return the newest messages of a channel with its changes, pins, quoted messages, read ticks
     and members. One call replaces six."""
     kind, uid = data.channel_type, data.login_uid
@@ -182,7 +182,7 @@ async def open_channel(
         finally:
             for task in (pinned, quoted, read, members):
                 task.cancel()
-    return OpenAnswer(
+    return OpenChannelAnswer(
         shown,
         page.more,
         changes,
@@ -241,7 +241,7 @@ def _quoted_by(message: _Seen) -> int:
 
 
 async def _pins(
-    caller: Caller, data: OpenRequest, changes: UpdatesAnswer | None
+    caller: Caller, data: OpenChannelRequest, changes: UpdatesAnswer | None
 ) -> list[StoredMessage] | None:
     if changes is None or not changes.reset_required:
         return None
@@ -252,7 +252,7 @@ async def _pins(
 
 
 async def _members(
-    caller: Caller, data: OpenRequest, seconds: float, *, is_member: bool
+    caller: Caller, data: OpenChannelRequest, seconds: float, *, is_member: bool
 ) -> ChannelMembers | None:
     has_list = is_member and data.channel_type != ChannelType.PERSON
     if not (data.with_members and has_list and caller.has(UserFeature.MEMBERS)):

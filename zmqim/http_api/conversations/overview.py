@@ -77,7 +77,7 @@ _GROUP: Final = int(ChannelType.GROUP)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 
 
-class SettingsRequest(JsonObject):
+class ConversationSettingsRequest(JsonObject):
     """Body of /conversations/settings."""
 
     uid: Text
@@ -239,7 +239,7 @@ _EXAMPLE_ROW: Final = {
         "The settings are stored.",
     ),
 )
-async def change_settings(data: SettingsRequest, caller: GivenCaller) -> Ok:
+async def change_settings(data: ConversationSettingsRequest, caller: GivenCaller) -> Ok:
     """Mute or pin a conversation on all devices of a user. A field that the request lacks stays as
     it is. A muted conversation still gets its messages, and counts them."""
     uid = data.uid
@@ -253,6 +253,7 @@ async def change_settings(data: SettingsRequest, caller: GivenCaller) -> Ok:
 
 @post(
     "/conversation/overview",
+    name="get_overview",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=CHANNEL_LIST,

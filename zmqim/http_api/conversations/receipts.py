@@ -50,6 +50,7 @@ class Receipts(Struct):
 
 @post(
     "/message/receipts",
+    name="get_receipts",
     scope=Scope.READ,
     for_users=Right.MEMBER,
     channels=ONE_CHANNEL,

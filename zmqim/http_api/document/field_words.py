@@ -79,7 +79,7 @@ FIELD_WORDS: Final = {
     "not require login_uid, it shows everything without it. A person channel then needs both uids "
     "in channel_id.",
     "message_id": "Id of the message, unique in the cluster. In a channel, ids grow with "
-    "message_seq.",
+    "message_seq. Where this field is a string, it is the message's message_idstr.",
     "message_ids": "Find messages by their message_id.",
     "message_idstr": "message_id as text, for languages without 64-bit integers.",
     "message_seq": "Position of the message in its channel. It starts at 1 and has no gaps. 0: the "

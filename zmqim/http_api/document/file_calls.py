@@ -5,21 +5,22 @@ from __future__ import annotations
 from typing import Any, Final
 
 from zmqim.http_api.files.addresses import FILES_PATH, THUMBNAIL
-from zmqim.http_api.files.media_types import UNKNOWN
 
 _BYTES: Final = {"type": "string", "format": "binary"}
-_FORM: Final = {"type": "object", "properties": {"file": _BYTES}, "required": ["file"]}
-_EXAMPLE: Final = "the bytes of cat.jpg"
+_FORM: Final = {
+    "type": "object",
+    "properties": {"file": _BYTES},
+    "required": ["file"],
+    "examples": [{"file": "the bytes of cat.jpg"}],
+}
 _PROBLEM: Final = {"application/json": {"schema": {"$ref": "#/components/schemas/Problem"}}}
 
 FILE_BODY: Final = {
-    "description": "The bytes of the file, or a form with the field `file`.",
+    "description": "A form with the field `file`. The server also takes the bare bytes as body.",
     "required": True,
-    "content": {
-        UNKNOWN: {"schema": _BYTES, "example": _EXAMPLE},
-        "multipart/form-data": {"schema": _FORM, "example": {"file": _EXAMPLE}},
-    },
+    "content": {"multipart/form-data": {"schema": _FORM}},
 }
+"""Generators support only one kind of body for a call, and the one for Dart needs a form."""
 
 
 def _parameter(name: str, place: str, description: str) -> dict[str, Any]:
@@ -33,13 +34,14 @@ def _download(operation: str, summary: str) -> dict[str, Any]:
         "tags": ["files"],
         "operationId": operation,
         "summary": summary,
-        "description": f"{summary}. It needs a login or `access` only if files are private.",
+        "description": f"{summary}. It needs a login or `access` only if files are private. "
+        # `range` is a reserved word in Go and Swift, so the header is no parameter.
+        "The header `Range` selects one range of bytes.",
         "security": [{}, {"access_token": []}],
         "parameters": [
             _parameter("file_id", "path", "The file's id."),
             _parameter("access", "query", "The signature in an address from /me/file/sign."),
             _parameter("download", "query", "1: a browser saves the file, also a picture."),
-            _parameter("Range", "header", "One range of bytes."),
             _parameter("If-None-Match", "header", "The ETag of an earlier answer."),
         ],
         "responses": {
@@ -55,8 +57,8 @@ def _download(operation: str, summary: str) -> dict[str, Any]:
 
 
 DOWNLOADS: Final = {
-    FILES_PATH + "{file_id}": {"get": _download("DownloadFile", "Download a file")},
+    FILES_PATH + "{file_id}": {"get": _download("downloadFile", "Download a file")},
     FILES_PATH + "{file_id}" + THUMBNAIL: {
-        "get": _download("DownloadThumbnail", "Download the small copy of a picture")
+        "get": _download("downloadThumbnail", "Download the small copy of a picture")
     },
 }

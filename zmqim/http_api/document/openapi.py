@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator, Sequence
 from copy import deepcopy
 from functools import cached_property
-from typing import Any, Final
+from typing import Final
 
 import msgspec
 
@@ -15,7 +15,9 @@ import zmqim
 from zmqim.http_api.calls.route import Route
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.file_calls import FILE_BODY
+from zmqim.http_api.document.plain_types import ALSO, Json, make_plain, merged
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
+from zmqim.http_api.document.tags import TAGS
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.signature import signature_of
 from zmqim.http_api.wire.exchange import (
@@ -24,12 +26,13 @@ from zmqim.http_api.wire.exchange import (
     header,
 )
 
-Json = dict[str, Any]
-
 DOCUMENT_PATHS: Final = ("/docs", "/docs/openapi.json")
 OPENAPI_HEADERS: Final = [(b"content-type", b"application/vnd.oai.openapi+json")]
 _JSON: Final = "application/json"
 _HOST: Final = re.compile(r"[\w.:\[\]-]{1,260}")
+_REFERENCE: Final = "#/components/schemas/"
+_MERGED_NAMES: Final = {("StoredMessage", "MissingMessage"): "MessageOrMissing"}
+"""The names of the answers that have one of two shapes, by the names of these shapes."""
 _PROBLEM: Final = {"$ref": "#/components/schemas/Problem"}
 _PROBLEM_SCHEMA: Final = {
     "title": "Problem",
@@ -41,6 +44,9 @@ _PROBLEM_SCHEMA: Final = {
         "code": {"type": "string"},
         "reason": {"type": "integer"},
         "hint": {"type": "string"},
+        "limit": {"type": "string", "description": "The key of [public] that refused the call."},
+        "retry_after": {"type": "integer", "description": "Seconds until the call fits its limit."},
+        "stopped_by": {"type": "string", "description": "The uid that has stopped the stream."},
     },
     "required": ["msg", "status", "code", "hint"],
 }
@@ -85,6 +91,10 @@ _REFUSALS: Final = {
             {"msg": "there is no room for files", "status": 507, "code": "store_full",
              "hint": "try again later; `zmqim status` names the cause"}),
 }  # fmt: skip
+FORMS_SENTENCE: Final = (
+    "Each field has one type here. `x-also` lists further forms that the server takes, or that it "
+    "answers only to such a request. A missing field of an answer is 0, false or empty."
+)
 _BENCH: Final = "/bench/v1/"
 _BENCH_OFF: Final = (
     "The calls of bench/v1 are switched off.",
@@ -122,23 +132,22 @@ def document_of(routes: Sequence[Route]) -> Json:
     signatures = [signature_of(route.fn) for route in routes]
     found, shapes = msgspec.json.schema_components(
         [kind for one in signatures for kind in (one.body, *one.answers)],
-        ref_template="#/components/schemas/{name}",
+        ref_template=_REFERENCE + "{name}",
     )
     shapes["Problem"] = deepcopy(_PROBLEM_SCHEMA)
     for shape in shapes.values():
         _complete_shape(shape)
-    for schema in schemas_in(shapes):
-        if schema.get("type") == "object" and "properties" not in schema:
-            # Otherwise openapi-typescript allows no member in such an object.
-            schema.setdefault("additionalProperties", True)
     paths: Json = {}
     schemas = iter(found)
     for route, types in zip(routes, signatures, strict=True):
         body, answers = next(schemas), [next(schemas) for _ in types.answers]
-        answer = answers[0] if len(answers) == 1 else {"anyOf": answers}
-        call = _call_of(route, body, answer)
+        call = _call_of(route, body, _one_answer(answers, shapes))
         _complete_call(route, call)
         paths.setdefault(route.path, {})[route.method.lower()] = call
+    for _, missing in _MERGED_NAMES:
+        shapes.pop(missing, None)
+    make_plain(shapes.values())
+    tags = {route.tag for route in routes}
     return {
         "openapi": "3.1.0",
         "info": {
@@ -148,9 +157,11 @@ def document_of(routes: Sequence[Route]) -> Json:
             "the API key in the header `token`, or as `Authorization: Bearer`. Only /health, "
             "/healthz, /readyz and /docs need no key. Where a listener serves /me/, a user posts "
             "`uid`, `token` and `device_flag` to /me/login, and sends the `access_token` of the "
-            "answer as `Authorization: Bearer`. /me/docs/openapi.json describes those calls.",
+            "answer as `Authorization: Bearer`. /me/docs/openapi.json describes those calls. "
+            + FORMS_SENTENCE,
         },
         "servers": [{"url": "/"}],
+        "tags": [{"name": tag, "description": says} for tag, says in TAGS.items() if tag in tags],
         "paths": paths,
         "components": {
             "schemas": shapes,
@@ -163,36 +174,27 @@ def document_of(routes: Sequence[Route]) -> Json:
     }
 
 
-def schemas_in(shapes: Json) -> Iterator[Json]:
-    """Yield the named schemas, and all schemas inside them."""
-    waiting = list(shapes.values())
-    while waiting:
-        schema = waiting.pop()
-        if isinstance(schema, dict):
-            yield schema
-            waiting += [*schema.get("properties", {}).values(), *schema.get("anyOf", ())]
-            waiting += [schema.get("items"), schema.get("additionalProperties")]
+def _one_answer(answers: list[Json], shapes: Json) -> Json:
+    """Return the schema of an answer that has one of several types. Add its shape, if it is new."""
+    names = tuple(one.get("$ref", "").removeprefix(_REFERENCE) for one in answers)
+    if name := _MERGED_NAMES.get(names):
+        shapes[name] = {"title": name, **deepcopy(merged(shapes[names[0]], shapes[names[1]]))}
+        return {"$ref": _REFERENCE + name}
+    return answers[0] if len(answers) == 1 else {**answers[0], ALSO: answers[1:]}
 
 
 def _complete_shape(shape: Json) -> None:
     shape["description"] = " ".join(shape.get("description", "").split())
-    _name_type(shape)
     shape.pop("additionalProperties", None)  # `JsonReader` leaves out unknown fields.
     for field, described in shape.get("properties", {}).items():
         _describe(described, field)
-        _name_type(described)
-
-
-def _name_type(schema: Json) -> None:
-    """Add the type to a choice of values. Generators of clients need it."""
-    if "enum" in schema:
-        schema["type"] = "string" if isinstance(schema["enum"][0], str) else "integer"
 
 
 def _call_of(route: Route, body: Json, answer: Json) -> Json:
     """Return the parts of a call that its handler declares. `body` and `answer` are schemas."""
     types = signature_of(route.fn)
     description = " ".join((route.fn.__doc__ or "").split())
+    make_plain([body, answer])
     content = {_JSON: {"schema": answer}}
     if types.gives_zip:
         content = {"application/zip": {"schema": {"type": "string", "format": "binary"}}}
@@ -202,8 +204,7 @@ def _call_of(route: Route, body: Json, answer: Json) -> Json:
         "tags": [route.tag],
         "summary": description.partition(". ")[0].removesuffix("."),
         "description": description,
-        # Generated clients name their methods after this id.
-        "operationId": re.sub(r"[\W_]", "", f"{route.path} {route.fn.__name__}".title()),
+        "operationId": route.operation_id,
         "responses": {"200": {"content": content}},
     }
     if types.query is not None:
@@ -215,12 +216,12 @@ def _call_of(route: Route, body: Json, answer: Json) -> Json:
 
 def _parameters_of(query: type[msgspec.Struct]) -> Iterator[Json]:
     shape = msgspec.json.schema(query)["$defs"][query.__name__]
+    _complete_shape(shape)
+    make_plain([shape])
     for name, schema in shape["properties"].items():
-        _name_type(schema)
         is_required = name in shape["required"]
         parameter = {"name": name, "in": "query", "required": is_required, "schema": schema}
-        if "description" in schema:
-            parameter["description"] = schema["description"]
+        parameter["description"] = schema["description"]
         yield parameter
 
 
@@ -234,17 +235,18 @@ def _complete_call(route: Route, call: Json) -> None:
     path, example = route.path, route.example
     query = example.request if isinstance(example.request, dict) else {}
     for parameter in call.get("parameters", []):
-        _describe(parameter, parameter["name"])
         if parameter["name"] in query:
             parameter["example"] = query[parameter["name"]]
     answers = call["responses"]
     if "requestBody" in call:
         call["requestBody"]["description"] = f"Body of {path}."
-        _put_example(call["requestBody"], example.request)
+        # The generator for Java warns of an example beside the schema of a request.
+        call["requestBody"]["content"][_JSON]["schema"]["examples"] = [deepcopy(example.request)]
     elif signature_of(route.fn).takes_file:
         call["requestBody"] = deepcopy(FILE_BODY)
     answers["200"]["description"] = example.says
-    _put_example(answers["200"], example.answer)
+    for content in answers["200"]["content"].values():
+        content["example"] = deepcopy(example.answer)
     for status in _refusal_statuses(route, call):
         is_switch = status == "404" and path.startswith(_BENCH)
         says, problem = _BENCH_OFF if is_switch else _REFUSALS[status]
@@ -265,11 +267,6 @@ def _complete_call(route: Route, call: Json) -> None:
         if route.for_users:
             call["description"] += f" Users call it as /me{path}."
         call["description"] += scope_sentence(scope)
-
-
-def _put_example(place: Json, example: object) -> None:
-    for content in place.get("content", {}).values():
-        content["example"] = deepcopy(example)
 
 
 def _refusal_statuses(route: Route, call: Json) -> list[str]:

@@ -13,30 +13,13 @@ from html import escape
 from typing import Any, Final
 
 from zmqim.http_api.calls.route import Route
+from zmqim.http_api.document.tags import TAGS
 from zmqim.http_api.document.user_calls import USER_CALLS, WITH_ACCESS_TOKEN
 from zmqim.http_api.page_files import page_files
 
 DEPTH_MAX: Final = 6
 _LINE_LENGTH_MAX: Final = 60
 _KEY: Final = "KEY=$(zmqim keys show)"
-_GROUPS: Final = {
-    "messages": "Messages",
-    "changes": "Edits, reactions and pins",
-    "files": "Pictures and files",
-    "conversations": "Conversations",
-    "channels": "Channels",
-    "groups": "Groups and members",
-    "users": "Users",
-    "moderation": "Reports and audit log",
-    "notifications": "Notifications",
-    "me": "Calls only for users",
-    "lists": "Black- and whitelists",
-    "search": "Search",
-    "cluster": "Whole cluster",
-    "system": "Server",
-    "bench": "Load driver of WuKongIM",
-}
-"""Headings of the tags, in the order of the page."""
 _FIRST_PATH: Final = "/message/send"
 _TRIAL_FORM: Final = (
     "<template id=trial><form class=trial>"
@@ -112,7 +95,7 @@ Call = tuple[str, str, Json]
 
 
 def _calls_by_tag(document: Json, routes: Sequence[Route]) -> dict[str, list[Call]]:
-    groups: dict[str, list[Call]] = {tag: [] for tag in _GROUPS}
+    groups: dict[str, list[Call]] = {tag: [] for tag in TAGS}
     groups["me"] = [(path, "POST", call) for path, call in USER_CALLS.items()]
     tasks = {(one.path, one.method.lower()): one.task for one in routes}
     for path, methods in document["paths"].items():
@@ -131,7 +114,7 @@ def _task_of(call: Json) -> tuple[str, str]:
 
 
 def _heading(tag: str) -> str:
-    return escape(_GROUPS.get(tag, tag))
+    return escape(TAGS.get(tag, tag))
 
 
 def _anchor(path: str, method: str) -> str:
@@ -223,7 +206,7 @@ def _takes_file(call: Json) -> bool:
 
 def _body_of(call: Json) -> str:
     content = call.get("requestBody", {}).get("content", {}).get("application/json")
-    return _pretty(content.get("example")) if content else ""
+    return _pretty(content["schema"]["examples"][0]) if content else ""
 
 
 def _scope(scope: str) -> str:

@@ -13,7 +13,9 @@ WITH_ACCESS_TOKEN: Final = [{"access_token": [""]}]
 
 def _call(route: Route) -> dict[str, Any]:
     def content(value: object) -> dict[str, object]:
-        return {"content": {"application/json": {"schema": {}, "example": value}}}
+        return {
+            "content": {"application/json": {"schema": {"examples": [value]}, "example": value}}
+        }
 
     example = route.example
     summary, _, description = " ".join((route.fn.__doc__ or "").split()).partition(". ")

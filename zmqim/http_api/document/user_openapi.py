@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
-import json
 from collections.abc import Sequence
 from typing import Final
 
 from zmqim.http_api.calls.route import Route
 from zmqim.http_api.document.file_calls import DOWNLOADS
-from zmqim.http_api.document.openapi import Json, document_of, schemas_in
+from zmqim.http_api.document.openapi import FORMS_SENTENCE, document_of
+from zmqim.http_api.document.plain_types import ALSO, Json
 from zmqim.http_api.me.own_calls import OWN_ROUTES, PREFIX, WITHOUT_ACCESS_TOKEN
 from zmqim.http_api.me.policy import BACKEND_FIELDS, user_field
 
@@ -17,8 +17,12 @@ _REFUSALS: Final = {
     "401": "The token is wrong or has ended.",
     "403": "The user is banned, or lacks the right. `code` says which.",
     "429": "The user makes too many calls, or a message has too many edits.",
+    "default": "Another refusal.",
 }
-_RETRY_AFTER: Final = {"description": "Seconds to wait.", "schema": {"type": "integer"}}
+_RETRY_AFTER: Final = {
+    "description": "Seconds to wait.",
+    "schema": {"type": "integer", "format": "int32"},
+}
 
 
 def user_document_of(routes: Sequence[Route]) -> Json:
@@ -38,8 +42,8 @@ def user_document_of(routes: Sequence[Route]) -> Json:
         if route.for_users:
             bodies |= _hide_backend_fields(call, shapes)
     shapes |= bodies  # Calls can share a body, so the loop needs the unchanged shapes.
-    for schema in schemas_in(shapes):
-        _move_default(schema)
+    for name in [name for name, body in bodies.items() if not body["properties"]]:
+        del shapes[name]
     document["paths"] = {PREFIX + path: calls for path, calls in document["paths"].items()}
     document["paths"] |= DOWNLOADS
     document["components"]["securitySchemes"] = {
@@ -49,7 +53,8 @@ def user_document_of(routes: Sequence[Route]) -> Json:
     document["info"] |= {
         "title": "zmqim API for users",
         "description": "Post `uid`, `token` and `device_flag` to /me/login, and send the "
-        "`access_token` of the answer as `Authorization: Bearer`. Each call acts as this user.",
+        "`access_token` of the answer as `Authorization: Bearer`. Each call acts as this user. "
+        + FORMS_SENTENCE,
     }
     return document
 
@@ -64,21 +69,21 @@ def _hide_backend_fields(call: Json, shapes: Json) -> Json:
     name = content["schema"]["$ref"].rpartition("/")[2]
     shape = shapes[name]
     hidden = {user_field(shape["properties"]), *BACKEND_FIELDS, "as_client"}
-    content["example"] = _without(content["example"], hidden)
+    examples = content["schema"]["examples"] = [_without(content["schema"]["examples"][0], hidden)]
     fields = _without(shape["properties"], hidden)
     for one in (fields.get("message_id", {}), fields.get("message_ids", {}).get("items", {})):
         if one.get("type") == "integer":  # A number of JavaScript cannot hold a message id.
-            one["type"] = ["integer", "string"]
+            number = {key: one.pop(key) for key in ("type", "format", "minimum") if key in one}
+            one |= {"type": "string", "pattern": "^[0-9]{1,19}$", ALSO: [number]}
+    for example in examples:
+        if "message_id" in example:
+            example["message_id"] = str(example["message_id"])
+    if not fields:  # Generators refuse a class without a field.
+        call["requestBody"]["description"] = "An empty object."
+        content["schema"] = {"type": "object", "additionalProperties": True, "examples": examples}
     required = [one for one in shape["required"] if one not in hidden]
     return {name: {**shape, "properties": fields, "required": required}}
 
 
 def _without(fields: Json, hidden: set[str]) -> Json:
     return {name: value for name, value in fields.items() if name not in hidden}
-
-
-def _move_default(schema: Json) -> None:
-    """Name the default only in words. openapi-typescript requires a field that has a `default`."""
-    if default := schema.pop("default", None):
-        described = schema.get("description", "")
-        schema["description"] = f"{described} Default: {json.dumps(default)}.".lstrip()

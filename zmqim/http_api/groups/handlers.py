@@ -64,7 +64,7 @@ from zmqim.http_api.groups.shapes import (
     MutedUser,
     MuteRequest,
     NamedMember,
-    RemoveRequest,
+    RemoveMembersRequest,
     Role,
     RoleRequest,
     UpdateGroupRequest,
@@ -154,7 +154,7 @@ async def add_to_group(data: GroupUsersRequest, caller: GivenCaller) -> Ok:
     task="Remove people as an admin",
     example=Example(_WITH_CAROL, DONE, "The users are no members."),
 )
-async def remove_from_group(data: RemoveRequest, caller: GivenCaller) -> Ok:
+async def remove_from_group(data: RemoveMembersRequest, caller: GivenCaller) -> Ok:
     """Remove members, as an owner or an admin. Only an owner removes admins and other owners.
     `for_good` and `recall` also work for a user who has left. Users need the feature `reports` for
     both."""
@@ -219,6 +219,7 @@ async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
 
 @group_call(
     "/group/info",
+    name="get_group",
     scope=Scope.READ,
     may_conflict=False,
     task="Read the rules of a group | rights slow mode muted",
@@ -294,6 +295,7 @@ async def disband_group(data: GroupRequest, caller: GivenCaller) -> Ok:
 
 @post(
     "/channel/members",
+    name="list_members",
     scope=Scope.READ,
     for_users=Right.MEMBER,
     feature=UserFeature.MEMBERS,

@@ -9,7 +9,7 @@ from zmqim.chat.features.joining.model import JoinRequestsQuery, LinksQuery
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.refusals import Decided, problem_of
 from zmqim.http_api.groups.codes import Code
-from zmqim.http_api.groups.link_shapes import DecideRequest
+from zmqim.http_api.groups.link_shapes import DecideJoinsRequest
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.user_reader import rows_of_users
 
@@ -26,7 +26,7 @@ async def working_digest(caller: Caller, code: Code) -> bytes:
     return b"" if any(row.ban or row.send_ban for row in rows) else code.digest
 
 
-async def check_applicants(caller: Caller, data: DecideRequest) -> None:
+async def check_applicants(caller: Caller, data: DecideJoinsRequest) -> None:
     """Raise `Problem` if an admin accepts the request of a banned user."""
     banned, after = await _banned_among(caller, data.uids), ""
     while banned:

@@ -66,14 +66,14 @@ class GroupLinks(Struct):
     links: Annotated[list[GroupLink], about("The links that still work, oldest first.")]
 
 
-class CodeRequest(JsonObject):
+class LinkCodeRequest(JsonObject):
     """Body of /group/preview, /group/join and /group/withdraw."""
 
     code: Annotated[str, Meta(min_length=1, max_length=4_096, description="The code of a link.")]
     login_uid: Annotated[OptionalText, about("The user who holds the link.")] = ""
 
 
-class Joined(Struct):
+class JoinAnswer(Struct):
     """The group of a link, and the user's standing in it."""
 
     channel_id: str
@@ -81,7 +81,7 @@ class Joined(Struct):
     state: Standing
 
 
-class GroupPreview(Joined):
+class GroupPreview(JoinAnswer):
     """All that the holder of a link learns before joining."""
 
     name: Name
@@ -90,7 +90,7 @@ class GroupPreview(Joined):
     needs_approval: Annotated[bool, about("True if an admin must accept the user.")]
 
 
-class RequestsRequest(GroupRequest, kw_only=True):
+class ListJoinsRequest(GroupRequest, kw_only=True):
     """Body of /group/requests."""
 
     cursor: Annotated[OptionalText, about("`next_cursor` of the page before.")] = ""
@@ -99,7 +99,7 @@ class RequestsRequest(GroupRequest, kw_only=True):
     ] = 100
 
 
-class OpenRequest(Struct):
+class JoinRequest(Struct):
     """A user who asks to join."""
 
     uid: str
@@ -109,14 +109,14 @@ class OpenRequest(Struct):
     asked_at: Annotated[int, about("Milliseconds since 1970.")]
 
 
-class OpenRequests(Struct):
+class JoinRequests(Struct):
     """A page of the requests to join a group."""
 
-    requests: Annotated[list[OpenRequest], about("Requests in the order of their uids.")]
+    requests: Annotated[list[JoinRequest], about("Requests in the order of their uids.")]
     next_cursor: Annotated[str, about("The `cursor` of the next page. Empty on the last page.")]
 
 
-class DecideRequest(GroupUsersRequest, kw_only=True):
+class DecideJoinsRequest(GroupUsersRequest, kw_only=True):
     """Body of /group/decide."""
 
     accept: Annotated[Flag, about("True adds the users, and false declines them.")]

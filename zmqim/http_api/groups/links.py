@@ -27,16 +27,16 @@ from zmqim.http_api.groups.codes import code_of, read_code
 from zmqim.http_api.groups.handlers import admit, group_call, wait_for_lists
 from zmqim.http_api.groups.link_bans import check_applicants, working_digest
 from zmqim.http_api.groups.link_shapes import (
-    CodeRequest,
     CreateLinkRequest,
-    DecideRequest,
+    DecideJoinsRequest,
     GroupLink,
     GroupLinks,
     GroupPreview,
-    Joined,
-    OpenRequest,
-    OpenRequests,
-    RequestsRequest,
+    JoinAnswer,
+    JoinRequest,
+    JoinRequests,
+    LinkCodeRequest,
+    ListJoinsRequest,
     RevokeLinkRequest,
     Standing,
 )
@@ -130,7 +130,7 @@ async def revoke_link(data: RevokeLinkRequest, caller: GivenCaller) -> Ok:
         "The group.",
     ),
 )
-async def preview_group(data: CodeRequest, caller: GivenCaller) -> GroupPreview:
+async def preview_group(data: LinkCodeRequest, caller: GivenCaller) -> GroupPreview:
     """Return the name, the avatar and the size of a link's group. The call changes nothing."""
     code = read_code(data.code)
     check_group(GROUP_TYPE, code.channel_id)
@@ -152,7 +152,7 @@ async def preview_group(data: CodeRequest, caller: GivenCaller) -> GroupPreview:
     task="Join a group by a link",
     example=Example(_HELD, {**TEAM, "state": "member"}, "The user has joined, or has asked."),
 )
-async def join_group(data: CodeRequest, caller: GivenCaller) -> Joined:
+async def join_group(data: LinkCodeRequest, caller: GivenCaller) -> JoinAnswer:
     """Let `login_uid` join by a link, or ask to join if the link needs approval. A repeat gets the
     same answer. A link counts each user once."""
     if not data.login_uid:
@@ -164,17 +164,18 @@ async def join_group(data: CodeRequest, caller: GivenCaller) -> Joined:
     seen = await caller.write(use)
     if seen.standing == "member":
         await wait_for_lists(caller, code.channel_id)
-    return Joined(code.channel_id, GROUP_TYPE, cast(Standing, seen.standing))
+    return JoinAnswer(code.channel_id, GROUP_TYPE, cast(Standing, seen.standing))
 
 
 @_holder_call(
     "/group/withdraw",
+    name="withdraw_join_request",
     may_conflict=False,
     cost=Cost.BYTES,
     task="Withdraw a request to join | cancel",
     example=Example(_HELD, DONE, "The user has no open request."),
 )
-async def withdraw_request(data: CodeRequest, caller: GivenCaller) -> Ok:
+async def withdraw_request(data: LinkCodeRequest, caller: GivenCaller) -> Ok:
     """End the request of `login_uid` to join the group of a link, even if the link has ended.
     Without an open request, the call changes nothing. The user can ask again."""
     if not data.login_uid:
@@ -187,6 +188,7 @@ async def withdraw_request(data: CodeRequest, caller: GivenCaller) -> Ok:
 
 @_admin_call(
     "/group/requests",
+    name="list_join_requests",
     scope=Scope.READ,
     may_conflict=False,
     task="List those who ask to join",
@@ -202,7 +204,7 @@ async def withdraw_request(data: CodeRequest, caller: GivenCaller) -> Ok:
         "A page of the open requests.",
     ),
 )
-async def list_requests(data: RequestsRequest, caller: GivenCaller) -> OpenRequests:
+async def list_requests(data: ListJoinsRequest, caller: GivenCaller) -> JoinRequests:
     """Return a page of the users who wait for an answer, as an owner or an admin."""
     check_group(GROUP_TYPE, data.channel_id)
     query = JoinRequestsQuery(*_named(data), data.cursor, data.limit)
@@ -210,21 +212,22 @@ async def list_requests(data: RequestsRequest, caller: GivenCaller) -> OpenReque
     askers = {uid for uid, _ in page.requests}
     profiles = await profiles_of(caller, askers, met=askers)
     requests = [
-        OpenRequest(uid, profiles[uid].name, profiles[uid].avatar, one.link_id, one.asked_at)
+        JoinRequest(uid, profiles[uid].name, profiles[uid].avatar, one.link_id, one.asked_at)
         for uid, one in page.requests
     ]
-    return OpenRequests(requests, requests[-1].uid if page.more else "")
+    return JoinRequests(requests, requests[-1].uid if page.more else "")
 
 
 @_admin_call(
     "/group/decide",
+    name="decide_join_requests",
     cost=Cost.BYTES,
     task="Accept or decline requests to join | approve",
     example=Example(
         {**_TEAM, "uids": ["demo-carol"], "accept": True}, DONE, "The requests are answered."
     ),
 )
-async def decide_requests(data: DecideRequest, caller: GivenCaller) -> Ok:
+async def decide_requests(data: DecideJoinsRequest, caller: GivenCaller) -> Ok:
     """Answer requests, as an owner or an admin. The call skips a user who has no open request. No
     link lets a declined user in, until an admin adds this user."""
     check_uids(data.uids)

@@ -66,7 +66,7 @@ class GroupUsersRequest(GroupRequest, kw_only=True):
     uids: NamedUids
 
 
-class RemoveRequest(GroupUsersRequest, kw_only=True):
+class RemoveMembersRequest(GroupUsersRequest, kw_only=True):
     """Body of /group/remove."""
 
     for_good: Annotated[Flag, about("True if no link may let these users in again.")] = False

@@ -16,7 +16,7 @@ from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.me.access_tokens import AccessTokens, LoginAnswer, LoginRequest
 from zmqim.http_api.me.presence import OnlineRequest, OnlineUsers, online_users
 from zmqim.http_api.messages.expiry import wall_clock_ms
-from zmqim.http_api.notifications.renewal import RenewRequest, renew_subscription
+from zmqim.http_api.notifications.renewal import RenewSubscriptionRequest, renew_subscription
 from zmqim.http_api.scopes import Cost, Scope
 from zmqim.http_api.serving.dependencies import Given, GivenCaller
 from zmqim.http_api.users.logout import log_out
@@ -53,6 +53,7 @@ async def login(data: LoginRequest, tokens: Annotated[AccessTokens, Given]) -> L
 
 @post(
     "/online",
+    name="list_online_users",
     scope=Scope.READ,
     tag="me",
     example=Example(
@@ -113,6 +114,7 @@ async def erase_account(
 
 @post(
     "/notifications/renew",
+    name="renew_subscription",
     scope=Scope.MANAGE,
     cost=Cost.BYTES,
     tag="me",
@@ -132,7 +134,7 @@ async def erase_account(
         "The new subscription has replaced the old one.",
     ),
 )
-async def renew(data: RenewRequest, caller: GivenCaller) -> Ok:
+async def renew(data: RenewSubscriptionRequest, caller: GivenCaller) -> Ok:
     """Replace a browser's subscription. A service worker calls this after `pushsubscriptionchange`.
     It needs no access token, but the endpoint and the secret of the registered subscription."""
     await renew_subscription(caller, data)

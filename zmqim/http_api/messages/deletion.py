@@ -129,6 +129,7 @@ async def erase_user(data: UserRequest, caller: GivenCaller) -> Ok:
 
 @get(
     "/user/erase",
+    name="get_erasure",
     scope=Scope.READ,
     tag="users",
     task="Check an erasure | gdpr",

@@ -32,7 +32,7 @@ from zmqim.http_api.messages.shapes import (
     MaxSequenceAnswer,
     MessageSyncAnswer,
     MessageSyncRequest,
-    NotThere,
+    MissingMessage,
     SyncBatchAnswer,
     SyncBatchPage,
     SyncBatchRequest,
@@ -51,6 +51,7 @@ _encode: Final = msgspec.json.Encoder().encode
 
 @post(
     "/channel/messagesync",
+    name="sync_messages",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,
@@ -145,6 +146,7 @@ def history_query(login_uid: str, wanted: SyncItem) -> MessagesQuery:
 
 @post(
     "/channel/messagesyncbatch",
+    name="sync_messages_batch",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ChannelFields(lists=("items",)),
@@ -245,6 +247,7 @@ def _left_out(item: SyncItem) -> SyncBatchPage:
 
 @get(
     "/channel/max_message_seq",
+    name="get_max_message_seq",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,
@@ -270,6 +273,7 @@ async def max_message_seq(
 
 @get(
     "/channel/last_message",
+    name="get_last_message",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,
@@ -284,12 +288,12 @@ async def last_message(
     caller: GivenCaller,
     json_cache: GivenJsonCache,
     login_uid: LoginUid = "",
-) -> StoredMessage | NotThere:
+) -> StoredMessage | MissingMessage:
     """Return the last message that login_uid may see. If there is none, the answer is `{"status":
     404}`."""
     canonical = channel_read_by(channel_type, channel_id, login_uid)
     _, shown = await _newest(caller, json_cache, channel_type, canonical, login_uid)
-    return shown[-1] if shown else NotThere()
+    return shown[-1] if shown else MissingMessage()
 
 
 async def _newest(

@@ -27,7 +27,7 @@ from zmqim.http_api.messages.shapes import (
     MessageRequest,
     MessagesRequest,
     MessageSyncAnswer,
-    NotThere,
+    MissingMessage,
 )
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
@@ -37,6 +37,7 @@ from zmqim.http_api.serving.dependencies import GivenCaller
 
 @post(
     "/messages",
+    name="get_messages",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,
@@ -68,6 +69,7 @@ async def messages(data: MessagesRequest, caller: GivenCaller) -> MessageSyncAns
 
 @post(
     "/message",
+    name="get_message",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,
@@ -80,7 +82,7 @@ async def messages(data: MessagesRequest, caller: GivenCaller) -> MessageSyncAns
         "The message. With status 404 it does not exist.",
     ),
 )
-async def message(data: MessageRequest, caller: GivenCaller) -> StoredMessage | NotThere:
+async def message(data: MessageRequest, caller: GivenCaller) -> StoredMessage | MissingMessage:
     """Return one message by its message_id, or by its client_msg_no if there is no message_id. If
     the message does not exist, the answer is `{"status": 404}`. If several senders have used the
     client_msg_no, the answer is the message of login_uid, or else the oldest. /messages returns
@@ -94,6 +96,7 @@ async def message(data: MessageRequest, caller: GivenCaller) -> StoredMessage | 
 
 @get(
     "/message/byclientmsgno",
+    name="get_message_by_client_msg_no",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,
@@ -110,7 +113,7 @@ async def message_by_client_msg_no(
     client_msg_no: ClientMsgNo,
     caller: GivenCaller,
     login_uid: LoginUid = "",
-) -> StoredMessage | NotThere:
+) -> StoredMessage | MissingMessage:
     """Return one message by its client_msg_no, as /message does."""
     return await _one(caller, channel_type, channel_id, login_uid, [], [client_msg_no])
 
@@ -122,7 +125,7 @@ async def _one(
     login_uid: str,
     ids: list[int],
     numbers: list[str],
-) -> StoredMessage | NotThere:
+) -> StoredMessage | MissingMessage:
     channel_id = channel_read_by(channel_type, channel_id, login_uid)
     query = MessagesBy(
         channel_type, channel_id, login_uid, [], ids, numbers, streams=WITH_SNAPSHOTS
@@ -132,7 +135,7 @@ async def _one(
         found, _ = await find_messages(caller, replace(query, only_own=True), all_of_them=False)
     if not found:
         found, _ = await find_messages(caller, query, all_of_them=False)
-    return found[0] if found else NotThere()
+    return found[0] if found else MissingMessage()
 
 
 async def find_messages(

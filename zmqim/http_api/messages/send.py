@@ -57,7 +57,7 @@ _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
             "channel_id": "demo-bob",
             "channel_type": 1,
             "client_msg_no": "n-1",
-            "header": {"red_dot": 1},
+            "header": {"red_dot": True},
             "payload": PAYLOAD,
         },
         {

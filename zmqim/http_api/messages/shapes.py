@@ -237,7 +237,7 @@ class MaxSequenceAnswer(Struct):
     message_seq: int
 
 
-class NotThere(Struct):
+class MissingMessage(Struct):
     """The message does not exist. The HTTP status is 200, as in WuKongIM."""
 
     status: int = 404

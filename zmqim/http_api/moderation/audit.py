@@ -60,6 +60,7 @@ async def list_audit(data: AuditRequest, caller: GivenCaller) -> AuditEntries:
 
 @get(
     "/key",
+    name="get_key",
     scope=Scope.READ,
     for_moderators=True,
     is_local=True,

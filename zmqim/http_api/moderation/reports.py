@@ -144,6 +144,7 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
 
 @post(
     "/report/context",
+    name="get_report_context",
     scope=Scope.READ,
     for_moderators=True,
     may_lack=True,

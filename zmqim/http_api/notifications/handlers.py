@@ -25,9 +25,9 @@ from zmqim.http_api.notifications.shapes import (
     DeviceReports,
     DevicesRequest,
     NotificationServices,
-    RegisterRequest,
-    ServicesRequest,
-    UnregisterRequest,
+    NotificationServicesRequest,
+    RegisterDeviceRequest,
+    UnregisterDeviceRequest,
 )
 from zmqim.http_api.partitions.caller import User
 from zmqim.http_api.partitions.names import check_uid
@@ -54,6 +54,7 @@ _REPORT: Final = {
 
 @post(
     "/notifications/services",
+    name="list_services",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
@@ -63,7 +64,9 @@ _REPORT: Final = {
         {}, {"services": ["webhook"], "vapid_public_key": "", "content": True}, "The services."
     ),
 )
-async def notification_services(data: ServicesRequest, port: GivenPort) -> NotificationServices:
+async def notification_services(
+    data: NotificationServicesRequest, port: GivenPort
+) -> NotificationServices:
     """Return the services that reach closed apps, and the key with which browsers subscribe."""
     settings = port.context.topology.notifications
     if settings is None:
@@ -78,6 +81,7 @@ async def notification_services(data: ServicesRequest, port: GivenPort) -> Notif
 
 @post(
     "/notifications/register",
+    name="register_device",
     scope=Scope.MANAGE,
     cost=Cost.BYTES,
     for_users=Right.OWN,
@@ -89,7 +93,7 @@ async def notification_services(data: ServicesRequest, port: GivenPort) -> Notif
         {**_PHONE, "app": "huawei", "device_id": "phone"}, DONE, "The device is registered."
     ),
 )
-async def register(data: RegisterRequest, caller: GivenCaller, port: GivenPort) -> Ok:
+async def register(data: RegisterDeviceRequest, caller: GivenCaller, port: GivenPort) -> Ok:
     """Let a device get notifications. Call this after each login. An earlier user of the token
     gets no more notifications on this device. Under /me/, `device_flag` is that of the login."""
     uid, user = data.uid, caller.user
@@ -124,6 +128,7 @@ async def register(data: RegisterRequest, caller: GivenCaller, port: GivenPort) 
 
 @post(
     "/notifications/test",
+    name="test_devices",
     scope=Scope.SEND,
     may_conflict=True,
     tag="notifications",
@@ -154,6 +159,7 @@ async def list_devices(data: DevicesRequest, port: GivenPort) -> DeviceReports:
 
 @post(
     "/notifications/unregister",
+    name="unregister_device",
     scope=Scope.MANAGE,
     cost=Cost.BYTES,
     for_users=Right.OWN,
@@ -162,7 +168,7 @@ async def list_devices(data: DevicesRequest, port: GivenPort) -> DeviceReports:
     task="Stop the notifications of a device",
     example=Example(_PHONE, DONE, "The device gets no more notifications."),
 )
-async def unregister(data: UnregisterRequest, caller: GivenCaller) -> Ok:
+async def unregister(data: UnregisterDeviceRequest, caller: GivenCaller) -> Ok:
     """End the notifications of a device. The call ignores a token that the user does not have."""
     check_uid(data.uid)
     token = data.token.lower() if data.service == "apns" else data.token

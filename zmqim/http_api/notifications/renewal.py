@@ -31,7 +31,7 @@ from zmqim.http_api.notifications.registration import register_device
 from zmqim.http_api.partitions.caller import Caller, User
 
 
-class RenewRequest(JsonObject):
+class RenewSubscriptionRequest(JsonObject):
     """Body of /me/notifications/renew."""
 
     uid: Text
@@ -42,7 +42,7 @@ class RenewRequest(JsonObject):
     auth: Annotated[Text, about("The new subscription's secret.")]
 
 
-async def subscriber_of(caller: Caller, data: RenewRequest) -> User:
+async def subscriber_of(caller: Caller, data: RenewSubscriptionRequest) -> User:
     """Return the user of the old subscription. Raise `Problem` if it has none."""
     flag = (await _old_device(caller, data)).device_flag
     row = await caller.read(UserQuery(data.uid, flag))
@@ -51,7 +51,7 @@ async def subscriber_of(caller: Caller, data: RenewRequest) -> User:
     return User(data.uid, flag, row.send_ban, row.endings)
 
 
-async def renew_subscription(caller: Caller, data: RenewRequest) -> None:
+async def renew_subscription(caller: Caller, data: RenewSubscriptionRequest) -> None:
     """Register the new subscription in place of the old one. The caller is its `subscriber_of`."""
     assert caller.user is not None
     old = await _old_device(caller, data)  # A logout may have come before the read of the user.
@@ -67,7 +67,7 @@ async def renew_subscription(caller: Caller, data: RenewRequest) -> None:
         await caller.write(drop)
 
 
-async def _old_device(caller: Caller, data: RenewRequest) -> DeviceRow:
+async def _old_device(caller: Caller, data: RenewSubscriptionRequest) -> DeviceRow:
     uid, auth = data.uid, data.old_auth.rstrip("=").encode(errors="replace")
     if is_valid_uid(uid):
         page = await caller.read(DevicesQuery([uid]))

@@ -13,7 +13,7 @@ from zmqim.http_api.users.shapes import DeviceFlag
 from zmqim.limits import DEVICE_ID_BYTES_MAX
 
 
-class ServicesRequest(JsonObject):
+class NotificationServicesRequest(JsonObject):
     """Body of /notifications/services."""
 
     uid: OptionalText = ""
@@ -27,7 +27,7 @@ class NotificationServices(Struct):
     content: Annotated[bool, about("True if notifications show the text of a message.")]
 
 
-class UnregisterRequest(JsonObject):
+class UnregisterDeviceRequest(JsonObject):
     """Body of /notifications/unregister."""
 
     uid: Text
@@ -44,7 +44,7 @@ class UnregisterRequest(JsonObject):
     ]
 
 
-class RegisterRequest(UnregisterRequest):
+class RegisterDeviceRequest(UnregisterDeviceRequest):
     """Body of /notifications/register."""
 
     device_flag: DeviceFlag = 0

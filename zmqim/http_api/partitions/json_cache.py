@@ -75,7 +75,7 @@ def _as_json(value: T) -> T:
     return cast(T, Raw(_encode(value)))  # Encoders copy `Raw` into the answer.
 
 
-class ConversationAnswer(Struct, omit_defaults=True, gc=False):
+class SyncedConversation(Struct, omit_defaults=True, gc=False):
     """One conversation in the format of /conversation/sync."""
 
     channel_id: str
@@ -114,14 +114,14 @@ class ShownConversation(Struct, frozen=True, gc=False):
     last_sequence: int
     has_changes: bool
 
-    def answer(self, version: int) -> ConversationAnswer:
+    def answer(self, version: int) -> SyncedConversation:
         """Return the JSON of the conversation. If its version is above `version`, write `version`
         instead."""
         json = self.json
         if version < self.version:
             own, other = _VERSION % self.version, _VERSION % version
             json = Raw(bytes(json).replace(own, other, 1))
-        return cast(ConversationAnswer, json)  # Encoders copy it, as in `_as_json`.
+        return cast(SyncedConversation, json)  # Encoders copy it, as in `_as_json`.
 
 
 def shown_conversation(
@@ -148,14 +148,14 @@ def shown_conversation(
     )
 
 
-def answer_without_messages(uid: str, row: ConversationRow, head: bytes) -> ConversationAnswer:
+def answer_without_messages(uid: str, row: ConversationRow, head: bytes) -> SyncedConversation:
     """Return the answer for a conversation of which no message was read."""
     return _answer(uid, row, decode_head(head), 0, 0, 0)[0]
 
 
 def _answer(
     uid: str, row: ConversationRow, head: HeadView, count: int, above: int, wall_ms: int
-) -> tuple[ConversationAnswer, int]:
+) -> tuple[SyncedConversation, int]:
     """Return the answer, and the time when its first message expires, or 0."""
     kind = row.channel_type
     name = channel_shown(kind, row.channel_id, uid)
@@ -170,7 +170,7 @@ def _answer(
         for one, message in zip(messages, recents, strict=True)
         if not is_over(ends := end_of(one) if message.expire else 0, wall_ms)
     ]
-    answer = ConversationAnswer(
+    answer = SyncedConversation(
         name,
         kind,
         unread_of(row, head),

@@ -56,6 +56,7 @@ _SAYS: Final = "A page of matching messages. With status 404 the topology has no
 
 @post(
     "/plugins/wk.plugin.search/usersearch",
+    name="search_messages",
     scope=Scope.READ,
     of_wukongim=True,
     for_users=Right.OWN,

@@ -55,7 +55,7 @@ class ConnRequest(JsonObject):
     """Accepted, but without effect."""
 
 
-class ConnectionAnswer(Struct):
+class ClientConnection(Struct):
     """A client connection. Repeated messages count once. `in_` fields count what the client sends,
     `out_` fields what it receives."""
 
@@ -87,7 +87,7 @@ class ConnectionAnswer(Struct):
 class ConnectionsAnswer(Struct):
     """Answer of /connz."""
 
-    connections: list[ConnectionAnswer]
+    connections: list[ClientConnection]
     now: Annotated[datetime, Meta(tz=True), about("Time of the answer, by the gateway's clock.")]
     total: int
     offset: Annotated[int, about("Number of rows to leave out at the start.")]
@@ -130,7 +130,7 @@ class VarzAnswer(Struct, omit_defaults=True):
     wss_addr: str
     api_url: Annotated[str, about("Address of the gateway's HTTP API.")]
     conns: Annotated[
-        list[ConnectionAnswer] | None,
+        list[ClientConnection] | None,
         about("Connections of this gateway, if the request has show=conn."),
     ] = None
 

@@ -17,7 +17,7 @@ from zmqim.http_api.calls.route import get, post
 from zmqim.http_api.calls.shapes import Ok
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.server.connection_shapes import (
-    ConnectionAnswer,
+    ClientConnection,
     ConnectionsAnswer,
     ConnectionSort,
     ConnRequest,
@@ -84,6 +84,7 @@ _EXAMPLE_CONNECTION: Final = {
 
 @get(
     "/connz",
+    name="list_connections",
     scope=Scope.READ,
     of_wukongim=True,
     tag="system",
@@ -128,10 +129,10 @@ def rows_wanted(limit: int) -> int:
     return min(limit, CONNECTIONS_PAGE_MAX) if limit > 0 else CONNECTIONS_USUAL
 
 
-def _answer_of(port: GatewayPort, now: datetime, row: SessionRow) -> ConnectionAnswer:
+def _answer_of(port: GatewayPort, now: datetime, row: SessionRow) -> ClientConnection:
     host, _, number = row.peer_address.rpartition(":")
     device = DEVICES.get(row.device_flag, f"Other {row.device_flag}")
-    return ConnectionAnswer(
+    return ClientConnection(
         row.session,
         row.uid,
         host,
@@ -202,6 +203,7 @@ async def _dismiss(port: GatewayPort, gateway: WholeGateway, data: ConnRequest, 
 
 @get(
     "/varz",
+    name="get_gateway_state",
     scope=Scope.READ,
     of_wukongim=True,
     tag="system",
@@ -275,6 +277,7 @@ async def varz(
 
 @get(
     "/varz/setting",
+    name="get_gateway_settings",
     scope=Scope.READ,
     of_wukongim=True,
     tag="system",

@@ -39,6 +39,7 @@ _EXAMPLE_ROUTE: Final = {
 
 @get(
     "/route",
+    name="get_route",
     scope=Scope.READ,
     for_users=Right.OWN,
     channels=NO_CHANNEL,
@@ -63,6 +64,7 @@ async def route(
 
 @post(
     "/route/batch",
+    name="get_routes",
     scope=Scope.READ,
     of_wukongim=True,
     tag="system",

@@ -68,6 +68,7 @@ async def store_token(caller: Caller, data: TokenRequest) -> bool:
 
 @post(
     "/user/device_quit",
+    name="log_out_device",
     scope=Scope.MANAGE,
     of_wukongim=True,
     tag="users",
@@ -88,6 +89,7 @@ async def device_quit(data: DeviceQuitRequest, caller: GivenCaller) -> Ok:
 
 @post(
     "/user/onlinestatus",
+    name="list_online_devices",
     scope=Scope.READ,
     of_wukongim=True,
     tag="users",

@@ -24,7 +24,7 @@ from zmqim.topology.user_settings import UserFeature
 _ALICE: Final = {"uid": "demo-alice"}
 
 
-class HideRequest(JsonObject):
+class HideLastSeenRequest(JsonObject):
     """Body of /user/last_seen_hide."""
 
     uid: Text
@@ -40,6 +40,7 @@ class UserLastSeen(Struct):
 
 @post(
     "/user/last_seen",
+    name="get_last_seen",
     scope=Scope.READ,
     for_users=Right.OWN,
     feature=UserFeature.LAST_SEEN,
@@ -66,7 +67,7 @@ async def read_last_seen(data: UidRequest, caller: GivenCaller) -> UserLastSeen:
     task="Hide the time when a user was last online",
     example=Example({**_ALICE, "on": False}, DONE, "The choice is stored."),
 )
-async def hide_last_seen(data: HideRequest, caller: GivenCaller) -> Ok:
+async def hide_last_seen(data: HideLastSeenRequest, caller: GivenCaller) -> Ok:
     """Hide a user's last seen from everybody, or show it again. Hiding deletes the stored time."""
     check_uid(data.uid)
     await ask_application(caller, (int(ChannelType.PERSON), data.uid), "/user/last_seen_hide", data)

@@ -113,6 +113,7 @@ async def set_profile(data: ProfileRequest, caller: GivenCaller) -> Ok:
 
 @post(
     "/user/profiles",
+    name="get_profiles",
     scope=Scope.READ,
     for_moderators=True,
     for_users=Right.OWN,
@@ -136,6 +137,7 @@ async def read_profiles(data: ProfilesRequest, caller: GivenCaller) -> list[User
 
 @post(
     "/user/block",
+    name="block_user",
     scope=Scope.MANAGE,
     cost=Cost.BYTES,
     for_users=Right.OWN,
@@ -164,6 +166,7 @@ async def block(data: BlockRequest, caller: GivenCaller) -> Ok:
 
 @post(
     "/user/blocked",
+    name="list_blocked_users",
     scope=Scope.READ,
     for_users=Right.OWN,
     feature=UserFeature.BLOCKS,

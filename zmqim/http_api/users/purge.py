@@ -80,6 +80,7 @@ async def purge_user(
 
 @get(
     "/user/purge",
+    name="get_purge",
     scope=Scope.READ,
     for_moderators=True,
     tag="users",

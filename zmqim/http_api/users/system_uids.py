@@ -63,6 +63,7 @@ async def remove_system_uids(data: UidsRequest, caller: GivenCaller) -> Ok:
 
 @get(
     "/user/systemuids",
+    name="list_system_uids",
     scope=Scope.READ,
     of_wukongim=True,
     tag="users",

@@ -41,6 +41,10 @@ def contents(place: Json) -> list[Json]:
     return list(place.get("content", {}).values())
 
 
+def example_in(content: Json) -> object:
+    return content["example"] if "example" in content else content["schema"]["examples"][0]
+
+
 def test_every_call_has_descriptions_for_itself_its_parameters_and_its_answers(
     calls: Calls,
 ) -> None:
@@ -78,7 +82,7 @@ def test_every_call_has_an_example_of_its_request_and_answer(calls: Calls) -> No
     assert set(EXAMPLES) == set(calls)
     for name, call in calls.items():
         for place in [*call["responses"].values(), call.get("requestBody", {})]:
-            assert all("example" in content for content in contents(place)), name
+            assert all(example_in(content) is not None for content in contents(place)), name
         for parameter in call.get("parameters", []):
             assert "example" in parameter or not parameter["required"], name
 
@@ -89,7 +93,7 @@ def test_every_example_is_valid_for_its_schema(document: Json, calls: Calls) -> 
         for part, place in {**call["responses"], "request": call.get("requestBody", {})}.items():
             for kind, content in place.get("content", {}).items():
                 key = f"{name} {part} {kind}"
-                schemas[key], examples[key] = content["schema"], content["example"]
+                schemas[key], examples[key] = content["schema"], example_in(content)
     # Each validator reads all components, so one validator checks all examples.
     schema = {"properties": schemas, "components": document["components"]}
     jsonschema_rs.Draft202012Validator(schema).validate(examples)

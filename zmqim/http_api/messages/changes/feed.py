@@ -39,6 +39,7 @@ _POSITION: Final = re.compile(r"(\.[0-9]{1,18}){4}")
 
 @post(
     "/channel/messageupdates",
+    name="list_message_updates",
     scope=Scope.READ,
     for_users=Right.MEMBER,
     channels=ONE_CHANNEL,
@@ -120,6 +121,7 @@ def _updated(message: StoredMessage) -> UpdatedMessage:
 
 @post(
     "/channel/pins",
+    name="list_pins",
     scope=Scope.READ,
     for_users=Right.HISTORY,
     channels=ONE_CHANNEL,

@@ -26,10 +26,10 @@ from zmqim.http_api.messages.changes.approval import approved_edit, approved_rea
 from zmqim.http_api.messages.changes.shapes import (
     ChangeAnswer,
     ChangeRequest,
+    EditRequest,
     MessageVersion,
     PinRequest,
     ReactRequest,
-    UpdateRequest,
 )
 from zmqim.http_api.messages.send import payload_of
 from zmqim.http_api.partitions.caller import Caller
@@ -54,6 +54,7 @@ _CHANGED: Final = {
 
 @post(
     "/message/update",
+    name="edit_message",
     scope=Scope.MANAGE,
     for_users=Right.EDIT,
     channels=ONE_CHANNEL,
@@ -69,7 +70,7 @@ _CHANGED: Final = {
         "The message has the new payload.",
     ),
 )
-async def update_message(data: UpdateRequest, caller: GivenCaller) -> ChangeAnswer:
+async def update_message(data: EditRequest, caller: GivenCaller) -> ChangeAnswer:
     """Edit a message. The new payload replaces the whole old one. Unread counts and the order of
     conversations stay. Commands and messages with a stream get status 422. With the defaults of
     0.7, a file of the message ends if its address is no longer in the payload."""
@@ -88,6 +89,7 @@ async def update_message(data: UpdateRequest, caller: GivenCaller) -> ChangeAnsw
 
 @post(
     "/message/react",
+    name="react_to_message",
     scope=Scope.SEND,
     for_users=Right.WRITE,
     channels=ONE_CHANNEL,
@@ -107,6 +109,7 @@ async def react(data: ReactRequest, caller: GivenCaller) -> ChangeAnswer:
 
 @post(
     "/message/pin",
+    name="pin_message",
     scope=Scope.MANAGE,
     for_users=Right.WRITE,
     channels=ONE_CHANNEL,
@@ -123,6 +126,7 @@ async def pin(data: PinRequest, caller: GivenCaller) -> ChangeAnswer:
 
 @post(
     "/message/recall",
+    name="recall_message",
     scope=Scope.MANAGE,
     audit=Audit("delete"),
     for_users=Right.RECALL,

@@ -26,7 +26,7 @@ class ChangeRequest(JsonObject, kw_only=True):
     message_id: Decimal
 
 
-class UpdateRequest(ChangeRequest):
+class EditRequest(ChangeRequest):
     """Body of /message/update."""
 
     expected_version: Annotated[

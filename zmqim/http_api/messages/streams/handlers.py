@@ -30,11 +30,11 @@ from zmqim.http_api.messages.streams.event_payloads import usual_payload
 from zmqim.http_api.messages.streams.senders import GivenStreamSenders, StreamSenders
 from zmqim.http_api.messages.streams.shapes import (
     EventAnswer,
-    EventDone,
     EventRequest,
     EventSyncAnswer,
     EventSyncData,
     EventSyncRequest,
+    StoredEvent,
     SyncedEvent,
 )
 from zmqim.http_api.messages.streams.stopping import StreamStopped
@@ -105,7 +105,7 @@ async def append_event(
         await _close_private_lane(caller, event)
     result = await _append(caller, event)
     return EventAnswer(
-        EventDone(
+        StoredEvent(
             result.client_msg_no,
             key_shown(event.event_type, event.event_key),
             event.event_id,

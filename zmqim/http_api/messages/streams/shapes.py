@@ -39,7 +39,7 @@ class EventRequest(JsonObject):
     as_client: Flag = False
 
 
-class EventDone(Struct):
+class StoredEvent(Struct):
     """The event is committed."""
 
     client_msg_no: str
@@ -55,7 +55,7 @@ class EventDone(Struct):
 class EventAnswer(Struct):
     """Answer of /message/event."""
 
-    data: EventDone
+    data: StoredEvent
     status: int = 200
 
 

@@ -24,7 +24,7 @@ from zmqim.search.payloads import content_of
 from zmqim.topology.user_settings import UserFeature
 
 
-class StopRequest(ChangeRequest):
+class StopStreamRequest(ChangeRequest):
     """Body of /message/stop."""
 
 
@@ -52,7 +52,7 @@ class StreamStopped(Problem):
         "The message does not grow any more.",
     ),
 )
-async def stop_stream(data: StopRequest, caller: GivenCaller) -> Ok:
+async def stop_stream(data: StopStreamRequest, caller: GivenCaller) -> Ok:
     """Stop the stream of a message. Its text so far stays, and each further event gets the refusal
     stream_closed with `stopped_by`. A message that does not grow stays as it is."""
     if data.login_uid:
