@@ -2,8 +2,12 @@
 
 from __future__ import annotations
 
-import msgspec
+import hashlib
 
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.features.files.model import FileInfo
 from zmqim.files.child import Child
 from zmqim.files.picture import Picture, format_of
 from zmqim.files.spool import Spool
@@ -18,3 +22,16 @@ class Thumbnails(Child[Picture]):
     async def of(self, spool: Spool, uid: str) -> Picture | None:
         """Return the picture in a finished spool, or None if the spool has no readable picture."""
         return await self.answer_for(spool.file, uid) if format_of(spool.head) else None
+
+
+def with_picture(info: FileInfo, picture: Picture) -> FileInfo:
+    """Return the description of a file that has turned out to be this picture."""
+    return replace(
+        info,
+        media_type=picture.media_type,
+        width=picture.width,
+        height=picture.height,
+        thumbnail_size=len(picture.thumbnail),
+        thumbnail_type=picture.thumbnail_type,
+        thumbnail_sha256=hashlib.sha256(picture.thumbnail).digest(),
+    )

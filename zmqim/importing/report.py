@@ -38,21 +38,22 @@ class Steps:
     """Shows the progress of an import."""
 
     def __init__(self, progress: Callable[[str], None]) -> None:
-        self._progress = progress
+        self.say = progress
+        """Shows a sentence about the progress."""
         self._step = ""
         self._done = self._total = 0
 
     def begin(self, step: str, total: int = 0) -> None:
         """Show the next step. `total` is its expected number of records, if that is known."""
         self._step, self._done, self._total = step, 0, total
-        self._progress(step)
+        self.say(step)
 
-    def advance(self) -> None:
-        """Count one record of the present step."""
+    def advance(self, every: int = _PROGRESS_RECORDS) -> None:
+        """Count one record of the present step, and show the count after `every` records."""
         self._done += 1
-        if not self._done % _PROGRESS_RECORDS:
+        if not self._done % every:
             of = f" of {self._total:,}" if self._total >= self._done else ""
-            self._progress(f"{self._step}: {self._done:,}{of}")
+            self.say(f"{self._step}: {self._done:,}{of}")
 
 
 class Report(Steps):

@@ -1,14 +1,50 @@
-"""The steps of an import: sort the records, and write the new cluster."""
+"""The steps of an import: sort the records, and write the new cluster.
+
+As a restore does, the import works in the folder ``.restoring``, and moves the storages in at the
+end. No message enters a log, so webhooks and the notifier never see one.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Collection, Iterable
+from contextlib import closing, nullcontext
+from dataclasses import replace
+from pathlib import Path
+from sqlite3 import Connection
+from tempfile import TemporaryDirectory
+from time import time
+from typing import Final
 
+from zmqim.backup.files.restorer import FileRestorer
+from zmqim.backup.restoring.new_storages import NewStorages, Position
+from zmqim.backup.restoring.restore import (
+    check_complete,
+    move_in,
+    move_in_restored,
+    restoring_into,
+    write_storages,
+)
+from zmqim.formats.words import amount
+from zmqim.importing import notes
 from zmqim.importing.options import Options
 from zmqim.importing.records import Record
-from zmqim.importing.report import Report
+from zmqim.importing.report import FaultyInput, Report
+from zmqim.importing.scratch import open_scratch
+from zmqim.importing.sorter import SortedRecords
+from zmqim.importing.writing.channel_import import Job
+from zmqim.importing.writing.files import ImportedFiles
+from zmqim.importing.writing.history import write_history
+from zmqim.importing.writing.target import Target
+from zmqim.importing.writing.users import UserWriter
+from zmqim.limits import MB
 from zmqim.node.folders import DataFolder
+from zmqim.store.folder.files import disk_errors
 from zmqim.topology import Topology
+from zmqim.topology.file_settings import FOLDER_DEFAULT
+
+_WORK: Final = ".import"
+_SCRATCH_COPIES: Final = 2
+"""While SQLite sorts, it has each record twice."""
 
 
 def import_history(
@@ -23,4 +59,124 @@ def import_history(
     Read `records` once, and put the counts, faults and notes into `report`. Raise `FaultyInput` if
     the report has a fault at the end, also in a dry run. A dry run never touches `data`.
     """
-    raise NotImplementedError
+    if options.onto is not None:
+        check_complete(options.onto.backup)
+    folder = TemporaryDirectory(prefix="zmqim-") if options.is_dry else restoring_into(data)
+    with folder as place, disk_errors(Path(place)):
+        scratch_path = Path(place, _WORK, "scratch.sqlite")
+        scratch_path.parent.mkdir(mode=0o700)
+        with open_scratch(scratch_path) as scratch:
+            run = _Run(topology, Path(place), scratch, options, report)
+            run.records.fill(records, topology, options.accepts_retention)
+            scratch.commit()
+            report.disk_bytes = _SCRATCH_COPIES * scratch_path.stat().st_size
+            if options.is_dry:
+                run.rehearse()
+            else:
+                run.write(data)
+
+
+class _Run:
+    """The steps after the reading."""
+
+    def __init__(
+        self, topology: Topology, place: Path, scratch: Connection, options: Options, report: Report
+    ) -> None:
+        self.records = SortedRecords(scratch, report)
+        self._topology = topology
+        self._place = place
+        self._scratch = scratch
+        self._onto = options.onto
+        self._report = report
+
+    def rehearse(self) -> None:
+        """Write the storages into the temporary folder. The topology's file store gets no call."""
+        topology = self._topology
+        if topology.files is not None:
+            local = replace(
+                topology.files, folder=FOLDER_DEFAULT, bucket="", secret_file="", secret_env=""
+            )
+            topology = replace(topology, files=local)
+        files = ImportedFiles(
+            topology, self._place, self._scratch, self._report, is_dry=True, keeps_ids=False
+        )
+        self._write_storages(files, (), _backup_progress(self._report))
+
+    def write(self, data: DataFolder) -> None:
+        """Write the storages and the files, and move the storages into the data folder."""
+        self._check_faults()
+        topology, onto, report = self._topology, self._onto, self._report
+        for_files = (onto and onto.files_topology) or topology
+        reuses = onto is not None and onto.reuses_files
+        # The old cluster's place can have objects that its backup does not name.
+        files = ImportedFiles(
+            for_files, data.path, self._scratch, report, is_dry=False, keeps_ids=not reuses
+        )
+        progress, adds = _backup_progress(report), self.records.file_count > 0
+        old_files = FileRestorer(
+            for_files, data.path, progress, reuses=reuses, say=report.say, adds_files=adds
+        )
+        sources = () if onto is None else onto.backup.sources
+        with (
+            old_files.restoring(sources) if sources or adds else nullcontext(),
+            files.removed_on_failure(),
+        ):
+            self._write_storages(files, old_files.absent, progress)
+            if onto is None:
+                move_in(topology, data)
+            else:
+                move_in_restored(onto.backup, topology, data, reuses_files=reuses)
+                onto.finish()
+        if count := old_files.unknown_count:
+            text = (
+                f"`zmqim files check --remove-unknown` deletes {amount(count, 'object')} at most."
+            )
+            report.note(notes.UNKNOWN_FILES, "", 0, text)
+
+    def _write_storages(
+        self, files: ImportedFiles, absent: Collection[str], progress: Callable[[int], None]
+    ) -> None:
+        if self._onto is None:
+            with closing(NewStorages(self._place, self._topology)) as new:
+                target = Target(new, _now_ms(), drops_messages=False)
+                self._fill(target, files)
+                target.finish()
+        else:
+
+            def add(new: NewStorages, start: Position) -> Position:
+                target = Target(new, _now_ms(), start, drops_messages=False)
+                return self._fill(target, files)
+
+            sources = self._onto.backup.sources
+            write_storages(sources, self._topology, self._place, progress, (), None, absent, add)
+
+    def _fill(self, target: Target, files: ImportedFiles) -> Position:
+        report = self._report
+        users = UserWriter(target, report)
+        job = Job(target, self.records, users, self._scratch, report, self._topology.chat)
+        write_history(job, files)
+        position = target.end()
+        report.disk_bytes += target.disk_bytes + files.stored_bytes
+        self._check_faults()
+        return position
+
+    def _check_faults(self) -> None:
+        if count := self._report.fault_count:
+            raise FaultyInput(f"The input has {amount(count, 'fault')}.")
+
+
+def _now_ms() -> int:
+    return int(time() * 1_000)
+
+
+def _backup_progress(report: Report) -> Callable[[int], None]:
+    """Return a function that shows how many bytes of the backup are restored."""
+    done = 0
+
+    def add(size: int) -> None:
+        nonlocal done
+        if size:
+            done += size
+            report.say(f"Restoring the backup: {done // MB:,} MB")
+
+    return add

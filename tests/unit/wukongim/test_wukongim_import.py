@@ -29,6 +29,7 @@ from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, Message
 from zmqim.chat.machine.reading import answer
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.ids import seconds_of
+from zmqim.importing.writing import target
 from zmqim.node.folders import DataFolder
 from zmqim.replicated.view import RowView
 from zmqim.store.rows import open_rows
@@ -36,7 +37,6 @@ from zmqim.topology import parse
 from zmqim.wukongim.data.importing import NOTES_NAME, dry_run, import_cluster
 from zmqim.wukongim.data.nodes import cluster_in, find_node
 from zmqim.wukongim.data.report import Finding
-from zmqim.wukongim.data.writing import target
 from zmqim.wukongim.data.writing.comparison import stored_bans, stored_login
 
 TOPOLOGY = parse(

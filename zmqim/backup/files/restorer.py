@@ -13,7 +13,7 @@ import asyncio
 import hashlib
 import os
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -43,20 +43,25 @@ class FileRestorer:
         reuses: bool = False,
         is_forced: bool = False,
         say: Say | None = None,
+        adds_files: bool = False,
     ) -> None:
         """With `reuses`, the new cluster takes over the objects in its place. With `is_forced`,
-        files without a whole copy are left out. With `say`, the restore waits for a slow store."""
+        files without a whole copy are left out. With `say`, the restore waits for a slow store.
+        With `adds_files`, an import stores further files before the mark goes."""
         self.count = 0
         """Number of files in the backup."""
         self.absent: set[str] = set()
         """The files without bytes. The new cluster must get no rows of them."""
         self.lost: set[str] = set()
         """Those of `absent` that had not ended."""
+        self.unknown_count = 0
+        """Number of objects that an earlier run of an import has left in the place."""
         self._topology = topology
         self._data = data
         self._progress = progress
         self.reuses = reuses
         self._is_forced = is_forced
+        self._adds_files = adds_files
         self._sizes: dict[str, int] = {}
         """The objects that the place had before."""
         self._say = say
@@ -78,10 +83,14 @@ class FileRestorer:
             asyncio.run(self._restore(sources))
             yield
             asyncio.run(self._remove_marks())
-        except ZmqimError as error:
-            if self._own and (files.bucket or files.has_own_folder):
+        except BaseException as error:
+            is_kept = self._own and (files.bucket or files.has_own_folder)
+            if is_kept and isinstance(error, ZmqimError):
                 kept = "The copied files stay in the store, and the next run goes on after them."
                 error.hint = f"{error.hint} {kept}".strip()
+            elif self._adds_files and not self._own and self._marks == {self._mark}:
+                with suppress(ZmqimError):
+                    asyncio.run(self._remove_marks())
             raise
 
     async def _restore(self, sources: Sequence[Source]) -> None:
@@ -102,6 +111,9 @@ class FileRestorer:
         others = set(self._sizes)
         if self._marks == {self._mark}:
             others.difference_update(one.key for _, one in _objects_in(sources))
+            if self._adds_files:
+                # A killed import has left them. They stay, because nothing proves that.
+                self.unknown_count, others = len(others), set()
         if others:
             unfinished = " An unfinished restore has left files there." if self._marks else ""
             raise UsageError(
@@ -112,7 +124,7 @@ class FileRestorer:
             )
         self._own = set(self._sizes)
         await for_each(self._marks - {self._mark}, store.delete)
-        if any(_objects_in(sources)):
+        if self._adds_files or any(_objects_in(sources)):
             self._marks = {self._mark}
             await store.put_bytes(self._mark, b"")
 

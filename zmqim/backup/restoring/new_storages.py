@@ -14,7 +14,7 @@ import os
 import time
 from dataclasses import replace
 from pathlib import Path
-from typing import Final
+from typing import Final, NamedTuple
 
 import msgspec
 
@@ -60,6 +60,19 @@ _MS_SHIFT: Final = 22
 
 Logged = tuple[int, bytes]
 """(stamp, operation) of an entry that webhooks still need."""
+
+
+class Position(NamedTuple):
+    """The highest log index, stamp and message id that the rows of a new cluster contain."""
+
+    applied: int
+    hlc: int
+    last_message_id: int
+
+
+def id_above(message_id: int) -> int:
+    """Return an id of a later millisecond, which is above the ids of all partitions so far."""
+    return ((message_id >> _MS_SHIFT) + 1) << _MS_SHIFT
 
 
 class NewPartition:
@@ -173,8 +186,7 @@ class NewStorages:
 
         The rows count as applied up to the entry `index`, which has the stamp `hlc`.
         """
-        # The next id has a later millisecond than all old ones, whichever partition made them.
-        last_message_id = ((last_message_id >> _MS_SHIFT) + 1) << _MS_SHIFT
+        last_message_id = id_above(last_message_id)
         for partition, log in zip(self.partitions, logs, strict=True):
             applied = Applied(index, FIRST_TERM, hlc, last_message_id, notified=index)
             partition.view.put(partition.keys.applied, applied.encode())

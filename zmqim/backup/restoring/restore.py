@@ -20,7 +20,7 @@ from zmqim.backup.restoring.agreement import Agreement
 from zmqim.backup.restoring.distribution import Distribution
 from zmqim.backup.restoring.former_layouts import is_unstarted
 from zmqim.backup.restoring.gaps import Lost
-from zmqim.backup.restoring.new_storages import NewStorages
+from zmqim.backup.restoring.new_storages import NewStorages, Position
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
 from zmqim.ids import era_of, stamp_in_era
 from zmqim.node.folders import DataFolder
@@ -44,6 +44,8 @@ class Restored(NamedTuple):
 
 Replay = Callable[[Path], BackupSet]
 """A function that writes the rows of another moment into a folder, and returns them as a backup."""
+Addition = Callable[[NewStorages, Position], Position]
+"""A function that adds rows to the restored ones, as an import does, and returns their position."""
 
 
 def restore(
@@ -62,12 +64,7 @@ def restore(
     segments are added to the list instead of raising `DamagedData`. `finish` writes the secrets,
     while `zmqim up` still refuses the folder.
     """
-    if found.missing:
-        raise DamagedData(
-            f"No backup has partitions {ranges(found.missing)}. Nothing was restored.",
-            path=str(found.sources[0].folder) if found.sources else "",
-            hint="Name the folder with the backups of the other hosts with --also.",
-        )
+    check_complete(found)
     with restoring_into(data) as place:
         if replay is not None:
             found = replay(place / _REPLAYED)
@@ -76,12 +73,29 @@ def restore(
             restored = write_storages(
                 found.sources, topology, place, progress, (), lost, files.absent
             )
-            if not files.reuses:
-                saved = {one.manifest.topology for one in found.sources}
-                note_original_place(saved, topology, place)
-            move_in(topology, data)
+            move_in_restored(found, topology, data, reuses_files=files.reuses)
             finish()
     return restored
+
+
+def check_complete(found: BackupSet) -> None:
+    """Raise `DamagedData` if the backup lacks a partition."""
+    if found.missing:
+        raise DamagedData(
+            f"No backup has partitions {ranges(found.missing)}. Nothing was restored.",
+            path=str(found.sources[0].folder) if found.sources else "",
+            hint="Name the folder with the backups of the other hosts with --also.",
+        )
+
+
+def move_in_restored(
+    found: BackupSet, topology: Topology, data: DataFolder, *, reuses_files: bool
+) -> None:
+    """Move the storages in, with a note that keeps them away from the files of their original."""
+    if not reuses_files:
+        saved = {one.manifest.topology for one in found.sources}
+        note_original_place(saved, topology, data.restoring)
+    move_in(topology, data)
 
 
 @contextmanager
@@ -176,6 +190,7 @@ def write_storages(
     former: tuple[bytes, ...] = (),
     lost: list[Lost] | None = None,
     absent_files: Collection[str] = (),
+    addition: Addition | None = None,
 ) -> Restored:
     """Write the folder of each storage of the topology into `place`.
 
@@ -197,11 +212,16 @@ def write_storages(
         since_ms = int(min(moments.values()).timestamp() * 1_000) - SETTLED_MS
         since = stamp_in_era(min(era_of(one.clock) for one in old.values()), since_ms)
         Agreement(new, applied, settled, since, hlc).reach(given.reports, progress)
+        last_message_id = max(one.last_message_id for one in old.values())
+        position = Position(max(applied.values()), hlc, last_message_id)
+        if addition is not None:
+            new.flush(at_least=1)
+            position = addition(new, position)
         logs = [sorted(set(log)) for log in given.unconfirmed]
-        index = max(applied.values()) + max(map(len, logs)) + 2
+        index = position.applied + max(map(len, logs)) + 2
         given.put_followers(index, logs)
-        new.begin_epoch(hlc)
-        new.finish(index, hlc, max(one.last_message_id for one in old.values()), logs)
+        new.begin_epoch(position.hlc)
+        new.finish(index, position.hlc, position.last_message_id, logs)
     finally:
         new.close()
     return Restored(messages, given.channels)

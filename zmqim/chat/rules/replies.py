@@ -58,7 +58,7 @@ def marked_if_reply(send: SendMessage, log_version: int) -> SendMessage:
         return unmarked(send) if send.setting else send
     if log_version < V0_6.log_version:
         raise unknown_tag("the partition does not have the log version of threads yet")
-    return _in_thread(send, named, send.expire)
+    return in_thread(send, named, send.expire)
 
 
 def unmarked(send: SendMessage) -> SendMessage:
@@ -76,7 +76,8 @@ def _named_in(send: SendMessage) -> int:
         return 0
 
 
-def _in_thread(send: SendMessage, root: int, expire: int) -> SendMessage:
+def in_thread(send: SendMessage, root: int, expire: int) -> SendMessage:
+    """Return the message as a reply to the sequence `root`."""
     setting = root << ROOT_SHIFT | send.setting & _OF_CLIENTS | REPLY_SETTING
     return replace(send, setting=setting, flags=send.flags & ~RED_DOT, expire=expire)
 
@@ -133,7 +134,7 @@ def checked_reply(state: Tables, channel: Channel, send: SendMessage) -> SendMes
     seconds_left = (until_ms - ms_of(state.applied.hlc) + 999) // 1_000 if until_ms else 0
     if send.expire and (not until_ms or send.expire < seconds_left):
         return Rejected(Reason.BAD_THREAD, "a reply cannot expire before its root")
-    return _in_thread(send, root.sequence, seconds_left)
+    return in_thread(send, root.sequence, seconds_left)
 
 
 def _end_of(root: MessageRow) -> int:

@@ -16,13 +16,14 @@ from zmqim.backup.restoring.restore import move_in, restoring_into
 from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.codes import ListName
 from zmqim.errors import UsageError
+from zmqim.importing.scratch import open_scratch
+from zmqim.importing.writing.target import Target, is_valid_name
 from zmqim.node.folders import DataFolder
 from zmqim.store.folder.files import disk_errors, sync_file
 from zmqim.topology import Topology
 from zmqim.wukongim.data.nodes import ROWS, Node, kept_stopped
 from zmqim.wukongim.data.records import Device, Flags, Lane, Member, Name, User
 from zmqim.wukongim.data.report import Finding, Report
-from zmqim.wukongim.data.scratch import open_scratch
 from zmqim.wukongim.data.source.directory import Directory
 from zmqim.wukongim.data.source.histories import Histories
 from zmqim.wukongim.data.source.lost_conversations import LostConversations
@@ -33,12 +34,9 @@ from zmqim.wukongim.data.writing.comparison import Comparison
 from zmqim.wukongim.data.writing.directory import DirectoryWriter
 from zmqim.wukongim.data.writing.messages import HistoryWriter
 from zmqim.wukongim.data.writing.streams import StreamWriter
-from zmqim.wukongim.data.writing.target import Target, is_valid_name
 
 NOTES_NAME: Final = "wukongim-import.jsonl"
 """The file in the new data folder with all records that were changed or left out."""
-_DISK_FACTOR: Final = 1.5
-"""Disk space per byte of rows. While LevelDB merges tables, it has some rows twice."""
 _WORK: Final = ".import"
 
 Progress = Callable[[str], None]
@@ -114,7 +112,7 @@ def _run(
             report.check_access(ignored)
         comparison = Comparison(scratch)
         with closing(NewStorages(place, topology)) as new:
-            target = Target(new, int(time() * 1_000), is_dry=is_dry)
+            target = Target(new, int(time() * 1_000), drops_messages=is_dry)
             writer = DirectoryWriter(target, comparison, report)
             streams = StreamWriter(scratch, target, comparison, report)
             for name, lanes in directory.of_channels(Kind.LANE, Lane):
@@ -135,7 +133,7 @@ def _run(
             _write_directory(directory, lost, writer)
             target.finish()
         scratch.commit()
-        report.disk_bytes = int(target.disk_bytes * _DISK_FACTOR) + scratch_path.stat().st_size
+        report.disk_bytes = target.disk_bytes + scratch_path.stat().st_size
         if is_dry:
             for uid in directory.uids_without_token():
                 report.count_tokenless(uid)

@@ -10,6 +10,7 @@ from enum import Enum
 from typing import Final, TextIO
 
 from zmqim.errors import UsageError
+from zmqim.importing.report import Steps
 
 EXAMPLES_MAX: Final = 3
 """Maximum number of examples in memory per finding. When reached: the rest is only in the file."""
@@ -19,7 +20,6 @@ _PRIVATE_FIELDS: Final = frozenset(
     ("token", "payload", "snapshot_payload", "topic", "error", "value")
 )
 """The fields that notes leave out, because no erasure reaches their file. `value` is a raw row."""
-_PROGRESS_RECORDS: Final = 10_000
 
 
 class Finding(Enum):
@@ -57,11 +57,12 @@ MORE_ACCESS: Final = (Finding.TOPIC_MEMBERS, Finding.LOST_RULES)
 """The findings that stop an import, until the operator names them with `--ignore`."""
 
 
-class Report:
+class Report(Steps):
     """The result of an import so far."""
 
     def __init__(self, file: TextIO, progress: Callable[[str], None]) -> None:
         """`file` gets a line of JSON for each note, and `progress` now and then a sentence."""
+        super().__init__(progress)
         self.counts: Counter[str] = Counter()
         self.findings: Counter[Finding] = Counter()
         self.examples: dict[Finding, list[str]] = {}
@@ -74,9 +75,6 @@ class Report:
         self.tokenless_examples: list[str] = []
         self._unknown_forms: set[str] = set()
         self._file = file
-        self._progress = progress
-        self._step = ""
-        self._done = self._total = 0
 
     def note(self, finding: Finding, subject: str, record: object = None) -> None:
         """Note a finding. `subject` may be printed, so it has neither tokens nor payloads."""
@@ -116,18 +114,6 @@ class Report:
                 f"Users would get more access than in WuKongIM:{reasons}",
                 hint=f"Read docs/reference/wukongim-import.md. If you accept this, add: {options}",
             )
-
-    def begin(self, step: str, total: int = 0) -> None:
-        """Show the next step. `total` is its expected number of records, if that is known."""
-        self._step, self._done, self._total = step, 0, total
-        self._progress(step)
-
-    def advance(self) -> None:
-        """Count one record of the present step."""
-        self._done += 1
-        if not self._done % _PROGRESS_RECORDS:
-            of = f" of {self._total:,}" if self._total >= self._done else ""
-            self._progress(f"{self._step}: {self._done:,}{of}")
 
 
 def _plain(value: object) -> object:

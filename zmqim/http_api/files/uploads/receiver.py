@@ -7,12 +7,11 @@ from collections.abc import AsyncIterator
 from contextlib import aclosing, asynccontextmanager
 from typing import Final, cast
 
-from msgspec.structs import replace
-
 from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, Attachment, FileInfo, FileRow
 from zmqim.files.objects import thumbnail_key
 from zmqim.files.picture import is_movie
 from zmqim.files.spool import Spool
+from zmqim.files.thumbnails import with_picture
 from zmqim.formats.names import plain_file_name
 from zmqim.gateway.budgets.allowances import FILE_BYTES
 from zmqim.gateway.plugin import GatewayPort
@@ -60,15 +59,7 @@ class Receiver:
             if picture := await self._port.thumbnails.of(spool, self._to.uid):
                 _check_room(upload, spool.size + len(picture.thumbnail))
                 await files.put_bytes(thumbnail_key(upload.file_id), picture.thumbnail)
-                info = replace(
-                    info,
-                    media_type=picture.media_type,
-                    width=picture.width,
-                    height=picture.height,
-                    thumbnail_size=len(picture.thumbnail),
-                    thumbnail_type=picture.thumbnail_type,
-                    thumbnail_sha256=hashlib.sha256(picture.thumbnail).digest(),
-                )
+                info = with_picture(info, picture)
             await files.put(upload.file_id, spool)
             return await self._confirm(upload, info)
 

@@ -22,6 +22,7 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.errors import ZmqimError
 from zmqim.gateway.sessions.tokens import token_is_right
 from zmqim.ids import PartitionId, seconds_of
+from zmqim.importing.writing.target import SMALL_MEMORY, tables_of
 from zmqim.limits import PULL_BYTES_MAX
 from zmqim.replicated.view import RowView
 from zmqim.ring.document import ring_of
@@ -30,7 +31,6 @@ from zmqim.store.leveldb.database import LevelFolder
 from zmqim.topology import Topology
 from zmqim.wukongim.data.records import Message
 from zmqim.wukongim.data.report import Report
-from zmqim.wukongim.data.writing.target import SMALL_MEMORY, tables_of
 
 _PAGE_MESSAGES: Final = 64
 

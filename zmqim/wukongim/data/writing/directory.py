@@ -21,6 +21,7 @@ from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.operations import decode_operation
 from zmqim.gateway.sessions.tokens import SALT_BYTES, token_hash
+from zmqim.importing.writing.target import RECORD_BYTES, Target, is_valid_name
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 from zmqim.wukongim.data.records import Conversation, Device, Flags, Name, User, mended
 from zmqim.wukongim.data.report import Finding, Report
@@ -33,7 +34,6 @@ from zmqim.wukongim.data.writing.comparison import (
     stored_positions,
     stored_user,
 )
-from zmqim.wukongim.data.writing.target import RECORD_BYTES, Target, is_valid_name
 
 _OPEN_TYPES: Final = (ChannelType.CUSTOMER_SERVICE, ChannelType.INFO)
 """Types of channels in which a user can have a conversation without being a member."""

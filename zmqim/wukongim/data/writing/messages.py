@@ -1,4 +1,4 @@
-"""Writes the messages of a channel with their ids, sequences and times.
+"""Fits the messages of a channel for the writer, which keeps their ids, sequences and times.
 
 zmqim needs sequences without gaps, and times that never fall within a channel.
 """
@@ -11,17 +11,16 @@ from xxhash import xxh3_128
 
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.history.rows import RED_DOT, next_message_id
-from zmqim.chat.features.messages.body import marker_of, pack_numbers
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.errors import DamagedData
 from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.importing.writing.channel_log import ChannelLog
+from zmqim.importing.writing.target import Target
 from zmqim.limits import MB
 from zmqim.wukongim.data.records import History, Message, Name, mended
 from zmqim.wukongim.data.report import Finding, Report
 from zmqim.wukongim.data.writing.comparison import Comparison, stored_history
 from zmqim.wukongim.data.writing.streams import StreamWriter
-from zmqim.wukongim.data.writing.target import Target
 
 MESSAGE_BYTES_MAX: Final = 2 * MB
 """Maximum size of an imported message. When reached: the message counts as deleted."""
@@ -37,23 +36,20 @@ class HistoryWriter:
     def __init__(self, name: Name, target: Target, streams: StreamWriter, report: Report) -> None:
         self._name = name
         self._base = name.base
-        self._target = target
         self._streams = streams if streams.has_lanes(name) else None
         self._report = report
-        self._tables = target.of_channel(name.base)
-        self._channel = self._tables.heads.find(*name.base, name.is_commands)
+        self._log = ChannelLog(target, name.base, is_commands=name.is_commands)
         self._counted = "commands" if name.is_commands else "messages"
         self._now = target.now_ms // 1_000
         self._seconds = 1
         """The time of the last message."""
-        self._highest_id = 0
         self._expires = False
         self._digest = xxh3_128()
 
     def write(self, history: History, comparison: Comparison) -> None:
-        head = self._channel.head
+        log = self._log
         for original in history.messages:
-            if original.sequence <= head.last_sequence:
+            if original.sequence <= log.last_sequence:
                 self._note(Finding.REFUSED, original)
                 continue
             message = self._fitted(original)
@@ -61,13 +57,10 @@ class HistoryWriter:
             self._fill_gap(message.sequence - 1)
             self._put(message)
         self._fill_gap(history.last_sequence)
-        # The cache may have dropped this head meanwhile. The next reader then takes the row.
-        self._tables.heads.flush()
         if self._expires:
             self._report.note(Finding.EXPIRE, str(self._name), self._name)
-        self._target.last_message_id = max(self._target.last_message_id, self._highest_id)
-        answer = (head.last_sequence, self._digest.digest())
-        comparison.expect(self._tables, stored_history, (*self._base, head.command), answer)
+        answer = (log.last_sequence, self._digest.digest())
+        comparison.expect(log.tables, stored_history, (*self._base, self._name.is_commands), answer)
 
     def _fitted(self, original: Message) -> Message:
         """Return the message as zmqim can store it, and note each change."""
@@ -81,7 +74,7 @@ class HistoryWriter:
             message = message._replace(seconds=min(max(seconds, self._seconds), self._now))
         if not has_id:
             self._note(Finding.NEW_ID, original)
-            message = message._replace(message_id=self._new_id())
+            message = message._replace(message_id=self._log.new_id())
         texts = f"{message.from_uid} {message.client_msg_no} {message.topic}"
         if mended(texts) != texts:
             self._note(Finding.TEXT, original)
@@ -98,7 +91,6 @@ class HistoryWriter:
         return message if message.from_uid else message._replace(from_uid=SYSTEM_UID)
 
     def _put(self, message: Message) -> None:
-        tables, channel = self._tables, self._channel
         send = SendMessage(
             *self._base,
             message.from_uid,
@@ -114,23 +106,16 @@ class HistoryWriter:
             self._note(Finding.TOO_LARGE, message)
             self._put_marker(message.message_id)
             return
-        self._next_sequence(message.message_id)
-        if message.flags & RED_DOT:
-            channel.head.red_count += 1
-        if not channel.head.command:
-            tables.senders.note(channel, message.from_uid)
-        key = tables.messages.first_key(channel, message.from_uid, message.client_msg_no)
-        tables.messages.put(channel, message.message_id, self._stamp(), operation, key)
+        self._log.append(send, operation, message.message_id, self._stamp())
         if self._streams is not None:
-            self._streams.write(self._name, channel, message)
+            self._streams.write(self._name, self._log.channel, message)
         self._expires |= message.expire > 0
         self._digest.update(encode(message))
         self._report.counts[self._counted] += 1
-        self._target.wrote(len(operation))
 
     def _fill_gap(self, last: int) -> None:
         """Put markers in the places of the missing messages up to the sequence `last`."""
-        first = self._channel.head.last_sequence + 1
+        first = self._log.last_sequence + 1
         if first > last:
             return
         subject = f"messages {first} to {last} of {self._name}"
@@ -140,35 +125,13 @@ class HistoryWriter:
             )
         self._report.note(Finding.GAP, subject, self._name)
         for _ in range(first, last + 1):
-            self._put_marker(self._new_id())
+            self._put_marker(self._log.new_id())
             self._report.advance()
 
     def _put_marker(self, message_id: int) -> None:
         """Store the next message as a deleted message without a sender."""
-        tables, channel = self._tables, self._channel
-        self._next_sequence(message_id)
-        sequence = channel.head.last_sequence
-        send = SendMessage(*self._base, "", f"lost-{sequence}", b"")
-        numbers = pack_numbers(message_id, self._stamp(), channel.head.red_count)
-        place = sequence.to_bytes(8, "big")
-        tables.view.put(channel.message_prefix + place, marker_of(numbers + encode(send)))
-        tables.view.put(tables.messages.first_key(channel, "", send.client_msg_no), place)
-        self._target.wrote()
-
-    def _next_sequence(self, message_id: int) -> None:
-        self._tables.heads.changed(self._channel)
-        self._channel.head.last_sequence += 1
-        if message_id > self._highest_id:
-            self._highest_id = message_id
-        else:
-            self._tables.messages.note_low_id(self._channel, message_id, self._highest_id)
-
-    def _new_id(self) -> int:
-        """Return an id of zmqim. These ids count from 2024, so they are far below WuKongIM's."""
-        applied, partition = self._tables.applied, self._tables.partition
-        last = applied.last_message_id
-        applied.last_message_id = next_message_id(last, self._target.hlc, partition)
-        return applied.last_message_id
+        send = SendMessage(*self._base, "", f"lost-{self._log.last_sequence + 1}", b"")
+        self._log.append_marker(send, message_id, self._stamp())
 
     def _stamp(self) -> int:
         return self._seconds * 1_000 << HLC_COUNTER_BITS

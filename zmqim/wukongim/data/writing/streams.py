@@ -19,11 +19,11 @@ from zmqim.chat.features.streams.snapshots import fault_of
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.importing.writing.target import Target
 from zmqim.limits import STREAM_BYTES_MAX
 from zmqim.wukongim.data.records import Lane, Message, Name
 from zmqim.wukongim.data.report import Finding, Report
 from zmqim.wukongim.data.writing.comparison import Comparison, stored_lane
-from zmqim.wukongim.data.writing.target import Target
 
 _FINISH_KEY: Final = "__finish__"
 """The lane by which WuKongIM marks a whole stream as finished."""

@@ -21,7 +21,13 @@ def open_scratch(path: Path) -> Iterator[sqlite3.Connection]:
             scratch.execute("PRAGMA journal_mode = OFF")
             scratch.execute("PRAGMA synchronous = OFF")
             scratch.execute(f"PRAGMA cache_size = -{CACHE_KB}")
-            yield scratch
+            # By default SQLite sorts in /tmp, which can be small, or in memory.
+            folder = str(path.parent).replace("'", "''")
+            scratch.execute(f"PRAGMA temp_store_directory = '{folder}'")
+            try:
+                yield scratch
+            finally:
+                scratch.execute("PRAGMA temp_store_directory = ''")  # It holds for the process.
     except sqlite3.OperationalError as error:
         raise DiskError(
             f"{path}: {error}", hint="Look at the disk. --dry-run says how much room is needed."

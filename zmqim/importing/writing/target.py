@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.backup.restoring.new_storages import NewStorages
+from zmqim.backup.restoring.new_storages import NewStorages, Position, id_above
 from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat.channels import (
     CHANNEL_TYPE_MAX,
@@ -17,7 +17,7 @@ from zmqim.chat.encoding import Operation, Result
 from zmqim.chat.machine.rule_book import RULE_OF
 from zmqim.chat.machine.rules import Change
 from zmqim.chat.machine.tables import Tables
-from zmqim.ids import HLC_COUNTER_BITS
+from zmqim.ids import Channel, stamp_from
 from zmqim.limits import MB
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
@@ -25,7 +25,6 @@ from zmqim.segments.source import NO_SEGMENTS
 from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.store.leveldb.database import LevelFolder, LevelOptions
 from zmqim.store.rows import BLOOM_BITS
-from zmqim.wukongim.data.records import Name
 
 WAITING_BYTES_MAX: Final = 8 * MB
 """Maximum size of the records that wait in memory. When reached: they are written."""
@@ -42,6 +41,9 @@ SMALL_MEMORY: Final = LevelOptions(
 uses small tables, and the fewest open files that LevelDB allows."""
 RECORD_BYTES: Final = 500
 """Approximate memory for the rows of a record, without a payload."""
+_DISK_FACTOR: Final = 1.5
+"""Disk space per byte of rows. While LevelDB merges tables, it has some rows twice."""
+_EMPTY: Final = Position(1, 0, 0)
 _ROW_OVERHEAD_BYTES: Final = 18
 """Disk space that the frame and LevelDB add to a row."""
 
@@ -52,28 +54,31 @@ def tables_of(partition: int, partitions: int, view: RowView) -> Tables:
     return Tables(partition, partitions, FIRST_INSTALL, view, cached_max, NO_SEGMENTS, [])
 
 
-def is_valid_name(name: Name) -> bool:
+def is_valid_name(name: Channel) -> bool:
     """Return True if clients of zmqim can reach a channel under this name."""
     return (
-        0 < name.channel_type <= CHANNEL_TYPE_MAX
+        0 < name[0] <= CHANNEL_TYPE_MAX
         and not fault_of_name(*name)
-        and canonical_channel_id(*name, "") == name.channel_id
+        and canonical_channel_id(*name, "") == name[1]
     )
 
 
 class Target:
     """The new cluster while the import fills it."""
 
-    def __init__(self, new: NewStorages, now_ms: int, *, is_dry: bool) -> None:
-        """With `is_dry`, the rows of messages are measured and not stored."""
+    def __init__(
+        self, new: NewStorages, now_ms: int, start: Position = _EMPTY, *, drops_messages: bool
+    ) -> None:
+        """`start` describes the rows that `new` already has. With `drops_messages`, the rows of
+        messages are measured and not stored."""
         self.now_ms = now_ms
-        self.hlc = now_ms << HLC_COUNTER_BITS
-        self.index = 1
+        self.hlc = stamp_from(start.hlc, now_ms)
+        self.index = start.applied
         """The log index that rows get as their version. It grows with each operation."""
-        self.last_message_id = 0
-        self.disk_bytes = 0
+        self.last_message_id = start.last_message_id
+        self._row_bytes = 0
         self._new = new
-        self._is_dry = is_dry
+        self._drops_messages = drops_messages
         self._waiting_bytes = 0
         for stores in {one for partition in new.partitions for one in partition.stores}:
             assert isinstance(stores.rows, LevelFolder)
@@ -82,6 +87,13 @@ class Target:
         self._tables = [tables_of(one.number, count, one.view) for one in new.partitions]
         for tables in self._tables:
             tables.version.raise_to(LOG_VERSION, self.hlc)
+            if start.last_message_id:
+                tables.applied.last_message_id = id_above(start.last_message_id)
+
+    @property
+    def disk_bytes(self) -> int:
+        """Estimate of the disk space for the rows that were written so far."""
+        return int(self._row_bytes * _DISK_FACTOR)
 
     def at(self, route_key: bytes) -> Tables:
         return self._tables[partition_of(route_key, len(self._tables))]
@@ -89,13 +101,14 @@ class Target:
     def of_user(self, uid: str) -> Tables:
         return self.at(route_key_of_user(uid))
 
-    def of_channel(self, name: Name) -> Tables:
+    def of_channel(self, name: Channel) -> Tables:
         return self.at(route_key_of_head(*name))
 
-    def apply(self, tables: Tables, operation: Operation) -> Change:
-        """Apply an operation. The caller hands on the operations that follow from it."""
+    def apply(self, tables: Tables, operation: Operation, hlc: int = 0) -> Change:
+        """Apply an operation at the stamp `hlc`, or else now. The caller hands on the operations
+        that follow from it."""
         self.index += 1
-        tables.applied.index, tables.applied.hlc = self.index, self.hlc
+        tables.applied.index, tables.applied.hlc = self.index, hlc or self.hlc
         made = RULE_OF[type(operation)](tables, operation)
         self.wrote()
         return Change(result=made) if made is None or isinstance(made, Result) else made
@@ -106,10 +119,15 @@ class Target:
         if self._waiting_bytes >= WAITING_BYTES_MAX:
             self._flush()
 
-    def finish(self) -> None:
-        """Write the last rows and the logs, and close the storages."""
+    def end(self) -> Position:
+        """Write the last rows, and return their position."""
         self._flush()
-        self._new.finish(self.index + 2, self.hlc, self.last_message_id, [[] for _ in self._tables])
+        return Position(self.index, self.hlc, self.last_message_id)
+
+    def finish(self) -> None:
+        """Write the last rows and empty logs, and close the storages."""
+        index, hlc, last_message_id = self.end()
+        self._new.finish(index + 2, hlc, last_message_id, [[] for _ in self._tables])
 
     def _flush(self) -> None:
         self._waiting_bytes = 0
@@ -118,8 +136,8 @@ class Target:
             tables.heads.trim()
             changes = tables.view.changes
             size = sum([len(key) + len(body or b"") for key, body in changes.items()])
-            self.disk_bytes += (size + _ROW_OVERHEAD_BYTES * len(changes)) * len(partition.stores)
-            if self._is_dry:
+            self._row_bytes += (size + _ROW_OVERHEAD_BYTES * len(changes)) * len(partition.stores)
+            if self._drops_messages:
                 tags = (tables.keys.message_tag, tables.keys.duplicate_tag)
                 for key in [key for key in changes if key.startswith(tags)]:
                     del changes[key]

@@ -1,0 +1,519 @@
+"""The writer puts records into real storages. The tests read them as a storage does."""
+
+import json
+import tracemalloc
+from itertools import count
+from random import Random
+
+import pytest
+from helpers.cores.chat_partition import Partition
+from helpers.disks.old_cluster import (
+    ALL,
+    GROUP,
+    PERSON,
+    ROWS,
+    SEGMENTS,
+    NewCluster,
+    OldCluster,
+    write_backup,
+)
+from helpers.real.drawings import portrait
+from helpers.real.located_pictures import jpeg
+from msgspec import msgpack, structs
+
+from zmqim.backup.folder import backup_set
+from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
+from zmqim.chat.features.changes.model import Actor, RecallMessage
+from zmqim.chat.features.deletions.model import Expire
+from zmqim.chat.features.files.model import BY_MESSAGE
+from zmqim.chat.features.followers.model import Follow
+from zmqim.chat.features.groups.rows import group_of
+from zmqim.chat.features.history.rows import RED_DOT
+from zmqim.chat.features.members.model import MembersQuery, UpsertChannel
+from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesQuery, SendMessage, decode_send
+from zmqim.chat.features.overview.mentions import mentions_after
+from zmqim.chat.features.owners.model import BeginErasure, EndErasure
+from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.profiles.rows import profile_row_of
+from zmqim.chat.features.threads.model import ThreadsQuery, root_in
+from zmqim.errors import UsageError
+from zmqim.ids import ms_of
+from zmqim.importing import checks, notes, sorter
+from zmqim.importing.options import Onto, Options
+from zmqim.importing.records import Attached, Group, Member, Message, Reaction, Read, User
+from zmqim.importing.report import FaultyInput, Report
+from zmqim.importing.writer import import_history
+from zmqim.importing.writing import target
+from zmqim.node.folders import DataFolder
+from zmqim.releases import CURRENT
+from zmqim.storage.stores import open_stores
+from zmqim.store.interface import END_OF_KEYS
+from zmqim.topology import parse
+
+TEXT = """
+cluster = "imported"
+partitions = 2
+[chat]
+threads = true
+[[gateway]]
+name = "gateway-1"
+listeners = ["http://127.0.0.1:5001"]
+[[router]]
+name = "router-1"
+[[storage]]
+name = "storage-1"
+"""
+AT = "chat.jsonl", 7
+THEN = 1_614_850_200_123
+"""A time in 2021."""
+LATER = 1_767_250_000_000
+"""A time after all that an `OldCluster` does."""
+KEY = route_key_of_channel(GROUP, "g")
+MEMBERS = [Member(*AT, "g", "ann", "owner"), Member(*AT, "g", "bob"), Member(*AT, "g", "cy")]
+
+
+def message(number, uid="ann", *, ms=None, since=THEN, **more):
+    fields = {"text": f"text {number}", **({} if "to" in more else {"channel": "g"}), **more}
+    return Message(*AT, str(number), uid, since + (number if ms is None else ms), **fields)
+
+
+class Imported(NewCluster):
+    """The new cluster with its report."""
+
+    def __init__(self, data, topology, report):
+        stores = open_stores(data / "storage-1", topology)
+        self.rows = list(stores.rows.scan(b"", END_OF_KEYS))
+        self.extents = [one.extent for one in stores.journal.load().values() if one.extent]
+        stores.close()
+        super().__init__(self.rows, topology.partitions)
+        self.report, self.notes = report, dict(report.note_counts)
+        self.state = self.at(KEY)
+        self.channel = self.state.heads.find(GROUP, "g")
+
+    def ask(self, query):
+        key = route_key_of_channel(query.channel_type, query.channel_id)
+        return Partition.copy_of(self.at(key)).query(query)
+
+    def history(self, name="g", kind=GROUP):
+        return self.ask(MessagesQuery(kind, name, limit=100)).messages
+
+    def sends(self, *where):
+        return [decode_send(row.operation) for row in self.history(*where)]
+
+    def ids(self, *where):
+        return [send.client_msg_no for send in self.sends(*where)]
+
+    def roots(self):
+        return [root_in(send.setting) for send in self.sends()]
+
+    def threads(self, uid):
+        return [(one.root, one.unread) for one in self.ask(ThreadsQuery(GROUP, "g", uid)).threads]
+
+
+@pytest.fixture
+def run(tmp_path, monkeypatch):
+    """Import records into a new folder. Each write empties the caches."""
+    monkeypatch.setattr(target, "WAITING_BYTES_MAX", 1_200)
+    monkeypatch.setattr(target, "CACHED_MAX", 0)
+    numbers = count()
+
+    def do(*records, tables="", report=None, data=None, **options):
+        topology, report = parse(TEXT + tables, "t.toml"), report or Report()
+        data = data or tmp_path / f"new-{next(numbers)}"
+        import_history(records, topology, DataFolder(data), Options(**options), report)
+        return report if options.get("is_dry") else Imported(data, topology, report)
+
+    return do
+
+
+@pytest.fixture
+def faults(run, tmp_path):
+    """Return the faults, which a dry run and an import both find. Neither leaves anything."""
+
+    def do(*records, **more):
+        reports, before = [Report(), Report()], set(tmp_path.iterdir())
+        for report, is_dry in zip(reports, (True, False), strict=True):
+            with pytest.raises(FaultyInput):
+                run(*records, report=report, is_dry=is_dry, **more)
+        assert set(tmp_path.iterdir()) == before
+        assert reports[0].faults == reports[1].faults
+        return [str(one) for one in reports[0].faults]
+
+    return do
+
+
+def test_messages_are_sorted_by_time_and_then_by_input_and_keep_their_milliseconds(run):
+    new = run(message(3), message(9, ms=2), message(1), message(2), *MEMBERS)
+    assert new.ids() == ["1", "9", "2", "3"]
+    assert [ms_of(row.hlc) - THEN for row in new.history()] == [1, 2, 2, 3]
+    assert json.loads(new.sends()[0].payload) == {"type": 1, "content": "text 1"}
+    message_ids = [row.message_id for row in new.history()]
+    assert message_ids == sorted(set(message_ids))
+    assert message_ids[-1] < new.state.applied.last_message_id
+
+
+def test_the_order_of_the_records_changes_no_answer(run):
+    records = [*MEMBERS, Group(*AT, "g", "Team"), Read(*AT, "5", "cy", "g")]
+    records += [message(one, "bob", thread="1" * (one % 3 == 0)) for one in range(1, 12)]
+    records += [Reaction(*AT, "2", "cy", "👍", "g")]
+    first = run(*records)
+    Random(1).shuffle(records)
+    second = run(*records)
+    assert first.sends() == second.sends()
+    assert [one.extras for one in first.history()] == [one.extras for one in second.history()]
+    assert first.report.counts == second.report.counts
+
+
+def test_an_id_identifies_a_message_and_a_time_does_not(run):
+    twins = message(1, ms=5, text="same"), message(2, ms=5, text="same")
+    new = run(*twins, *twins, message(1, "bob", ms=1), message(1, channel="other"), *MEMBERS)
+    assert [(one.client_msg_no, one.from_uid) for one in new.sends()] == [
+        ("1", "ann"),
+        ("2", "ann"),
+    ]
+    assert new.ids("other") == ["1"]
+    assert new.notes == {notes.REPEAT: 2, notes.OTHER_VERSION: 1, notes.NO_MEMBERS: 1}
+
+
+def test_a_deleted_message_leaves_no_content_also_if_another_line_has_it(run):
+    new = run(message(1, text="secret"), message(1, deleted=True), message(2, deleted=True))
+    assert all(send.flags & DELETED_FLAG for send in new.sends())
+    assert not any(b"secret" in body or b"text 2" in body for _, body in new.rows)
+    assert new.channel.head.red_count == 0
+    assert new.report.counts["deleted messages"] == 2
+
+
+def test_senders_may_share_a_client_msg_no(run):
+    own = [message(1, client_msg_no="x"), message(2, "bob", client_msg_no="x")]
+    new = run(*MEMBERS, *own, message(3, client_msg_no="x"), message(4, thread="2"))
+    assert (new.ids(), new.roots()) == (["x", "x", "4"], [0, 0, 2])
+    assert new.notes == {notes.OTHER_VERSION: 1}
+
+
+def test_a_reply_without_a_root_stays_as_a_plain_message(run):
+    old = b'{"type":1,"thread":77}'
+    rootless = message(1, thread="0", payload=old), message(2, thread="4"), message(3, thread="3")
+    new = run(*MEMBERS, *rootless, message(4), message(5, thread="4"), message(6, thread="5"))
+    assert new.roots() == [0, 0, 0, 0, 4, 4]
+    assert [json.loads(one.payload).get("thread", 0) for one in new.sends()] == new.roots()
+    assert new.notes == {notes.NO_ROOT: 3}
+
+
+def test_a_reply_follows_its_root_if_both_have_the_same_time(run):
+    chain = message(3, ms=0, thread="2"), message(2, ms=0, thread="1"), message(1, ms=0)
+    new = run(*chain, message(4, ms=0))
+    assert (new.ids(), new.roots()) == (["1", "2", "3", "4"], [0, 1, 1, 0])
+
+
+def test_replies_that_name_each_other_are_kept(run):
+    new = run(message(1, ms=0, thread="2"), message(2, ms=0, thread="1"))
+    assert sorted(new.ids()) == ["1", "2"]
+
+
+def test_a_thread_outlasts_its_deleted_root_and_counts_no_deleted_reply(run):
+    replies = message(2, "bob", thread="1"), message(3, "cy", thread="1", deleted=True)
+    new = run(*MEMBERS, message(1, deleted=True), *replies)
+    thread = new.state.threads.get(new.channel.chan16, 1)
+    assert (thread.count, thread.last.uid, ms_of(thread.last.hlc)) == (1, "bob", THEN + 2)
+
+
+def test_without_a_mark_everything_is_read(run):
+    talk = [message(1), message(2, "bob", thread="1", mentions=("cy",)), message(3, "bob")]
+    marks = Read(*AT, "1", "ann", "g"), Read(*AT, "", "dan", "g"), Read(*AT, "", "ann", "g")
+    new = run(*MEMBERS, Member(*AT, "g", "dan"), *talk, *marks, message(4, to="bob"))
+    assert [new.conversation(uid).read for uid in ("ann", "bob", "cy", "dan")] == [1, 3, 3, 0]
+    assert (new.threads("ann"), new.threads("cy")) == ([(1, 1)], [(1, 0)])
+    direct = person_channel_id("ann", "bob")
+    row = new.at(route_key_of_user("bob")).conversations.get("bob", PERSON, direct)
+    assert (row.present, row.read, row.deleted) == (True, 1, 0)
+
+
+def test_no_message_is_in_a_log_where_a_webhook_or_the_notifier_would_find_it(run):
+    new = run(*MEMBERS, message(1, mentions=("bob", "stranger")), message(2, mentions_all=True))
+    assert mentions_after(new.state, new.channel, "bob", 0) == [2, 1]
+    assert mentions_after(new.state, new.channel, "stranger", 0) == [2]
+    assert [extent.last - extent.first for extent in new.extents] == [0, 0]
+    for state in new.states:
+        assert state.applied.notified == state.applied.index
+        assert not (state.outbox_rows)
+        assert not (state.notice_rows)
+
+
+def test_users_and_groups_get_their_profiles_and_roles(run):
+    profiles = User(*AT, "ann", "Ann", extra=b'{"a":1}'), Group(*AT, "g", "Team", "http://x/a.png")
+    admins = Member(*AT, "g", "bob", "admin"), Member(*AT, "ownerless", "bob", "admin")
+    new = run(*MEMBERS, *admins, *profiles, Group(*AT, "empty"), message(1, "former"))
+    profile = profile_row_of(new.at(route_key_of_user("ann")), "ann").profile
+    assert (profile.name, profile.extra) == ("Ann", b'{"a":1}')
+    assert new.at(route_key_of_user("former")).users.find("former") is not None
+    assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "bob", "cy"]
+    group = group_of(new.state, new.channel)
+    assert (group.profile.name, group.roles) == ("Team", {"ann": "owner", "bob": "admin"})
+    assert new.notes == {notes.REPEAT: 1, notes.NO_ROLE: 1, notes.NO_MEMBERS: 1}
+    assert new.report.counts == {"users": 4, "groups": 3, "members": 4, "messages": 1}
+
+
+def test_each_member_of_a_large_group_gets_the_conversation(run, monkeypatch):
+    monkeypatch.setattr(target, "WAITING_BYTES_MAX", 200_000)
+    uids = [f"user-{number}" for number in range(2_100)]
+    new = run(*[Member(*AT, "g", uid) for uid in uids], message(1))
+    assert new.channel.head.member_count == len(uids)
+    assert all(new.conversation(uid).present and new.conversation(uid).read == 1 for uid in uids)
+
+
+def test_reactions_and_marks_that_do_not_fit_are_reported(run):
+    many = [Reaction(*AT, "1", "bob", f"name-{number}", "g") for number in range(21)]
+    lost = Reaction(*AT, "2", "bob", "👍", "g"), Reaction(*AT, "9", "bob", "👍", "g")
+    marks = Read(*AT, "9", "bob", "g"), Read(*AT, "1", "stranger", "g")
+    new = run(*MEMBERS, message(1), message(2, deleted=True), *many, many[0], *lost, *marks)
+    assert len(msgpack.decode(new.history()[0].extras)["reactions"]) == 20
+    assert new.conversation("bob").read == 2
+    assert new.notes == {
+        notes.TOO_MANY_REACTIONS: 1,
+        notes.REPEAT: 1,
+        notes.NO_MESSAGE: 3,
+        notes.NO_MEMBER: 1,
+    }
+
+
+def test_faults_name_their_place_and_their_cause(faults):
+    wrong = {
+        "--map FILE": message(1, "ann@example.com"),
+        "'a#b' is not valid": message(2, channel="a#b"),
+        "either `channel`": message(3, channel="g", to="bob"),
+        "in the future": message(4, since=THEN * 1_000),
+        "not after 1970": message(5, since=-9),
+        "not valid Unicode": message(6, text="\ud800"),
+        "no id": structs.replace(message(7), id=""),
+        "`expire`": message(8, expire=-1),
+        "Add [files]": message(9, files=(Attached("/a.png"),)),
+        "'boss' is unknown": Member(*AT, "g", "ann", "boss"),
+        "no members of its own": Member(*AT, "ann@bob", "cy", channel_type=1),
+        "too large": User(*AT, "ann", "n" * 200),
+        "no JSON object": Group(*AT, "g", extra=b"[]"),
+        "emoji": Reaction(*AT, "1", "ann", "", "g"),
+    }
+    found = faults(*wrong.values(), message(10, "ann@example.com"))
+    for cause, fault in zip(wrong, found, strict=True):
+        assert fault.startswith("chat.jsonl, line 7: ")
+        assert cause in fault
+
+
+def test_a_fault_in_the_last_step_leaves_no_cluster(faults):
+    (fault,) = faults(*MEMBERS, message(1), message(2, text="é" * 40_000))
+    assert "The maximum is 65,536" in fault
+
+
+def test_replies_need_threads(tmp_path):
+    topology, report = parse(TEXT.replace("true", "false"), "t.toml"), Report()
+    records = [message(one, thread="1") for one in (2, 3)]
+    with pytest.raises(FaultyInput):
+        import_history(records, topology, DataFolder(tmp_path / "new"), Options(), report)
+    assert ["threads = true" in one.text for one in report.faults] == [True]
+
+
+def test_a_retention_that_would_remove_messages_needs_consent(run, faults):
+    records, tables = (message(1), message(2), message(3, to="bob")), "[retention]\ngroup = 30\n"
+    (fault,) = faults(*records, tables=tables)
+    assert "30 days" in fault
+    assert "--accept-retention" in fault
+    assert run(*records, tables=tables, accepts_retention=True).notes[notes.RETENTION] == 2
+
+
+def test_a_dry_run_counts_as_the_import_does(run, tmp_path):
+    records = *MEMBERS, message(1), message(2, thread="1"), Reaction(*AT, "2", "bob", "👍", "g")
+    dry = run(*records, is_dry=True)
+    assert not any(tmp_path.iterdir())
+    assert dry.disk_bytes
+    assert dry.counts == run(*records).report.counts
+
+
+def test_an_import_never_writes_into_a_used_folder(run, tmp_path):
+    run(message(1), data=tmp_path / "new")
+    with pytest.raises(UsageError, match="not empty"):
+        run(message(2), data=tmp_path / "new")
+
+
+@pytest.mark.parametrize("per_channel", [1, 10_000])
+def test_memory_does_not_grow_with_the_input(tmp_path, monkeypatch, per_channel):
+    monkeypatch.setattr(target, "WAITING_BYTES_MAX", 100_000)
+    monkeypatch.setattr(target, "CACHED_MAX", 16)
+    monkeypatch.setattr(sorter, "_BATCH_BYTES", 10_000)
+    monkeypatch.setattr(checks, "NAMES_CACHED_MAX", 16)
+
+    def peak(size):
+        records = (message(one, channel=f"g{one // per_channel}") for one in range(1, size))
+        data = DataFolder(tmp_path / str(size))
+        tracemalloc.start()
+        try:
+            import_history(records, parse(TEXT, "t.toml"), data, Options(), Report())
+            return tracemalloc.get_traced_memory()[1]
+        finally:
+            tracemalloc.stop()
+
+    assert peak(1_500) < peak(300) + 60_000
+
+
+# ---- files ---------------------------------------------------------------------------------------
+
+
+def attached(folder, name, content, /, **more):
+    (folder / name).write_bytes(content)
+    return (Attached(str(folder / name), **more),)
+
+
+def files_of(new, sequence):
+    return new.state.files.listed(BY_MESSAGE, (new.channel.chan16, sequence))
+
+
+def test_files_get_all_that_an_upload_gets(run, tmp_path, file_place):
+    place = file_place.another()
+    picture = message(1, files=attached(tmp_path, "a", portrait(), name="../me.png"))
+    document = message(2, text="", files=attached(tmp_path, "b.pdf", b"%PDF"))
+    gone = message(3, deleted=True, files=attached(tmp_path, "c", b"gone"))
+    run(picture, document, gone, tables=place.table(), is_dry=True)
+    assert not place.objects()
+    new = run(picture, document, gone, tables=place.table())
+    (first,), (second,) = files_of(new, 1), files_of(new, 2)
+    assert (first.info.media_type, second.info.media_type) == ("image/png", "application/pdf")
+    assert not first.ends
+    assert first.attachment.uid == "ann"
+    url, size = f"/me/files/{first.file_id}", len(portrait())
+    assert [json.loads(one.payload) for one in new.sends()[:2]] == [
+        {"type": 2, "url": url, "name": "me.png", "size": size, "width": 256, "height": 256}
+        | {"content": "text 1"},
+        {"type": 8, "url": f"/me/files/{second.file_id}", "name": "b.pdf", "size": 4},
+    ]
+    sizes = sorted(map(len, place.objects().values()))
+    assert sizes == sorted([4, size, first.info.thumbnail_size])
+    with pytest.raises(UsageError, match="has files already"):
+        run(document, tables=place.table())
+    assert len(place.objects()) == 3
+
+
+def test_an_exported_file_keeps_its_id_unless_its_channel_has_a_new_name(run, tmp_path):
+    first = run(message(1, files=attached(tmp_path, "a", b"a")), tables="[files]")
+    old_id, payload = files_of(first, 1)[0].file_id, first.sends()[0].payload
+    again = message(1, payload=payload, files=attached(tmp_path, "a", b"a", file_id=old_id))
+    new = run(again, structs.replace(again, channel="other"), tables="[files]")
+    assert new.sends()[0].payload == payload
+    new_id = json.loads(new.sends("other")[0].payload)["url"].rpartition("/")[2]
+    assert new_id != old_id
+    assert new.at(route_key_of_channel(GROUP, "other")).files.get(new_id).sequence == 1
+
+
+def test_files_obey_the_topology(run, faults, tmp_path):
+    tables = "[files]\nremove_location = true\nfile_bytes_max = 50_000\n"
+    large, missing = attached(tmp_path, "large", bytes(50_001)), (Attached(f"{tmp_path}/no"),)
+    found = faults(message(1, files=large), message(2, files=missing), tables=tables)
+    assert "file_bytes_max" in found[0]
+    assert "cannot be read" in found[1]
+    (fault,) = faults(message(1, files=attached(tmp_path, "cut", jpeg()[:40])), tables=tables)
+    assert "may keep its location" in fault
+    run(message(1, files=attached(tmp_path, "a", jpeg())), tables=tables, data=tmp_path / "new")
+    assert jpeg() not in [one.read_bytes() for one in tmp_path.glob("new/files/*/*/*")] != []
+
+
+def interrupt_at_channels(sentence):
+    if sentence == "Writing channels":
+        raise KeyboardInterrupt
+
+
+def test_an_interrupted_import_leaves_neither_storages_nor_files(run, tmp_path, file_place):
+    place, record = file_place.another(), message(1, files=attached(tmp_path, "a", portrait()))
+    with pytest.raises(KeyboardInterrupt):
+        run(record, tables=place.table(), report=Report(interrupt_at_channels))
+    assert [one.name for one in tmp_path.iterdir()] == ["a"]
+    assert not place.objects()
+
+
+# ---- onto a backup -------------------------------------------------------------------------------
+
+
+def old_cluster():
+    """Return a cluster in which bob has not read ann's messages a and b, and cy has."""
+    old = OldCluster()
+    for number in ALL:
+        old.apply(number, RaiseVersion(CURRENT.log_version))
+    old.add("ann", "bob", "cy")
+    old.send("ann", "a", flags=RED_DOT)
+    old.send("ann", "b", flags=RED_DOT)
+    old.deliver()
+    old.read("cy", 2)
+    return old
+
+
+def onto(old, folder, where=ROWS):
+    old.deliver()
+    write_backup(folder / "backups", old.save(folder / "backups", *ALL, where=where))
+    return Onto(backup_set([folder / "backups"]))
+
+
+def known(name, **more):
+    return structs.replace(message(0, payload=b"content " + name.encode(), **more), id=name)
+
+
+@pytest.mark.parametrize("where", [ROWS, SEGMENTS])
+def test_onto_adds_the_rest_and_keeps_what_was_unread(run, tmp_path, where):
+    old = old_cluster()
+    rest = message(1, since=LATER), message(2, "bob", since=LATER, thread="b")
+    records = *MEMBERS[1:], Member(*AT, "g", "dan"), known("a"), *rest
+    new = run(*records, Reaction(*AT, "b", "cy", "👍", "g"), onto=onto(old, tmp_path, where))
+    assert (new.ids(), new.roots()) == (["a", "b", "1", "2"], [0, 0, 0, 2])
+    assert msgpack.decode(new.history()[1].extras)["reactions"][0]["count"] == 1
+    assert [new.conversation(uid).read for uid in ("ann", "bob", "cy", "dan")] == [4, 0, 4, 4]
+    assert (new.report.known["messages"], new.report.known["members"], new.notes) == (1, 2, {})
+    going_on = Partition.copy_of(new.state)
+    going_on.hlc = new.state.applied.hlc
+    sent = going_on.apply(SendMessage(GROUP, "g", "dan", "next", b""))
+    message_ids = [*(row.message_id for row in new.history()), sent.message_id]
+    assert message_ids == sorted(set(message_ids))
+    assert new.channel.head.member_version < new.state.applied.index
+
+
+def test_onto_brings_back_nothing_that_the_cluster_has_removed(run, tmp_path):
+    old = old_cluster()
+    old.remove("bob")
+    state = old.states[[one.heads.find(GROUP, "g").exists for one in old.states].index(True)]
+    first = state.messages.id_of(state.heads.find(GROUP, "g"), 1)
+    old.do(KEY, RecallMessage(GROUP, "g", first, "ann", actor=Actor.BACKEND))
+    old.do(route_key_of_channel(GROUP, "closed"), UpsertChannel(GROUP, "closed", disband=True))
+    for number in ALL:
+        old.apply(number, BeginErasure("eve", 1))
+    old.do(route_key_of_user("eve"), EndErasure("eve", 1, (1,) * len(ALL), (old.clock,) * len(ALL)))
+    of_eve = [
+        User(*AT, "eve", "Eve"),
+        Member(*AT, "g", "eve"),
+        message(1, "eve", since=LATER),
+        message(2, to="eve", since=LATER),
+        Reaction(*AT, "b", "eve", "👍", "g"),
+    ]
+    others = known("a"), MEMBERS[1], message(3, channel="closed", since=LATER)
+    new = run(*of_eve, *others, onto=onto(old, tmp_path))
+    assert [bool(send.flags & DELETED_FLAG) for send in new.sends()] == [True, False]
+    assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "cy"]
+    assert not any(b"Eve" in body or b"text" in body for _, body in new.rows)
+    assert new.notes == {notes.ERASED: 5, notes.REMOVED: 1, notes.DISBANDED: 1}
+
+
+def test_onto_reports_what_it_cannot_add(run, tmp_path):
+    old = old_cluster()
+    old.do(KEY, Expire(((PERSON, (THEN + 100) << 16),)))
+    changed = known("a", deleted=True), structs.replace(known("b"), payload=b"edited")
+    records = message(1), message(2, to="bob"), *changed, Member(*AT, "g", "bob", "owner")
+    new = run(*records, onto=onto(old, tmp_path))
+    assert new.ids() == ["a", "b"]
+    assert new.notes == {notes.TOO_EARLY: 1, notes.EXPIRED: 1, notes.CHANGED_SINCE: 3}
+    assert (
+        str(new.report.notes[notes.TOO_EARLY][0]) == "chat.jsonl, line 7: The message '1' in 'g'."
+    )
+
+
+def test_onto_gives_a_webhook_only_the_messages_that_it_lacked(run, tmp_path):
+    old = old_cluster()
+    for number in ALL:
+        old.apply(number, Follow("hook"))
+    old.send("ann", "unconfirmed")
+    new = run(message(1, since=LATER), message(2, since=LATER), onto=onto(old, tmp_path))
+    assert sorted(extent.last - extent.first for extent in new.extents) == [0, 1]
+    assert new.state.followers.positions == {"hook": new.state.applied.index - 2}

@@ -1,0 +1,126 @@
+"""The state that the writers of one channel share."""
+
+from __future__ import annotations
+
+from sqlite3 import Connection
+from typing import Final, NamedTuple
+
+from zmqim.chat.channels import SYSTEM_UID, named_in
+from zmqim.chat.machine.rows.keys import key_above
+from zmqim.ids import Channel, ms_of
+from zmqim.importing import notes
+from zmqim.importing.records import Message, Record
+from zmqim.importing.report import Report
+from zmqim.importing.sorter import SortedRecords
+from zmqim.importing.writing.channel_log import ChannelLog
+from zmqim.importing.writing.target import Target
+from zmqim.importing.writing.users import UserWriter
+from zmqim.topology.values import ChatSettings
+
+_PAGE_ROWS: Final = 1_000
+_SIZE_BYTES: Final = 4
+
+SCHEMA: Final = """
+    CREATE TABLE old_numbers (number BLOB PRIMARY KEY, sequence) WITHOUT ROWID;
+    CREATE TABLE marks (uid PRIMARY KEY, sequence) WITHOUT ROWID;
+"""
+"""Tables for the channel that is being written."""
+
+
+class Job(NamedTuple):
+    """The parts of one import."""
+
+    target: Target
+    records: SortedRecords
+    users: UserWriter
+    scratch: Connection
+    report: Report
+    chat: ChatSettings
+
+
+class ChannelImport:
+    """One channel, and what the cluster had of it before the import."""
+
+    def __init__(self, job: Job, name: Channel) -> None:
+        self.job = job
+        self.name = name
+        self.log = ChannelLog(job.target, name, has_members=True)
+        self.tables = self.log.tables
+        channel = self.log.channel
+        head, messages = channel.head, self.tables.messages
+        self.is_new = not channel.exists
+        self.old_index = job.target.index
+        """A row with a higher version is from this import."""
+        self.old_last = head.last_sequence
+        self.old_red_count = head.red_count
+        self.old_senders = dict(head.senders)
+        newest = messages.newest(channel)
+        self.old_hlc = 0 if newest is None else newest.hlc
+        self._expired_ms = ms_of(self.tables.retention.expiry.bound(name[0]))
+        self._is_disbanded = head.disband
+        self._has_erased = any(map(job.users.is_erased, named_in(*name)))
+        self._has_old_numbers = False
+
+    def note(self, kind: str, record: Record, text: str) -> None:
+        """Note a record. `text` continues with the channel's name."""
+        self.job.report.note(kind, record.source, record.line, f"{text} in {self.name[1]!r}.")
+
+    def obstacle(self, uid: str) -> str:
+        """Return the note for each new record of `uid` if the channel takes none, or ""."""
+        if self._has_erased or self.job.users.is_erased(uid):
+            return notes.ERASED
+        return notes.DISBANDED if self._is_disbanded else ""
+
+    def obstacle_of(self, message: Message) -> str:
+        """Return the note for a new message that the channel cannot take, or ""."""
+        if found := self.obstacle(message.uid):
+            return found
+        if message.time_ms <= self._expired_ms:
+            return notes.EXPIRED
+        return notes.TOO_EARLY if self.old_hlc and message.time_ms < ms_of(self.old_hlc) else ""
+
+    def stored_sequence(self, message: Message) -> int:
+        """Return the sequence under which the channel has a message or its marker, or 0."""
+        channel = self.log.channel
+        if not channel.exists:
+            return 0
+        sender, number = message.uid or SYSTEM_UID, message.client_msg_no or message.id
+        # `MessageRows` would first fill a filter with all keys. A new cluster has no segments.
+        body = self.tables.view.get(self.tables.messages.first_key(channel, sender, number))
+        return int.from_bytes(body or b"", "big")
+
+    def sequence_of(self, message_id: str) -> int:
+        """Return the sequence of the message with an id of the input, or 0 if none exists."""
+        message = self.job.records.message(self.name, message_id)
+        if message is not None:
+            sequence = self.stored_sequence(message)
+        else:
+            sequence = self._old_sequence(message_id) if self.old_last else 0
+        return sequence if sequence >= self.tables.messages.first_kept(self.log.channel) else 0
+
+    def _old_sequence(self, message_id: str) -> int:
+        """Find a message of an earlier import, whose sender the input does not tell."""
+        scratch = self.job.scratch
+        if not self._has_old_numbers:
+            self._has_old_numbers = True
+            self._list_old_numbers()
+        query = "SELECT sequence FROM old_numbers WHERE number = ?"
+        row = scratch.execute(query, (message_id.encode(),)).fetchone()
+        return 0 if row is None else int.from_bytes(row[0], "big")
+
+    def _list_old_numbers(self) -> None:
+        scratch, prefix = self.job.scratch, self.log.channel.first_prefix
+        scratch.execute("DELETE FROM old_numbers")
+        start, stop = prefix, key_above(prefix)
+        while rows := self.tables.view.scan(start, stop, limit=_PAGE_ROWS):
+            scratch.executemany(
+                "INSERT INTO old_numbers VALUES (?, ?)"
+                " ON CONFLICT (number) DO UPDATE SET sequence = min(sequence, excluded.sequence)",
+                [(_number_in(key[len(prefix) :]), body) for key, body in rows],
+            )
+            start = rows[-1][0] + b"\0"
+
+
+def _number_in(name: bytes) -> bytes:
+    """Return the client_msg_no in the end of a key that `MessageRows.first_key` has made."""
+    return name[_SIZE_BYTES + int.from_bytes(name[:_SIZE_BYTES], "big") :]

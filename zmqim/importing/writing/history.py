@@ -1,0 +1,76 @@
+"""Writes all sorted records: first the files, then the users, and then channel by channel."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import groupby
+from typing import Any
+
+from zmqim.chat.channels import named_in
+from zmqim.chat.roles import GROUP_TYPE
+from zmqim.ids import Channel
+from zmqim.importing import notes
+from zmqim.importing.records import Group, Member, Message, Reaction, Record
+from zmqim.importing.report import Report
+from zmqim.importing.writing.channel_import import SCHEMA, ChannelImport, Job
+from zmqim.importing.writing.conversations import ConversationWriter
+from zmqim.importing.writing.files import ImportedFiles
+from zmqim.importing.writing.members import end_group, write_group, write_members
+from zmqim.importing.writing.messages import MessageWriter
+
+
+def write_history(job: Job, files: ImportedFiles) -> None:
+    """Add the records to the target. The report gets each record that the target cannot take."""
+    records, report = job.records, job.report
+    job.scratch.executescript(SCHEMA)
+    if records.file_count:
+        report.begin("Storing files", records.file_count)
+        files.store(_new_with_files(job), job.target)
+    report.begin("Writing users")
+    job.users.write(records.users())
+    report.begin("Writing channels", records.count)
+    for name, of_channel in records.channels():
+        _write_channel(ChannelImport(job, name), _counted(of_channel, report), files)
+
+
+def _new_with_files(job: Job) -> Iterator[tuple[Channel, Message]]:
+    for name, message in job.records.with_files():
+        work = ChannelImport(job, name)
+        if not (work.stored_sequence(message) or work.obstacle_of(message)):
+            yield name, message
+        job.target.wrote()  # This also empties the cache of heads.
+
+
+def _counted(records: Iterator[Record], report: Report) -> Iterator[Record]:
+    for record in records:
+        report.advance()
+        yield record
+
+
+def _write_channel(work: ChannelImport, records: Iterator[Any], files: ImportedFiles) -> None:
+    messages, conversations = MessageWriter(work, files), ConversationWriter(work)
+    for kind, some in groupby(records, type):
+        if kind is Group:
+            write_group(work, some)
+        elif kind is Member:
+            write_members(work, some)
+        elif kind is Message:
+            messages.write(some)
+        elif kind is Reaction:
+            messages.react(some)
+        else:
+            conversations.keep_marks(some)
+    end_group(work)
+    conversations.write()
+    _count_channel(work)
+    work.job.target.wrote()
+
+
+def _count_channel(work: ChannelImport) -> None:
+    report, channel = work.job.report, work.log.channel
+    if not channel.exists:
+        return
+    kind = "direct chats" if named_in(*work.name) else "groups"
+    (report.counts if work.is_new else report.known)[kind] += 1
+    if work.is_new and work.name[0] == GROUP_TYPE and not channel.head.member_count:
+        report.note(notes.NO_MEMBERS, "", 0, f"The group {work.name[1]!r}.")

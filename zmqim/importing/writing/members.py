@@ -1,0 +1,93 @@
+"""Writes a channel with its profile, its members and their roles."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import islice
+
+from zmqim.chat.features.groups.model import ChangeGroup, GroupRow
+from zmqim.chat.features.groups.rows import group_of, put_group
+from zmqim.chat.features.members.model import AddMembers, UpsertChannel
+from zmqim.chat.features.profiles.model import NO_PATCH, NO_PROFILE, Decision
+from zmqim.chat.machine.rows.keys import DENY_TAG, MEMBER_TAG
+from zmqim.chat.roles import GROUP_TYPE, MEMBER
+from zmqim.importing import notes
+from zmqim.importing.checks import patch_of
+from zmqim.importing.records import Group, Member
+from zmqim.importing.sorter import note_repeat
+from zmqim.importing.writing.channel_import import ChannelImport
+from zmqim.importing.writing.target import RECORD_BYTES
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+
+
+def write_group(work: ChannelImport, groups: Iterator[Group]) -> None:
+    """Create the channel. It keeps a profile that it already has."""
+    first, target, tables = next(groups), work.job.target, work.tables
+    for repeat in groups:
+        note_repeat(work.job.report, first, repeat, f"The group {repeat.channel!r}")
+    if work.is_new:
+        target.apply(tables, UpsertChannel(*work.name))
+    patch = patch_of(first)
+    if patch == NO_PATCH:
+        return
+    profile = (group_of(tables, work.log.channel) or GroupRow()).profile
+    if obstacle := work.obstacle(""):
+        work.note(obstacle, first, "The profile")
+    elif profile == NO_PROFILE:
+        target.apply(tables, ChangeGroup(*work.name, "", "update", patch=patch))
+    elif patch.applied_to(profile) != profile:
+        work.note(notes.CHANGED_SINCE, first, "The profile")
+
+
+def write_members(work: ChannelImport, members: Iterator[Member]) -> None:
+    """Add the members whom the channel never had. Owners come first, and then admins."""
+    target, tables = work.job.target, work.tables
+    while batch := list(islice(members, MEMBERS_PER_ENTRY_MAX)):
+        new: dict[str, Member] = {}
+        for member in batch:
+            if member.uid in new:
+                work.note(notes.REPEAT, member, f"The member {member.uid!r}")
+            elif _is_addable(work, member):
+                new[member.uid] = member
+        if not new:
+            continue
+        target.apply(tables, AddMembers(*work.name, list(new)))
+        work.job.report.counts["members"] += len(new)
+        target.wrote(RECORD_BYTES * len(new))
+        for member in new.values():
+            if member.role != MEMBER:
+                _set_role(work, member)
+
+
+def end_group(work: ChannelImport) -> None:
+    """Give a new group its row, without which lists of conversations show no member count."""
+    channel = work.log.channel
+    if work.is_new and work.name[0] == GROUP_TYPE and channel.exists:
+        put_group(work.tables, channel, group_of(work.tables, channel) or GroupRow())
+
+
+def _is_addable(work: ChannelImport, member: Member) -> bool:
+    """Return True for a new member. Count or note any other."""
+    tables, channel, uid = work.tables, work.log.channel, member.uid
+    subject = f"The member {uid!r}"
+    old = tables.sets.get(MEMBER_TAG, channel, uid)
+    if old is not None and old.version > work.old_index:
+        work.note(notes.REPEAT, member, subject)
+    elif old is not None and old.present:
+        work.job.report.known["members"] += 1
+        if member.role != (group_of(tables, channel) or GroupRow()).roles.get(uid, MEMBER):
+            work.note(notes.CHANGED_SINCE, member, f"The role of {uid!r}")
+    elif obstacle := work.obstacle(uid):
+        work.note(obstacle, member, subject)
+    elif old is not None or (not work.is_new and tables.sets.holds(DENY_TAG, channel, uid)):
+        work.note(notes.REMOVED, member, subject)
+    else:
+        return True
+    return False
+
+
+def _set_role(work: ChannelImport, member: Member) -> None:
+    change = ChangeGroup(*work.name, "", "set_role", [member.uid], role=member.role)
+    result = work.job.target.apply(work.tables, change).result
+    if isinstance(result, Decision) and result.code:
+        work.note(notes.NO_ROLE, member, f"{member.uid!r} is no {member.role}, as {result.text},")

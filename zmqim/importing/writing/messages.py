@@ -1,0 +1,153 @@
+"""Writes the messages of a channel with their threads and files, and the reactions to them."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import Final
+
+from zmqim.chat.channels import SYSTEM_UID
+from zmqim.chat.codes import REPLY_SETTING
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.model import Actor, Changed, React, Refusal
+from zmqim.chat.features.history.rows import RED_DOT, is_deleted
+from zmqim.chat.features.messages.model import SendMessage, decode_send
+from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.rules.replies import checked_reply, in_thread
+from zmqim.importing import notes
+from zmqim.importing.records import Message, Reaction
+from zmqim.importing.writing.channel_import import ChannelImport
+from zmqim.importing.writing.files import ImportedFiles
+from zmqim.importing.writing.payloads import payload_of
+from zmqim.limits import PAYLOAD_BYTES_MAX
+
+_PLAIN_SETTINGS: Final = ~int(REPLY_SETTING)
+
+
+class MessageWriter:
+    """Writes the messages of one channel in the order of their times."""
+
+    def __init__(self, work: ChannelImport, files: ImportedFiles) -> None:
+        self._work = work
+        self._files = files
+        self._tables = work.tables
+        self._report = work.job.report
+        self._hlc = work.old_hlc
+        """The stamp of the channel's last message."""
+
+    def write(self, messages: Iterable[Message]) -> None:
+        """Append the messages that the channel lacks and can take."""
+        work = self._work
+        may_be_stored = work.old_last or work.job.records.has_own_numbers
+        for message in messages:
+            if may_be_stored and (sequence := work.stored_sequence(message)):
+                self._skip(message, sequence)
+            elif obstacle := work.obstacle_of(message):
+                work.note(obstacle, message, _subject(message))
+            else:
+                self._append(message)
+
+    def react(self, reactions: Iterable[Reaction]) -> None:
+        """Set the reactions, at the time of the channel's last message or change."""
+        work, tables, report = self._work, self._tables, self._report
+        for reaction in reactions:
+            subject = f"The reaction of {reaction.uid!r} to {reaction.id[:80]!r}"
+            if obstacle := work.obstacle(reaction.uid):
+                work.note(obstacle, reaction, subject)
+                continue
+            sequence, channel = work.sequence_of(reaction.id), work.log.channel
+            if not sequence:
+                work.note(notes.NO_MESSAGE, reaction, subject)
+                continue
+            message_id = tables.messages.id_of(channel, sequence)
+            react = React(
+                *work.name, message_id, reaction.uid, b"", reaction.emoji, True, Actor.BACKEND
+            )
+            hlc = max(self._hlc, tables.changes.counter(channel.chan16).hlc)
+            result = work.job.target.apply(tables, react, hlc).result
+            assert isinstance(result, Changed)
+            if result.refusal is not None:
+                is_full = result.refusal is Refusal.REACTIONS
+                work.note(
+                    notes.TOO_MANY_REACTIONS if is_full else notes.NO_MESSAGE, reaction, subject
+                )
+            elif result.is_new:
+                report.counts["reactions"] += 1
+            elif sequence <= work.old_last:
+                report.known["reactions"] += 1
+            else:
+                work.note(notes.REPEAT, reaction, subject)
+
+    def _append(self, message: Message) -> None:
+        work, log, counts = self._work, self._work.log, self._report.counts
+        hlc = self._hlc = max(self._hlc, self._tables.version.stamp_at(message.time_ms))
+        setting, flags = message.setting & _PLAIN_SETTINGS, RED_DOT if message.red_dot else 0
+        expire = message.expire
+        if message.thread and (reply := self._as_reply(message, setting)) is not None:
+            setting, flags, expire = reply.setting, 0, reply.expire
+            counts["replies"] += 1
+        files = self._files.of(work.name, message) if message.files and not message.deleted else []
+        payload = b""
+        if not message.deleted:
+            payload = payload_of(message, root_in(setting), self._files.described(files))
+        if len(payload) > PAYLOAD_BYTES_MAX:
+            text = f"The payload has {len(payload):,} bytes. The maximum is {PAYLOAD_BYTES_MAX:,}."
+            self._report.fault(message.source, message.line, text)
+        sender, number = message.uid or SYSTEM_UID, message.client_msg_no or message.id
+        send = SendMessage(
+            *work.name, sender, number, payload, setting, flags, expire, message.topic
+        )
+        counts["messages"] += 1
+        if message.deleted:
+            counts["deleted messages"] += 1
+            log.append_marker(send, log.new_id(), hlc)
+            return
+        log.append(send, encode(send), log.new_id(), hlc)
+        if files:
+            self._files.bind(files, log, send, hlc)
+            counts["files"] += len(files)
+
+    def _as_reply(self, message: Message, setting: int) -> SendMessage | None:
+        """Return a message with the reply's `setting` and `expire`, or None without a root."""
+        work, tables = self._work, self._tables
+        named = work.sequence_of(message.thread)
+        problem = f"has no earlier message {message.thread[:80]!r}"
+        if named:
+            channel, tables.applied.hlc = work.log.channel, self._hlc
+            send = SendMessage(*work.name, "", "", b"", setting, backend=True)
+            reply = checked_reply(tables, channel, in_thread(send, named, message.expire))
+            if not isinstance(reply, Rejected):
+                return reply
+            row = tables.messages.get(channel, named)
+            root = root_in(decode_send(row.operation).setting) or named
+            # The source has deleted the root after this reply, so the thread stays.
+            if root > work.old_last and is_deleted(tables.messages.get(channel, root)):
+                return in_thread(send, root, message.expire)
+            problem = "has a root that is gone, or that expires at another time,"
+        work.note(notes.NO_ROOT, message, f"{_subject(message)} {problem}")
+        return None
+
+    def _skip(self, message: Message, sequence: int) -> None:
+        """Count a message that the channel has, and note if the input has another version."""
+        work = self._work
+        if sequence > work.old_last:
+            work.note(
+                notes.OTHER_VERSION, message, f"The client_msg_no of {message.id[:80]!r} repeats"
+            )
+            return
+        self._report.known["messages"] += 1
+        channel = work.log.channel
+        row = self._tables.messages.get(channel, sequence)
+        if is_deleted(row):
+            return
+        if message.deleted:
+            work.note(notes.CHANGED_SINCE, message, f"The deletion of {message.id[:80]!r}")
+        elif not message.files:  # A payload with files has their random ids.
+            edited, _ = self._tables.changes.shown(channel.chan16, row, "", 0)
+            first, last = decode_send(row.operation), decode_send(edited.operation)
+            if payload_of(message, root_in(first.setting), []) not in (first.payload, last.payload):
+                work.note(notes.CHANGED_SINCE, message, f"The text of {message.id[:80]!r}")
+
+
+def _subject(message: Message) -> str:
+    return f"The message {message.id[:80]!r}"

@@ -1,0 +1,55 @@
+"""Writes the users and their profiles."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from functools import lru_cache
+from typing import Final
+
+from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.features.profiles.model import NO_PATCH, NO_PROFILE, SetProfile
+from zmqim.chat.features.profiles.rows import profile_row_of
+from zmqim.importing import notes
+from zmqim.importing.checks import patch_of
+from zmqim.importing.records import User
+from zmqim.importing.report import Report
+from zmqim.importing.writing.target import Target
+
+_CACHED_UIDS: Final = 20_000
+
+
+class UserWriter:
+    """Adds the users whom the cluster lacks, and knows whom it has erased."""
+
+    def __init__(self, target: Target, report: Report) -> None:
+        self._target = target
+        self._report = report
+        self.is_erased = lru_cache(_CACHED_UIDS)(self._is_erased)
+        """Tells whether the cluster has ever erased a uid. The uid may have another owner now."""
+
+    def write(self, users: Iterable[User]) -> None:
+        """Store the users. The cluster keeps each profile that it has."""
+        target, report = self._target, self._report
+        for user in users:
+            report.advance()
+            uid, tables = user.uid, target.of_user(user.uid)
+            if self._is_erased(uid):
+                report.note(notes.ERASED, user.source, user.line, f"The user {uid!r}.")
+                continue
+            is_known = tables.users.find(uid) is not None
+            (report.known if is_known else report.counts)["users"] += 1
+            tables.users.add(target.index, uid)
+            target.wrote()
+            patch = patch_of(user)
+            if patch == NO_PATCH:
+                continue
+            old = profile_row_of(tables, uid)
+            if old.profile == NO_PROFILE and not old.is_chosen:
+                # The name in a later login must replace this one, or a renamed user would keep it.
+                target.apply(tables, SetProfile(uid, patch, is_from_login=True))
+            elif patch.applied_to(old.profile) != old.profile:
+                report.note(notes.CHANGED_SINCE, user.source, user.line, f"The profile of {uid!r}.")
+
+    def _is_erased(self, uid: str) -> bool:
+        tables = self._target.of_user(uid)
+        return tables.owners.fence(uid) != NO_FENCE or tables.users.was_erased(uid)
