@@ -1,5 +1,6 @@
 # Alert rules for zmqim. docs/operate/monitor.md says how to use them.
 # They expect the job name `zmqim` and the port `metrics` of the topology.
+# Each runbook_url is a path in the repository. The manual says how to put your address before it.
 groups:
   - name: zmqim
     rules:
@@ -10,6 +11,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} gives no metrics"
           description: "The host is down, `zmqim up` does not run there, or the network is cut."
+          runbook_url: docs/operate/troubleshooting.md#hosts-and-network
 
       - alert: ZmqimProcessDown
         expr: zmqim_process_up == 0
@@ -18,6 +20,15 @@ groups:
         annotations:
           summary: "{{ $labels.node }} does not serve"
           description: "Run `zmqim status` on its host, and read the log of {{ $labels.node }}."
+          runbook_url: docs/operate/troubleshooting.md#processes
+
+      - alert: ZmqimProcessKeepsDying
+        expr: zmqim_process_recent_deaths >= 3
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.node }} has died {{ $value }} times in 10 minutes"
+          description: "`zmqim status` on its host says how it ended. After SIGKILL, check the memory."
+          runbook_url: docs/operate/failures.md#a-process-ends
 
       - alert: ZmqimPartitionWithoutLeader
         expr: max(zmqim_gateway_partitions_leaderless) > 0
@@ -26,6 +37,7 @@ groups:
         annotations:
           summary: "{{ $value }} partitions have no leader"
           description: "Nothing can be read or written there. Start the storages that are down, and check the network between the hosts."
+          runbook_url: docs/operate/troubleshooting.md#partitions
 
       - alert: ZmqimPartitionStopped
         expr: zmqim_storage_replicas_stopped > 0
@@ -33,7 +45,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} cannot apply a log entry in {{ $value }} partitions"
-          description: "`zmqim status` names the entry. docs/operate/damage.md says what to do."
+          description: "`zmqim status` names the entry."
+          runbook_url: docs/operate/damage.md#a-stopped-partition
 
       - alert: ZmqimReplicaMissing
         expr: sum(zmqim_partitions_underreplicated) > 0
@@ -42,13 +55,15 @@ groups:
         annotations:
           summary: "{{ $value }} partitions lack a complete copy"
           description: "No message is lost, but another failure may stop these partitions. `zmqim status` names the storage that is missing or behind."
+          runbook_url: docs/operate/troubleshooting.md#replicas
 
       - alert: ZmqimDataDamaged
         expr: zmqim_storage_damages > 0
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.node }} has damaged data that it cannot repair"
-          description: "`zmqim status` names the file. docs/operate/damage.md says what to do. Check the disk."
+          description: "`zmqim status` names the file. Check the disk."
+          runbook_url: docs/operate/damage.md#a-damaged-disk
 
       - alert: ZmqimDiskNearlyFull
         expr: zmqim_storage_disk_free_bytes < zmqim_storage_disk_free_warn_bytes
@@ -57,6 +72,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.node }} has only {{ $value | humanize1024 }}B left"
           description: "Make room. Below disk_free_min_bytes the storage accepts no more messages."
+          runbook_url: docs/operate/damage.md#a-full-disk
 
       - alert: ZmqimDiskSlow
         # A storage on a very slow disk gives no metrics. The second line needs only its heartbeats.
@@ -68,6 +84,7 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.node }} needs {{ $value | humanizeDuration }} for a write"
           description: "Each message waits for the disk. `zmqim doctor` measures the disk alone."
+          runbook_url: docs/operate/damage.md#a-slow-disk
 
       - alert: ZmqimMessagesSlow
         expr: |
@@ -78,6 +95,7 @@ groups:
         annotations:
           summary: "Messages at {{ $labels.node }} need {{ $value | humanizeDuration }}"
           description: "The panel \"Where a message waits\" of the dashboard shows the slow stage."
+          runbook_url: docs/operate/troubleshooting.md#slow-messages
 
       - alert: ZmqimClientsTurnedAway
         expr: increase(zmqim_gateway_connections_turned_away_total[5m]) > 0 or increase(zmqim_gateway_http_turned_away_total[5m]) > 0
@@ -85,6 +103,7 @@ groups:
         annotations:
           summary: "{{ $labels.node }} turns clients away"
           description: "All its client or HTTP connections are taken. Add a gateway, or raise `ulimit -n` and sessions_max."
+          runbook_url: docs/operate/troubleshooting.md#clients-and-webhooks
 
       - alert: ZmqimWebhookFailing
         expr: rate(zmqim_gateway_webhook_posts_failed_total[5m]) > 0
@@ -93,6 +112,7 @@ groups:
         annotations:
           summary: "A webhook of {{ $labels.node }} fails"
           description: "`zmqim status` has the answer of the application. Its events wait."
+          runbook_url: docs/operate/troubleshooting.md#clients-and-webhooks
 
       - alert: ZmqimBackupOld
         expr: zmqim_backup_age_seconds > 30 * 3600
@@ -100,6 +120,24 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has {{ $labels.step }} no whole backup for {{ $value | humanizeDuration }}"
           description: "Read the output of its nightly backup, for example with `journalctl -u zmqim-backup`."
+          runbook_url: docs/operate/monitor.md#backups
+
+      - alert: ZmqimBackupMissing
+        expr: zmqim_backup_missing > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has never made a backup"
+          description: "Set up the nightly backup there."
+          runbook_url: docs/operate/monitor.md#backups
+
+      - alert: ZmqimBackupOnDataDisk
+        expr: zmqim_backup_on_data_disk > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backups of {{ $labels.instance }} are on the disk of its data"
+          description: "One broken disk loses both. Back up to another disk, or send the backups to restic."
+          runbook_url: docs/operate/monitor.md#backups
 
       - alert: ZmqimProblem
         expr: zmqim_problems > 0
@@ -107,4 +145,5 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "`zmqim status` shows {{ $value }} problems on {{ $labels.instance }}"
-          description: "Run `zmqim status` there. docs/operate/troubleshooting.md explains each one."
+          description: "Run `zmqim status` there."
+          runbook_url: docs/operate/troubleshooting.md

@@ -113,11 +113,20 @@ def tabs(origin: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Tabs
         yield Tabs(browser, origin)
 
 
+PUBLIC_ADDRESS = "127.0.0.9"
+
+
 @pytest.fixture
 def coturn(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[None]:
-    """A coturn with the manual's settings, on loopback. The backend allows no other path."""
+    """A coturn with the manual's settings, as behind NAT. The backend allows no other path.
+
+    Both addresses are on loopback, which is denied as the private network of a cloud is.
+    """
     manual = (ROOT / "docs" / "build" / "calls.md").read_text()
-    (tmp_path / "turn.conf").write_text(manual.split("```ini\n")[1].split("```")[0])
+    settings, nat = (one.split("```")[0] for one in manual.split("```ini\n")[1:])
+    nat = nat.replace("203.0.113.5/172.31.0.5", f"{PUBLIC_ADDRESS}/127.0.0.1")
+    assert PUBLIC_ADDRESS in nat
+    (tmp_path / "turn.conf").write_text(f"{settings}{nat}denied-peer-ip=127.0.0.0-127.0.0.255\n")
     port = free_port()
     command = (
         "setpriv", "--pdeathsig", "KILL", "turnserver", "-c", str(tmp_path / "turn.conf"),
@@ -226,6 +235,7 @@ def test_video_passes_through_coturn_until_the_credentials_expire(tabs: Tabs) ->
     bob.click("#accept")
     wait_media(ada, bob)
     assert address_types(ada) == address_types(bob) == {"relay"}
+    assert ada.run(f"{STATS}.then((all) => all.some((one) => one.address === '{PUBLIC_ADDRESS}'))")
     ada.click("#end")
 
     [server] = ada.run("logIn()")["rtc"]["iceServers"]

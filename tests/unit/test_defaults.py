@@ -62,6 +62,7 @@ BEHAVIOURS_OF_0_7 = {
     "updated_tells_removals",
     "badges_lead_to_messages",
     "public_modules",
+    "deaths_are_problems",
 }
 
 

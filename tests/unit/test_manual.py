@@ -7,6 +7,7 @@ from collections import Counter
 from functools import cache
 from pathlib import Path
 
+import yaml
 from helpers.repository import ROOT
 
 DOCS = ROOT / "docs"
@@ -100,3 +101,12 @@ def test_the_source_names_only_decisions_that_exist():
     numbers = {page.name[:4] for page in DECISIONS.iterdir()}
     named = named_in_source(r"(?:ADR\s+|adr/)(\d{4})")
     assert [(file, number) for file, number in named if number not in numbers] == []
+
+
+def test_each_alert_has_a_runbook():
+    (group,) = yaml.safe_load((ROOT / "deploy/prometheus/alerts.yml").read_text())["groups"]
+    assert group["rules"]
+    for rule in group["rules"]:
+        name, _, anchor = rule["annotations"]["runbook_url"].partition("#")
+        assert ROOT / name in PAGES, rule["alert"]
+        assert exists(ROOT / name, anchor), rule["alert"]

@@ -13,6 +13,7 @@ Options:
   --watch       Show everything again each second, until Ctrl-C.
   --json        For programs: {"processes": [{"name", "role", "pid", "state", "host", "version"}],
                 "feature_level": the level of the cluster,
+                "recent_deaths": {process of this host: its deaths in the last 10 minutes},
                 "partitions": [{"id", "leader", "term", "voters": [{"name", "match_lag", "state",
                 "catching_up", "lag_bytes", "snapshot_bytes", "segments_lacking"}],
                 "learners", "replicas_wanted", "serving", "fully_replicated", "known_by",
@@ -55,6 +56,7 @@ from zmqim.commands.output.tables import print_table, stdout_console
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster
+from zmqim.node.status.death_problems import DIES_OFTEN
 from zmqim.node.status.partitions import META
 from zmqim.node.status.summary import SEEN_DIFFERENTLY, reservation
 from zmqim.ring.partitions import ranges
@@ -132,6 +134,10 @@ def _check(cluster: Running) -> int:
         print(f"Problem: {problem}")
     if found["problems"]:
         return EXIT_FAILED
+    # Without the defaults of 0.7 this is a note, but a person who reads the output must see it.
+    for note in found["notes"]:
+        if DIES_OFTEN in note:
+            print(f"Warning: {note}", file=sys.stderr)
     words = reservation(found)
     why = " Gateways and routers of other hosts report their problems only there." if words else ""
     print(f"Nothing is wrong with {cluster.cluster}{words}.{why}")

@@ -1,32 +1,81 @@
-"""The files ``run/backup.<step>``, whose times tell the metrics how old the last backup is.
+"""The files ``run/backup.<step>``, whose times tell `status` and the metrics about the backups.
 
 `zmqim backup create` keeps the mark of the step "made", and deploy/backup/zmqim-backup that of
 "sent". The first try creates a mark, and each success renews it. So a backup that has never worked
-gets old too.
+gets old too. A whole backup also renews "beside" or "away", by the disk that it is on.
 """
 
 from __future__ import annotations
 
 import os
 import time
+from collections.abc import Mapping
 from contextlib import suppress
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Final
 
 from zmqim.errors import ZmqimError
 from zmqim.node.folders import DataFolder, write_whole
 
+NIGHT_SECONDS: Final = 30 * 3_600
+"""Time in which a host with a nightly backup makes one. The alert rules have the same time."""
+EXTERNAL: Final = "backup.external"
+"""The operator creates this file in ``run/`` if another tool saves the host's data or backups."""
+
+
+@dataclass(frozen=True, slots=True)
+class BackupState:
+    """What the marks of one host say."""
+
+    ages: Mapping[str, float]
+    """The result of `backup_ages`."""
+    is_missing: bool
+    """True if the host has storages, is older than a night, and has never tried a backup."""
+    is_on_data_disk: bool
+    """True if the recent backups would be lost together with the data."""
+
 
 def mark_backup(data: DataFolder, *, is_whole: bool) -> None:
     """Note a try to make a backup."""
-    mark = data.run / "backup.made"
-    if is_whole or not os.path.exists(mark):
-        with suppress(ZmqimError):  # A backup must also work with a full or read-only data folder.
-            write_whole(mark, b"")
+    if is_whole or not os.path.exists(data.run / "backup.made"):
+        _renew(data, "made")
+
+
+def mark_disk(data: DataFolder, *, is_data_disk: bool) -> None:
+    """Note the disk of a whole backup."""
+    _renew(data, "beside" if is_data_disk else "away")
+
+
+def _renew(data: DataFolder, step: str) -> None:
+    with suppress(ZmqimError):  # A backup must also work with a full or read-only data folder.
+        write_whole(data.run / f"backup.{step}", b"")
 
 
 def backup_ages(data: DataFolder) -> dict[str, float]:
     """Return the seconds since the last success of each step that this host has ever tried."""
-    ages = {}
-    for step in ("made", "sent"):
-        with suppress(OSError):
-            ages[step] = time.time() - (data.run / f"backup.{step}").stat().st_mtime
-    return ages
+    ages = {step: _age(data.run / f"backup.{step}") for step in ("made", "sent")}
+    return {step: age for step, age in ages.items() if age is not None}
+
+
+def backup_state(data: DataFolder, *, has_storages: bool) -> BackupState:
+    """Read the marks of a host."""
+    ages = backup_ages(data)
+    if not has_storages or os.path.exists(data.run / EXTERNAL):
+        return BackupState(ages, is_missing=False, is_on_data_disk=False)
+    beside, away = _age(data.run / "backup.beside"), _age(data.run / "backup.away")
+    # A site may make one backup on each disk. A stale "sent" is reported by its age.
+    is_copied = "sent" in ages or (away is not None and away <= (beside or 0) + NIGHT_SECONDS)
+    # The first `zmqim up` creates the lock, and nobody writes into it.
+    host_age = _age(data.run / "lock") or 0
+    return BackupState(
+        ages,
+        is_missing=not ages and host_age > NIGHT_SECONDS,
+        is_on_data_disk=beside is not None and not is_copied,
+    )
+
+
+def _age(path: Path) -> float | None:
+    with suppress(OSError):
+        return time.time() - path.stat().st_mtime
+    return None

@@ -15,12 +15,14 @@ import orjson
 
 from zmqim.errors import DeadlinePassed, NotRunning, ZmqimError
 from zmqim.limits import CONTROL_ANSWER_MS
+from zmqim.node.backup_marks import BackupState, backup_state
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import QUESTION
 from zmqim.node.changes.board import QUESTION as BOARD_QUESTION
 from zmqim.node.changes.board import Post, View, board_routers, view_in
 from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
+from zmqim.node.status.backup_notes import backup_notes
 from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import merged, seen_alive
 from zmqim.node.supervising.supervision import Condition
@@ -179,6 +181,11 @@ class Running:
         except NotRunning:
             return None
 
+    def backups(self, topology: Topology) -> BackupState:
+        """Return what this host knows about its backups."""
+        has_storages = any(self.host in ("", one.host) for one in topology.storages)
+        return backup_state(self.folder, has_storages=has_storages)
+
     def statuses(self) -> list[dict[str, Any]]:
         return list(self.answers(self.supervisor())[0].values())
 
@@ -230,6 +237,7 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     board = cluster.board(seen_alive(answers)) if is_whole else None
     topology = cluster.topology()  # Read last, so that the supervisor has had time to follow.
     found = merged(topology, cluster.host, supervisor, answers, silent, elsewhere, board)
+    found["notes"] += backup_notes(cluster.backups(topology))
     details = {name: with_reach_problems(name, answer) for name, answer in answers.items()}
     return {**found, "details": details}
 

@@ -245,6 +245,9 @@ HELP: Final = {
     "heartbeats tell it. 0 after too few writes.",
     "backup_age_seconds": "Time since this host has made a whole backup, or has sent one to restic."
     " Without a success it counts from the first try.",
+    "backup_missing": "1 if this host has had storages for 30 hours, and has never tried a backup.",
+    "backup_on_data_disk": "1 if the backups of this host are only on the disk of its data.",
+    "process_recent_deaths": "Times that the process crashed or was killed in the last 10 minutes.",
     "partitions_underreplicated": "Partitions led on this host with fewer complete copies than "
     "`replicas` in the topology.",
     "problems": "Problems that `zmqim status` shows on this host.",

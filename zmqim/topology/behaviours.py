@@ -13,7 +13,8 @@ from zmqim.releases import V0_7, Release
 def _since(release: Release, effect: str) -> bool:
     """Declare a behaviour of the defaults of `release`. `check` and `doctor` print `effect`.
 
-    Only gateways may read a behaviour, because `zmqim apply` restarts only them when it changes.
+    Of the processes, only gateways may read a behaviour, because `zmqim apply` restarts only them
+    when it changes.
     """
     return field(default=False, metadata={"release": release, "effect": effect})
 
@@ -32,6 +33,9 @@ class Behaviours:
     )
     public_modules: bool = _since(
         V0_7, "a page of any origin may import the client and the elements from /me/"
+    )
+    deaths_are_problems: bool = _since(
+        V0_7, "`zmqim status --check` fails while a process dies again and again"
     )
 
 

@@ -1,12 +1,13 @@
-"""With the shipped file, nginx finds a running gateway at each moment of a rolling restart."""
+"""nginx with the shipped file and the manual's limits: a rolling restart, and many users."""
 
 import asyncio
 import json
 import re
+import resource
 import socket
 import subprocess
 from base64 import b64encode
-from contextlib import contextmanager
+from contextlib import AsyncExitStack, contextmanager
 from urllib.request import Request, urlopen
 
 import pytest
@@ -20,9 +21,8 @@ from zmqim.client import BlockingBackend
 
 MAIN = """
 daemon off;
-master_process off;
+worker_processes 1;
 pid nginx.pid;
-events {}
 http {
     access_log off;
     client_body_temp_path spool;
@@ -33,6 +33,10 @@ http {
     include zmqim.conf;
 }
 """
+LIMITS = re.search(
+    r"```nginx\n(worker_rlimit_nofile.*?)```", (ROOT / "docs/operate/hosts.md").read_text(), re.S
+)[1]
+USERS = 2_000
 ANN = {"uid": "ann", "token": "token"}
 
 
@@ -49,13 +53,15 @@ def nginx(folder, authority, hosts):
         text = text.replace(f"10.0.0.{number}:5002", host.http.removeprefix("http://"))
     assert "10.0.0." not in text
     (folder / "zmqim.conf").write_text(text)
-    (folder / "nginx.conf").write_text(MAIN)
+    (folder / "nginx.conf").write_text(LIMITS + MAIN)
 
     def listens():
         with socket.socket() as probe:
             return probe.connect_ex(("127.0.0.1", port)) == 0
 
-    with subprocess.Popen(["nginx", "-p", folder, "-c", "nginx.conf", "-e", "stderr"]) as process:
+    # systemd starts nginx with this soft limit.
+    command = ["prlimit", "--nofile=1024:", "nginx", "-p", folder, "-c", "nginx.conf"]
+    with subprocess.Popen([*command, "-e", "stderr"]) as process:
         try:
             wait_for(listens, 10, "nginx listens")
             yield port
@@ -99,3 +105,43 @@ def test_no_visit_fails_while_one_host_after_the_other_restarts(new_cluster, tmp
             sequences += [asyncio.run(visit(port, authority.client_context())) for _ in hosts]
             host.up()
     assert sequences == list(range(1, 10))
+
+
+async def call(client, method, **params):
+    await client.send(json.dumps({"id": method, "method": method, "params": params}))
+    while (answer := json.loads(await client.recv())).get("id") != method:
+        pass
+    assert "error" not in answer, answer
+
+
+async def hold_sockets(port, tls):
+    """Log in `USERS` users. Return how many answer a ping once all of them are connected."""
+    async with asyncio.timeout(240), AsyncExitStack() as stack:
+
+        async def log_in(number):
+            opening = connect(f"wss://localhost:{port}/im", ssl=tls, open_timeout=60)
+            client = await stack.enter_async_context(opening)
+            await call(client, "connect", uid=f"user-{number}", token="any", deviceFlag=0)
+            return client
+
+        clients = []
+        for first in range(0, USERS, 100):
+            clients += await asyncio.gather(*map(log_in, range(first, first + 100)))
+        answers = await asyncio.gather(*(call(client, "ping") for client in clients))
+        await asyncio.gather(*(client.close() for client in clients))
+        return len(answers)
+
+
+@pytest.mark.needs_nginx
+def test_one_worker_holds_2_000_sockets(new_cluster, tmp_path):
+    extra = 'partitions = 2\ncheck_tokens = false\ntrusted_proxies = ["127.0.0.1"]'
+    cluster, authority = new_cluster(topology_text(extra=extra)).up(), Authority(tmp_path)
+    soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, 2 * USERS), hard))
+    with nginx(tmp_path, authority, [cluster] * 3) as port:
+        assert asyncio.run(hold_sockets(port, authority.client_context())) == USERS
+
+
+@pytest.mark.parametrize("page", ["docs/start/web-chat.md", "docs/start/web-chat.zh-CN.md"])
+def test_the_other_guides_have_the_same_limits(page):
+    assert LIMITS in (ROOT / page).read_text()

@@ -214,7 +214,7 @@ def test_two_pods_serve_without_dns_and_a_single_pod_is_not_ready(pods: Pods) ->
 @pytest.mark.needs_root
 @pytest.mark.needs_iptables
 def test_a_pod_joins_a_running_cluster_and_returns_with_an_empty_volume(pods: Pods) -> None:
-    """The steps are those of docs/operate/deploy.md."""
+    """The steps are those of docs/operate/kubernetes.md."""
     more = """
 [[host]]
 name = "host-4"

@@ -34,9 +34,10 @@ from prometheus_client.parser import text_string_to_metric_families
 
 from tools.ports import free_port
 from zmqim.errors import NotRunning
-from zmqim.node.backup_marks import mark_backup
+from zmqim.node.backup_marks import EXTERNAL, backup_state, mark_backup, mark_disk
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
+from zmqim.node.status.backup_notes import backup_notes
 from zmqim.node.status.summary import merged
 from zmqim.node.supervising.metrics_port import _Backups, _Host, metrics_of_host
 from zmqim.telemetry.names import HELP
@@ -168,8 +169,68 @@ def test_a_missed_night_fires_the_alert_for_backups(
     mark_backup(data, is_whole=True)
     os.utime(data.run / "backup.made", (then, then))
     mark_backup(data, is_whole=False)
-    reading = _reading_of(_Backups(data).collect())
-    assert firing(tmp_path, reading, reading) == alerts
+    assert backup_alerts(data) == alerts
+
+
+def backup_alerts(data: DataFolder, *, has_storages: bool = True) -> set[str]:
+    """Return the alerts for the marks. `status` must have a note for each."""
+    state = backup_state(data, has_storages=has_storages)
+    reading = _reading_of(_Backups(state).collect())
+    alerts = firing(data.path, reading, reading)
+    assert len(backup_notes(state)) == len(alerts)
+    return alerts
+
+
+def test_a_host_without_any_backup_fires_an_alert_after_its_first_night(tmp_path: Path) -> None:
+    data, then = DataFolder(tmp_path), time.time() - 31 * 3_600
+    data.create()
+    os.close(data.lock())
+    assert backup_alerts(data) == set()
+    os.utime(data.run / "lock", (then, then))
+    os.close(data.lock())  # A restart does not make the host young.
+    assert backup_alerts(data) == {"ZmqimBackupMissing"}
+    assert backup_alerts(data, has_storages=False) == set()
+    mark_backup(data, is_whole=True)
+    assert backup_alerts(data) == set()
+
+
+@pytest.mark.parametrize("remedy", ["backup.away", "backup.sent", EXTERNAL])
+def test_backups_on_the_data_disk_fire_an_alert(tmp_path: Path, remedy: str) -> None:
+    data, then = DataFolder(tmp_path), time.time() - 31 * 3_600
+    data.create()
+    mark_disk(data, is_data_disk=False)
+    os.utime(data.run / "backup.away", (then, then))
+    mark_disk(data, is_data_disk=True)
+    assert backup_alerts(data) == {"ZmqimBackupOnDataDisk"}
+    (data.run / remedy).touch()
+    assert backup_alerts(data) == set()
+
+
+def test_status_and_alerts_tell_of_deaths_and_of_a_backup_beside_the_data(
+    new_cluster: ClusterMaker, tmp_path: Path
+) -> None:
+    cluster = new_cluster(topology_text(extra="partitions = 2")).up()
+    data = ("--data", str(cluster.data))
+    assert zmqim("backup", "create", str(tmp_path / "backup"), *data).returncode == 0
+    for _ in range(3):
+        pid = cluster.pid("router-1")
+        os.kill(pid, signal.SIGKILL)
+
+        def is_back(killed: int = pid) -> bool:
+            child = running_cluster(cluster.data).supervisor()["processes"]["router-1"]
+            return child["condition"] == "ready" and child["pid"] != killed
+
+        wait_for(is_back, 60, "the router is back")
+    reading = wait_for(
+        lambda: not total(one := read(cluster), "zmqim_problems") and one, 60, "all serve"
+    )
+    alerts = firing(tmp_path, reading, reading) - SLOW
+    assert alerts == {"ZmqimProcessKeepsDying", "ZmqimBackupOnDataDisk"}
+    deaths, backups = cluster.status()["notes"]
+    assert "3 times in the last 10 minutes: its last process was ended by SIGKILL" in deaths
+    assert "on the disk of its data" in backups
+    checked = zmqim("status", "--check", *data)
+    assert (checked.returncode, checked.stderr) == (0, f"Warning: {deaths}\n")
 
 
 @pytest.fixture

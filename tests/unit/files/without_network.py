@@ -83,10 +83,21 @@ async def test_a_request_that_hangs_at_the_service_blocks_no_later_one(role, tmp
         with monkeypatch.context() as short:
             short.setattr("zmqim.files.s3.bucket.S3_SILENT_SECONDS_MAX", 0.3)
             role.status = 0
-            with pytest.raises(StoreDown, match="does not answer in time"):
+            with pytest.raises(
+                StoreDown, match=f"no keys from {role.url}: it does not answer in time"
+            ):
                 await read(store, "ab1")
         role.status = 200
         await store.probe("gateway-1")
+
+
+async def test_a_silent_bucket_is_not_blamed_on_the_service(s3, role, tmp_path, monkeypatch):
+    monkeypatch.setattr("zmqim.files.s3.bucket.S3_SILENT_SECONDS_MAX", 1)
+    with socket.create_server(("127.0.0.1", 0)) as silent:
+        table = role.table.replace(s3.endpoint, f"http://127.0.0.1:{silent.getsockname()[1]}")
+        async with opened_store(tmp_path, table) as store:
+            with pytest.raises(StoreDown, match="cannot be used: it does not answer in time"):
+                await read(store, "ab1")
 
 
 @pytest.mark.parametrize("role", ["pod_identity", "web_identity"], indirect=True)

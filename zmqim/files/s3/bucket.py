@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 import os
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import suppress
@@ -36,6 +37,8 @@ TRANSFER_SECONDS_MAX: Final = 86_400
 """Maximum time per download, and per upload of a command. When reached: the attempt fails."""
 
 _CONNECT_SECONDS: Final = 5
+_KNOWN_KEYS_SECONDS: Final = 0.5
+"""Time in which obstore signs a request if it has the role's keys."""
 _PAGE_OBJECTS: Final = 1_000
 _PROBE_BYTES: Final = b"zmqim"
 
@@ -58,7 +61,7 @@ class Bucket:
         """Words that name the proxy, or an empty string."""
         self._uploader = Uploader(self._proxy, _CONNECT_SECONDS)
         self._put_seconds = TRANSFER_SECONDS_MAX if say else PUT_SECONDS_MAX
-        self._retries = Retries(self.title, say)
+        self._retries = Retries(self.title, say, self._explain_silence)
         self.use_secret(secret)
 
     def use_secret(self, secret: bytes) -> None:
@@ -224,13 +227,30 @@ class Bucket:
         """Return the failure of the bucket or of the role's service. obstore reports both alike."""
         failure, source = failure_in_obstore(str(error)), ""
         try:
-            await obstore.sign_async(self._store, "GET", self._prefix, timedelta(seconds=1))
+            await self._need_keys()
         except GenericError as lack:
-            failure = failure_in_obstore(str(lack))
-            source = f"the role gets no keys from {self._settings.credentials_url}: "
+            failure, source = failure_in_obstore(str(lack)), self._no_keys
         # A machine without a role gets status 404. A missing object is no GenericError.
         status = 0 if failure.is_missing_object else failure.status
         return RequestFailed(source + failure.reason, status, is_temporary=failure.is_temporary)
+
+    async def _explain_silence(self) -> str:
+        """Return the reason of a timeout. Without keys, the request never reached the bucket."""
+        reason = "it does not answer in time"
+        if self._settings.has_role:
+            try:
+                await asyncio.wait_for(self._need_keys(), _KNOWN_KEYS_SECONDS)
+            except (TimeoutError, GenericError):
+                return self._no_keys + reason
+        return reason
+
+    async def _need_keys(self) -> None:
+        """Return once obstore has the role's keys. A signature sends nothing to the bucket."""
+        await obstore.sign_async(self._store, "GET", self._prefix, timedelta(seconds=1))
+
+    @property
+    def _no_keys(self) -> str:
+        return f"the role gets no keys from {self._settings.credentials_url}: "
 
     def _proxy_options(self) -> ClientConfig:
         """Return the one proxy that obstore has for the bucket and the role's service."""

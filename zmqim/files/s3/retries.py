@@ -32,7 +32,11 @@ _ResultT = TypeVar("_ResultT")
 class Retries:
     """Repeats the requests to one bucket. A command gives `say`, and a gateway gives None."""
 
-    def __init__(self, title: str, say: Say | None) -> None:
+    def __init__(
+        self, title: str, say: Say | None, explain_silence: Callable[[], Awaitable[str]]
+    ) -> None:
+        """`explain_silence` returns the reason of an attempt that has timed out."""
+        self._explain_silence = explain_silence
         self._title = title
         self._say = say
         self._has_answered = False
@@ -51,7 +55,7 @@ class Retries:
                     result = await attempt()
             except TimeoutError:
                 is_silent = True
-                failure = RequestFailed("it does not answer in time", is_temporary=True)
+                failure = RequestFailed(await self._explain_silence(), is_temporary=True)
             except (BaseError, OSError) as error:
                 failure = failure_in_obstore(str(error))
             except RequestFailed as error:

@@ -15,6 +15,7 @@ from typing import Any
 from zmqim.formats.words import listed
 from zmqim.node.changes.board import View
 from zmqim.node.status import partition_problems
+from zmqim.node.status.death_problems import death_sentences, recent_deaths
 from zmqim.node.status.load_problems import load_problems, loads_of
 from zmqim.node.status.memory_problems import memory_problems
 from zmqim.node.status.partition_problems import Surroundings
@@ -92,6 +93,9 @@ def merged(
     explained |= {row["name"] for row in rows if row["state"] not in ("alive", "suspect")}
     problems += reach_problems(answers, "unreached", explained)
     problems += memory_problems(everywhere)
+    deaths = death_sentences(supervisor)
+    if topology.behaviours.deaths_are_problems:
+        problems, deaths = problems + deaths, []
     problems += secret_problems(topology, everywhere)
     problems += _told(everywhere, "problems")
     if host and not answers and all(row["host"] != host for row in rows):
@@ -102,10 +106,12 @@ def merged(
         "host": host,
         "feature_level": max((one.get("feature_level", 0) for one in answers.values()), default=0),
         "processes": rows,
+        "recent_deaths": recent_deaths(supervisor),
         "storages": [asdict(share) for share in shares_of(partitions, storages, homes)],
         "partitions": [partition.to_json() for partition in partitions],
         "problems": problems,
         "notes": [
+            *deaths,
             *partition_problems.notes(partitions, around),
             *version_notes(rows),
             *_told(everywhere, "notes"),

@@ -23,7 +23,7 @@ from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.registry import Collector
 
 from zmqim.errors import ZmqimError
-from zmqim.node.backup_marks import backup_ages
+from zmqim.node.backup_marks import BackupState
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
@@ -103,7 +103,7 @@ def metrics_of_host(cluster: Running) -> bytes:
         texts = dict(zip(names, together.map(partial(_text_of, cluster), names), strict=True))
     registry = CollectorRegistry()
     registry.register(_Host(found, texts))
-    registry.register(_Backups(cluster.folder))
+    registry.register(_Backups(cluster.backups(cluster.topology())))
     return generate_latest(registry)
 
 
@@ -115,15 +115,20 @@ def _text_of(cluster: Running, name: str) -> str:
 
 
 class _Backups(Collector):
-    def __init__(self, data: DataFolder) -> None:
-        self._data = data
+    def __init__(self, state: BackupState) -> None:
+        self._state = state
 
     def collect(self) -> Iterable[Metric]:
         name = "backup_age_seconds"
         ages = GaugeMetricFamily(f"zmqim_{name}", HELP[name], labels=("step",))
-        for step, seconds in backup_ages(self._data).items():
+        for step, seconds in self._state.ages.items():
             ages.add_metric((step,), seconds)
         yield ages
+        for name, value in (
+            ("backup_missing", self._state.is_missing),
+            ("backup_on_data_disk", self._state.is_on_data_disk),
+        ):
+            yield GaugeMetricFamily(f"zmqim_{name}", HELP[name], value=value)
 
 
 class _Host(Collector):
@@ -154,6 +159,11 @@ def _facts_of_host(found: Mapping[str, Any]) -> Iterable[Metric]:
         if found["host"] in ("", row["host"]):
             up.add_metric((row["name"], row["role"]), row["state"] in _SERVES)
     yield up
+    name = "process_recent_deaths"
+    deaths = GaugeMetricFamily(f"zmqim_{name}", HELP[name], labels=("node",))
+    for node, count in found["recent_deaths"].items():
+        deaths.add_metric((node,), count)
+    yield deaths
     lag = GaugeMetricFamily(
         "zmqim_replica_lag_entries", HELP["replica_lag_entries"], labels=("storage",)
     )

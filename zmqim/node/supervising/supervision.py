@@ -29,7 +29,7 @@ from __future__ import annotations
 import signal
 from collections.abc import Sequence
 from collections.abc import Set as AbstractSet
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import NamedTuple
 
@@ -59,6 +59,8 @@ STEADY_MS = 60_000
 """Time after which a process that serves no longer counts as crashing."""
 PROBATION_MS_MIN = 5_000
 """Minimum time that a process on probation must run before it counts as ready."""
+DEATHS_MS = 600_000
+"""Time for which a death counts as recent."""
 STOP_ORDER = (Role.GATEWAY, Role.ROUTER, Role.STORAGE)
 REFUSALS = frozenset({EXIT_USAGE, EXIT_DATA_DAMAGED, EXIT_REFUSED})
 """Exit codes after which a restart would not help."""
@@ -165,6 +167,8 @@ class _Child:
     """Number of crashes in a row before the process was ready."""
     crashes: int = 0
     """Number of crashes in a row soon after the process reported that it is ready."""
+    died_at: list[int] = field(default_factory=list)
+    """Times of the recent ends that the supervisor did not ask for, after a report to be ready."""
     probation_ms: int = 0
     """Time from such a report until the process counts as ready; 0 if it is not on probation."""
     reported_at: int | None = None
@@ -180,6 +184,10 @@ class _Child:
     @property
     def runs(self) -> bool:
         return self.condition in (Condition.STARTING, Condition.READY)
+
+    def recent_deaths(self, now: Milliseconds) -> list[int]:
+        """Return the times in `died_at` that still count."""
+        return [at for at in self.died_at if now - at < DEATHS_MS]
 
     @property
     def probation_ends(self) -> int | None:
@@ -243,6 +251,10 @@ class Supervision:
         """Return True if this process is on probation."""
         return name in self._children and self._children[name].probation_ms > 0
 
+    def recent_deaths(self, now: Milliseconds, name: NodeName) -> int:
+        """Return how often this process has crashed or was killed lately, after it was ready."""
+        return len(self._children[name].recent_deaths(now))
+
     def next_wake(self) -> Milliseconds | None:
         """Return the time at which `wake` must be called, or None if nothing is due later."""
         times = [c.restart_at for c in self._children.values() if c.condition is Condition.WAITING]
@@ -293,8 +305,11 @@ class Supervision:
         if self._stopping:
             child.condition = Condition.GONE
             return self._next_stage(now)
-        child.kill_at = None
+        was_asked, child.kill_at = child.kill_at is not None, None
         reported_at, child.reported_at = child.reported_at, None
+        was_ready = reported_at is not None or child.condition is Condition.READY
+        if was_ready and not was_asked:
+            child.died_at = [*child.recent_deaths(now), now]
         if child.leaves:
             del self._children[name]
             if child.returns:
@@ -337,6 +352,7 @@ class Supervision:
             return []
         # A process on probation stays on it. Otherwise a restart would make it count as ready.
         child.deaths, child.pauses, child.reported_at = 0, 0, None
+        child.died_at = []  # The operator has acted, or the settings are new.
         if child.runs:
             child.condition = Condition.STARTING  # The life that now ends must not count as ready.
             if child.kill_at is None:

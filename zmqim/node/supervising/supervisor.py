@@ -157,6 +157,8 @@ class Supervisor:
         """By process: the last error since the process was ready."""
         self._ends: dict[NodeName, str] = {}
         """By process that is not ready: why its last life ended."""
+        self._last_ends: dict[NodeName, str] = {}
+        """Like `_ends`, but kept when the process is ready again."""
         self._unreadable: set[NodeName] = set()
         """Storages whose last life ended because the disk could not read a memory-mapped file."""
         self._follow_at: dict[NodeName, int] = {}
@@ -594,6 +596,7 @@ class Supervisor:
         if code:
             told = self._errors.get(name, "")
             self._ends[name] = why_it_ended(code, told, str(self._data.stderr(name)))
+        self._last_ends[name] = self._ends[name] if code else f"its last process {how}."
         if code == -signal.SIGBUS:
             self._unreadable.add(name)
         if self._core.stopping:
@@ -645,6 +648,8 @@ class Supervisor:
                     "pid": children[name].process.pid if name in children else None,
                     "error": self._errors.get(name, ""),
                     "end": self._end_of(name),
+                    "last_end": self._last_ends.get(name, ""),
+                    "recent_deaths": self._core.recent_deaths(_now(), name),
                 }
                 for name, condition in self._core.conditions().items()
             },

@@ -383,3 +383,16 @@ def test_a_paused_process_is_named_with_the_command_that_resumes_it(tmp_path: Pa
         "router-1": "router-1 is paused: SIGSTOP or a debugger holds its process. "
         f"`kill -CONT {process.pid}` resumes it."
     }
+
+
+@pytest.mark.parametrize(("line", "kind"), [("", "notes"), ('defaults = "0.7"\n', "problems")])
+def test_repeated_deaths_are_a_problem_only_with_the_defaults_of_0_7(line, kind):
+    topology = parse(line + TOPOLOGY.text, "t.toml", api_key_given=True)
+    child = {"condition": "ready", "pid": 7, "last_end": "why."}
+    children = {
+        "gateway-1": child | {"recent_deaths": 2},
+        "router-1": child | {"recent_deaths": 3},
+    }
+    found = merged(topology, "left", {"processes": children}, {}, {})
+    told = [(key, one) for key in ("problems", "notes") for one in found[key] if "dies" in one]
+    assert told == [(kind, "router-1 dies again and again, 3 times in the last 10 minutes: why.")]

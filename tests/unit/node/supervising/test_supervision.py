@@ -478,3 +478,16 @@ def test_only_a_process_that_ended_itself_is_explained_by_its_last_error(
     code: int, why: str
 ) -> None:
     assert why_it_ended(code, "The disk is full.", "x.stderr") == why
+
+
+def test_deaths_count_for_ten_minutes_or_until_somebody_asks_for_a_restart() -> None:
+    core = serving()
+    for ms, code in ((100_000, -signal.SIGKILL), (200_000, 1), (300_000, 0)):
+        core.ended(at(ms), S, code)
+        core.wake(at(ms + 1_000))
+        core.ready(at(ms + 2_000), S)
+    assert [core.recent_deaths(at(ms), S) for ms in (699_999, 700_000, 900_000)] == [3, 2, 0]
+    assert core.recent_deaths(at(400_000), R) == 0
+    core.restart(at(400_000), S)
+    core.ended(at(400_001), S, 0)
+    assert core.recent_deaths(at(400_002), S) == 0

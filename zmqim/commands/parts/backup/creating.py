@@ -27,7 +27,7 @@ from zmqim.commands.parts.backup.choice import (
 )
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.formats.words import amount
-from zmqim.node.backup_marks import mark_backup
+from zmqim.node.backup_marks import mark_backup, mark_disk
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.system.paths import absolute_path
 from zmqim.topology import Storage
@@ -52,6 +52,8 @@ def run_create(arguments: Mapping[str, Any]) -> int:
     mark_backup(running.folder, is_whole=False)
     code = _create(running, folder, arguments)
     mark_backup(running.folder, is_whole=code == EXIT_OK)
+    if code == EXIT_OK:
+        mark_disk(running.folder, is_data_disk=is_on_disk_of(folder, running.folder))
     return code
 
 
