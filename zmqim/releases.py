@@ -19,7 +19,7 @@ class Advice:
     key: str
     value: bool | int
     effect: str
-    """What the value changes. `check` and `doctor` print this."""
+    """The effect of the value. `check` and `doctor` print this."""
     needs: str = ""
     """A top key or ``table.key``. A topology that sets it to false does not get the value."""
 

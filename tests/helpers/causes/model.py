@@ -1,4 +1,4 @@
-"""What one person, the viewer, must get from each reader. This follows the manual, for a topology
+"""Says what the viewer must get from each reader. This follows the manual, for a topology
 with the defaults of 0.7, and shares no code with the product."""
 
 from dataclasses import dataclass, field

@@ -37,9 +37,9 @@ Asked = tuple[int, bytes, bytes]
 
 
 class _Port(HttpPort):
-    def __init__(self, node: GatewayNode) -> None:
+    def __init__(self, node: GatewayNode, partitions: int) -> None:
         super().__init__(Rig(), Path("none"))
-        self.context.topology = replace(self.context.topology, partitions=PARTITIONS)
+        self.context.topology = replace(self.context.topology, partitions=partitions)
         self.holds: Callable[[Asked], bool] = lambda asked: False
         """Chooses the requests that wait in `held`."""
         self.held: list[tuple[Asked, asyncio.Future[Answer]]] = []
@@ -98,17 +98,17 @@ class Device:
 class ServedCluster:
     """Three storages, a router, a gateway for HTTP calls, and a gateway for devices."""
 
-    def __init__(self, cores: Cores) -> None:
+    def __init__(self, cores: Cores, partitions: int = PARTITIONS, skew_ms: int = HOUR_MS) -> None:
         plan = replace(SMALL_PLAN, weather=CALM, sizes=Sizes(), sync_us=(100, 200))
-        plan = replace(plan, gateways=2, routers=1, storages=3, replicas=3, partitions=PARTITIONS)
+        plan = replace(plan, gateways=2, routers=1, storages=3, replicas=3, partitions=partitions)
         self.simulation = simulation = Simulation(0, cores, plan)
-        self.port = _Port(simulation.gateways[0])
+        self.port = _Port(simulation.gateways[0], partitions)
         self._app = make_app(cast(GatewayPort, self.port), serves_users=True)
         self.access_token = ""
         """The token for the calls under /me/."""
         self._loop = asyncio.new_event_loop()
         for number, node in enumerate(simulation.everyone):
-            node.wall_skew_ms = number % 4 * HOUR_MS
+            node.wall_skew_ms = number % 4 * skew_ms
             node.start()
         self.until(lambda: all(one.core.ready for one in simulation.gateways))
 

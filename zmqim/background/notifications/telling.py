@@ -31,7 +31,7 @@ get the text so far. Readers see the stream as failed from the same moment."""
 
 
 class Step(Enum):
-    """What happens to a run after the gateways have answered for a device."""
+    """The next step for a run, after the gateways have answered for a device."""
 
     TELL = auto()
     TELL_REPLIES = auto()
@@ -47,7 +47,7 @@ def never_told(uid: str, send: SendMessage, *, counts_all: bool) -> State | None
     """Return why a stored message notifies no device of `uid`, whatever the user does."""
     if uid == send.from_uid:
         return State.OWN
-    # The marker of a deleted message has lost its red dot.
+    # For a deleted message, the record of the notifier says more than its flags.
     return None if may_notify(send, counts_all or bool(send.flags & DELETED_FLAG)) else State.SILENT
 
 

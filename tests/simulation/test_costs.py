@@ -1,0 +1,58 @@
+"""Pins what each kind of work costs, so that a change which raises a cost must say so.
+
+If a cost has changed on purpose, write the new one here, and say why in the commit.
+"""
+
+import pytest
+from helpers.cores.work_costs import Cost, Scene, counting_scene
+
+from zmqim.http_api.conversations import marking
+
+pytestmark = pytest.mark.slow
+
+COSTS = {
+    "login": Cost(frames=11, entries=0, rows_read=5, rows_written=0),
+    "first_message": Cost(61, 7, 25, 16),
+    "message": Cost(25, 2, 0, 4.3),
+    "message_over_http": Cost(25, 2, 0, 4.3),
+    "message_marked_over_http": Cost(54, 4, 10, 8.7),
+    "message_marked_over_the_socket": Cost(50, 4, 7, 6.7),
+    "message_to_20_members": Cost(25, 2, 0, 4.3),
+    "message_that_20_members_read": Cost(174, 55, 199, 94),
+    "reaction": Cost(38, 2, 53, 12.3),
+    "page_of_history": Cost(6, 0, 3, 0),
+    "opening_of_a_group": Cost(50, 0, 75, 0),
+    "list_of_conversations": Cost(39, 5, 14, 5),
+    "overview": Cost(41, 5, 49, 5),
+}
+NOISE = Cost(frames=3, entries=0.5, rows_read=0.5, rows_written=0.5)
+NOISE_SHARE = 0.05
+"""The simulator's random delays decide which heartbeats and marks share a frame or an entry."""
+
+
+def changes(found, pinned):
+    return {
+        name: f"{before} -> {now}"
+        for name, now, before, noise in zip(Cost._fields, found, pinned, NOISE, strict=True)
+        if abs(now - before) > max(noise, NOISE_SHARE * before)
+    }
+
+
+def test_each_kind_of_work_has_its_pinned_cost():
+    assert [f"do_{work}" for work in COSTS] == [one for one in vars(Scene) if one[:3] == "do_"]
+    with counting_scene() as scene:
+        found = {work: changes(scene.cost_of(work), pinned) for work, pinned in COSTS.items()}
+    assert {work: changed for work, changed in found.items() if changed} == {}
+
+
+def test_one_more_read_for_a_mark_is_found(monkeypatch):
+    read = marking._last_readable
+
+    async def read_twice(*arguments):
+        await read(*arguments)
+        return await read(*arguments)
+
+    monkeypatch.setattr(marking, "_last_readable", read_twice)
+    work = "message_marked_over_http"
+    with counting_scene() as scene:
+        assert changes(scene.cost_of(work), COSTS[work]).keys() == {"frames"}
