@@ -42,6 +42,7 @@ from zmqim.raft.config import CONF_UNKNOWN, Step, StepKind, StepRefused
 from zmqim.raft.core import RaftCore
 from zmqim.raft.peers import NEVER, Peer, Peers
 from zmqim.raft.pulses import ToldPulses
+from zmqim.raft.read_rounds import ReadRounds
 from zmqim.raft.shared_link import SharedLink
 from zmqim.raft.state import Role
 
@@ -90,7 +91,8 @@ class MultiRaft:
         """By group that this storage leads: the time at which it began to lead."""
         self._round = 0
         self._asking: set[int] = set()
-        """Groups with new reads. Their voters get a heartbeat in the next turn."""
+        """Groups with new reads. Enough of their voters get a heartbeat in the next turn."""
+        self._read_rounds = ReadRounds(self.peers)
         self._reading: set[int] = set()
         """Groups with reads that wait for echoes. The next echo puts them into `touched`."""
         self._next_round = now
@@ -314,6 +316,8 @@ class MultiRaft:
                 core.term_seen(term)
                 self._follow_up(now, core, before)
         peer.told.echo(echo)
+        if peer.told.echoed == echo.round and not echo.refused:
+            self._read_rounds.note_echo(now, source, echo.round)
         self.touched |= self._reading
         self._reading.clear()
 
@@ -331,8 +335,8 @@ class MultiRaft:
     # ---- reads -----------------------------------------------------------------------------------
 
     def ask_round(self, partition: int) -> int:
-        """Return the number of a new round of heartbeats. The voters of the group get them in the
-        next turn."""
+        """Return the number of a new round of heartbeats. Enough voters of the group get them in
+        the next turn."""
         self._asking.add(partition)
         self._reading.add(partition)
         return self._round + 1
@@ -385,7 +389,7 @@ class MultiRaft:
             return 0
         wake = min(self._election_at.values(), default=NEVER)
         if self.peers.by_name:
-            wake = min(wake, self._next_round, self._next_home)
+            wake = min(wake, self._next_round, self._next_home, self._read_rounds.due_at)
         return wake
 
     # ---- sending ---------------------------------------------------------------------------------
@@ -413,9 +417,9 @@ class MultiRaft:
     def rounds(self, now: int, wall_ms: int) -> list[tuple[NodeName, NodeHeartbeat]]:
         """Return the heartbeats to send, if a round is due or a read needs one."""
         is_due = now >= self._next_round
-        if not (self._asking or is_due):
+        if not (self._asking or is_due or now >= self._read_rounds.due_at):
             return []
-        asked = self._take_asked()
+        asked = self._take_asked(now)
         if is_due:  # Rounds for reads do not delay the regular work of `tick`.
             self._next_round = now + NODE_HEARTBEAT_MS
         self._round += 1
@@ -482,16 +486,11 @@ class MultiRaft:
                     if other == name and core.lead is not None:
                         core.lead.progress[replica].postpone(now)
 
-    def _take_asked(self) -> set[str]:
-        """Return the storages that can confirm the new reads."""
-        names: set[str] = set()
-        for partition in self._asking:
-            core = self.cores.get(partition)
-            if core is not None:
-                for place in core.config.voters:
-                    names.add(place.name)
+    def _take_asked(self, now: int) -> set[NodeName]:
+        """Return the storages that the next round asks to confirm reads."""
+        cores = [self.cores[partition] for partition in self._asking if partition in self.cores]
         self._asking.clear()
-        return names
+        return self._read_rounds.choose(now, self._round + 1, cores)
 
     def _connection_lost(self, name: NodeName) -> None:
         """Let the groups that are led here repeat their last messages to that storage."""

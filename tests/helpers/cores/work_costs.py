@@ -24,6 +24,7 @@ from zmqim.bus.frames.envelope import TYPE_OFFSET
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.gaps import positions
 from zmqim.limits import HAND_HOME_MS, PARTITIONS_DEFAULT
+from zmqim.raft.groups import MultiRaft
 from zmqim.replicated.view import RowView
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.topology.user_settings import UserFeature
@@ -38,8 +39,15 @@ ANN, CONTACTS = UIDS[0], UIDS[1:11]
 GROUP = {"channel_id": "team", "channel_type": 2}
 _WISHES = dict.fromkeys(("enabled", "receipts", "details", "marks", "track"), True)
 _NAMES = {code: kind.__name__ for kind, code in MESSAGE_CODES.items()}
-_OF_THE_CLOCK = ("GroupReports", "Ping", "PresenceDigest", "PushPull")
-"""Messages that only a timer sends. They would add nothing but noise."""
+_OF_THE_CLOCK = (
+    "GroupReports",
+    "NodeHeartbeat",
+    "NodeHeartbeatEcho",
+    "Ping",
+    "PresenceDigest",
+    "PushPull",
+)
+"""Timers send these, so they would add noise. The heartbeats that reads cause count separately."""
 
 
 class Cost(NamedTuple):
@@ -218,21 +226,25 @@ def counting_scene() -> Iterator[Scene]:
     """Yield a scene whose storages count their rows."""
     counts: Counter[str] = Counter()
 
-    def counting(name: str, key: str, rows_in: Callable[[Any], int]) -> Any:
-        method = getattr(RowView, name)
+    def counting(owner: type, name: str, key: str, count_in: Callable[[Any], int]) -> Any:
+        method = getattr(owner, name)
 
         def counted(*arguments: Any, **options: Any) -> Any:
             result = method(*arguments, **options)
-            counts[key] += rows_in(result)
+            counts[key] += count_in(result)
             return result
 
-        return patch.object(RowView, name, counted)
+        return patch.object(owner, name, counted)
 
     with ExitStack() as stack:
         # The questions about quiet partitions would come at random times between the actions.
         stack.enter_context(patch.object(positions, "POSITION_STILL_MS", HOUR_MS))
-        stack.enter_context(counting("get", "read", lambda _: 1))
-        stack.enter_context(counting("scan", "read", lambda rows: max(1, len(rows))))
-        stack.enter_context(counting("put", "written", lambda _: 1))
-        stack.enter_context(counting("delete", "written", lambda _: 1))
+        for counter in (
+            counting(RowView, "get", "read", lambda _: 1),
+            counting(RowView, "scan", "read", lambda rows: max(1, len(rows))),
+            counting(RowView, "put", "written", lambda _: 1),
+            counting(RowView, "delete", "written", lambda _: 1),
+            counting(MultiRaft, "_take_asked", "Confirmations", lambda names: 2 * len(names)),
+        ):
+            stack.enter_context(counter)
         yield stack.enter_context(closing(Scene(counts)))

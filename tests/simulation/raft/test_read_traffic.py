@@ -27,16 +27,16 @@ def heartbeats_of_a_read(storages: int) -> float:
 
 
 @pytest.mark.parametrize("storages", [3, 7])
-def test_a_read_asks_only_the_followers_of_its_partition(storages: int) -> None:
-    assert 1 < heartbeats_of_a_read(storages) < 3
+def test_a_read_asks_only_one_follower_of_its_partition(storages: int) -> None:
+    assert 0.5 < heartbeats_of_a_read(storages) < 1.5
 
 
 @pytest.mark.plain_source
 def test_a_read_that_asks_all_storages_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     take_asked = MultiRaft._take_asked
 
-    def all_storages(groups: MultiRaft) -> set[str]:
-        return {*take_asked(groups), *groups.peers.by_name}
+    def all_storages(groups: MultiRaft, now: int) -> set[str]:
+        return {*take_asked(groups, now), *groups.peers.by_name}
 
     monkeypatch.setattr(MultiRaft, "_take_asked", all_storages)
     assert heartbeats_of_a_read(7) > 3

@@ -30,6 +30,7 @@ from zmqim.raft.config import CONF_UNKNOWN, GroupConfig, Place, Step, StepKind
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import ELECTION_FALLBACK_MS, ELECTION_STAGGER_MS, NEVER, MultiRaft
 from zmqim.raft.pulses import QUIET_MS
+from zmqim.raft.read_rounds import ECHO_WAIT_MS
 from zmqim.raft.state import Role
 from zmqim.sim.explorer.replica import GROUP, PARTITION, birth_of, places
 
@@ -426,6 +427,27 @@ def test_a_read_is_confirmed_by_a_round_that_began_after_it() -> None:
     rig.step()
     assert groups.confirmed(PARTITION) == asked
     assert groups.next_wake() > rig.now
+
+
+def read_at_1(rig: Rig) -> tuple[list[str], int]:
+    """Return the storages that a read asks, in order, and the time until it is confirmed."""
+    groups, began = rig[1].groups, rig.now
+    rig.sent.clear()
+    asked = groups.ask_round(PARTITION)
+    rig.until(lambda: groups.confirmed(PARTITION) >= asked)
+    return [to for _, to, what in rig.sent if isinstance(what, NodeHeartbeat)], rig.now - began
+
+
+def test_a_read_asks_one_follower_and_the_other_only_if_the_first_is_silent() -> None:
+    rig = led()
+    rig.until(lambda: rig[1].groups._next_round - rig.now > NODE_HEARTBEAT_MS - 20)
+    (first,), quick_ms = read_at_1(rig)
+    (other,) = {TWO, THREE} - {first}
+    rig.drop = lambda source, target, what: source == first
+    asked, late_ms = read_at_1(rig)
+    assert asked == [first, other]
+    assert late_ms <= quick_ms + 2 * ECHO_WAIT_MS
+    assert read_at_1(rig) == ([other], quick_ms)
 
 
 @pytest.mark.promise("P2")

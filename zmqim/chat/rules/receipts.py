@@ -7,6 +7,7 @@ from typing import Final
 
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.conversations.model import ConversationRow, MoveCursor
+from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.receipts.model import (
     Marked,
     MarkRead,
@@ -23,7 +24,9 @@ def moves_nothing(
 ) -> bool:
     """Return True for read marks that need no log entry. `pending` are the unapplied entries."""
     if isinstance(operation, NoteRead):
-        return not is_news(state, operation)
+        if not is_news(state, operation, []):
+            return True
+        return not is_news(state, operation, _notes_before(operation, pending))
     if isinstance(operation, MarkRead):
         for mark in operation.marks:
             markable = _markable_row(state, mark)
@@ -41,6 +44,18 @@ def moves_nothing(
         return False
     uid = operation.uid
     return not any(isinstance(one, MoveCursor) and one.uid == uid for one in pending)
+
+
+def _notes_before(note: NoteRead, pending: Iterable[Operation]) -> list[NoteRead]:
+    """Return the pending marks of the same channel, up to an entry that may change its members."""
+    notes: list[NoteRead] = []
+    for one in pending:
+        if isinstance(one, NoteRead):
+            if one.channel_id == note.channel_id and one.channel_type == note.channel_type:
+                notes.append(one)
+        elif not isinstance(one, (SendMessage, MarkRead, MoveCursor)):
+            break
+    return notes
 
 
 def _markable_row(state: Tables, mark: ReadMark) -> ConversationRow | None:

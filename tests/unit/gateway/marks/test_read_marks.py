@@ -248,6 +248,17 @@ def test_a_late_mark_undoes_no_mark_as_unread_and_stays_with_an_erased_owner():
     assert partition.apply(MarkRead(marks)).refused == [0, 1, 2]
 
 
+def test_a_third_reader_needs_no_entry_while_the_entries_of_two_readers_are_open():
+    group = Group(5)
+    state, members = group.partition.state, sorted(set(group.uids.values()))
+    first, second, third = (NoteRead(2, "g", uid, 1) for uid in members[:3])
+    assert moves_nothing(state, third, [first, second], False)
+    elsewhere, stranger = NoteRead(2, "h", second.uid, 1), NoteRead(2, "g", "stranger", 1)
+    for pending in ([first], [first, first], [first, elsewhere], [first, stranger]):
+        assert not moves_nothing(state, third, pending, False)
+    assert not moves_nothing(state, third, [first, OutboxDone(1), second], False)
+
+
 def test_a_mark_that_moves_nothing_needs_no_entry_and_changes_no_row():
     partition = Group(5).partition
     state, again = partition.state, MarkRead([ReadMark("bob", 2, "g", 1)])

@@ -45,6 +45,7 @@ from zmqim.limits import (
     QUORUM_SILENCE_MS,
     READ_DEADLINE_MS,
 )
+from zmqim.raft.read_rounds import ECHO_WAIT_MS
 from zmqim.storage.effects import WriteJournal
 from zmqim.storage.partition.notices import NOTICE_REPEAT_MS
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
@@ -429,7 +430,7 @@ def test_reads_and_no_persist_messages_of_a_turn_share_one_round() -> None:
     transient = trio.item(ItemKind.TRANSIENT, encode(send))
     trio.propose(ONE, transient)
     effects = trio.turn(ONE)
-    assert len(places(effects, NodeHeartbeat)) == 2
+    assert len(places(effects, NodeHeartbeat)) == 1
     assert places(effects, Outcomes) == []
     trio.run(2)
     assert [trio.answered(read).code for read in reads] == [OutcomeCode.DONE] * 3
@@ -457,7 +458,7 @@ def test_a_lost_round_is_followed_by_one_that_confirms() -> None:
     read = _probe(trio, ONE)
     trio.turn(ONE)
     trio.cut_wires.clear()
-    trio.run(NODE_HEARTBEAT_MS - 1)
+    trio.run(ECHO_WAIT_MS - 1)
     assert trio.outcome(read) is None
     trio.run(3)
     assert trio.answered(read).code == OutcomeCode.DONE
