@@ -100,7 +100,7 @@ def run(arguments: Mapping[str, Any]) -> int:
 
 
 def _public_address(arguments: Mapping[str, Any], topology: Topology) -> PublicAddress | None:
-    given = arguments["--public"]
+    given = arguments["--public"] or topology.domain
     return read_address(given) if given else None
 
 

@@ -44,6 +44,7 @@ def apply(items: list[pytest.Item]) -> None:
         "needs_promtool": (promtool_is_here, "needs promtool: sudo make test-all"),
         "needs_libheif": (lambda: not heic_fault(), "needs libheif: sudo make test-all"),
         "needs_nginx": (lambda: bool(shutil.which("nginx")), "needs nginx: sudo make test-all"),
+        "needs_caddy": (lambda: bool(shutil.which("caddy")), "needs Caddy: sudo make test-all"),
         "needs_coturn": (coturn_is_here, "needs coturn: sudo make test-all"),
         "needs_restic": (restic_is_here, "needs restic, rsync and jq: sudo make test-all"),
         "needs_chromium": (chromium.is_here, "needs Chromium: sudo make test-all"),

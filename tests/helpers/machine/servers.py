@@ -78,14 +78,16 @@ mkdir -p "$3/bin"
 cat > "$3/bin/pip" <<END
 #!/bin/sh -e
 [ "\$1" = install ] && [ -d "\${2%[*}" ]
-ln -s @ZMQIM@ "$3/bin/zmqim"
+ln -sf @ZMQIM@ "$3/bin/zmqim"
 END
+ln -sf /usr/bin/python3 "$3/bin/python3"
 chmod +x "$3/bin/pip"
 """
 SYSTEMCTL = r"""#!/bin/sh -e
-# `start` and `enable --now` run a service with the user, variables and capabilities of its unit.
-value() { sed -n "s/^$1=//p" "/etc/systemd/system/$unit.service"; }
-start() (
+# Runs a service with the user, variables and capabilities of its unit.
+file_of() { ls "/etc/systemd/system/$1" "/lib/systemd/system/$1" 2> /dev/null | grep -m 1 .; }
+value() { sed -n "s/^$1=//p" "$(file_of "$unit.service")"; }
+become() {
     set -a
     eval "$(value Environment)"
     for file in $(value EnvironmentFile); do
@@ -96,17 +98,49 @@ start() (
     HOME=$(getent passwd "$user" | cut -d: -f6)
     cd /
     exec setpriv --reuid "$user" --regid "$user" --clear-groups --no-new-privs \
-        --inh-caps="-all$cap" --ambient-caps="-all$cap" $(value ExecStart)
-)
-[ "$1" = start ] || [ "$1 $2" = "enable --now" ]
+        --inh-caps="-all$cap" --ambient-caps="-all$cap" $1
+}
+start() {
+    if [ "$(value Type)" = oneshot ]; then
+        value ExecStart | while read -r line; do (become "$line"); done
+        return
+    fi
+    if [ -n "$waits" ]; then
+        export NOTIFY_SOCKET=/var/lib/$unit.notify
+        rm -f "$NOTIFY_SOCKET"
+        /usr/bin/python3 -c 'import os, socket
+os.umask(0)
+notes = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+notes.bind(os.environ["NOTIFY_SOCKET"])
+notes.settimeout(120)
+while b"READY=1" not in notes.recv(4096): pass' &
+        ready=$!
+        until [ -e "$NOTIFY_SOCKET" ]; do sleep 0.1; done
+    fi
+    become "$(value ExecStart)" < /dev/null >> /var/log/journal 2>&1 &
+    echo $! > "/var/lib/$unit.pid"
+    [ -z "$waits" ] || wait "$ready"
+}
+stop() {
+    file_of "$unit.service" > /dev/null # systemd refuses a unit that it does not know.
+    [ -e "/var/lib/$unit.pid" ] || return 0
+    pid=$(cat "/var/lib/$unit.pid")
+    rm "/var/lib/$unit.pid"
+    kill "$pid"
+    while grep -qs '^State:.[^Z]' "/proc/$pid/status"; do sleep 0.1; done
+}
+verb=$1 waits=yes
 shift
 for unit; do
-    case $unit in
-        --*) ;;
-        *.timer) ls "/etc/systemd/system/$unit" "/etc/systemd/system/${unit%.*}.service" ;;
-        *) if [ "$(value Type)" = oneshot ]; then start; else
-            start < /dev/null >> /var/log/journal 2>&1 &
-        fi ;;
+    case $verb/$unit in
+        enable/--now) verb=start ;;
+        */--no-block) waits= ;;
+        */*.timer) file_of "$unit"; file_of "${unit%.*}.service" ;;
+        enable/*) file_of "$unit.service" ;;
+        start/*) start ;;
+        stop/*) stop ;;
+        restart/*) stop; start ;;
+        *) exit 1 ;;
     esac
 done
 """

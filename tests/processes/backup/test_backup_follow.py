@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 import subprocess
 import sys
 from pathlib import Path
@@ -51,6 +52,9 @@ def test_the_state_between_two_messages_comes_back(
         process.terminate()
         assert process.wait(30) == 0
     assert backup("verify", folder)["damaged"] == []
+    plain = zmqim("backup", "restore", str(folder), "--data", str(tmp_path / "plain"), "--json")
+    assert "`--at latest`" in plain.stderr
+    assert json.loads(plain.stdout)["archived_until"] in plain.stderr
     _, api = restored(new_cluster, folder, at)
     assert texts(api) == ["one"]
     assert api.sent("bob", "team", "another two", channel_type=GROUP)["message_seq"] == 2
@@ -89,6 +93,7 @@ def test_without_an_archive_only_the_moments_of_backups_can_be_restored(
     assert "Only the moments of backups" in backup(*words, moment(), code=2)
     assert "has no date" in backup(*words, "10:30", code=2)
     assert backup(*words, "latest")["name"] == made["name"]
+    assert backup("restore", folder, "--data", tmp_path / "plain")["archived_until"] is None
 
 
 @pytest.mark.slow

@@ -1,0 +1,135 @@
+"""An operator types the commands of docs/start/one-server.md with `--systemd`, and loses the server.
+
+Caddy is real, and signs its own certificates. tests/deployments runs the page with Compose.
+"""
+
+import json
+import re
+import socket
+import ssl
+import time
+from contextlib import ExitStack, closing
+from http.client import HTTPSConnection
+
+import jwt
+import pytest
+from helpers.machine.servers import Site
+from helpers.repository import ROOT
+
+PAGE = (ROOT / "docs/start/one-server.md").read_text()
+DOMAIN, ORIGIN = "chat.example.com", "https://www.example.com"
+OPTIONS = "/etc/zmqim/systemd/caddy/options.caddy"
+ROOT_CERTIFICATE = "/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt"
+BARE = f"""
+rm /etc/caddy/Caddyfile
+install -d -o caddy /var/lib/caddy
+mkdir -p $(dirname {OPTIONS})
+printf "local_certs\\nskip_install_trust\\n" > {OPTIONS}
+"""
+"""Gives a server what Debian's package would, and keeps Caddy away from every authority."""
+
+
+def command(task):
+    found = re.search(rf"(?m)zmqim/deploy/one-server {task}[^`\n]*", PAGE)[0]
+    return found.replace("one-server", "one-server --systemd")
+
+
+class Visitor:
+    """A browser on the internet, for which the name points to `host`."""
+
+    def __init__(self, site, host):
+        self._site, self._address = site, f"10.0.0.{host[-1]}"
+        self._tls = ssl.create_default_context(
+            cadata=site.run(f"ssh {host} cat {ROOT_CERTIFICATE}")
+        )
+
+    def connect(self, port=443):
+        with self._site.network():
+            return socket.create_connection((self._address, port), timeout=60)
+
+    def ask(self, path, body=None, **headers):
+        """Return the answer, with its connection still open."""
+        connection = HTTPSConnection(DOMAIN)
+        connection.sock = self._tls.wrap_socket(self.connect(), server_hostname=DOMAIN)
+        headers = {name.replace("_", "-"): value for name, value in headers.items()}
+        connection.request("GET" if body is None else "POST", path, body, headers)
+        return connection, connection.getresponse()
+
+    def call(self, path, body=None, token=""):
+        connection, answer = self.ask(path, body, Origin=ORIGIN, Authorization=f"Bearer {token}")
+        with closing(connection):
+            return answer.status, answer.read(), answer.headers["access-control-allow-origin"]
+
+    def log_in(self, token):
+        login = json.dumps({"uid": "ann", "token": token, "device_flag": 1})
+        status, body, allowed = self.call("/me/login", login)
+        assert (status, allowed) == (200, ORIGIN), body
+        return json.loads(body)
+
+
+def check_only_the_users_paths_are_open(visitor, api_key):
+    assert visitor.call("/me/components/index.js")[0] == 200
+    for path in ("/", "/health", "/route", "/console/", "/me/../route", "/me/%2e%2e/route"):
+        assert visitor.call(path, token=api_key)[0] == 404, path
+    for port in (80, 2019, 5001, 5002, 5100, 5200, 5600):
+        with pytest.raises(ConnectionRefusedError):
+            visitor.connect(port)
+
+
+def check_sockets_count_for_the_true_address(visitor):
+    upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec_WebSocket_Version": "13"}
+    upgrade["Sec_WebSocket_Key"] = "A" * 22 + "=="
+    with ExitStack() as stack:
+        sockets = []
+        for number in range(101):
+            connection, answer = visitor.ask("/im", **upgrade, X_Forwarded_For=f"10.9.0.{number}")
+            stack.enter_context(closing(connection))
+            sockets.append((answer.status, stack.enter_context(answer)))
+        assert [status for status, _ in sockets[:100]] == [101] * 100
+        status, last = sockets[-1]
+        assert status != 101 or last.fp.read(1) in (b"", b"\x88")  # The end, or a close frame.
+
+
+@pytest.mark.needs_root
+@pytest.mark.needs_caddy
+def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
+    names = {"/etc/hosts": f"127.0.0.1 localhost\n10.0.0.1 {DOMAIN}\n"}
+    names["/etc/resolv.conf"] = "nameserver 127.0.0.1\n"
+    with closing(Site(tmp_path / "site", "10.0.0", names)) as site:
+        assert "has your own sites" in site.run(f"! {command('install')}")
+        site.run(BARE)
+        (secret,) = re.findall(r"CHAT_JWT_SECRET=(\w+)", site.run(command("install")))
+        assert "lacks im.example.com" in site.run(f"! {command('install').replace('chat.', 'im.')}")
+        doctor = f"SSL_CERT_FILE={ROOT_CERTIFICATE} zmqim doctor --data /var/lib/zmqim || true"
+        found = site.run(doctor)
+        for check in ("certificate", "login", "socket", "upload", "backend's API"):
+            assert re.search(rf"(?m)^ok +{check} ", found), found
+
+        api_key = site.run("zmqim keys show --data /var/lib/zmqim").strip()
+        claims = {"iss": "app", "aud": "chat", "sub": "ann", "iat": int(time.time())}
+        token = jwt.encode(claims | {"exp": int(time.time()) + 3_600}, secret)
+        visitor = Visitor(site, "host-1")
+        login = visitor.log_in(token)
+        assert login["wss_addr"] == f"wss://{DOMAIN}/im"
+        check_only_the_users_paths_are_open(visitor, api_key)
+        check_sockets_count_for_the_true_address(visitor)
+        upload = "/me/file/upload?channel_id=ann&channel_type=1&client_msg_no=a"
+        status, body, _ = visitor.call(upload, b"a file", login["access_token"])
+        assert status == 200, body
+        file = json.loads(body)["url"]
+        services = visitor.call("/me/notifications/services", b"{}", login["access_token"])
+        assert b"vapid_public_key" in services[1]
+
+        site.run(command("upgrade --backup-keep"))
+        assert "--keep 30" in site.run("cat /etc/systemd/system/zmqim-nightly.service")
+        assert site.run(f"cat {OPTIONS}") == "local_certs\nskip_install_trust\n"
+        site.run("systemctl start zmqim-nightly; systemctl stop zmqim caddy")
+
+        site.run(f"rsync -aH /var/backups/zmqim host-2:/var/backups/; ssh host-2 '{BARE}'")
+        assert "has backups" in site.run(f"! ssh host-2 {command('install')}")
+        site.run(f"ssh host-2 {command('restore')}")
+        assert site.run("ssh host-2 zmqim keys show --data /var/lib/zmqim").strip() == api_key
+        visitor = Visitor(site, "host-2")
+        access = visitor.log_in(token)["access_token"]
+        assert visitor.call(file, token=access)[:2] == (200, b"a file")
+        assert visitor.call("/me/notifications/services", b"{}", access) == services
