@@ -21,10 +21,13 @@ from zmqim.render.exposure import firewall_advice
 from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.render.pods import pod_topology, toml_text
 from zmqim.render.systemd import DATA, PROGRAM, files_for_systemd
+from zmqim.sizing.machine import Machine
+from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import Topology, load, parse, shipped, shipped_names
 
 TLS = '{ url = "wss://0.0.0.0:443", advertise = "wss://im", tls_cert = "%s", tls_key = "%s" }'
 HOOK = '{ url = "webhook://10.0.0.9:80/im", name = "im", secret_env = "IM_SECRET" }'
+PUBLIC = parse(topology_text(NewCluster(Machine(2, 4 << 30), [], "im.example"), "id"), "test")
 
 
 def shipped_topologies() -> list[Topology]:
@@ -50,9 +53,10 @@ def container(topology: Topology) -> Any:
 
 
 def all_files() -> Iterator[tuple[str, str]]:
-    """Yield every file for the shipped topologies, and for one with TLS and a webhook."""
+    """Yield every file for the shipped topologies, and for one with TLS and a webhook, and for
+    one public server."""
     special = with_listeners(TLS % ("/etc/im/cert.pem", "/etc/im/key.pem"), HOOK)
-    for topology in (*shipped_topologies(), special):
+    for topology in (*shipped_topologies(), special, PUBLIC):
         for files in (
             files_for_systemd(topology),
             files_for_compose(topology, "zmqim:1"),
@@ -266,9 +270,12 @@ def test_systemd_finds_no_fault_in_the_units(tmp_path: Path) -> None:
         program.touch(mode=0o755)
     units = tmp_path / "etc/systemd/system"
     units.mkdir(parents=True)
-    for name, text in files_for_systemd(with_listeners(TLS % ("/etc/im/a", "/etc/im/b"))).items():
-        (units / name).write_text(text)
-    names = ("zmqim.service", "zmqim-check.service", "zmqim-check.timer")
+    files = files_for_systemd(PUBLIC)
+    files |= files_for_systemd(with_listeners(TLS % ("/etc/im/a", "/etc/im/b")))
+    names = [name for name in files if name.startswith("zmqim")]
+    for name in names:
+        (units / name).write_text(files[name])
+    assert len(names) == 5
     assert _run("systemd-analyze", "verify", "--man=no", f"--root={tmp_path}", *names) == ""
 
 
