@@ -54,6 +54,7 @@ def pod_topology(topology: Topology) -> Topology:
     given, layout = parted(topology.text)
     tables = tomllib.loads(given)
     tables.pop("data", None)
+    tables.pop("domain", None)  # An Ingress takes the place of Caddy.
     tables["host"] = [{"name": pod, "address": f"{pod}.{name}"} for pod in pods.values()]
     for kind in PROCESSES:
         for table in tables[kind]:

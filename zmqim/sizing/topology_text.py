@@ -32,7 +32,7 @@ replicas = {replicas}
 bus_port = 5600
 
 # To serve metrics to Prometheus, uncomment this line: docs/operate/monitor.md
-# metrics = "0.0.0.0:5300"
+# metrics = "{metrics_host}:5300"
 
 [data]
 folder = "{data_folder}"      # relative to where `zmqim up` is started
@@ -197,6 +197,7 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
         cluster_id=cluster_id,
         defaults=defaults.LINE,
         data_folder=data_folder,
+        metrics_host="127.0.0.1" if cluster.is_behind_caddy else "0.0.0.0",
         files=_SHARED_FILES if len(cluster.addresses) > 1 else _LOCAL_FILES,
         partitions=cluster.partitions,
         replicas=cluster.replicas,

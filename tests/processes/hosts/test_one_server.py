@@ -1,4 +1,4 @@
-"""An operator types the commands of docs/start/one-server.md with `--systemd`, and loses the server.
+"""An operator follows docs/start/one-server.md with `--systemd`, and loses the server.
 
 Caddy is real, and signs its own certificates. tests/deployments runs the page with Compose.
 """
@@ -18,6 +18,7 @@ from helpers.repository import ROOT
 
 PAGE = (ROOT / "docs/start/one-server.md").read_text()
 DOMAIN, ORIGIN = "chat.example.com", "https://www.example.com"
+DATA = "--data /var/lib/zmqim"
 OPTIONS = "/etc/zmqim/systemd/caddy/options.caddy"
 ROOT_CERTIFICATE = "/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt"
 BARE = f"""
@@ -71,23 +72,25 @@ def check_only_the_users_paths_are_open(visitor, api_key):
     assert visitor.call("/me/components/index.js")[0] == 200
     for path in ("/", "/health", "/route", "/console/", "/me/../route", "/me/%2e%2e/route"):
         assert visitor.call(path, token=api_key)[0] == 404, path
-    for port in (80, 2019, 5001, 5002, 5100, 5200, 5600):
+    for port in (80, 2019, 5001, 5002, 5100, 5200, 5300, 5600):
         with pytest.raises(ConnectionRefusedError):
             visitor.connect(port)
 
 
-def check_sockets_count_for_the_true_address(visitor):
+def check_sockets_count_for_the_true_address(site, visitor):
+    """Loopback has no bound, and each named address would have its own."""
+    site.run(f"""sed -i 's/^# metrics/metrics/; /^.public/a logins_per_address = 2' \\
+            /etc/zmqim/topology.toml
+        zmqim apply /etc/zmqim/topology.toml --yes {DATA}""")
     upgrade = {"Connection": "Upgrade", "Upgrade": "websocket", "Sec_WebSocket_Version": "13"}
     upgrade["Sec_WebSocket_Key"] = "A" * 22 + "=="
     with ExitStack() as stack:
-        sockets = []
-        for number in range(101):
+        for number in range(3):
             connection, answer = visitor.ask("/im", **upgrade, X_Forwarded_For=f"10.9.0.{number}")
             stack.enter_context(closing(connection))
-            sockets.append((answer.status, stack.enter_context(answer)))
-        assert [status for status, _ in sockets[:100]] == [101] * 100
-        status, last = sockets[-1]
-        assert status != 101 or last.fp.read(1) in (b"", b"\x88")  # The end, or a close frame.
+            assert stack.enter_context(answer).status == 101
+        metrics = site.run("curl -sS http://127.0.0.1:5300/metrics")
+    assert re.findall(r"(?m)^zmqim.*connections_of_address_refused.* (\d+)", metrics) == ["1"]
 
 
 @pytest.mark.needs_root
@@ -100,19 +103,19 @@ def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
         site.run(BARE)
         (secret,) = re.findall(r"CHAT_JWT_SECRET=(\w+)", site.run(command("install")))
         assert "lacks im.example.com" in site.run(f"! {command('install').replace('chat.', 'im.')}")
-        doctor = f"SSL_CERT_FILE={ROOT_CERTIFICATE} zmqim doctor --data /var/lib/zmqim || true"
+        doctor = f"SSL_CERT_FILE={ROOT_CERTIFICATE} zmqim doctor {DATA} || true"
         found = site.run(doctor)
         for check in ("certificate", "login", "socket", "upload", "backend's API"):
             assert re.search(rf"(?m)^ok +{check} ", found), found
 
-        api_key = site.run("zmqim keys show --data /var/lib/zmqim").strip()
+        api_key = site.run(f"zmqim keys show {DATA}").strip()
         claims = {"iss": "app", "aud": "chat", "sub": "ann", "iat": int(time.time())}
         token = jwt.encode(claims | {"exp": int(time.time()) + 3_600}, secret)
         visitor = Visitor(site, "host-1")
         login = visitor.log_in(token)
         assert login["wss_addr"] == f"wss://{DOMAIN}/im"
+        check_sockets_count_for_the_true_address(site, visitor)
         check_only_the_users_paths_are_open(visitor, api_key)
-        check_sockets_count_for_the_true_address(visitor)
         upload = "/me/file/upload?channel_id=ann&channel_type=1&client_msg_no=a"
         status, body, _ = visitor.call(upload, b"a file", login["access_token"])
         assert status == 200, body
@@ -123,12 +126,14 @@ def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
         site.run(command("upgrade --backup-keep"))
         assert "--keep 30" in site.run("cat /etc/systemd/system/zmqim-nightly.service")
         assert site.run(f"cat {OPTIONS}") == "local_certs\nskip_install_trust\n"
-        site.run("systemctl start zmqim-nightly; systemctl stop zmqim caddy")
+        site.run("systemctl start zmqim-nightly")
+        assert "from before the restore is in" in site.run(command("restore"))
+        site.run("ls /var/backups/zmqim-data.old-*/storage-1; systemctl stop zmqim caddy")
 
         site.run(f"rsync -aH /var/backups/zmqim host-2:/var/backups/; ssh host-2 '{BARE}'")
         assert "has backups" in site.run(f"! ssh host-2 {command('install')}")
         site.run(f"ssh host-2 {command('restore')}")
-        assert site.run("ssh host-2 zmqim keys show --data /var/lib/zmqim").strip() == api_key
+        assert site.run(f"ssh host-2 zmqim keys show {DATA}").strip() == api_key
         visitor = Visitor(site, "host-2")
         access = visitor.log_in(token)["access_token"]
         assert visitor.call(file, token=access)[:2] == (200, b"a file")
