@@ -21,6 +21,8 @@ Commands:
   bench     measure the performance of a running cluster
   backup    back up a running cluster, check and restore backups
   recover   continue with what is left after most storages were lost
+  import    start a new cluster from a chat history: JSON Lines, CSV or Slack
+  export    write the history in a backup as JSON Lines, with its files
   segment   check, repair, show or export stored messages
   files     check uploaded files, or move them to S3
   user      find the users who send most, show a user, or purge one
@@ -87,6 +89,8 @@ COMMANDS = (
     "bench",
     "backup",
     "recover",
+    "import",
+    "export",
     "segment",
     "files",
     "user",
@@ -102,11 +106,13 @@ _ENDLESS = ("up", "top", "chat", "tail")
 """Commands that print until they are stopped, and must notice that nobody reads their output."""
 _PORTABLE = ("chat", "send", "tail", "check", "render")
 """Commands that need no cluster on this machine, so that another Unix may run them."""
-_BACKUP_FOLDERS = ("DIR", "--also", "--repair-from")
+_BACKUP_FOLDERS = ("DIR", "--also", "--onto", "--repair-from")
 _OTHER_PATHS = (
     "--data",
     "--out",
     "--folder",
+    "--map",
+    "--members",
     "--notes",
     "--topology",
     "FILE",

@@ -1,0 +1,90 @@
+"""Write the history in a backup as JSON Lines with its files. `zmqim import` reads them again.
+
+Usage:
+  zmqim export DIR FOLDER [--name NAME] [--also DIR]... [--json]
+
+Arguments:
+  DIR          A folder of backups, which `zmqim backup create` has made.
+  FOLDER       A new or empty folder. It gets history.jsonl and files/.
+
+Options:
+  --name NAME  The backup; the newest one if you leave it out.
+  --also DIR   Another folder with backups of the same cluster, from another host.
+  --json       For programs: {"name", "time", "file", "counts", "left_out", "damaged_files"}.
+
+The export has nothing that was deleted, recalled, expired or erased before the backup. If the
+backup lacks an uploaded file, the command exports everything else, and ends with exit code 6.
+"""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping
+from time import time
+from typing import Any
+
+from zmqim.backup.locks import lock_for_reading
+from zmqim.commands.output.json_output import print_json
+from zmqim.commands.output.progress import after_interruption
+from zmqim.commands.parts.backup.choice import (
+    WAITING,
+    chosen_backup,
+    folders_of,
+    print_others,
+    saying_once,
+    warn_of_outdated,
+    warn_of_rival,
+)
+from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.history.output import facts_of_counts, print_counts
+from zmqim.commands.parts.wukongim.importing import shown_progress
+from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, UsageError
+from zmqim.exporting.export import LINES_NAME, export_history
+from zmqim.formats.words import amount
+from zmqim.importing.report import Steps
+from zmqim.system.paths import absolute_path
+
+
+def run(arguments: Mapping[str, Any]) -> int:
+    """Run `zmqim export`, and return the exit code."""
+    os.umask(0o077)
+    folder, backups = absolute_path(arguments["FOLDER"]), folders_of(arguments)
+    check_paths(folder)
+    for backup in backups:
+        if folder.resolve().is_relative_to(backup.resolve()):
+            raise UsageError(
+                f"{folder} is inside of {backup}, which is a folder of backups.",
+                hint="Name another folder. A folder of backups can have nothing else.",
+            )
+    with lock_for_reading(backups, saying_once(WAITING)):
+        found = chosen_backup(arguments)
+        warn_of_rival(found.main, found.rival)
+        warn_of_outdated(found)
+        with (
+            after_interruption("Nothing was exported. You can run the command again."),
+            shown_progress() as progress,
+        ):
+            summary = export_history(found, folder, int(time() * 1_000), Steps(progress))
+    if arguments["--json"]:
+        print_json(
+            {
+                "name": found.main.name,
+                "time": found.main.time,
+                "file": str(folder / LINES_NAME),
+                "counts": facts_of_counts(summary.counts),
+                "left_out": dict(summary.left_out),
+                "damaged_files": summary.flaw_count,
+            }
+        )
+    else:
+        print(f"Exported to {folder / LINES_NAME}, as of {found.main.time}:")
+        print_counts(summary.counts)
+        print_others(found)
+        for what, count in summary.left_out.items():
+            print(f"Left out: {what} ({count:,})")
+    if not summary.flaw_count:
+        return EXIT_OK
+    lacking = f"The export lacks {amount(summary.flaw_count, 'file')}."
+    print(*summary.flaws, lacking, sep="\n", file=sys.stderr)
+    return EXIT_DATA_DAMAGED

@@ -1,0 +1,108 @@
+"""Write the data folder of a new cluster from a chat history: JSON Lines, CSV, or Slack's export.
+
+Usage:
+  zmqim import FILE... --topology FILE (--data FOLDER | --dry-run [--data FOLDER])
+               [--members FILE]... [--column PAIR]... [--also DIR]... [options]
+
+Options:
+  --topology FILE     The topology of the new cluster.
+  --data FOLDER       An empty folder, which becomes the data folder. A failure leaves it empty.
+  --dry-run           Check and count everything, but write no cluster.
+  --map FILE          A table with the header old,new, which gives users and groups new ids. An
+                      e-mail address needs one, because ids cannot have @ # &.
+  --notes FILE        Write each fault and note into this new file. The output has only the first.
+  --accept-retention  Go on although the topology's retention will remove imported messages.
+  --json              For programs: {"imported", "counts", "known", "disk_bytes", "fault_count",
+                      "faults": [{"file", "line", "text"}], "notes": [{"kind", "count",
+                      "examples": [{"file", "line", "text"}]}]}.
+
+Options for times and encodings:
+  --timezone ZONE     The zone of times without an offset, such as Europe/Berlin, UTC or +08:00.
+  --double-hour WHICH
+                      first or second: which time counts in the hour in which the clocks go back.
+  --date-order ORDER  dmy, mdy or ymd: how to read a date such as 03/04/2021.
+  --encoding NAME     The encoding of files that are not Unicode, such as cp1252 or gb18030.
+
+Options for CSV:
+  --members FILE      A table of members, with the columns channel, uid and role.
+  --column PAIR       The column of a field, as in text=body. `thread=` leaves a field out.
+  --null TEXT         The only text that stands for NULL. Otherwise NULL, \\N and their like do.
+  --backslash MEANING
+                      escape if \\n stands for a line end, as in MySQL's output; otherwise text.
+
+Options for adding to a cluster:
+  --onto DIR          A folder of backups. The new cluster gets the backup's data, and each record
+                      that the backup lacks.
+  --name NAME         The backup; the newest one if you leave it out.
+  --also DIR          Another folder with backups of the same cluster, from another host.
+  --reuse-files       Take over the uploaded files in the bucket or folder that [files] names. The
+                      old cluster must never run again.
+
+Faults in the input give exit code 2, each with its file and line.
+
+Example:
+  zmqim import messages.csv members.csv --column text=body --topology cluster.toml --data NEW
+"""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping
+from contextlib import ExitStack
+from pathlib import Path
+from typing import Any
+
+from zmqim.commands.output.progress import after_interruption
+from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.first_start import print_first_start
+from zmqim.commands.parts.history.onto import ChosenBackup
+from zmqim.commands.parts.history.options import choices_of, input_paths
+from zmqim.commands.parts.history.output import print_facts, print_faults, print_report, writing_to
+from zmqim.commands.parts.wukongim.importing import shown_progress
+from zmqim.errors import EXIT_OK
+from zmqim.importing.options import Options
+from zmqim.importing.readers.inputs import Inputs
+from zmqim.importing.report import FaultyInput, Report
+from zmqim.importing.writer import import_history
+from zmqim.node.folders import DataFolder
+from zmqim.topology import find, load, without_layout
+
+
+def run(arguments: Mapping[str, Any]) -> int:
+    """Run `zmqim import`, and return the exit code."""
+    os.umask(0o077)
+    choices = choices_of(arguments)
+    files, members, mapping = input_paths(arguments)
+    given = load(find(arguments["--topology"]), key_needed=False)
+    topology = without_layout(given)
+    data = DataFolder(arguments["--data"] or "zmqim-data")
+    check_paths(data.path)
+    is_dry, notes = arguments["--dry-run"], arguments["--notes"]
+    with ExitStack() as opened:
+        backup = ChosenBackup(arguments, given, data) if arguments["--onto"] else None
+        onto = opened.enter_context(backup.opened()) if backup else None
+        listener = opened.enter_context(writing_to(Path(notes) if notes else None))
+        try:
+            with (
+                after_interruption("Nothing was imported. You can run the command again."),
+                shown_progress() as progress,
+            ):
+                report = Report(progress, listener)
+                records = Inputs(choices, report).records(files, members, mapping)
+                options = Options(is_dry, onto, arguments["--accept-retention"])
+                import_history(records, topology, data, options, report)
+        except FaultyInput:
+            if arguments["--json"]:
+                print_facts(report, is_imported=False)
+            else:
+                print_faults(report, notes)
+            raise
+    if arguments["--json"]:
+        print_facts(report, is_imported=not is_dry)
+        return EXIT_OK
+    print_report(report, is_dry, notes)
+    if backup and not is_dry:
+        backup.print_next_steps()
+    elif not is_dry:
+        print_first_start(topology, arguments["--topology"], data.path)
+    return EXIT_OK

@@ -1,0 +1,1 @@
+"""The parts of `zmqim import` and `zmqim export`."""

@@ -1,0 +1,110 @@
+"""Prints the report of `zmqim import`."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Iterator, Mapping
+from contextlib import contextmanager
+from math import ceil
+from pathlib import Path
+from typing import Final
+
+from zmqim.commands.output.escaping import escaped
+from zmqim.commands.output.json_output import print_json
+from zmqim.errors import UsageError
+from zmqim.importing.report import Remark, Report
+from zmqim.store.folder.files import disk_errors
+
+_MB: Final = 1_000_000
+_FAULTS_SHOWN: Final = 20
+_COUNTED: Final = (
+    *("users", "groups", "members", "direct chats", "messages", "replies", "deleted messages"),
+    *("reactions", "files", "read marks"),
+)
+
+
+@contextmanager
+def writing_to(path: Path | None) -> Iterator[Callable[[Remark], None]]:
+    """Yield the function that writes a fault or a note into the file of --notes."""
+    if path is None:
+        yield lambda remark: None
+        return
+    try:
+        # An existing file could be an input.
+        file = path.open("x", encoding="utf-8", errors="backslashreplace")
+    except OSError as error:
+        raise UsageError(
+            f"--notes {str(path)!r} cannot be created: {error.strerror}.", hint="Name a new file."
+        ) from None
+
+    def write(remark: Remark) -> None:
+        with disk_errors(path):
+            print(escaped(f"{remark.kind or 'Fault'}: {remark}"), file=file)
+
+    with file:
+        yield write
+
+
+def print_counts(counts: Mapping[str, int]) -> None:
+    """Print the numbers of an import or an export. The messages are shown even if there is none."""
+    for name in dict.fromkeys([*_COUNTED, *counts]):
+        if counts.get(name) or name == "messages":
+            print(f"{counts.get(name, 0):>13,} {name}")
+
+
+def facts_of_counts(counts: Mapping[str, int]) -> dict[str, int]:
+    """Return the numbers of an import or an export, for --json."""
+    return {name.replace(" ", "_"): counts.get(name, 0) for name in [*_COUNTED, *counts]}
+
+
+def print_report(report: Report, is_dry: bool, notes: str | None) -> None:
+    """Print the counts, and the first notes of each kind."""
+    print("This is a dry run. The import would bring:" if is_dry else "Imported:")
+    print_counts(report.counts)
+    if report.known.total():
+        print("The backup already has:")
+        print_counts(report.known)
+    for kind, examples in report.notes.items():
+        print(f"{kind} ({report.note_counts[kind]:,})")
+        for example in examples:
+            print(f"    {escaped(str(example))}")
+    if any(report.note_counts[kind] > len(one) for kind, one in report.notes.items()):
+        print(f"{notes or '--notes FILE'} lists each of these records.")
+    if is_dry and report.disk_bytes:
+        print(f"The import needs about {ceil(report.disk_bytes / _MB):,} MB of disk space.")
+
+
+def print_faults(report: Report, notes: str | None) -> None:
+    """Print the first faults on stderr."""
+    for fault in report.faults[:_FAULTS_SHOWN]:
+        print(escaped(str(fault)), file=sys.stderr)
+    if report.fault_count > _FAULTS_SHOWN:
+        more = report.fault_count - _FAULTS_SHOWN
+        print(f"... and {more:,} more. {notes or '--notes FILE'} lists all.", file=sys.stderr)
+
+
+def print_facts(report: Report, is_imported: bool) -> None:
+    """Print the report for --json."""
+    notes = [
+        {
+            "kind": kind,
+            "count": report.note_counts[kind],
+            "examples": [_facts_of(one) for one in examples],
+        }
+        for kind, examples in report.notes.items()
+    ]
+    print_json(
+        {
+            "imported": is_imported,
+            "counts": facts_of_counts(report.counts),
+            "known": facts_of_counts(report.known),
+            "disk_bytes": report.disk_bytes,
+            "fault_count": report.fault_count,
+            "faults": [_facts_of(one) for one in report.faults],
+            "notes": notes,
+        }
+    )
+
+
+def _facts_of(remark: Remark) -> dict[str, object]:
+    return {"file": remark.source, "line": remark.line, "text": remark.text}

@@ -1,0 +1,1 @@
+"""Writes the history in a backup as the JSON Lines that `zmqim import` reads."""

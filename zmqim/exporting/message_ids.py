@@ -1,0 +1,57 @@
+"""Gives each exported message of a channel its id, and finds the id by the sequence.
+
+The id is the client_msg_no, so that an import gives the message this number again. But a
+client_msg_no is unique only for its sender, and an id must be unique in the channel.
+"""
+
+from __future__ import annotations
+
+from sqlite3 import Connection
+
+
+class MessageIds:
+    """The ids in the channel that is being written, on the disk."""
+
+    def __init__(self, scratch: Connection) -> None:
+        self._execute = scratch.execute
+        self._execute("CREATE TABLE ids (sequence INTEGER PRIMARY KEY, id UNIQUE, uid)")
+
+    def clear(self) -> None:
+        """Begin the next channel."""
+        self._execute("DELETE FROM ids")
+
+    def add(self, sequence: int, uid: str, number: str, message_id: int) -> tuple[str, bool]:
+        """Return the id for a message with the client_msg_no `number`, and True if the line must
+        have that number beside the id."""
+        if number and self._insert(sequence, number, uid):
+            return number, False
+        query = "SELECT 1 FROM ids WHERE id = ? AND uid = ?"
+        is_own = not number or self._execute(query, (number, uid)).fetchone()
+        if not is_own and self._insert(sequence, f"{number}~{uid}", uid):
+            return f"{number}~{uid}", True
+        # Only data of WuKongIM lacks a number, or repeats it. An import would drop the repeat.
+        return self._add_unique(sequence, f"{number}~{message_id}", uid), False
+
+    def add_deleted_root(self, sequence: int, first_reply: str) -> str:
+        """Return an id for a deleted root that tells nothing about that message."""
+        return self._add_unique(sequence, f"root of {first_reply}", None)
+
+    def of(self, sequence: int) -> str:
+        """Return the id of an exported message, or ""."""
+        row = self._execute("SELECT id FROM ids WHERE sequence = ?", (sequence,)).fetchone()
+        return "" if row is None else str(row[0])
+
+    def last_upto(self, sequence: int) -> str:
+        """Return the id of the last message with content up to `sequence`, or ""."""
+        query = "SELECT id FROM ids WHERE sequence <= ? AND uid IS NOT NULL"
+        row = self._execute(f"{query} ORDER BY sequence DESC LIMIT 1", (sequence,)).fetchone()
+        return "" if row is None else str(row[0])
+
+    def _add_unique(self, sequence: int, wanted: str, uid: str | None) -> str:
+        while not self._insert(sequence, wanted, uid):
+            wanted += "~"
+        return wanted
+
+    def _insert(self, sequence: int, wanted: str, uid: str | None) -> bool:
+        row = (sequence, wanted, uid)
+        return self._execute("INSERT OR IGNORE INTO ids VALUES (?, ?, ?)", row).rowcount > 0

@@ -1,0 +1,1 @@
+"""Reads CSV as databases and spreadsheets save it."""

@@ -1,0 +1,171 @@
+"""Turns the rows of a table into records."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from functools import partial
+from pathlib import Path
+from typing import Final
+
+import msgspec
+
+from zmqim.formats.words import amount
+from zmqim.importing.readers.choices import Choices
+from zmqim.importing.readers.faults import BadFile, BadValue, shown
+from zmqim.importing.readers.fields import KINDS, Fields, RecordMaker
+from zmqim.importing.readers.tables.columns import FIELDS, ID_FIELDS, Columns
+from zmqim.importing.readers.tables.damage import (
+    EXPORT_AGAIN,
+    SPREADSHEET_ERRORS,
+    IdColumn,
+    TimeColumn,
+)
+from zmqim.importing.readers.tables.table import Table, plain_name
+from zmqim.importing.readers.text_files import lines_of
+from zmqim.importing.records import Message, Record
+from zmqim.importing.report import Report
+
+COLUMNS_LEFT_OUT: Final = "Left out: columns without a field (see --column)"
+WITHOUT_SECONDS: Final = "Check: times without seconds, as a spreadsheet saves them"
+_ESCAPED_NULL: Final = "\\N"
+_NULLS: Final = frozenset((_ESCAPED_NULL, "NULL", "null", "(null)", "(NULL)", "<null>", "[NULL]"))
+_FREE_TEXTS: Final = ("text", "name")
+_TRUE: Final = frozenset(("1", "t", "true", "y", "yes", "wahr", "vrai", "是"))
+_FALSE: Final = frozenset(("0", "f", "false", "n", "no", "falsch", "faux", "否"))
+_ZERO_DATE: Final = "0000-00-00"
+"""MySQL writes this date for none."""
+_DELETION_TIME: Final = re.compile(r"\d{1,4}[-/.]\d\d?[-/.]\d.*|\d{10,}")
+_ESCAPE: Final = re.compile(r'\\[\\nrt\n",]')
+_decode_raw: Final = msgspec.json.Decoder(msgspec.Raw).decode
+
+
+class TableReader:
+    """Reads one CSV file."""
+
+    def __init__(
+        self, path: Path, encoding: str, choices: Choices, report: Report, has_members: bool
+    ) -> None:
+        """Read the header. Raise `BadFile` if it does not fit."""
+        known = {*FIELDS, *[plain_name(name) for _, name in choices.columns if name]}
+        self._table = Table(lines_of(path, encoding), known, choices.backslash == "escape")
+        self.names = self._table.names
+        try:
+            self._columns = Columns(self.names, choices.columns, has_members)
+        except BadFile as fault:
+            raise BadFile(str(fault), self._table.header_line) from None
+        self._choices = choices
+        self._report = report
+        self._maker = RecordMaker(path, choices, report)
+        self._nulls = _NULLS if choices.null is None else frozenset((choices.null,))
+        self._ids = {field: IdColumn(field) for field in ID_FIELDS}
+        self._times = TimeColumn()
+        self._may_have_escapes = self._table.separator == "\t"
+        self._escape_line = 0
+        """The first line with a backslash that can be an escape, or 0."""
+
+    def records(self) -> Iterator[Record]:
+        """Yield the records, and report the wrong rows."""
+        report, source = self._report, self._maker.source
+        fault = partial(report.fault, source)
+        if unused := ", ".join([shown(name) for name in self._columns.unused]):
+            report.note(COLUMNS_LEFT_OUT, source, self._table.header_line, unused)
+        for line, cells in self._table.rows(fault):
+            try:
+                fields = self._fields_of(cells, line)
+                record = self._maker.record_of(fields, line)
+            except BadValue as bad:
+                fault(line, str(bad))
+                continue
+            if isinstance(record, Message):
+                self._times.note(str(fields.time), record.time_ms, line)
+            yield record
+        for found in [*[one.damage() for one in self._ids.values()], self._times.damage()]:
+            if found:
+                fault(*found)
+        self._check_escapes()
+        if count := self._maker.times.without_seconds:
+            text = f"{amount(count, 'time')}. Messages of one minute keep the order of their rows."
+            report.note(WITHOUT_SECONDS, source, 0, text)
+
+    def _fields_of(self, cells: list[str], line: int) -> Fields:
+        fields = Fields(self._columns.kind)
+        for field, place in self._columns.places.items():
+            cell = cells[place]
+            if "\\" in cell:
+                self._note_backslash(cell, line)
+            if field in _FREE_TEXTS:
+                setattr(fields, field, cell)
+            elif (cell := cell.strip()) and cell not in self._nulls:
+                setattr(fields, field, self._value_of(field, cell, line))
+        if fields.kind not in KINDS:
+            raise BadValue(
+                f"The column for `kind` has {shown(fields.kind)}, and the kinds are"
+                f" {', '.join(KINDS)}. If the column means something else, add --column kind=."
+            )
+        if fields.kind == "read" and "id" in self._columns.places:
+            fields.id = fields.id or ""
+        if fields.name in self._nulls:
+            fields.name = None
+        if fields.text in self._nulls or fields.text in SPREADSHEET_ERRORS:
+            self._check_empty_text(fields)
+            fields.text = ""
+        return fields
+
+    def _value_of(self, field: str, cell: str, line: int) -> object:
+        if column := self._ids.get(field):
+            return column.id_in(cell, line)
+        if field == "deleted":
+            return _is_deleted(cell)
+        if field in ("payload", "extra"):
+            try:
+                return _decode_raw(cell)
+            except (msgspec.DecodeError, RecursionError) as error:
+                raise BadValue(f"`{field}` is no JSON object: {error}.") from None
+        return cell.lower() if field == "kind" else cell
+
+    def _check_empty_text(self, fields: Fields) -> None:
+        """Raise `BadValue` unless the text stands for NULL beyond doubt."""
+        text = fields.text
+        if fields.deleted or text in (_ESCAPED_NULL, self._choices.null):
+            return
+        if text in SPREADSHEET_ERRORS:
+            raise BadValue(f"A spreadsheet has replaced the text with {text}. {EXPORT_AGAIN}")
+        if not fields.file and bytes(fields.payload) == b"null":
+            raise BadValue(
+                f"The text {shown(text)} is ambiguous. Add --null {shown(text)} if it stands for no"
+                " text, or --null '' if somebody has written it."
+            )
+
+    def _note_backslash(self, cell: str, line: int) -> None:
+        if cell == _ESCAPED_NULL:
+            self._may_have_escapes = True
+        elif not self._escape_line and _ESCAPE.search(cell):
+            self._escape_line = line
+
+    def _check_escapes(self) -> None:
+        table, fault = self._table, partial(self._report.fault, self._maker.source)
+        if self._may_have_escapes and self._escape_line and not self._choices.backslash:
+            fault(
+                self._escape_line,
+                "The backslash in this row is ambiguous. Add --backslash escape if \\n stands for a"
+                " line end, as in MySQL and in PostgreSQL's COPY without CSV. Otherwise add"
+                " --backslash text.",
+            )
+        elif table.stray_quote_line and table.lost_quote_line:
+            fault(
+                table.lost_quote_line,
+                "The quotes in this row may belong to the text, because line"
+                f" {table.stray_quote_line} has a quote in a cell without quotes. Write the table"
+                " as CSV. For the output of MySQL, add --backslash escape.",
+            )
+
+
+def _is_deleted(cell: str) -> bool:
+    """Return the value of a flag, or True for the time of a deletion."""
+    word = cell.lower()
+    if word in _FALSE or word.startswith(_ZERO_DATE):
+        return False
+    if word in _TRUE or _DELETION_TIME.fullmatch(word):
+        return True
+    raise BadValue(f"`deleted` is {shown(cell)}. Write true, false, or the time of the deletion.")
