@@ -41,11 +41,11 @@ ANN = {"uid": "ann", "token": "token"}
 
 
 @contextmanager
-def nginx(folder, authority, hosts):
+def nginx(folder, authority, hosts, *, has_tls=True):
     """Run nginx with the shipped file and our own addresses and certificate. Yield its port."""
     port, (certificate, key) = free_port(), authority.issue("nginx")
     text = (ROOT / "deploy/nginx/zmqim.conf").read_text()
-    text = text.replace("listen 443", f"listen 127.0.0.1:{port}")
+    text = text.replace("listen 443" if has_tls else "listen 443 ssl", f"listen 127.0.0.1:{port}")
     text = re.sub(r"\S+/fullchain.pem", str(certificate), text)
     text = re.sub(r"\S+/privkey.pem", str(key), text)
     for number, host in enumerate(hosts, 1):
@@ -114,12 +114,12 @@ async def call(client, method, **params):
     assert "error" not in answer, answer
 
 
-async def hold_sockets(port, tls):
+async def hold_sockets(port):
     """Log in `USERS` users. Return how many answer a ping once all of them are connected."""
     async with asyncio.timeout(240), AsyncExitStack() as stack:
 
         async def log_in(number):
-            opening = connect(f"wss://localhost:{port}/im", ssl=tls, open_timeout=60)
+            opening = connect(f"ws://127.0.0.1:{port}/im", open_timeout=60)
             client = await stack.enter_async_context(opening)
             await call(client, "connect", uid=f"user-{number}", token="any", deviceFlag=0)
             return client
@@ -138,8 +138,9 @@ def test_one_worker_holds_2_000_sockets(new_cluster, tmp_path):
     cluster, authority = new_cluster(topology_text(extra=extra)).up(), Authority(tmp_path)
     soft, hard = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (max(soft, 2 * USERS), hard))
-    with nginx(tmp_path, authority, [cluster] * 3) as port:
-        assert asyncio.run(hold_sockets(port, authority.client_context())) == USERS
+    # TLS takes no further connection or file, and its handshakes would take most of the time.
+    with nginx(tmp_path, authority, [cluster] * 3, has_tls=False) as port:
+        assert asyncio.run(hold_sockets(port)) == USERS
 
 
 @pytest.mark.parametrize("page", ["docs/start/web-chat.md", "docs/start/web-chat.zh-CN.md"])
