@@ -153,8 +153,8 @@ HEARTBEAT_MS = 250
 PROCESSES_MAX = 1_000
 """Maximum number of processes in a topology. When reached: the topology is refused."""
 HEAR_ALL_MAX = 64
-"""Maximum number of processes in a topology that all hear each other's heartbeats. When reached:
-only routers hear all processes, and tell the others who is alive."""
+"""Maximum number of processes in a topology that can all hear each other's heartbeats. When
+reached: only routers hear all processes, and tell the others who is alive."""
 OUTSIDE_GATEWAYS_MAX = 64
 """Maximum number of gateways outside of the topology, such as gateways in other languages. When
 reached: further ones are refused."""

@@ -9,7 +9,7 @@ wake-up and at `next_wake`.
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from random import Random
 from typing import Final, NamedTuple, Protocol, assert_never
 
@@ -80,7 +80,7 @@ from zmqim.bus.peers.strangers import (
     release_refusal,
     version_refusal,
 )
-from zmqim.bus.sockets import TOPIC, Sent, Sockets
+from zmqim.bus.sockets import HEARTBEAT_FRAME_BYTES_MAX, TOPIC, Sent, Sockets
 from zmqim.errors import NotAdmitted, TopologyError
 from zmqim.gossip.membership import Expected, Membership
 from zmqim.ids import HLC_COUNTER_BITS, ClusterId, Milliseconds, NodeName, WallMilliseconds
@@ -167,6 +167,7 @@ class Wires(Protocol):
     def dial(self, name: NodeName, address: str) -> None: ...
     def hang_up(self, name: NodeName) -> None: ...
     def hear_only(self, addresses: Mapping[str, NodeName]) -> None: ...
+    def mute(self, names: Collection[NodeName]) -> None: ...
     def receive(self) -> list[Arrival]: ...
     def wait(self, timeout_ms: int, extra_fds: Sequence[int] = ()) -> list[int]: ...
     def fds(self) -> tuple[int, ...]: ...
@@ -227,10 +228,11 @@ class Endpoint:
             ring.version,
             birth_hash_of(topology),
             random,
-            _expected(others, heard),
+            _expected(identity, others, heard),
             build,
         )
         self._publishers = {place.pub_address: place.name for place in heard}
+        self._muted = self._membership.muted
         self._load = Load()
         self._lags: deque[int] = deque(maxlen=LAGS_KEPT)
         """The last values of `Load.loop_lag_ms`."""
@@ -261,6 +263,8 @@ class Endpoint:
         self._wall_ms = 0
         self.hear_time: Callable[[int], object] = int
         """Gets the time in each heartbeat of a storage."""
+        self.doubts_time: Callable[[], bool] = bool
+        """Returns True while this process needs these times. Then it mutes no storage."""
         self.answers: dict[str, CommandReply] = {"clock": lambda _: {"wall_ms": self._wall_ms}}
         """By question: the function that answers commands, which may run on other hosts."""
         self._linger_ms = 0
@@ -319,7 +323,7 @@ class Endpoint:
         others = [place for place in places if place.name != self._me.name]
         self._links.adopt(now, others, _terms_of(topology, places, ring_of(topology)))
         heard = _heard_by(self._me, others)
-        self._membership.adopt(topology.version, _expected(others, heard))
+        self._membership.adopt(topology.version, _expected(self._me, others, heard))
         self._publishers = {place.pub_address: place.name for place in heard}
         self._hear_followers()
         dialed = {place.name: place.address for place in others if dials(self._me, place)}
@@ -533,9 +537,13 @@ class Endpoint:
                 self._changed[name] = pacer
 
     def _run_membership(self, now: Milliseconds, wall_ms: WallMilliseconds) -> None:
+        self._membership.hear_all(self.doubts_time())
         tick = self._membership.tick(now, self._load, wall_ms << HLC_COUNTER_BITS)
         if tick.publish is not None:
-            self._sockets.publish(self._topic, self._codec.encode(tick.publish))
+            self._publish(tick.publish)
+        if self._membership.muted is not self._muted:
+            self._muted = self._membership.muted
+            self._sockets.mute(self._muted)
         self._ask_for_description(now)
         if tick.push_pull_with is not None:
             table = PushPull(False, self._table_for(tick.push_pull_with))
@@ -544,6 +552,14 @@ class Endpoint:
             self._version = self._membership.version
             self._events.append(ViewChanged(self._membership.view()))
             self._hear_followers()
+
+    def _publish(self, heartbeat: Heartbeat) -> None:
+        frame = self._codec.encode(heartbeat)
+        if len(frame) > HEARTBEAT_FRAME_BYTES_MAX and heartbeat.relay is not None:
+            # Subscribers would drop the connection. The next heartbeats bring the loads.
+            relay = msgspec.structs.replace(heartbeat.relay, loads=[])
+            frame = self._codec.encode(msgspec.structs.replace(heartbeat, relay=relay))
+        self._sockets.publish(self._topic, frame)
 
     def _table_for(self, name: NodeName) -> list[Member]:
         """Return the table for a linked process: the members that the process hears, and itself."""
@@ -782,7 +798,7 @@ class Endpoint:
         self._links.leave(now)
         self._carry(now)
         self.flush(now)
-        self._sockets.publish(self._topic, self._codec.encode(self._membership.leave(now)))
+        self._publish(self._membership.leave(now))
         self._linger_ms = LEAVE_LINGER_MS
 
     def close(self) -> None:
@@ -842,9 +858,17 @@ def _heard_by(me: Peer, others: list[Place]) -> list[Place]:
     return [place for place in others if are_linked(me, place)]
 
 
-def _expected(places: Iterable[Place], heard: Iterable[Place]) -> list[Expected]:
+def _expected(me: Peer, places: Iterable[Place], heard: Iterable[Place]) -> list[Expected]:
     names = {place.name for place in heard}
     return [
-        Expected(one.name, one.role, one.host, one.address, one.pub_address, one.name in names)
+        Expected(
+            one.name,
+            one.role,
+            one.host,
+            one.address,
+            one.pub_address,
+            is_heard=one.name in names,
+            is_linked=are_linked(me, one),
+        )
         for one in places
     ]

@@ -294,15 +294,29 @@ class Census(Body, frozen=True):
     processes: bytes
 
 
+class Relay(Body, frozen=True):
+    """The gateways and storages that a router hears, by the ids of their lives
+    (`zmqim.gossip.relay`).
+
+    The `silent` ones are SUSPECT or DOWN. `loads` has this router's share of the loads.
+    """
+
+    alive: list[int]
+    silent: list[int]
+    left: list[int]
+    loads: list[tuple[int, Load]]
+
+
 class Heartbeat(Body, frozen=True):
     """The heartbeat that each process's main loop publishes (`zmqim.gossip.pace` says when).
 
     Its topic is ``hb.`` and a letter for the role. `ring_version` is the version of the cluster's
     description, and `level` the highest feature level that the process knows. `cluster_level` is
     the level that the meta group has set, as far as the process has heard. `build` is the build of
-    zmqim that the process runs. Only the routers of large clusters send a `census`. Only the
-    gateways of a cluster with several hosts send `fingerprints` (`zmqim.gossip.fingerprints`).
-    `flags` says whether the heartbeat before this one was skipped (`zmqim.gossip.pace`).
+    zmqim that the process runs. The routers of large clusters send a `census`, and other routers a
+    `relay`. Only the gateways of a cluster with several hosts send `fingerprints`
+    (`zmqim.gossip.fingerprints`). `flags` says whether the heartbeat before this one was skipped
+    (`zmqim.gossip.pace`).
     """
 
     name: str
@@ -324,6 +338,7 @@ class Heartbeat(Body, frozen=True):
     build: str = ""
     census: list[Census] = []
     fingerprints: dict[str, bytes] = {}
+    relay: Relay | None = None
 
 
 # ---- items and notices --------------------------------------------------------------------------

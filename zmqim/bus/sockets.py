@@ -24,7 +24,8 @@ connection that works needs no DNS. A port is bound as soon as its name has a lo
 ZeroMQ's own heartbeats stay off. With them, libzmq aborts the process if a connection ends while
 its queue of received frames is full (github.com/zeromq/libzmq, issues 3937 and 4364). Instead, a
 process replaces a connection that it has opened and that has become silent. A healthy connection is
-never silent, because it carries Pings or gossip.
+never silent, because it carries Pings or gossip. Only a muted SUB is silent: it keeps its
+connection without a subscription, so that it needs no handshake when it listens again.
 """
 
 from __future__ import annotations
@@ -33,7 +34,7 @@ import errno
 import os
 import select
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from enum import Enum, auto
 from random import Random
@@ -151,6 +152,7 @@ class _Line:
     __slots__ = (
         "address",
         "host",
+        "is_muted",
         "is_up",
         "key",
         "name",
@@ -174,6 +176,7 @@ class _Line:
         self.refusals = 0
         """Number of refused handshakes since the last successful one."""
         self.is_up = False
+        self.is_muted = False
         self.silent_checks = 0
 
 
@@ -608,6 +611,14 @@ class Sockets:
                 self._subscribe(address, name)
         self._hears = dict(addresses)
 
+    def mute(self, names: Collection[NodeName]) -> None:
+        """Let these publishers send no frames to this process, and all others again."""
+        for line in self._heard.values():
+            if line.is_muted != (line.name in names):
+                line.is_muted = not line.is_muted
+                line.socket.set(zmq.UNSUBSCRIBE if line.is_muted else zmq.SUBSCRIBE, TOPIC)
+                self._unsure[line.socket] = None  # The call may have reset the descriptor.
+
     def _subscribe(self, address: str, name: NodeName) -> None:
         socket = self._socket(zmq.SUB, HEARTBEAT_SEND_FRAMES_MAX)
         socket.subscribe(TOPIC)
@@ -666,7 +677,7 @@ class Sockets:
         for line in self._monitors.values():
             if line is None or not self._expects_frames:
                 continue
-            is_silent = line.is_up and line.socket not in self._not_silent
+            is_silent = line.is_up and not line.is_muted and line.socket not in self._not_silent
             line.silent_checks = line.silent_checks + 1 if is_silent else 0
             if line.silent_checks >= _SILENT_CHECKS_MAX:
                 self.counters["disconnects"] += line.socket in self._names

@@ -193,6 +193,7 @@ class Shell:
             build_text(),
         )
         self._endpoint.hear_time = CLOCK.hear
+        self._endpoint.doubts_time = lambda: CLOCK.trust.is_doubted
         self._listeners: list[tuple[str, Listener, str]] = []
         """For each listener: the URL scheme, the listener, and the address that clients use."""
         self._watchers: list[Callable[[SessionChanged], None]] = []

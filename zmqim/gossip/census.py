@@ -1,9 +1,9 @@
 """The census: how a process knows that processes are alive whose heartbeats it does not get.
 
-In a cluster of up to HEAR_ALL_MAX processes every process hears all others. In a larger cluster a
-process hears only the processes that it has links to. Its core sends messages to no others. Routers
-have links to all processes. So each heartbeat of a router has a census: the processes that this
-router hears, with one bit for each process of the topology.
+In a cluster of up to HEAR_ALL_MAX processes every process can hear all others. In a larger cluster
+a process hears only the processes that it has links to. Its core sends messages to no others.
+Routers have links to all processes. So each heartbeat of a router has a census: the processes that
+this router hears, with one bit for each process of the topology.
 
 A process counts as alive if it is in the census of any live router.
 """

@@ -14,8 +14,9 @@ This module is pure: `now` is the caller's monotonic clock in milliseconds, and 
 passed in. Messages may be lost, late or repeated. So now and then each process exchanges tables
 with a random other process.
 
-In a large cluster a process hears only the processes that it has links to. Only these are in its
-table. The routers tell it who else is alive (`zmqim.gossip.census`).
+A process mutes the processes that it has no link to, while routers vouch for them
+(`zmqim.gossip.relay`). In a large cluster it never hears these processes, and they are not in its
+table. Then the routers tell it who else is alive (`zmqim.gossip.census`).
 """
 
 from __future__ import annotations
@@ -33,6 +34,7 @@ from zmqim.bus.messages import (
     Load,
     Member,
     MemberState,
+    Relay,
     Role,
     Suspicion,
 )
@@ -40,6 +42,7 @@ from zmqim.gossip.census import Roster, Version
 from zmqim.gossip.detector import Arrivals, LocalHealth
 from zmqim.gossip.fingerprints import differing_secrets
 from zmqim.gossip.pace import BUSY_LAG_MS, Pace, skipped_ms
+from zmqim.gossip.relay import MUTE_AFTER_MS, life_id_of, relay_of, tell_the_same
 from zmqim.gossip.table import precedence
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.layout import FEATURE_LEVEL
@@ -102,7 +105,8 @@ TRANSITIONS: Final[dict[tuple[MemberState, Evidence], MemberState]] = {
 }
 """The new state by old state and evidence. All other combinations change nothing.
 
-Only a claim with a higher refute or incarnation makes a member ALIVE again.
+Only a claim with a higher refute or incarnation makes a member ALIVE again. The exception is a
+member without a link that a router vouches for, because it may have muted our suspicion.
 """
 
 
@@ -116,6 +120,8 @@ class Expected(NamedTuple):
     pub_address: str = ""
     is_heard: bool = True
     """True if this process subscribes to the heartbeats of that process."""
+    is_linked: bool = True
+    """True if the two processes should have a link."""
 
 
 class Tick(NamedTuple):
@@ -135,13 +141,18 @@ class _Life:
         "census",
         "fingerprints",
         "heard_counter",
+        "id",
+        "is_muted",
         "level",
         "load",
         "member",
+        "relay",
         "replaced",
         "ring_hash",
         "since",
+        "unmuted_at",
         "version",
+        "vouched_since",
     )
 
     def __init__(self, now: int, member: Member) -> None:
@@ -162,6 +173,14 @@ class _Life:
         self.load = Load()
         self.census: list[Census] = []
         self.fingerprints: dict[str, bytes] = {}
+        self.relay: Relay | None = None
+        self.id = -1
+        """The number by which relays name this life; -1 until its first heartbeat."""
+        self.vouched_since: int | None = None
+        """Time since which routers vouch for this life. Always None for a life with a link."""
+        self.is_muted = False
+        self.unmuted_at: int | None = None
+        """Time at which this process began to listen again, until the next heartbeat arrives."""
 
     @property
     def was_heard_last(self) -> bool:
@@ -214,6 +233,15 @@ class Membership:
         self.health = LocalHealth()
         self.fingerprints: dict[str, bytes] = {}
         """The fingerprints of this host's secrets, for the next heartbeats."""
+        self.muted: frozenset[NodeName] = frozenset()
+        """The processes whose heartbeats this process does not need now. Each change replaces the
+        set."""
+        self._muted_lives: dict[int, _Life] = {}
+        """Their lives by id."""
+        self._mute_due: int | None = None
+        self._hears_all = False
+        self._vouched: list[int] = []
+        """The lives for which this router has vouched in its last heartbeat."""
         self._build = build
         self._me = me
         self._ring_version = ring_version
@@ -264,7 +292,10 @@ class Membership:
     def _expect(self, expected: Iterable[Expected]) -> None:
         self._expected = {one.name: one for one in expected if one.name != self._me.name}
         self._roster = Roster([*self._expected, NodeName(self._me.name)])
-        self._takes_census = self._me.role == Role.ROUTER and len(self._expected) + 1 > HEAR_ALL_MAX
+        is_router, is_large = self._me.role == Role.ROUTER, len(self._expected) + 1 > HEAR_ALL_MAX
+        self._takes_census = is_router and is_large
+        self._relays = is_router and not is_large
+        self._unlinked = {name for name, one in self._expected.items() if not one.is_linked}
 
     def _hears(self, name: str) -> bool:
         """Return True if this process gets the heartbeats of that process."""
@@ -301,6 +332,11 @@ class Membership:
         self._note(now, life, heartbeat)
         life.replaced = False
         self._view_is_stale |= life.member.state == MemberState.DOWN
+        is_accused = life.member.state in (MemberState.SUSPECT, MemberState.DOWN)
+        if is_accused and life.vouched_since is not None:
+            # The life may have muted this process. Then it would never refute our suspicion.
+            life.member = replace(life.member, state=MemberState.ALIVE)
+            self._view_is_stale = True
         if first:
             self._replace_older_lives(now, life)
         elif before is not life and before is not None and before.heard_counter >= 0:
@@ -315,7 +351,12 @@ class Membership:
         life.level = heartbeat.level
         life.build = heartbeat.build
         life.load = heartbeat.load
-        life.fingerprints = heartbeat.fingerprints
+        if life.id < 0 or life.fingerprints != heartbeat.fingerprints:
+            life.fingerprints = heartbeat.fingerprints
+            life.id = life_id_of(life.member, life.fingerprints)
+            self._view_is_stale = True
+        if heartbeat.role == Role.ROUTER:
+            self._note_relay(life, heartbeat.relay)
         if life.census != heartbeat.census:
             life.census = heartbeat.census
             self._view_is_stale = True
@@ -323,9 +364,25 @@ class Membership:
         # processes. Gateways only repeat the level of the routers and storages.
         if heartbeat.role != Role.GATEWAY:
             self.cluster_level = max(self.cluster_level, heartbeat.cluster_level)
-        is_regular = life.heard_counter >= 0 and not self._is_silent(now, life)
+        has_listened = life.heard_counter >= 0 and not life.is_muted and life.unmuted_at is None
+        is_regular = has_listened and not self._is_silent(now, life)
         life.arrivals.heard(now, regular=is_regular, skipped_ms=skipped_ms(heartbeat.flags))
-        life.heard_counter = heartbeat.counter
+        life.heard_counter, life.unmuted_at = heartbeat.counter, None
+
+    def _note_relay(self, router: _Life, relay: Relay | None) -> None:
+        self._view_is_stale |= not tell_the_same(router.relay, relay)
+        router.relay = relay
+        if relay is not None:
+            for life_id, load in relay.loads:
+                life = self._muted_lives.get(life_id)
+                if life is not None and load.uptime_ms >= life.load.uptime_ms:
+                    life.load = load
+
+    def hear_all(self, is_wanted: bool) -> None:
+        """Mute no process while `is_wanted` is True."""
+        if is_wanted != self._hears_all:
+            self._hears_all = is_wanted
+            self._view_is_stale = True
 
     def table_received(self, now: int, members: Sequence[Member]) -> None:
         self._now = max(self._now, now)
@@ -367,6 +424,7 @@ class Membership:
         self._lag_ms = load.loop_lag_ms
         is_beat_due = now >= self._beat_due
         processes = len(self._expected) + 1
+        self._view_is_stale |= self._mute_due is not None and now >= self._mute_due
         # With skipped heartbeats, checks are due so often that they would need turns of their own.
         if now >= self._check_due or (is_beat_due and self._pace.may_skip(now, processes)):
             # No process is silent within the usual interval.
@@ -378,7 +436,7 @@ class Membership:
             self._view_is_stale |= self._view_needs_time
         self._refresh_view()
         publish = None
-        if is_beat_due:
+        if now >= self._beat_due:
             if self._accused or max(self._lag_ms, now - self._beat_due) >= BUSY_LAG_MS:
                 self._pace.disturb(now)
             late = now - self._beat_due > HEARTBEAT_MS
@@ -611,7 +669,7 @@ class Membership:
         for life in self._lives.values():
             if life.member.state == MemberState.SUSPECT:
                 return now + CHECK_MS
-            if life.member.state == MemberState.ALIVE:
+            if life.member.state == MemberState.ALIVE and not life.is_muted:
                 due = min(due, life.arrivals.last + HEARTBEAT_MS + self._pause(life))
         return max(due, now + CHECK_MS)
 
@@ -624,13 +682,13 @@ class Membership:
 
     def _is_silent(self, now: int, life: _Life) -> bool:
         """Return True if the life is silent for so long that it must be suspected."""
-        return life.arrivals.is_silent(now, self._pause(life) + self._lag_ms)
+        return not life.is_muted and life.arrivals.is_silent(now, self._pause(life) + self._lag_ms)
 
     def _judge(self, now: int, life: _Life) -> None:
         if life.member.state > MemberState.SUSPECT or not self._is_silent(now, life):
             return
         if life.member.state == MemberState.ALIVE:
-            self._change(now, life, Evidence.SILENCE)
+            self._suspect(now, life)
             return
         patience = SUSPECT_TO_DOWN_MS * self.health.multiplier
         if not self._linked.get(NodeName(life.member.name), True):
@@ -638,8 +696,95 @@ class Membership:
         if now - life.since >= patience:
             self._change(now, life, Evidence.LASTING_SILENCE)
 
+    def _suspect(self, now: int, life: _Life) -> None:
+        self._change(now, life, Evidence.SILENCE)
+        if life.unmuted_at is not None:
+            # Without muting, this process would have suspected the life when the routers did. Their
+            # heartbeat may also have waited for our next turn.
+            life.since = life.unmuted_at - HEARTBEAT_MS
+
     def _is_heard(self, life: _Life) -> bool:
         return life.was_heard_last and not self._is_silent(self._now, life)
+
+    # ---- relays ------------------------------------------------------------------------------
+
+    def _follow_relays(self, now: int) -> None:
+        """Mute the lives that the routers vouch for, and listen to all other lives."""
+        alive: set[int] = set()
+        silent: set[int] = set()
+        left: set[int] = set()
+        for life in self._lives.values():
+            if life.relay is not None:
+                left.update(life.relay.left)
+                if life.member.state == MemberState.ALIVE:
+                    alive.update(life.relay.alive)
+                    silent.update(life.relay.silent)
+        self._mute_due = None
+        self._muted_lives = {}
+        for life in self._lives.values():
+            may_mute = life.was_heard_last and life.member.name in self._unlinked
+            if may_mute and life.id in left:
+                self._change(now, life, Evidence.FAREWELL)
+            if not may_mute or life.id not in alive:
+                life.vouched_since = None
+            elif life.vouched_since is None:
+                life.vouched_since = now
+            if self._is_time_to_mute(now, life):
+                life.is_muted = True
+                self._muted_lives[life.id] = life
+            elif life.is_muted:
+                self._unmute(now, life)
+            is_doubted = life.vouched_since is None and life.unmuted_at is not None
+            if is_doubted and life.id in silent and life.member.state == MemberState.ALIVE:
+                self._suspect(now, life)
+        muted = frozenset([NodeName(life.member.name) for life in self._muted_lives.values()])
+        if muted != self.muted:
+            self.muted = muted
+
+    def _is_time_to_mute(self, now: int, life: _Life) -> bool:
+        """Return True if the life can be muted now. Otherwise note when to look again."""
+        if life.vouched_since is None or life.member.state != MemberState.ALIVE or self._hears_all:
+            return False
+        due = life.vouched_since + MUTE_AFTER_MS
+        if now < due and (self._mute_due is None or due < self._mute_due):
+            self._mute_due = due
+        return now >= due
+
+    def _unmute(self, now: int, life: _Life) -> None:
+        life.is_muted = False
+        if not life.replaced:  # Otherwise this life would rank above the life that has replaced it.
+            life.unmuted_at = now
+            life.arrivals.heard(now, regular=False)
+
+    def _relayed_lives(self) -> list[_Life]:
+        """Return the gateways and storages of the topology that this router has heard."""
+        return [
+            life
+            for life in self._present_lives()
+            if life.was_heard_last
+            and life.member.role != Role.ROUTER
+            and life.member.name in self._expected
+        ]
+
+    def _relay(self) -> Relay:
+        others = [
+            life.member.name
+            for life in self._lives.values()
+            if life.relay is not None and life.member.state == MemberState.ALIVE
+        ]
+        lives = [(life.id, life.member.state, life.load) for life in self._relayed_lives()]
+        place = len([name for name in others if name < self._me.name])
+        relay = relay_of(lives, place, len(others) + 1, self._me.counter)
+        self._vouched = relay.alive
+        return relay
+
+    def _take_back_vouches(self) -> None:
+        """Publish at once if this router no longer vouches for a life."""
+        lives = self._relayed_lives()
+        alive = {life.id for life in lives if life.member.state == MemberState.ALIVE}
+        if not alive.issuperset(self._vouched):
+            self._beat_due = min(self._beat_due, self._now)
+            self._pace.disturb(self._now)
 
     # ---- what is said ------------------------------------------------------------------------
 
@@ -666,6 +811,7 @@ class Membership:
             build=self._build,
             census=self._census() if self._takes_census else [],
             fingerprints=self.fingerprints,
+            relay=self._relay() if self._relays else None,
         )
 
     def _all_bear_a_skip(self) -> bool:
@@ -775,6 +921,10 @@ class Membership:
         """Compute the view again if it may have changed. Most heartbeats change nothing."""
         if not self._view_is_stale:
             return
+        if self._relays:
+            self._take_back_vouches()
+        elif self._me.role != Role.ROUTER:
+            self._follow_relays(self._now)
         self._view_is_stale = False
         self._check_due = min(self._check_due, self._now + CHECK_MS)
         view = self._compute_view()

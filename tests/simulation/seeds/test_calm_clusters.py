@@ -12,10 +12,11 @@ from zmqim.sim.world import SECOND
 pytestmark = [pytest.mark.slow, pytest.mark.compiled]
 
 
-def test_an_idle_process_hears_two_heartbeats_a_second_from_each_other_one() -> None:
+def test_an_idle_process_hears_two_heartbeats_a_second_along_each_link() -> None:
     traffic = Traffic(3, gateways=1, idle_gateways=10)
     traffic.run(2 * SECOND)
-    assert traffic.frames["Heartbeat"] / (17 * 16 * 2) == pytest.approx(2, abs=0.05)
+    links = 11 * 3 + 6 * 5 // 2
+    assert traffic.frames["Heartbeat"] / (2 * links * 2) == pytest.approx(2, abs=0.05)
 
 
 @pytest.mark.promise("P6")

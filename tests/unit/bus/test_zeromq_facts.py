@@ -655,6 +655,31 @@ def test_every_subscriber_hears_the_publishers(opened: list[Sockets]) -> None:
     assert dialling.counters["bad_publisher_addresses"] == 1
 
 
+def test_a_muted_publisher_sends_nothing_until_the_subscriber_listens_again(opened) -> None:
+    accepting, dialling, _ = joined(opened)
+
+    def until_a_beat(is_heard):
+        until = time.monotonic() + DEADLINE_S
+        missed = 0
+        while missed < 20 or is_heard:
+            assert time.monotonic() < until
+            accepting.publish(b"hb.r", b"beat")
+            dialling.wait(20)
+            if not frames(dialling.receive()):
+                missed += 1
+            elif is_heard:
+                return
+            else:
+                missed = 0
+
+    until_a_beat(is_heard=True)
+    for _ in range(2):
+        dialling.mute({SERVER})
+        until_a_beat(is_heard=False)
+        dialling.mute(())
+        until_a_beat(is_heard=True)
+
+
 def test_the_error_for_an_address_in_use_says_what_to_do(opened: list[Sockets]) -> None:
     ports = Ports()
     opened.append(server(ports))

@@ -12,7 +12,7 @@ The network has no rate, except for the processes behind a `NarrowLink`.
 from __future__ import annotations
 
 from collections import deque
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from functools import partial
 from random import Random
@@ -376,6 +376,7 @@ class SimulatedSockets:
         self._poke = poke
         self._inbox: deque[Arrival] = deque()
         self._heard: dict[str, None] = {}
+        self._muted: Collection[NodeName] = ()
         self._subscribed: dict[tuple[NodeName, bytes], int] = {}
         """For each life of a publisher, the time from which its frames arrive."""
 
@@ -395,6 +396,8 @@ class SimulatedSockets:
     def hears(self, publisher: SimulatedSockets) -> bool:
         """Return True if the subscription to this life of a publisher works already. The first call
         begins the subscription."""
+        if publisher.name in self._muted:
+            return False
         world = self._network.world
         life = (publisher.name, publisher.routing_id)
         if life not in self._subscribed:
@@ -442,6 +445,14 @@ class SimulatedSockets:
         """See `Sockets.hear_only`."""
         self._heard = dict.fromkeys(addresses)
         self._network.forget_hearers()
+
+    def mute(self, names: Collection[NodeName]) -> None:
+        """See `Sockets.mute`. A new subscription takes as long as the first one."""
+        world = self._network.world
+        for life in self._subscribed:
+            if life[0] in self._muted and life[0] not in names:
+                self._subscribed[life] = world.now + world.random.randint(*SUBSCRIBED_AFTER_MS) * MS
+        self._muted = names
 
     def receive(self) -> list[Arrival]:
         """See `Sockets.receive`: frames, then news about connections, then Hellos."""

@@ -207,8 +207,9 @@ class Node(Generic[CoreT]):
             keep=self._keep,
             paces_all=self.cluster.network.is_paced,
         )
-        if self.clock is not None:
-            self.endpoint.hear_time = self.clock.hear
+        if (clock := self.clock) is not None:
+            self.endpoint.hear_time = clock.hear
+            self.endpoint.doubts_time = lambda: clock.trust().is_doubted
         self._joined()
         self.poke()
 

@@ -1,0 +1,67 @@
+"""The relay: what a router tells about the gateways and storages that it hears (ADR 0084).
+
+A gateway has no link to storages and to other gateways. A router *vouches* for each life that it
+sees ALIVE. While a live router vouches for a life, the processes without a link to this life *mute*
+its heartbeats, and take its load from the routers. When no router vouches for the life any more,
+they listen again and judge it themselves.
+
+So a calm cluster gossips only along its links. No process depends on a router to learn that another
+process is alive. A cluster with more than HEAR_ALL_MAX processes has a census instead.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Mapping
+from typing import Final
+
+from xxhash import xxh32_intdigest
+
+from zmqim.bus.messages import Load, Member, MemberState, Relay
+
+MUTE_AFTER_MS: Final = 3_000
+"""Time for which routers must vouch for a life before it is muted. So a cluster with repeated
+faults does not change its subscriptions all the time."""
+RELAYED_LOADS_MAX: Final = 32
+"""Maximum number of loads per heartbeat of a router. When reached: two heartbeats share them."""
+
+
+def life_id_of(member: Member, fingerprints: Mapping[str, bytes]) -> int:
+    """Return the number by which a relay names a life.
+
+    The number changes with the life's fingerprints, so that the other processes listen again and
+    learn the new ones.
+    """
+    secrets = [name.encode() + fingerprints[name] for name in sorted(fingerprints)]
+    return xxh32_intdigest(b"".join([member.node_uuid, b"%d" % member.incarnation, *secrets]))
+
+
+def relay_of(
+    lives: Iterable[tuple[int, int, Load]], place: int, routers: int, counter: int
+) -> Relay:
+    """Return the relay for a router's heartbeat with this `counter`.
+
+    `lives` has the id, the state and the load of each life. The `routers` share the loads, and this
+    router has the `place` among them.
+    """
+    loads: dict[int, Load] = {}
+    silent, left = [], []
+    for life_id, state, load in lives:
+        if state == MemberState.ALIVE:
+            loads[life_id] = load
+        elif state == MemberState.LEFT:
+            left.append(life_id)
+        else:
+            silent.append(life_id)
+    alive = sorted(loads)
+    # The share of a life depends only on its id, so it stays while other lives come and go.
+    share = [life_id for life_id in alive if life_id % routers == place]
+    if len(share) > RELAYED_LOADS_MAX:
+        share = share[counter % 2 :: 2]
+    return Relay(alive, silent, left, [(life_id, loads[life_id]) for life_id in share])
+
+
+def tell_the_same(one: Relay | None, other: Relay | None) -> bool:
+    """Return True if two relays differ at most in their loads."""
+    if one is None or other is None:
+        return one is other
+    return one.alive == other.alive and one.silent == other.silent and one.left == other.left
