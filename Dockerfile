@@ -63,7 +63,7 @@ HEALTHCHECK --interval=15s --timeout=20s --start-period=60s CMD ["zmqim", "probe
 ENTRYPOINT ["zmqim"]
 CMD ["up"]
 
-FROM installed AS restic
+FROM libraries AS restic
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends restic
 
 FROM server AS backup

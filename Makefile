@@ -26,7 +26,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain test-released up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain test-released test-deploy up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -113,6 +113,12 @@ test-plain: $(ALL) .venv/.compiler  ## Run the tests that coverage and test-comp
 
 test-released: $(ALL)  ## Run the last release's tests against this source: RELEASED=--help.
 	$(BIN)/python -m tools.released_tests --jobs $(JOBS) $(RELEASED)
+
+test-deploy: $(TESTS)  ## Follow the manual with real containers and Kubernetes, as root.
+	@[ "$$(id -u)" = 0 ] || { echo "make test-deploy needs root, for namespaces." >&2; exit 1; }
+	@tools/setup.sh deploy
+	@PYTHONPATH=tests $(BIN)/python -m helpers.deployments.cache
+	unshare --net $(BIN)/python $(PYTEST) tests/deployments $(DEPLOY)
 
 sim: $(TESTS)  ## Test the simulated cluster with 100 new seeds, or with SEEDS=1000.
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),100) --jobs $$(nproc)

@@ -29,6 +29,8 @@ from hypothesis.internal.conjecture import providers
 
 from zmqim.version import is_compiled
 
+collect_ignore = ["deployments"]  # Only `make test-deploy` names this folder.
+
 MEMORY = Path("/dev/shm")
 MEMORY_BYTES_MIN = 1 << 30
 """Free memory for files that unit tests need at the same time, with some to spare."""

@@ -7,6 +7,7 @@
 #   all       what only `make test-all` needs: Node.js, Chromium, Firefox, iptables, FUSE,
 #             libfaketime, promtool, SeaweedFS, restic, coturn, receivers of notifications, and the
 #             schemas of files for deploying
+#   deploy    what `make test-deploy` needs: Podman, Compose, Kubernetes and Chromium
 # As root the script installs the Debian packages that are missing. Another user gets the line that
 # installs them.
 set -euo pipefail
@@ -110,6 +111,16 @@ look() {
             need debootstrap command -v debootstrap
             need buildah command -v buildah
             ;;
+        deploy)
+            for program in buildah catatonit chromium chromium-headless-shell crun curl debootstrap \
+                git iptables openssl podman; do
+                need "$program" command -v "$program"
+            done
+            need iproute2 command -v ip
+            need libnss3-tools command -v certutil
+            need netavark test -x /usr/lib/podman/netavark
+            need aardvark-dns test -x /usr/lib/podman/aardvark-dns
+            ;;
     esac
 }
 
@@ -169,6 +180,21 @@ install_receivers() {
         org.apache.maven.plugins:maven-dependency-plugin:3.6.1:copy-dependencies
 }
 
+# Installs the programs of tests/deployments that Debian lacks, beside the images of these tests.
+install_deploy_programs() {
+    local folder=${XDG_CACHE_HOME:-$HOME/.cache}/zmqim-test-deploy/programs
+    [ ! -e "$folder/.installed" ] || return 0
+    if ! command -v micromamba >/dev/null; then
+        echo "\`make test-deploy\` takes Docker Compose and Kubernetes from conda-forge." \
+            "Install micromamba, and put it on the PATH." >&2
+        exit 1
+    fi
+    echo "Installing Docker Compose and Kubernetes into $folder ..."
+    quietly micromamba create -y -p "$folder" --override-channels -c conda-forge \
+        docker-cli docker-compose etcd kubernetes-client kubernetes-server
+    touch "$folder/.installed"
+}
+
 # Makes Debian's plyvel visible in the virtual environment.
 link_plyvel() {
     local folder
@@ -210,6 +236,9 @@ case $wanted in
         # Python compiles a module when it is first imported. Most modules never are.
         .venv/bin/python -m pip install --quiet --no-compile -e ".$extra"
         touch .venv/.server
+        ;;
+    deploy)
+        install_deploy_programs
         ;;
     docs)
         echo "Installing Sphinx into .venv ..."

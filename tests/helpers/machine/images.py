@@ -38,14 +38,27 @@ class Images:
 
     def __init__(self, folder):
         self._store = ["--root", folder / "root", "--runroot", folder / "run"]
-        container = self._buildah("from", "scratch")
-        _make_debian(Path(self._buildah("mount", container)))
-        self._buildah("commit", "--rm", container, BASE)
+        if not self.has(BASE):
+            container = self._buildah("from", "scratch")
+            _make_debian(Path(self._buildah("mount", container)))
+            self._buildah("commit", "--rm", container, BASE)
+
+    def has(self, name):
+        """Return True if the store has an image with this full name."""
+        return name in self._buildah("images", "--format={{.Name}}:{{.Tag}}").split()
+
+    def add(self, name, source, *options):
+        """Build the Dockerfile in the folder `source`, and give the image a name."""
+        how = ["--pull-never", "--isolation=chroot", "--format=docker", "--layers", *options]
+        self._buildah("build", *how, "--tag", name, source)
+
+    def prune(self):
+        """Remove the layers that no image with a name needs."""
+        self._buildah("rmi", "--prune")
 
     def build(self, target, *options):
         """Build a target, and return a container of it."""
-        how = ["--pull-never", "--isolation=chroot", "--format=docker", "--layers", *options]
-        self._buildah("build", *how, "--target", target, "--tag", f"zmqim:{target}", ROOT)
+        self.add(f"zmqim:{target}", ROOT, "--target", target, *options)
         container = self._buildah("from", "--pull-never", f"zmqim:{target}")
         settings = json.loads(self._buildah("inspect", container))["Docker"]["config"]
         return Image(Path(self._buildah("mount", container)), settings)
