@@ -19,20 +19,27 @@ ARG ZMQIM_COMPILE=1
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends binutils python3-venv \
     $([ "$ZMQIM_COMPILE" = 0 ] || echo gcc libc6-dev python3-dev)
-COPY setup.py setup.cfg pyproject.toml README.md LICENSE deploy/constraints.txt /source/
+ENV PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt
+# The libraries have their own layer, so a change of the source does not install them again.
+# compileall writes the .pyc files here, because a container cannot write into its image.
+COPY setup.cfg deploy/constraints.txt /source/
+RUN python3 -c 'import configparser; c = configparser.ConfigParser(); c.read("/source/setup.cfg"); \
+print(c["options"]["install_requires"], c["options.extras_require"]["notifications"])' > /needed.txt \
+ && python3 -m venv --system-site-packages /opt/zmqim \
+ && /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile --requirement /needed.txt \
+ && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \
+ && python3 -m compileall -q --invalidation-mode unchecked-hash -x /pip/ /opt/zmqim
+COPY setup.py pyproject.toml README.md LICENSE /source/
 COPY tools/build_backend.py /source/tools/
 COPY topology /source/topology
 COPY zmqim /source/zmqim
-# ZMQIM_COMPILE=1 ends the build if zmqim cannot be compiled to C. compileall writes the .pyc files
-# here, because a container cannot write into its image. A clone on Windows has a text file in
-# place of the link to the topologies.
+# A clone on Windows has a text file in place of the link to the topologies. ZMQIM_COMPILE=1 ends
+# the build if zmqim cannot be compiled to C.
 RUN ln -sfn ../topology /source/zmqim/topologies \
- && python3 -m venv --system-site-packages /opt/zmqim \
- && export PIP_CONSTRAINT=/source/constraints.txt PIP_BUILD_CONSTRAINT=/source/constraints.txt \
  && /opt/zmqim/bin/pip install --quiet --no-cache-dir --no-compile '/source[notifications]' \
  && /opt/zmqim/bin/pip uninstall --quiet --yes pip \
- && find /opt/zmqim -name '*.so*' -type f -exec strip --strip-unneeded {} + \
- && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim
+ && find /opt/zmqim -name '*.so*' -type f -newer /source/zmqim -exec strip --strip-unneeded {} + \
+ && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim/lib/*/site-packages/zmqim
 
 FROM libraries AS installed
 COPY --from=build /opt/zmqim /opt/zmqim

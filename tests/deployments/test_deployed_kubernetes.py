@@ -8,7 +8,7 @@ import re
 import secrets
 
 import pytest
-from helpers.deployments.manual import commands, section
+from helpers.deployments.manual import commands, examples
 from helpers.machine.patience import stretched
 from helpers.real.running_cluster import wait_for
 from helpers.real.two_builds import export
@@ -96,7 +96,7 @@ def test_a_wrong_first_image_is_replaced_and_the_choices_stay(site):
         assert site.get(f"service {private}")["spec"]["type"] == "ClusterIP"
     assert 5001 not in [one["port"] for one in site.get("service shop-public")["spec"]["ports"]]
 
-    example = re.search(r"(?s)```yaml\n(.*?)```", section(PAGE, "Your choices"))[1]
+    (example,) = examples(PAGE, "Your choices", "yaml")
     (site.machine.home / "kubernetes/Kustomization").write_text(example)
     site.follow("Upgrade", "zmqim:0.7.0")
     pods = site.pods("zmqim:0.7.0")

@@ -1,15 +1,14 @@
 """The quickstart in a container, with the commands of its page."""
 
-import json
 import re
 
 import pytest
-from helpers.deployments.cache import RELEASED, TODAY
+from helpers.deployments.backend import call, send
+from helpers.deployments.cache import CLONE, RELEASED, TODAY
 from helpers.deployments.manual import commands, section
 from helpers.deployments.outside import reached_ports
 from helpers.real.chromium import Chromium
 from helpers.real.running_cluster import wait_for
-from helpers.repository import ROOT
 
 PAGE = "start/quickstart"
 ADDRESS = "192.0.2.1"
@@ -40,7 +39,9 @@ def browser(laptop, tmp_path):
 
 def printed_link(output):
     """Wait for the link in the output of a start."""
-    return wait_for(lambda: re.search(r"browser +(\S+)\n", output.read_text()), 120, output.read_text)[1]
+    return wait_for(
+        lambda: re.search(r"browser +(\S+)\n", output.read_text()), 120, output.read_text
+    )[1]
 
 
 def chat(browser, link, text):
@@ -57,48 +58,39 @@ def chat(browser, link, text):
     browser.close_tabs()
 
 
-def call(laptop, key, url, body=None):
-    data = f"-H 'content-type: application/json' -d '{json.dumps(body)}'" if body else ""
-    return json.loads(laptop.run(f"curl -sS --fail-with-body -H 'token: {key}' {data} '{url}'"))
-
-
 def remove_containers(laptop):
-    laptop.run("docker stop $(docker ps -q); until [ -z \"$(docker ps -aq)\" ]; do sleep 1; done")
+    laptop.run('docker stop $(docker ps -q); until [ -z "$(docker ps -aq)" ]; do sleep 1; done')
 
 
 def test_compose_builds_serves_and_keeps_the_data_for_other_ports(laptop, open_ports, browser):
     up, new_link, show_key, up_elsewhere = (
-        f"cd {ROOT}; {one}" for one in commands(PAGE, "With Docker")
+        f"cd {CLONE}; {one}" for one in commands(PAGE, "With Docker")
     )
     link = printed_link(laptop.start(up))
     assert link.startswith("http://127.0.0.1:5001/chat/#key=")
     chat(browser, link, "behind a published port")
     assert open_ports() == set()
     key = laptop.run(show_key)
-    message = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": "aGk="}
-    call(laptop, key, "http://127.0.0.1:5001/message/send", message)
+    assert send(laptop, key) == 1
 
-    laptop.run(f"cd {ROOT}; docker compose down")
+    laptop.run(f"cd {CLONE}; docker compose down")
     assert printed_link(laptop.start(up_elsewhere)).startswith("http://127.0.0.1:8001/")
     chat(browser, re.search(r"http\S+", laptop.run(new_link))[0], "behind other ports")
     assert open_ports() == set()
     route = call(laptop, key, "http://127.0.0.1:8001/route")
     assert (route["tcp_addr"], route["ws_addr"]) == ("127.0.0.1:8100", "ws://127.0.0.1:8200")
-    sent = call(laptop, key, "http://127.0.0.1:8001/message/send", message)
-    assert sent["data"]["message_seq"] == 2
+    assert send(laptop, key, 8001) == 2
 
     backend = re.search(r"another container calls `(.*?)`", section(PAGE, "Without Compose"))[1]
-    script = (
-        "import urllib.request as r; "
-        f"print(r.urlopen(r.Request('{backend}/route?intranet=1', None, dict(token='{key}'))).read())"
-    )
+    request = f"r.Request('{backend}/route?intranet=1', None, dict(token='{key}'))"
+    script = f"import urllib.request as r; print(r.urlopen({request}).read())"
     run = f"docker run --rm --network zmqim-quickstart_default --entrypoint python3 {TODAY}"
     assert re.search(r'"tcp_addr":"10\.[\d.]+:5100"', laptop.run(f'{run} -c "{script}"'))
 
 
 def test_docker_run_serves_published_ports(laptop, open_ports, browser):
     build, *runs = commands(PAGE, "Without Compose")
-    laptop.run(f"cd {ROOT}; {build}")
+    laptop.run(f"cd {CLONE}; {build}")
     for command, port in zip(runs, (5001, 8001), strict=True):
         output = laptop.start(command)
         link = printed_link(output)
@@ -114,7 +106,5 @@ def test_the_network_of_the_machine_stays_closed_after_an_upgrade(laptop, open_p
         assert printed_link(laptop.start(f"{run} {image}")) == "http://127.0.0.1:5001/"
         assert open_ports() == set()
         key = laptop.run("docker exec $(docker ps -q) cat zmqim-data/secrets/api_key")
-        message = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": "aGk="}
-        sent = call(laptop, key, "http://127.0.0.1:5001/message/send", message)
-        assert sent["data"]["message_seq"] == sequence
+        assert send(laptop, key) == sequence
         remove_containers(laptop)

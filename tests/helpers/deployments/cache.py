@@ -4,6 +4,7 @@ Only this step uses the machine's network, for Debian's and PyPI's packages. It 
 """
 
 import os
+import shutil
 import subprocess
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
@@ -17,6 +18,8 @@ CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqi
 PROGRAMS = CACHE / "programs"
 """tools/setup.sh installs the programs from conda-forge here."""
 STORE = CACHE / "images"
+CLONE = CACHE / "clone"
+"""The source of today's image. The tests build it again without a network, so it must not change."""
 TODAY, RELEASED = "localhost/zmqim:today", "localhost/zmqim:0.6"
 CADDY = "docker.io/library/caddy:2"
 PLAIN = "--build-arg=ZMQIM_COMPILE=0"
@@ -30,10 +33,24 @@ CMD ["caddy", "run", "--config", "/etc/caddy/Caddyfile", "--adapter", "caddyfile
 """Debian's Caddy stands for the official image, with the same folders and command."""
 
 
+def copy_source():
+    """Copy the files of the working tree to CLONE. A link becomes a text file, as on Windows."""
+    shutil.rmtree(CLONE, ignore_errors=True)
+    listing = ["git", "-C", ROOT, "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+    for name in subprocess.check_output(listing, text=True).split("\0"):
+        source, copy = ROOT / name, CLONE / name
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        if source.is_symlink():
+            copy.write_text(os.readlink(source))
+        elif source.is_file():
+            shutil.copy2(source, copy)
+
+
 def build_today(images):
+    copy_source()
     # Without a name, this stage would be pruned. `docker compose up` needs it to build offline.
-    images.add("localhost/zmqim:build", ROOT, PLAIN, "--target=build")
-    images.add(TODAY, ROOT, PLAIN)
+    images.add("localhost/zmqim:build", CLONE, PLAIN, "--target=build")
+    images.add(TODAY, CLONE, PLAIN)
 
 
 def build_others(images):

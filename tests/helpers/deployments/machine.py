@@ -56,6 +56,12 @@ runroot = "/run/containers/storage"
 [storage.options]
 additionalimagestores = ["{STORE / "root"}"]
 """
+LOWER_LIMITS = """
+services:
+  zmqim:
+    ulimits: {nofile: 20000, nproc: 4096}
+"""
+"""For compose.override.yaml. Root may lack the right to raise its own limits."""
 # Podman leaves its health checks to systemd, and `up --wait` waits for them.
 HEALTH_CHECKS = """
 while sleep 2; do
