@@ -59,7 +59,8 @@ class Site:
                 continue
             code, output = self.machine.attempt(re.sub(r"\b(NEW_)?IMAGE\b", image, command))
             if "rollout.sh" in command:
-                assert code == 1 and "(not ready: shop-0 shop-1 shop-2)" in output.splitlines()[-1]
+                assert code == 1, output
+                assert "(not ready: shop-0 shop-1 shop-2)" in output.splitlines()[-1]
             else:
                 assert code == (1 if command.startswith("kubectl diff") else 0), output
 
