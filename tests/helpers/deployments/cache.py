@@ -70,6 +70,7 @@ def main():
     images = Images(STORE)
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda build: build(images), (build_today, build_others)))
+    images.close()  # An interrupted build leaves a container, which holds its layers.
     images.prune()
 
 
