@@ -105,6 +105,7 @@ look() {
             need libheif1 compgen -G '/usr/lib/*/libheif.so.1'
             need restic command -v restic
             need nginx command -v nginx
+            need caddy command -v caddy
             need coturn command -v turnserver
             need rsync command -v rsync
             need jq command -v jq
@@ -148,6 +149,8 @@ install_as_root() {
         "${missing[@]}"
     # Otherwise the next boot starts a relay that asks for no login.
     [[ ${missing[*]} != *coturn* ]] || quietly /usr/sbin/update-rc.d coturn disable
+    # Otherwise the next boot starts a web server on port 80.
+    [[ ${missing[*]} != *caddy* ]] || rm -f /etc/systemd/system/multi-user.target.wants/caddy.service
 }
 
 # Installs the S3 server of the tests. Debian has no package of it, but conda-forge has.
