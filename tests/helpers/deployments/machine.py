@@ -66,7 +66,7 @@ services:
 HEALTH_CHECKS = """
 while sleep 2; do
     for id in $(podman ps -q --filter health=starting --filter health=unhealthy); do
-        podman healthcheck run "$id"
+        podman healthcheck run "$id" || true
     done
 done
 """
