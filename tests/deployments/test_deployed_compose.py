@@ -48,6 +48,7 @@ def test_a_site_of_0_6_upgrades_and_survives_the_loss_of_its_volume(server, tmp_
     run(make_folder)
     run(back_up)
     (follow,) = examples(PAGE, BACKUPS, "yaml")
+    follow = follow.replace("/backup]", '/backup, --every, "2"]')  # The default is a minute.
     limits = LOWER_LIMITS.removeprefix("\nservices:\n")
     override.write_text(follow + limits.removeprefix("  zmqim:\n") + limits)
     run(up)
