@@ -63,6 +63,7 @@ BEHAVIOURS_OF_0_7 = {
     "badges_lead_to_messages",
     "public_modules",
     "deaths_are_problems",
+    "render_remembers_all",
 }
 
 

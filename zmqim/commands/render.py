@@ -99,7 +99,7 @@ def run(arguments: Mapping[str, Any]) -> int:
 def _values(output: OutputFolder, given: Values, topology: Topology) -> tuple[Values, list[str]]:
     """Return the options of this run, with those of earlier runs, and notes on the latter."""
     earlier = {name: value for name, value in output.remembered.items() if name not in given}
-    forgets = () if topology.defaults else FROM_0_6
+    forgets = () if topology.behaviours.render_remembers_all else FROM_0_6
     dropped = {name: earlier.pop(name) for name in forgets if name in earlier}
     notes = []
     if words := as_words(earlier):

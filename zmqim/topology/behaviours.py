@@ -37,6 +37,9 @@ class Behaviours:
     deaths_are_problems: bool = _since(
         V0_7, "`zmqim status --check` fails while a process dies again and again"
     )
+    render_remembers_all: bool = _since(
+        V0_7, "`zmqim render` also remembers --image and --backup-gb"
+    )
 
 
 def behaviours_of(release: Release) -> dict[str, str]:
