@@ -26,7 +26,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain test-released test-deploy up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain test-released test-deploy generated test-generated up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -36,6 +36,9 @@ $(SERVER) $(TESTS): setup.cfg pyproject.toml tools/setup.sh
 
 .venv/.compiler: $(TESTS)
 	@tools/setup.sh compiler
+
+.venv/.generated: $(TESTS) tests/clients/package.json
+	@tools/setup.sh generated
 
 .venv/.docs: $(TESTS)
 	@tools/setup.sh docs
@@ -119,6 +122,17 @@ test-deploy: $(TESTS)  ## Follow the manual with real containers and Kubernetes,
 	@tools/setup.sh deploy
 	@PYTHONPATH=tests $(BIN)/python -m helpers.deployments.cache
 	unshare --net $(BIN)/python $(PYTEST) tests/deployments $(DEPLOY)
+
+build/generated/.built: .venv/.generated $(wildcard examples/kotlin/pom.xml examples/kotlin/src/*) $(addprefix tests/generated/,building.py Caller.java pom.xml) $(shell find zmqim -name '*.py')
+	@echo "Generating and compiling clients in $(@D); this takes some minutes ..."
+	@PYTHONPATH=tests:. $(BIN)/python tests/generated/building.py
+	@touch $@
+
+generated: build/generated/.built  ## Generate and compile clients from the OpenAPI files.
+
+# No suite collects these files, because their names do not begin with test_.
+test-generated: generated  ## Test the generated clients and examples/kotlin.
+	$(BIN)/python $(PYTEST) $(wildcard tests/generated/check_*.py)
 
 sim: $(TESTS)  ## Test the simulated cluster with 100 new seeds, or with SEEDS=1000.
 	$(BIN)/python -m zmqim.sim --seeds $(or $(SEEDS),100) --jobs $$(nproc)

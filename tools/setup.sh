@@ -7,6 +7,7 @@
 #   all       what only `make test-all` needs: Node.js, Chromium, Firefox, iptables, FUSE,
 #             libfaketime, promtool, SeaweedFS, restic, coturn, receivers of notifications, and the
 #             schemas of files for deploying
+#   generated what `make test-generated` needs: Java, Maven, Go and Node.js
 #   deploy    what `make test-deploy` needs: Podman, Compose, Kubernetes and Chromium
 # As root the script installs the Debian packages that are missing. Another user gets the line that
 # installs them.
@@ -111,6 +112,13 @@ look() {
             need jq command -v jq
             need debootstrap command -v debootstrap
             need buildah command -v buildah
+            ;;
+        generated)
+            need nodejs command -v node
+            need npm command -v npm
+            need default-jdk-headless command -v javac
+            need maven command -v mvn
+            need golang-go command -v go
             ;;
         deploy)
             for program in buildah catatonit chromium chromium-headless-shell crun curl debootstrap \
@@ -242,6 +250,9 @@ case $wanted in
         ;;
     deploy)
         install_deploy_programs
+        ;;
+    generated)
+        (cd tests/clients && npm install --silent --no-audit --no-fund)
         ;;
     docs)
         echo "Installing Sphinx into .venv ..."
