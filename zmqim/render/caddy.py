@@ -51,7 +51,6 @@ def caddyfile(topology: Topology, *, can_reload: bool) -> str:
     admin = "" if can_reload else "\tadmin off\n"
     return f"""\
 # `zmqim render` wrote this file. Your own settings go into the files that it imports.
-
 {{
 {admin}\
 \t# Port 80 stays closed. An authority for certificates can check the name on port 443.
