@@ -89,7 +89,7 @@ def visit(visitor, uid):
     folder.mkdir()
     with visitor.network(), pytest.MonkeyPatch.context() as patch:
         patch.setenv("HOME", str(visitor.home))
-        browser = Chromium(folder)
+        browser = Chromium(folder, f"--host-resolver-rules=MAP *.example.com {ADDRESS}")
     with browser:
         page = browser.open(f"https://www.example.com/?uid={uid}")
         page.wait_text(uid.title(), "#me")
@@ -110,7 +110,9 @@ def open_chat(page, name):
 
 def check_that_only_users_get_in(server, visitor, key):
     assert reached_ports(server, ADDRESS, visitor) == {443}
-    status = f"curl -s --path-as-is --cacert root.crt -H 'token: {key}' -o body -w '%{{http_code}}'"
+    # With HTTP/2, curl fails if a server answers before it has read the body.
+    curl = f"curl -sS --http1.1 --path-as-is --cacert root.crt -H 'token: {key}'"
+    status = f"{curl} -o body -w '%{{http_code}}'"
     for path in BACKEND_PATHS:
         assert visitor.run(f"{status} https://chat.example.com{path}") == "404", path
     token = """-d '{"uid": "ann", "token": "mine"}' https://chat.example.com/user/token"""
