@@ -1,6 +1,8 @@
 """The writer puts records into real storages. The tests read them as a storage does."""
 
 import json
+import subprocess
+import sys
 import tracemalloc
 from itertools import count
 from random import Random
@@ -19,6 +21,7 @@ from helpers.disks.old_cluster import (
 )
 from helpers.real.drawings import portrait
 from helpers.real.located_pictures import jpeg
+from helpers.real.running_cluster import on_hosts, topology_text
 from msgspec import msgpack, structs
 
 from zmqim.backup.folder import backup_set
@@ -46,6 +49,7 @@ from zmqim.importing.writer import import_history
 from zmqim.importing.writing import target
 from zmqim.node.folders import DataFolder
 from zmqim.releases import CURRENT
+from zmqim.ring.document import ring_of
 from zmqim.storage.stores import open_stores
 from zmqim.store.interface import END_OF_KEYS
 from zmqim.topology import parse
@@ -70,6 +74,13 @@ LATER = 1_767_250_000_000
 """A time after all that an `OldCluster` does."""
 KEY = route_key_of_channel(GROUP, "g")
 MEMBERS = [Member(*AT, "g", "ann", "owner"), Member(*AT, "g", "bob"), Member(*AT, "g", "cy")]
+LINE_WITH_FILE = {"kind": "message", "id": "1", "uid": "a", "to": "b", "time": THEN, "file": "a"}
+KILLED = """
+import os, runpy
+from zmqim.importing.writing.target import Target
+Target.finish = lambda target: os.kill(os.getpid(), 9)
+runpy.run_module("zmqim", run_name="__main__")
+"""
 
 
 def message(number, uid="ann", *, ms=None, since=THEN, **more):
@@ -80,8 +91,8 @@ def message(number, uid="ann", *, ms=None, since=THEN, **more):
 class Imported(NewCluster):
     """The new cluster with its report."""
 
-    def __init__(self, data, topology, report):
-        stores = open_stores(data / "storage-1", topology)
+    def __init__(self, data, topology, report, storage="storage-1"):
+        stores = open_stores(data / storage, topology)
         self.rows = list(stores.rows.scan(b"", END_OF_KEYS))
         self.extents = [one.extent for one in stores.journal.load().values() if one.extent]
         stores.close()
@@ -334,6 +345,20 @@ def test_an_import_never_writes_into_a_used_folder(run, tmp_path):
         run(message(2), data=tmp_path / "new")
 
 
+def test_each_storage_of_several_hosts_gets_the_partitions_that_it_serves(tmp_path):
+    text = topology_text(storages=4, replicas=3, extra="partitions = 8")
+    hosts = {f"host{one}": [f"storage-{one}"] for one in range(1, 5)}
+    hosts["host1"] += ["gateway-1", "router-1"]
+    topology = parse(on_hosts(text, **hosts), "t.toml")
+    records = [message(1, channel=f"g{one}") for one in range(20)]
+    import_history(records, topology, DataFolder(tmp_path / "new"), Options(), Report())
+    for storage in topology.storages:
+        new = Imported(tmp_path / "new", topology, Report(), storage.name)
+        for name in (one.channel for one in records):
+            partition = new.at(route_key_of_channel(GROUP, name)).partition
+            assert len(new.ids(name)) == (storage.name in ring_of(topology).voters_of(partition))
+
+
 @pytest.mark.parametrize("per_channel", [1, 10_000])
 def test_memory_does_not_grow_with_the_input(tmp_path, monkeypatch, per_channel):
     monkeypatch.setattr(target, "WAITING_BYTES_MAX", 100_000)
@@ -425,6 +450,19 @@ def test_an_interrupted_import_leaves_neither_storages_nor_files(run, tmp_path, 
         run(record, tables=place.table(), report=Report(interrupt_at_channels))
     assert [one.name for one in tmp_path.iterdir()] == ["a"]
     assert not place.objects()
+
+
+def test_an_import_runs_again_after_a_kill(run, tmp_path, file_place):
+    place, data = file_place.another(), tmp_path / "new"
+    (tmp_path / "a.jsonl").write_text(json.dumps(LINE_WITH_FILE))
+    (tmp_path / "t.toml").write_text(TEXT + place.table())
+    files = attached(tmp_path, "a", b"content")
+    words = ["import", tmp_path / "a.jsonl", "--topology", tmp_path / "t.toml", "--data", data]
+    assert subprocess.run([sys.executable, "-c", KILLED, *words], check=False).returncode == -9
+    assert [one.name for one in data.iterdir()] == [".restoring"]
+    new = run(message(1, files=files), tables=place.table(), data=data)
+    assert place.objects()[files_of(new, 1)[0].file_id] == b"content"
+    assert new.notes[notes.UNKNOWN_FILES] == 1
 
 
 # ---- onto a backup -------------------------------------------------------------------------------

@@ -202,7 +202,18 @@ def _react(state: Tables, react: React) -> Change | Changed:
     channel, message = _find(state, react)
     if isinstance(message, Changed):
         return message
-    changes, chan16, sequence = state.changes, channel.chan16, message.sequence
+    emoji = put_reaction(state, channel, message.sequence, react)
+    if isinstance(emoji, Changed):
+        return emoji
+    counts = counts_of(state.changes.tally(channel.chan16, message.sequence))
+    details: dict[str, object] = {"emoji": emoji, "on": react.on, "reactions": counts}
+    return _announced(state, channel, message.sequence, react, "reaction", details)
+
+
+def put_reaction(state: Tables, channel: Channel, sequence: int, react: React) -> str | Changed:
+    """Set or unset a reaction to an existing message, and return the emoji's stored spelling.
+    Return a `Changed` if nothing changes."""
+    changes, chan16 = state.changes, channel.chan16
     own = changes.emojis_of(chan16, sequence, react.uid)
     same = _same_emojis(state, react.emoji, own)
     if bool(same) == react.on:
@@ -220,9 +231,7 @@ def _react(state: Tables, react: React) -> Change | Changed:
         own = [one for one in own if one not in same]
     changes.set_emojis(chan16, sequence, react.uid, own)
     changes.note(chan16, sequence, changes.state(chan16, sequence), state.applied.hlc)
-    counts = counts_of(changes.tally(chan16, sequence))
-    details: dict[str, object] = {"emoji": emoji, "on": react.on, "reactions": counts}
-    return _announced(state, channel, sequence, react, "reaction", details)
+    return emoji
 
 
 def _same_emojis(state: Tables, emoji: str, among: list[str]) -> list[str]:

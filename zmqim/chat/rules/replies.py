@@ -141,8 +141,8 @@ def _end_of(root: MessageRow) -> int:
     return expiry_of(root.hlc, decode_send(root.operation).expire)
 
 
-def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
-    """Put the channel's last message into its thread, and return the events."""
+def put_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
+    """Put the channel's last message into its thread, and return the events for its followers."""
     threads, chan16, hlc = state.threads, channel.chan16, state.applied.hlc
     sender, sequence, root = send.from_uid, channel.head.last_sequence, root_in(send.setting)
     thread, first_kept = threads.get(chan16, root), state.messages.first_kept(channel)
@@ -165,6 +165,14 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
     threads.note_changed(chan16, root, hlc)
     threads.trim(chan16, first_kept)
     state.changes.trim(chan16, first_kept)
+    return events
+
+
+def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
+    """Put the channel's last message into its thread, and return all events."""
+    events = put_reply(state, channel, send)
+    threads, chan16 = state.threads, channel.chan16
+    sequence, root = channel.head.last_sequence, root_in(send.setting)
     body: dict[str, object] = {
         "kind": "reply",
         "thread_seq": root,

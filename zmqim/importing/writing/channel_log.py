@@ -5,6 +5,8 @@ The state machine cannot do this, because it checks rights, and takes ids and ti
 
 from __future__ import annotations
 
+from typing import Final
+
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.history.rows import RED_DOT, next_message_id
 from zmqim.chat.features.messages.body import marker_of, pack_numbers, without_hash
@@ -12,10 +14,10 @@ from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.overview.mentions import MENTION_MARK, note_mentions
 from zmqim.chat.features.threads.model import root_in
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.rules.replies import note_reply
+from zmqim.chat.rules.replies import put_reply
 from zmqim.importing.writing.target import RECORD_BYTES, Target
 
-_REPLY_BYTES = 6 * RECORD_BYTES
+_REPLY_BYTES: Final = 6 * RECORD_BYTES
 """Approximate memory for the rows that a reply adds to its thread."""
 
 
@@ -63,7 +65,7 @@ class ChannelLog:
         if self._has_members:
             if root_in(send.setting):
                 tables.applied.hlc = hlc
-                note_reply(tables, channel, send)
+                put_reply(tables, channel, send)
                 size += _REPLY_BYTES
             elif MENTION_MARK in send.payload:
                 note_mentions(tables, channel, send.payload)

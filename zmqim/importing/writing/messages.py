@@ -8,20 +8,24 @@ from typing import Final
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import REPLY_SETTING
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.changes.model import Actor, Changed, React, Refusal
+from zmqim.chat.features.changes.model import Changed, React
 from zmqim.chat.features.history.rows import RED_DOT, is_deleted
 from zmqim.chat.features.messages.model import SendMessage, decode_send
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.rules.changes import put_reaction
 from zmqim.chat.rules.replies import checked_reply, in_thread
 from zmqim.importing import notes
 from zmqim.importing.records import Message, Reaction
 from zmqim.importing.writing.channel_import import ChannelImport
 from zmqim.importing.writing.files import ImportedFiles
 from zmqim.importing.writing.payloads import payload_of
+from zmqim.importing.writing.target import RECORD_BYTES
 from zmqim.limits import PAYLOAD_BYTES_MAX
 
 _PLAIN_SETTINGS: Final = ~int(REPLY_SETTING)
+_REACTION_BYTES: Final = 2 * RECORD_BYTES
+"""Approximate memory for the further rows of a reaction."""
 
 
 class MessageWriter:
@@ -49,34 +53,32 @@ class MessageWriter:
 
     def react(self, reactions: Iterable[Reaction]) -> None:
         """Set the reactions, at the time of the channel's last message or change."""
-        work, tables, report = self._work, self._tables, self._report
+        work = self._work
         for reaction in reactions:
-            subject = f"The reaction of {reaction.uid!r} to {reaction.id[:80]!r}"
-            if obstacle := work.obstacle(reaction.uid):
-                work.note(obstacle, reaction, subject)
-                continue
-            sequence, channel = work.sequence_of(reaction.id), work.log.channel
-            if not sequence:
-                work.note(notes.NO_MESSAGE, reaction, subject)
-                continue
-            message_id = tables.messages.id_of(channel, sequence)
-            react = React(
-                *work.name, message_id, reaction.uid, b"", reaction.emoji, True, Actor.BACKEND
-            )
-            hlc = max(self._hlc, tables.changes.counter(channel.chan16).hlc)
-            result = work.job.target.apply(tables, react, hlc).result
-            assert isinstance(result, Changed)
-            if result.refusal is not None:
-                is_full = result.refusal is Refusal.REACTIONS
+            if problem := work.obstacle(reaction.uid) or self._react(reaction):
                 work.note(
-                    notes.TOO_MANY_REACTIONS if is_full else notes.NO_MESSAGE, reaction, subject
+                    problem, reaction, f"The reaction of {reaction.uid!r} to {reaction.id[:80]!r}"
                 )
-            elif result.is_new:
-                report.counts["reactions"] += 1
-            elif sequence <= work.old_last:
-                report.known["reactions"] += 1
-            else:
-                work.note(notes.REPEAT, reaction, subject)
+            work.job.target.wrote(_REACTION_BYTES)
+
+    def _react(self, reaction: Reaction) -> str:
+        """Set a reaction. Return the heading of its note, or ""."""
+        work, tables = self._work, self._tables
+        sequence, channel = work.sequence_of(reaction.id), work.log.channel
+        if not sequence or is_deleted(tables.messages.get(channel, sequence)):
+            return notes.NO_MESSAGE
+        tables.applied.hlc = max(self._hlc, tables.changes.counter(channel.chan16).hlc)
+        react = React(*work.name, 0, reaction.uid, emoji=reaction.emoji)
+        result = put_reaction(tables, channel, sequence, react)
+        if not isinstance(result, Changed):
+            self._report.counts["reactions"] += 1
+        elif result.refusal is not None:
+            return notes.TOO_MANY_REACTIONS
+        elif sequence > work.old_last:
+            return notes.REPEAT
+        else:
+            self._report.known["reactions"] += 1
+        return ""
 
     def _append(self, message: Message) -> None:
         work, log, counts = self._work, self._work.log, self._report.counts

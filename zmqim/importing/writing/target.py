@@ -26,8 +26,9 @@ from zmqim.storage.cluster.genesis import FIRST_INSTALL
 from zmqim.store.leveldb.database import LevelFolder, LevelOptions
 from zmqim.store.rows import BLOOM_BITS
 
-WAITING_BYTES_MAX: Final = 8 * MB
-"""Maximum size of the records that wait in memory. When reached: they are written."""
+WAITING_BYTES_MAX: Final = 2 * MB
+"""Maximum size of the records that wait in memory. When reached: they are written. More
+would slow down replies, whose scans pass the waiting rows."""
 CACHED_MAX: Final = 16_384
 """Maximum number of cached heads in all partitions. When reached: the caches are emptied."""
 SMALL_MEMORY: Final = LevelOptions(
@@ -104,11 +105,10 @@ class Target:
     def of_channel(self, name: Channel) -> Tables:
         return self.at(route_key_of_head(*name))
 
-    def apply(self, tables: Tables, operation: Operation, hlc: int = 0) -> Change:
-        """Apply an operation at the stamp `hlc`, or else now. The caller hands on the operations
-        that follow from it."""
+    def apply(self, tables: Tables, operation: Operation) -> Change:
+        """Apply an operation. The caller hands on the operations that follow from it."""
         self.index += 1
-        tables.applied.index, tables.applied.hlc = self.index, hlc or self.hlc
+        tables.applied.index, tables.applied.hlc = self.index, self.hlc
         made = RULE_OF[type(operation)](tables, operation)
         self.wrote()
         return Change(result=made) if made is None or isinstance(made, Result) else made
