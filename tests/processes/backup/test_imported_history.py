@@ -196,4 +196,4 @@ def test_imported_history_is_ordinary_history(new_cluster, tmp_path):
     texts = [text for _, text in api.history("ann", "team", channel_type=2)]
     assert texts[0] == "new"
     assert ["old" in text for text in texts[1:]] == [False, False, True, False, False, False]
-    wait_for(lambda: search(api, "ann")["total"] == 1, 60, "the erasure in the search")
+    wait_for(lambda: search(api, "ann")["total"] == 2, 30, "a search without the texts of bob")

@@ -52,7 +52,7 @@ from zmqim.releases import CURRENT
 from zmqim.ring.document import ring_of
 from zmqim.storage.stores import open_stores
 from zmqim.store.interface import END_OF_KEYS
-from zmqim.topology import parse
+from zmqim.topology import parse, read
 
 TEXT = """
 cluster = "imported"
@@ -190,7 +190,8 @@ def test_a_deleted_message_leaves_no_content_also_if_another_line_has_it(run):
     new = run(message(1, text="secret"), message(1, deleted=True), message(2, deleted=True))
     assert all(send.flags & DELETED_FLAG for send in new.sends())
     assert not any(b"secret" in body or b"text 2" in body for _, body in new.rows)
-    assert new.channel.head.red_count == 0
+    recalled = new.state.changes.recalled_after(new.channel.chan16, 0, only_red=True)
+    assert recalled == new.channel.head.red_count == 2
     assert new.report.counts["deleted messages"] == 2
 
 
@@ -349,7 +350,7 @@ def test_each_storage_of_several_hosts_gets_the_partitions_that_it_serves(tmp_pa
     text = topology_text(storages=4, replicas=3, extra="partitions = 8")
     hosts = {f"host{one}": [f"storage-{one}"] for one in range(1, 5)}
     hosts["host1"] += ["gateway-1", "router-1"]
-    topology = parse(on_hosts(text, **hosts), "t.toml")
+    topology = read(on_hosts(text, **hosts), "t.toml", key_needed=False)
     records = [message(1, channel=f"g{one}") for one in range(20)]
     import_history(records, topology, DataFolder(tmp_path / "new"), Options(), Report())
     for storage in topology.storages:

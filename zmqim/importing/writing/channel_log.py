@@ -78,13 +78,16 @@ class ChannelLog:
     def append_marker(self, send: SendMessage, message_id: int, hlc: int) -> None:
         """Store the next message as a deleted one. A lost message has no sender."""
         tables, channel = self.tables, self._next_sequence(message_id)
+        sequence, is_red = channel.head.last_sequence, bool(send.flags & RED_DOT)
+        channel.head.red_count += is_red
         if send.from_uid:
             if root_in(send.setting):
                 tables.threads.note_reply(channel, send.from_uid)
             tables.senders.note(channel, send.from_uid)
-            tables.changes.note_deleted(channel.chan16, channel.head.last_sequence, hlc, None)
+            tables.changes.note_deleted(channel.chan16, sequence, hlc, None)
+            tables.changes.note_recalled(channel.chan16, sequence, is_red)  # It is never unread.
         body = pack_numbers(message_id, hlc, channel.head.red_count) + encode(send)
-        place = channel.head.last_sequence.to_bytes(8, "big")
+        place = sequence.to_bytes(8, "big")
         tables.view.put(channel.message_prefix + place, without_hash(marker_of(body)))
         tables.view.put(
             tables.messages.first_key(channel, send.from_uid, send.client_msg_no), place
