@@ -1,4 +1,4 @@
-"""An imported history gives the answers of a live one, also after a seal, a backup and a restore."""
+"""An imported history answers as a live one does, also after a seal, a backup and a restore."""
 
 import json
 import re
