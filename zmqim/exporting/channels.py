@@ -22,7 +22,7 @@ from zmqim.chat.features.messages.model import (
     decode_send,
 )
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
-from zmqim.chat.features.streams.model import MAIN_KEY
+from zmqim.chat.features.streams.model import MAIN_KEY, STREAM
 from zmqim.chat.features.threads.model import root_in
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
@@ -72,6 +72,7 @@ class ChannelExport:
         self._named = named_in(self._type, self._name)
         self._has_changes = state.changes.counter(channel.chan16).change > 0
         self._has_files = bool(state.rows.scan(BY_MESSAGE, (channel.chan16,), 1))
+        self._has_streams = bool(state.rows.scan(STREAM, (channel.chan16,), 1))
         self._last_sequence = 0
         """The sequence of the last exported message."""
 
@@ -143,7 +144,7 @@ class ChannelExport:
         thread = self._thread_of(send, own_id)
         line = self._start_of_message(own_id, send.from_uid, row.hlc)
         shown = decode_send(self._reader.form_of(row).operation) if self._has_changes else send
-        streamed = self._streamed_text(row) if send.setting & STREAM_SETTING else None
+        streamed = self._streamed_text(row) if self._has_streams else None
         line |= content_of(shown.payload, bool(root_in(send.setting)), streamed)
         optional = {
             "thread": thread,

@@ -38,6 +38,7 @@ NOT_QUICK = (
     "tests/unit/bus/test_bus_keys.py",
     "tests/unit/bus/test_zeromq_facts.py",
     "tests/unit/commands/test_environments.py",
+    "tests/unit/exporting/",
     "tests/unit/gateway/tracking/test_tracking.py",
     "tests/unit/files/test_resumed_restore.py",
     "tests/unit/files/test_s3_requests.py",

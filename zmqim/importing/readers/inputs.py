@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from itertools import islice
 from pathlib import Path
 from typing import Final
 
@@ -52,8 +53,9 @@ class Inputs:
         if is_archive(path):
             return read_slack(path, self._report)
         encoding = encoding_of(path, self._choices.encoding)
-        first = next((line for line in lines_of(path, encoding) if line.strip()), "")
-        if _JSON_START.match(first):
+        start = islice(filter(str.strip, lines_of(path, encoding)), 2)
+        # A line of text above the lines gets its fault from the reader of JSON.
+        if _JSON_START.match(next(start, "")) or next(start, "").startswith('{"kind"'):
             return read_json_lines(path, encoding, self._choices, self._report)
         table = TableReader(path, encoding, self._choices, self._report, has_members)
         self._column_names.update(table.names)

@@ -92,6 +92,10 @@ def test_another_format_is_one_fault(tmp_path, content, cause):
     assert cause in found.fault()[1]
 
 
+def test_a_comment_above_the_lines_does_not_make_them_a_table(tmp_path):
+    assert "no JSON object" in Reading(lines(tmp_path, "// exported", MESSAGE)).fault()[1]
+
+
 def test_a_file_lies_below_the_folder_of_its_input(tmp_path):
     cat = saved(tmp_path, "cat", "in/files/cat.jpg")
     (tmp_path / "in/link.jpg").symlink_to(cat)

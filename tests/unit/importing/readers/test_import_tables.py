@@ -195,6 +195,7 @@ def test_a_file_without_quoting_loses_no_quotes_in_silence(tmp_path):
         (with_column("time", "1614850000000", "1614860000000"), 2, "rounded to six digits"),
         (with_column("text", "#NAME?"), 2, "has replaced the text"),
         (with_column("uid", "NULL"), 2, "has no `uid`"),
+        (with_column("uid", "NA"), 2, "--null 'NA'"),
         (with_column("to", "bob"), 2, "both `channel` and `to`"),
         (with_column("deleted", "maybe"), 2, "Write true, false"),
         (with_column("payload", "{"), 2, "no JSON object"),

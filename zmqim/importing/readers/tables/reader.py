@@ -30,6 +30,8 @@ COLUMNS_LEFT_OUT: Final = "Left out: columns without a field (see --column)"
 WITHOUT_SECONDS: Final = "Check: times without seconds, as a spreadsheet saves them"
 _ESCAPED_NULL: Final = "\\N"
 _NULLS: Final = frozenset((_ESCAPED_NULL, "NULL", "null", "(null)", "(NULL)", "<null>", "[NULL]"))
+_MAYBE_NULLS: Final = frozenset(("NA", "N/A", "#N/A", "NaN", "None"))
+"""Data frames and scripts write these for NULL, but a uid can be NA too."""
 _FREE_TEXTS: Final = ("text", "name")
 _TRUE: Final = frozenset(("1", "t", "true", "y", "yes", "wahr", "vrai", "是"))
 _FALSE: Final = frozenset(("0", "f", "false", "n", "no", "falsch", "faux", "否"))
@@ -113,6 +115,11 @@ class TableReader:
         return fields
 
     def _value_of(self, field: str, cell: str, line: int) -> object:
+        if cell in _MAYBE_NULLS and self._choices.null is None:
+            raise BadValue(
+                f"The `{field}` {shown(cell)} is ambiguous. Add --null {shown(cell)} if it stands"
+                " for an empty cell, or --null '' if it is a name."
+            )
         if column := self._ids.get(field):
             return column.id_in(cell, line)
         if field == "deleted":

@@ -126,6 +126,8 @@ class Table:
                 self.stray_quote_line = self.stray_quote_line or self._last_line
 
     def _is_no_data(self, cells: list[str]) -> bool:
+        if cells and cells[0].isalnum() and cells[0].casefold() != self.names[0]:
+            return False  # This spares most rows the slower checks.
         if not cells or (_DECORATION.fullmatch(cells[0]) and _DECORATION.fullmatch("".join(cells))):
             return True
         # Joined files repeat their header.

@@ -1,0 +1,92 @@
+"""`zmqim import` and `zmqim export`: their output and their exit codes."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+from pathlib import Path
+
+import pytest
+from helpers.disks.round_trip import TOPOLOGY_TEXT, imported
+
+from zmqim import cli
+
+TABLE = "id,channel,uid,time,body\n1,team,a@x.org,2021-03-04 09:30:00,hi\n"
+OPTIONS = "--column text=body --timezone Europe/Berlin"
+
+
+@pytest.fixture
+def zmqim(tmp_path, monkeypatch, capsys):
+    monkeypatch.chdir(tmp_path)
+    Path("t.toml").write_text(TOPOLOGY_TEXT)
+    Path("chat.csv").write_text(TABLE)
+    Path("members.csv").write_text("channel,uid\nteam,a@x.org\n")
+    Path("map.csv").write_text("old,new\na@x.org,ann\n")
+
+    def run(line):
+        topology = ["--topology", "t.toml"] if line.startswith("import") else []
+        code = cli.main([*line.split(), *topology])
+        return code, *capsys.readouterr()
+
+    before = os.umask(0o022)
+    yield run
+    os.umask(before)
+
+
+def test_faults_have_their_file_and_line_and_leave_no_folder(zmqim):
+    code, out, err = zmqim(f"import chat.csv {OPTIONS} --data new --notes notes.txt")
+    assert (code, out, Path("new").exists()) == (2, "", False)
+    assert re.search("^chat.csv, line 2: .*'a@x.org'.*--map", err, re.MULTILINE)
+    assert Path("notes.txt").read_text().startswith("Fault: chat.csv, line 2: ")
+    code, out, _ = zmqim("import chat.csv --column text=body --dry-run --json")
+    facts = json.loads(out)
+    assert (code, facts["imported"], facts["fault_count"]) == (2, False, 1)
+    assert (facts["faults"][0]["file"], facts["faults"][0]["line"]) == ("chat.csv", 2)
+
+
+def test_a_dry_run_counts_what_the_import_brings(zmqim):
+    line = f"import chat.csv members.csv {OPTIONS} --map map.csv --data new"
+    code, out, _ = zmqim(f"{line} --dry-run --json")
+    counts = {name: count for name, count in json.loads(out)["counts"].items() if count}
+    assert (code, Path("new").exists()) == (0, False)
+    assert counts == {"users": 1, "groups": 1, "members": 1, "messages": 1}
+    code, out, _ = zmqim(line)
+    assert (code, Path("new/storage-1").is_dir()) == (0, True)
+    assert "1 messages" in out
+    assert "zmqim up t.toml --data" in out
+    assert "not empty" in zmqim(line)[2]
+
+
+@pytest.mark.parametrize(
+    ("words", "cause"),
+    [
+        ("chat.csv --timezone Europe/Berlinn", "did you mean 'Europe/Berlin'"),
+        ("chat.csv --timezone +25:00", "no time zone"),
+        ("chat.csv --encoding base64", "no encoding"),
+        ("chat.csv --column body=text", "FIELD=COLUMN"),
+        ("chat.csv --date-order dym", "dmy or mdy"),
+        ("chat.csv --reuse-files", "needs --onto"),
+        ("chat.csv --notes chat.csv", "Name a new file"),
+        ("chat.csv --onto .", "has no backup"),
+        ("missing.csv", "no file"),
+    ],
+)
+def test_a_wrong_option_names_its_cause(zmqim, words, cause):
+    code, _, err = zmqim(f"import {words} --dry-run")
+    assert (code, Path("chat.csv").read_text()) == (2, TABLE)
+    assert cause in err
+
+
+def test_an_export_onto_its_own_backup_adds_nothing(zmqim, tmp_path):
+    Path("one.csv").write_text("id,to,uid,time,text\n1,bob,ann,1614850201,hi\n")
+    imported(Path("one.csv"), tmp_path)
+    code, out, _ = zmqim("export backup out --json")
+    assert (code, json.loads(out)["counts"]["messages"]) == (0, 1)
+    assert os.listdir("out") == ["history.jsonl"]
+    code, out, _ = zmqim("import out/history.jsonl --onto backup --data new")
+    assert code == 0
+    assert re.search(
+        r"Imported:\s+0 messages\s+The backup already has:.*1 messages", out, re.DOTALL
+    )
+    assert zmqim("export backup out")[0] == zmqim("export backup backup/out")[0] == 2
