@@ -14,8 +14,8 @@ Options:
   --memory SIZE  The memory of each machine, such as 16G. Without it: as for --cores.
   --force        Replace FILE. A cluster that has data cannot start with the new file.
   --json         For programs: {"file", "hosts", "cores", "memory_bytes", "replicas",
-                 "partitions", "workers", "routers", "storages", "data"}. Workers, routers and
-                 storages are per host.
+                 "partitions", "workers", "routers", "storages", "data", "hosts_with_routers"}.
+                 Workers, routers and storages are per host. Many small hosts share their routers.
   -h --help      Show this.
 
 FILE is topology.toml by default, and - prints the topology. Three hosts or more get three
@@ -66,7 +66,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     cluster = NewCluster(
         machine_of(arguments), addresses, domain, _origins(arguments["--origin"], domain)
     )
-    if (count := sum(cluster.shape) * len(cluster.addresses)) > PROCESSES_MAX:
+    if (count := cluster.processes) > PROCESSES_MAX:
         raise UsageError(
             f"These hosts would get {count:,} processes, and a cluster can have {PROCESSES_MAX:,}.",
             hint="Name fewer hosts, or fewer --cores.",
@@ -80,7 +80,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     if arguments["--json"]:
         facts = {"file": file, "hosts": cluster.addresses, **cluster.machine._asdict()}
         facts |= {"replicas": cluster.replicas, "partitions": cluster.partitions}
-        print_json(facts | cluster.shape._asdict() | {"data": data})
+        facts |= cluster.shape._asdict() | {"data": data}
+        print_json(facts | {"hosts_with_routers": len(cluster.router_hosts)})
     else:
         _print_summary(cluster, topology, quote(file), data)
     return EXIT_OK
@@ -173,6 +174,8 @@ def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str
     has_several_hosts = len(cluster.addresses) > 1
     print(f"Wrote {file} for {cluster.machine}.")
     print(f"{'Each host' if has_several_hosts else 'The machine'} gets {cluster.shape}.")
+    if (routers := len(cluster.router_hosts)) < cluster.hosts:
+        print(f"But only {routers} hosts get the router, because each router adds to all logins.")
     print(f"{topology.partitions} partitions; {guarantee(topology)}.")
     if cluster.shape.memory_bytes > cluster.machine.memory_bytes:
         print(f"Warning: under load these processes need {cluster.shape.memory_bytes // MB} MB.")

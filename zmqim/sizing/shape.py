@@ -5,6 +5,7 @@ A process uses one core. So each kind gets the share of the cores that it takes 
 
 from __future__ import annotations
 
+from math import ceil
 from typing import Final, NamedTuple
 
 from zmqim.limits import MB
@@ -19,6 +20,10 @@ _SHARES_OF_MORE_REPLICAS: Final = (0.4, 0.2, 0.4)
 """These shares served the most in `make scale` (docs/reference/performance.md)."""
 _SHARES_OF_WUKONGIM_NODES: Final = (0.3, 0.1, 0.55)
 """These shares cannot change, because the nodes compute their topology again at each start."""
+_MANY_HOSTS: Final = 12
+_FEWEST_ROUTERS: Final = 4
+"""With 12 hosts of one core, four routers served as much as twelve."""
+_HOSTS_OF_A_ROUTER: Final = 4
 _WORKER_BYTES: Final = 150 * MB
 _ROUTER_BYTES: Final = 100 * MB
 _STORAGE_BYTES: Final = 600 * MB
@@ -57,6 +62,19 @@ def shape_for(machine: Machine, replicas: int) -> Shape:
 def shape_for_wukongim(machine: Machine, replicas: int) -> Shape:
     """Return the processes for a machine that takes the place of a node of WuKongIM."""
     return _fitted(machine, _SHARES_OF_ONE_REPLICA if replicas == 1 else _SHARES_OF_WUKONGIM_NODES)
+
+
+def router_hosts(shape: Shape, hosts: int) -> list[int]:
+    """Return the hosts that get the routers of their shape, counted from 0.
+
+    Each router hears of each login, so each router makes all actions dearer. The smallest shape has
+    a whole router for one worker and one storage, which is more than its share of the work. So many
+    such hosts share their routers. Larger hosts need their routers for the work.
+    """
+    if hosts < _MANY_HOSTS or shape != Shape():
+        return list(range(hosts))
+    routers = max(ceil(hosts / _HOSTS_OF_A_ROUTER), _FEWEST_ROUTERS)
+    return [number * hosts // routers for number in range(routers)]
 
 
 def _fitted(machine: Machine, shares: tuple[float, float, float]) -> Shape:

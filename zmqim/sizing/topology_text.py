@@ -7,7 +7,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final, NamedTuple
 
 from zmqim.sizing.machine import Machine
-from zmqim.sizing.shape import Shape, shape_for
+from zmqim.sizing.shape import Shape, router_hosts, shape_for
 from zmqim.topology import defaults
 
 _PARTITIONS_MIN: Final = 32
@@ -183,9 +183,25 @@ class NewCluster(NamedTuple):
         return shape_for(self.machine, self.replicas)
 
     @property
+    def hosts(self) -> int:
+        """Number of machines."""
+        return max(len(self.addresses), 1)
+
+    @property
+    def router_hosts(self) -> list[int]:
+        """The hosts that get routers, counted from 0."""
+        return router_hosts(self.shape, self.hosts)
+
+    @property
+    def processes(self) -> int:
+        """Number of processes on all hosts."""
+        workers, routers, storages = self.shape
+        return (workers + storages) * self.hosts + routers * len(self.router_hosts)
+
+    @property
     def partitions(self) -> int:
         """A power of two that lets each storage lead a partition."""
-        storages = self.shape.storages * max(len(self.addresses), 1)
+        storages = self.shape.storages * self.hosts
         return max(_PARTITIONS_MIN, 1 << (storages - 1).bit_length())
 
 
@@ -208,9 +224,9 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
         head,
         *_hosts_and_gateways(cluster),
         "# A router passes requests to the storages, and pushes to the gateways.",
-        *_processes(cluster, "router", cluster.shape.routers),
+        *_processes(cluster, "router", cluster.shape.routers, cluster.router_hosts),
         "# A storage keeps its share of the partitions in a folder of its own.",
-        *_processes(cluster, "storage", cluster.shape.storages),
+        *_processes(cluster, "storage", cluster.shape.storages, range(cluster.hosts)),
     ]
     return "\n".join(parts)
 
@@ -238,8 +254,8 @@ def _hosts_and_gateways(cluster: NewCluster) -> Iterator[str]:
         yield _GATEWAY.format(number=number, workers=workers, listeners=listeners)
 
 
-def _processes(cluster: NewCluster, kind: str, count: int) -> Iterator[str]:
-    """Yield the tables of `count` processes for each host."""
-    for at in range(count * max(len(cluster.addresses), 1)):
-        host = f'host = "host-{at // count + 1}"\n' if cluster.addresses else ""
+def _processes(cluster: NewCluster, kind: str, count: int, hosts: Sequence[int]) -> Iterator[str]:
+    """Yield the tables of `count` processes for each of these hosts."""
+    for at in range(count * len(hosts)):
+        host = f'host = "host-{hosts[at // count] + 1}"\n' if cluster.addresses else ""
         yield f'[[{kind}]]\nname = "{kind}-{at + 1}"\n{host}'

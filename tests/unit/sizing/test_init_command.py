@@ -51,6 +51,24 @@ def test_one_public_server_has_all_that_a_public_app_needs_and_listens_on_loopba
     )
 
 
+@pytest.mark.parametrize(
+    ("hosts", "cores", "with_routers"),
+    [
+        (11, "2", range(1, 12)),
+        (12, "1", [1, 4, 7, 10]),
+        (24, "2", [1, 5, 9, 13, 17, 21]),
+        (24, "4", range(1, 25)),
+    ],
+)
+def test_many_small_hosts_share_their_routers(capsys, hosts, cores, with_routers):
+    names = ",".join(f"im{number}" for number in range(hosts))
+    assert cli.main(["init", "--hosts", names, "--cores", cores, "--memory", "8G", "--json"]) == 0
+    assert json.loads(capsys.readouterr().out)["hosts_with_routers"] == len(with_routers)
+    topology = load("topology.toml", key_needed=False)
+    assert [one.host for one in topology.routers] == [f"host-{one}" for one in with_routers]
+    assert cli.main(["check", "topology.toml"]) == 0
+
+
 def test_each_storage_of_a_large_cluster_can_lead_a_partition(capsys):
     hosts = ",".join(f"im{number}" for number in range(10))
     assert cli.main(["init", "-", "--hosts", hosts, "--cores", "16", "--memory", "32g"]) == 0
@@ -104,7 +122,7 @@ def test_only_force_replaces_a_file(capsys):
         (["--domain", "im.example", "--origin", "https://example.com/chat"], "without a path"),
         (["--hosts", "a", "b"], "with commas"),
         (["10.0.0.1,10.0.0.2"], "looks like a host"),
-        (["--hosts", ",".join(f"im{number}" for number in range(400))], "fewer hosts"),
+        (["--hosts", ",".join(f"im{number}" for number in range(500))], "fewer hosts"),
         (["missing/topology.toml"], "no folder"),
         (["."], "is a folder"),
     ],
