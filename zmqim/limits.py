@@ -105,7 +105,7 @@ are not confirmed yet."""
 SYSTEM_UIDS_MAX = 10_000
 """Maximum number of system uids per cluster. When reached: HTTP 400."""
 LEADER_PROBE_MS = 2_000
-"""Interval at which a gateway asks the leader of each partition whether it serves."""
+"""Interval at which a router or a gateway asks the leader of each partition whether it serves."""
 LEADERLESS_MS = 5_000
 """Maximum time for which a partition may have no leader; an election is shorter. When reached:
 /health answers 500."""

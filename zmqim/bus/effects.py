@@ -57,6 +57,15 @@ class View(NamedTuple):
     suspected: tuple[NodeName, ...] = ()
 
 
+class SeenLeader(NamedTuple):
+    """The answer to a router's probe. At the time `at` or later, the partition had a leader whose
+    log was applied up to `log_index`. `at` is a time of this process's clock."""
+
+    partition: int
+    log_index: int
+    at: int
+
+
 class ProcessSeen(NamedTuple):
     """A process of the cluster, as this process sees it."""
 

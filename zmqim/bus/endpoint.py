@@ -27,7 +27,7 @@ from zmqim.bus.arrivals import (
     LostRoute,
     NameFaults,
 )
-from zmqim.bus.effects import LinkState, Peer, ProcessSeen, Send, View
+from zmqim.bus.effects import LinkState, Peer, ProcessSeen, SeenLeader, Send, View
 from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.frames.envelope import Codec, Header
 from zmqim.bus.frames.frame_errors import BadVersion, FrameError, LinkFault, StrangerFrame
@@ -555,10 +555,12 @@ class Endpoint:
 
     def _publish(self, heartbeat: Heartbeat) -> None:
         frame = self._codec.encode(heartbeat)
-        if len(frame) > HEARTBEAT_FRAME_BYTES_MAX and heartbeat.relay is not None:
-            # Subscribers would drop the connection. The next heartbeats bring the loads.
-            relay = msgspec.structs.replace(heartbeat.relay, loads=[])
-            frame = self._codec.encode(msgspec.structs.replace(heartbeat, relay=relay))
+        if len(frame) > HEARTBEAT_FRAME_BYTES_MAX:
+            # Subscribers would drop the connection. They can do without loads and probes.
+            relay = heartbeat.relay
+            if relay is not None:
+                relay = msgspec.structs.replace(relay, loads=[])
+            frame = self._codec.encode(msgspec.structs.replace(heartbeat, relay=relay, probes=[]))
         self._sockets.publish(self._topic, frame)
 
     def _table_for(self, name: NodeName) -> list[Member]:
@@ -720,6 +722,14 @@ class Endpoint:
     def set_fingerprints(self, fingerprints: dict[str, bytes]) -> None:
         """Take the fingerprints of this host's secrets for the next heartbeats."""
         self._membership.fingerprints = fingerprints
+
+    def publish_probes(self, answered: Mapping[int, SeenLeader]) -> None:
+        """Let each further heartbeat carry the answers that this table has by then."""
+        self._membership.own_probes = answered
+
+    def seen_leaders(self) -> list[SeenLeader]:
+        """Return the answers to the probes of the live, linked routers, the oldest first."""
+        return self._membership.seen_leaders()
 
     def problems(self) -> list[str]:
         """Return sentences about problems with links and members, for the operator."""

@@ -316,7 +316,8 @@ class Heartbeat(Body, frozen=True):
     zmqim that the process runs. The routers of large clusters send a `census`, and other routers a
     `relay`. Only the gateways of a cluster with several hosts send `fingerprints`
     (`zmqim.gossip.fingerprints`). `flags` says whether the heartbeat before this one was skipped
-    (`zmqim.gossip.pace`).
+    (`zmqim.gossip.pace`). `probes` has the leaders that have answered a router: the partition, the
+    index of its last applied entry, and the milliseconds since the router asked.
     """
 
     name: str
@@ -339,6 +340,7 @@ class Heartbeat(Body, frozen=True):
     census: list[Census] = []
     fingerprints: dict[str, bytes] = {}
     relay: Relay | None = None
+    probes: list[tuple[int, int, int]] = []
 
 
 # ---- items and notices --------------------------------------------------------------------------

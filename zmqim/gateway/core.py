@@ -27,7 +27,7 @@ from typing import TYPE_CHECKING, Final
 
 from msgspec.structs import replace
 
-from zmqim.bus.effects import LinkState, Peer, View
+from zmqim.bus.effects import LinkState, Peer, SeenLeader, View
 from zmqim.bus.messages import (
     Announce,
     Answers,
@@ -350,9 +350,11 @@ class GatewayCore:
             found.append("the system uids have not been read yet")
         return found
 
-    def probe_leaders(self, now: Milliseconds) -> None:
-        """Ask the leader of every partition whether it serves."""
-        self._questions.probe(now)
+    def probe_leaders(self, now: Milliseconds, seen: Sequence[SeenLeader] = ()) -> None:
+        """Ask each leader whether it serves, unless a router has just `seen` that it does."""
+        self._questions.probe(now, seen)
+        for one in seen:
+            self._positions.note_leader(one)
 
     def unhealthy(self, now: Milliseconds) -> str:
         """Return why a health check should fail now, or an empty string if all is well."""

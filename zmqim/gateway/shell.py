@@ -70,6 +70,7 @@ from zmqim.gateway.plugin_calls import PluginCalls
 from zmqim.gateway.plugin_port import port_for
 from zmqim.gateway.plugin_search import make_listener
 from zmqim.gateway.presence.rights import keeps_last_seen, offers_presence
+from zmqim.gateway.requests.questions import probe_pause_ms
 from zmqim.gateway.turned_away import NOTES, PROBLEMS, TurnedAway
 from zmqim.gateway.words.word_file import WordWatch
 from zmqim.gateway.workers.ports import SharedPorts
@@ -89,9 +90,6 @@ from zmqim.wkproto.packets import FromClient
 if TYPE_CHECKING:
     from zmqim.gateway.application.before_send import BeforeSend
 
-LEADER_PROBES_PER_SECOND = 200
-"""Maximum number of questions to leaders whether they serve, per gateway and second. When reached:
-LEADER_PROBE_MS gets longer."""
 ONLINE_ASKED_MAX = 10_000
 """Maximum number of uids per request to a router for open sessions. When reached: the gateway sends
 several requests."""
@@ -225,9 +223,7 @@ class Shell:
         self._timer_at = 0
         self._load_at = now
         self._probe_at = now
-        self._probe_pause_ms = max(
-            limits.LEADER_PROBE_MS, topology.partitions * 1_000 // LEADER_PROBES_PER_SECOND
-        )
+        self._probe_pause_ms = probe_pause_ms(topology.partitions)
         self._lag_ms = 0
         self._was_ready = False
         self._sends_heartbeats = False
@@ -532,7 +528,7 @@ class Shell:
         self._endpoint.set_fingerprints(self.context.fingerprints())
         if now >= self._probe_at:
             self._probe_at = Milliseconds(now + self._probe_pause_ms)
-            self._core.probe_leaders(now)
+            self._core.probe_leaders(now, self._endpoint.seen_leaders())
         if self._is_open and self._core.ready and not self._was_ready:
             self._was_ready = True
             self.context.ready()

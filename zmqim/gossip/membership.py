@@ -27,7 +27,7 @@ from typing import TYPE_CHECKING, Final, NamedTuple
 
 from msgspec.structs import replace
 
-from zmqim.bus.effects import View
+from zmqim.bus.effects import SeenLeader, View
 from zmqim.bus.messages import (
     Census,
     Heartbeat,
@@ -146,6 +146,7 @@ class _Life:
         "level",
         "load",
         "member",
+        "probes",
         "relay",
         "replaced",
         "ring_hash",
@@ -174,6 +175,7 @@ class _Life:
         self.census: list[Census] = []
         self.fingerprints: dict[str, bytes] = {}
         self.relay: Relay | None = None
+        self.probes: list[tuple[int, int, int]] = []
         self.id = -1
         """The number by which relays name this life; -1 until its first heartbeat."""
         self.vouched_since: int | None = None
@@ -233,6 +235,8 @@ class Membership:
         self.health = LocalHealth()
         self.fingerprints: dict[str, bytes] = {}
         """The fingerprints of this host's secrets, for the next heartbeats."""
+        self.own_probes: Mapping[int, SeenLeader] = {}
+        """The answers to this router's probes, for the next heartbeats."""
         self.muted: frozenset[NodeName] = frozenset()
         """The processes whose heartbeats this process does not need now. Each change replaces the
         set."""
@@ -357,6 +361,7 @@ class Membership:
             self._view_is_stale = True
         if heartbeat.role == Role.ROUTER:
             self._note_relay(life, heartbeat.relay)
+            life.probes = heartbeat.probes
         if life.census != heartbeat.census:
             life.census = heartbeat.census
             self._view_is_stale = True
@@ -536,6 +541,17 @@ class Membership:
         """Return the load of each process by name, as its last heartbeat told it."""
         found = {life.member.name: life.load for life in self._present_lives()}
         return {**found, self._me.name: self._load}
+
+    def seen_leaders(self) -> list[SeenLeader]:
+        """Return the answers to the probes of the live, linked routers, the oldest first."""
+        found = [
+            SeenLeader(partition, index, life.arrivals.last - age_ms)
+            for life in self._lives.values()
+            if life.member.state == MemberState.ALIVE
+            and self._linked.get(NodeName(life.member.name), False)
+            for partition, index, age_ms in life.probes
+        ]
+        return sorted(found, key=lambda one: one.at)
 
     def differing_secrets(self) -> dict[str, list[list[str]]]:
         """Return each secret of which live processes have different values, with the hosts of each
@@ -812,6 +828,10 @@ class Membership:
             census=self._census() if self._takes_census else [],
             fingerprints=self.fingerprints,
             relay=self._relay() if self._relays else None,
+            probes=[
+                (one.partition, one.log_index, self._now - one.at)
+                for one in self.own_probes.values()
+            ],
         )
 
     def _all_bear_a_skip(self) -> bool:

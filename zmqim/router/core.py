@@ -54,6 +54,7 @@ from zmqim.router.blind_spells import BlindSpells
 from zmqim.router.early_requests import EarlyRequests, must_wait
 from zmqim.router.fanout import Fanout
 from zmqim.router.fanout_lists import Plans
+from zmqim.router.leader_probes import LeaderProbes
 from zmqim.router.presence import KICK_TEXT, Displaced, Presence
 from zmqim.router.reach import Reach
 from zmqim.router.routing import Ring, Routing
@@ -86,6 +87,7 @@ class RouterCore:
         self.presence = Presence(self._partition_of_uid, plans)
         self.routing = Routing(ring, self._partition_of, random)
         self.fanout = Fanout(plans, self.presence.places, self.routing.ask)
+        self.probes = LeaderProbes(name, ring, self.routing.ask)
         self.watches = Watches(self._is_connected)
         self._peers: dict[NodeName, Peer] = {}
         self._linked: dict[NodeName, None] = {}
@@ -181,7 +183,9 @@ class RouterCore:
 
     def topology_changed(self, now: Milliseconds, topology: Topology) -> None:
         """Apply a newer description of the cluster."""
-        self.routing.change_ring(ring_of(topology))
+        ring = ring_of(topology)
+        self.routing.change_ring(ring)
+        self.probes.change_ring(ring)
         self.presence.public = topology.public
 
     def _gateway_gone(self, name: NodeName) -> None:
@@ -338,6 +342,13 @@ class RouterCore:
         self._must_count = True
         self.fanout.wake(now)
 
+    def probe_leaders(self, now: Milliseconds) -> None:
+        """Ask this router's share of the leaders whether they serve. The only gateway of a cluster
+        asks them itself, because that costs the same."""
+        view = self._view
+        routers = [name for name in view.routers if name not in view.suspected]
+        self.probes.begin_round(now, routers if len(view.gateways) > 1 else [])
+
     def turn(self, now: Milliseconds) -> list[Send]:
         """End the turn and return its messages, in batches for each process."""
         self._begin_if_settled(now)
@@ -347,7 +358,8 @@ class RouterCore:
             self.fanout.leader_moved(now, partition)
         while own := self.routing.take_own_outcomes():
             for outcome in own:
-                self.fanout.own_outcome(now, outcome)
+                if not self.probes.take(outcome):
+                    self.fanout.own_outcome(now, outcome)
         sends, self._sends = self._sends, []
         sends += self.routing.take_sends(now)
         # These messages follow the answers of the turn, so a gateway retries only items without an

@@ -15,7 +15,7 @@ from zmqim.bus.endpoint import Endpoint, feed, perform_send
 from zmqim.bus.messages import Load, MemberState
 from zmqim.bus.sockets import Sockets
 from zmqim.ids import Milliseconds, WallMilliseconds
-from zmqim.limits import MB
+from zmqim.limits import LEADER_PROBE_MS, MB
 from zmqim.process import ProcessContext
 from zmqim.ring.document import ring_of
 from zmqim.router.core import RouterCore
@@ -73,7 +73,9 @@ class _Shell:
         self._load_at = self._started
         self._core_due = self._load_at
         """Time at which the core must run again even if no event arrives."""
+        self._probe_at = self._started
         self._loop_lag_ms = 0
+        endpoint.publish_probes(core.probes.answered)
         context.metrics.counters("router", "What the router did.", core.counters)
         context.metrics.gauges("router", "What the router holds.", core.gauges)
         context.metrics.gauges("router", "", lambda: {"items_in_flight": core.items_in_flight})
@@ -103,13 +105,16 @@ class _Shell:
     def _turn(self, now: Milliseconds) -> None:
         endpoint, core = self._endpoint, self._core
         events = endpoint.turn(now, WallMilliseconds(time_ns() // 1_000_000))
-        is_due = self._core_due <= now
+        is_due = self._core_due <= now or self._probe_at <= now
         # Only heartbeats arrived.
         if not events and not is_due:
             return
         feed(core, now, events)
         if is_due:
             core.wake(now)
+        if self._probe_at <= now:
+            self._probe_at = Milliseconds(now + LEADER_PROBE_MS)
+            core.probe_leaders(now)
         all_sent = True
         for effect in core.turn(now):
             if not perform_send(endpoint, core, now, effect):
@@ -122,7 +127,7 @@ class _Shell:
             self._core_due = Milliseconds(now + WAIT_MS_MAX) if wake is None else wake
 
     def _timeout_ms(self, now: Milliseconds, drain_until: Milliseconds | None) -> int:
-        wake = min(self._endpoint.next_wake(now), self._core_due)
+        wake = min(self._endpoint.next_wake(now), self._core_due, self._probe_at)
         if drain_until is not None:
             wake = min(wake, drain_until)
         return max(0, min(wake - now, WAIT_MS_MAX))

@@ -18,8 +18,8 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import UserQuery
-from zmqim.limits import LEADER_PROBE_MS, PARTITIONS_DEFAULT, READ_DEADLINE_MS
-from zmqim.sim.cluster.nodes import Cores, GatewayNode, Node
+from zmqim.limits import PARTITIONS_DEFAULT, READ_DEADLINE_MS
+from zmqim.sim.cluster.nodes import Cores, Node
 from zmqim.sim.plan import large
 from zmqim.sim.run import Simulation
 from zmqim.sim.world import MS, SECOND
@@ -62,12 +62,6 @@ class Traffic:
         """Let time pass."""
         self.world.run_until(self.world.now + duration_us)
 
-    def probe_leaders(self) -> None:
-        """From now on, let each gateway probe the leaders, as its shell does."""
-        for gateway in self.simulation.gateways:
-            delay = self.world.random.randrange(LEADER_PROBE_MS * MS)
-            self.world.after(delay, partial(self._probe, gateway))
-
     def read(self, uid: str) -> None:
         """Let a random gateway read a user's row."""
         self.ask(ItemKind.READ, route_key_of_user(uid), encode(UserQuery(uid, 0)))
@@ -79,11 +73,6 @@ class Traffic:
 
     def _answered(self, code: int, _result: bytes) -> None:
         self.answers += code == OutcomeCode.DONE
-
-    def _probe(self, gateway: GatewayNode) -> None:
-        gateway.core.probe_leaders(gateway.now())
-        gateway.poke()
-        self.world.after(LEADER_PROBE_MS * MS, partial(self._probe, gateway))
 
     def _start(self, node: Node[Any]) -> None:
         node.start()

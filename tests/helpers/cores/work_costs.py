@@ -26,7 +26,7 @@ from zmqim.gateway.gaps import positions
 from zmqim.limits import HAND_HOME_MS, PARTITIONS_DEFAULT
 from zmqim.raft.groups import MultiRaft
 from zmqim.replicated.view import RowView
-from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.cluster.nodes import Cores, Node
 from zmqim.topology.user_settings import UserFeature
 from zmqim.wkproto.packets import Connack, Connect, Event, Recv, Recvack, Send, Sendack
 
@@ -237,7 +237,9 @@ def counting_scene() -> Iterator[Scene]:
         return patch.object(owner, name, counted)
 
     with ExitStack() as stack:
-        # The questions about quiet partitions would come at random times between the actions.
+        # Probes, and the questions about quiet partitions, would come at random times between the
+        # actions.
+        stack.enter_context(patch.object(Node, "_begin_to_probe", lambda _: None))
         stack.enter_context(patch.object(positions, "POSITION_STILL_MS", HOUR_MS))
         for counter in (
             counting(RowView, "get", "read", lambda _: 1),

@@ -142,6 +142,7 @@ def the_event_of_a_deletion_is_lost() -> list[str]:
     stage.post("wanted")
     stage.split()
     stage.write(DeleteMessages(GROUP, stage.group, sequences=[1]))
+    stage.wait(0.5)  # Until a router has acknowledged the notice, the leader could repeat it.
     del phone.texts[1:]
     stage.heal()
     stage.wait(2)

@@ -5,6 +5,7 @@ Example: the position is 40, a router dies, and the next router reports the entr
 gateway then reads the entries 41 to 45.
 
 No later span may follow a missed push. So the gateway asks the leader if a position stands still.
+It saves this question while the routers' probes show that the log ends at the position.
 """
 
 from __future__ import annotations
@@ -13,6 +14,7 @@ from collections import deque
 from typing import Final
 
 from zmqim import limits
+from zmqim.bus.effects import SeenLeader
 from zmqim.bus.messages import Span
 from zmqim.chat.encoding import Result
 from zmqim.chat.features.gaps.model import GapQuery, Progress, ProgressQuery
@@ -151,6 +153,15 @@ class Positions:
         if len(ahead) > SPANS_AHEAD_MAX:
             _, due = ahead.pop(0)
             ahead[0] = (ahead[0][0], due)
+
+    def note_leader(self, seen: SeenLeader) -> None:
+        """Put off the question to a leader whose log has ended at the position.
+
+        This never moves the position, because a heartbeat can overtake the pushes of its entries.
+        """
+        position = self._positions.get(seen.partition)
+        if position is not None and seen.log_index <= position.index and not position.ahead:
+            position.ask_at = max(position.ask_at, seen.at + POSITION_STILL_MS)
 
     def _look(self, now: int, _: None) -> None:
         self._wheel.add(now + limits.PUSH_REPORT_MS, self._look, None)

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from typing import Final
+
 from zmqim import limits
-from zmqim.bus.effects import Send
+from zmqim.bus.effects import SeenLeader, Send
 from zmqim.bus.messages import ItemKind, OnlineAnswer, OnlineQuery
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import Probe
@@ -14,6 +17,17 @@ from zmqim.gateway.requests.requests import DONE, Numbers, Requests, is_stopped
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName
+
+LEADER_PROBES_PER_SECOND = 200
+"""Maximum number of questions to leaders whether they serve, per gateway and second. When reached:
+LEADER_PROBE_MS gets longer."""
+SEEN_LEADER_MS_MAX: Final = limits.LEADER_PROBE_MS + 4 * limits.HEARTBEAT_MS
+"""Maximum age of a leader's answer to a router. When reached: the gateway probes the leader."""
+
+
+def probe_pause_ms(partitions: int) -> int:
+    """Return the time between two rounds of a gateway's probes."""
+    return max(limits.LEADER_PROBE_MS, partitions * 1_000 // LEADER_PROBES_PER_SECOND)
 
 
 class _PendingQuery:
@@ -48,6 +62,9 @@ class Questions:
         ]
         self._unprobed = dict.fromkeys(range(partitions))
         self._silent_since: dict[int, int] = {}
+        self._skipped: dict[int, int] = {}
+        """The partitions that the last round has skipped, each with the age of its news."""
+        self._rounds = 0
         self._probes_asked = 0
         self._online: dict[int, _PendingQuery] = {}
         self._effects: list[Effect] = []
@@ -84,11 +101,26 @@ class Questions:
     def _answered(self, now: int, token: int, code: int, result: bytes) -> None:
         self._effects.append(Answered(token, code, result))
 
-    def probe(self, now: int) -> None:
-        """Ask the leader of every partition whether it serves, until it answers."""
+    def probe(self, now: int, seen: Sequence[SeenLeader] = ()) -> None:
+        """Ask the leader of every partition whether it serves, until it answers. Skip the leaders
+        that a router has just `seen`."""
+        self._rounds += 1
+        # The routers' answers count only while this gateway's own requests get through. So each
+        # round probes at least one partition.
+        own = self._probes[self._rounds % len(self._probes)][0]
+        served_at = self._requests.served_since
+        ages = {one.partition: now - min(one.at, served_at) for one in seen if one.partition != own}
+        before, self._skipped = self._skipped, {}
         for probe in self._probes:
-            if probe[0] not in self._silent_since:
-                self._silent_since[probe[0]] = now
+            partition = probe[0]
+            if partition in self._silent_since:
+                continue
+            age = ages.get(partition, SEEN_LEADER_MS_MAX)
+            if age < SEEN_LEADER_MS_MAX:
+                self._skipped[partition] = age
+            else:
+                # The silence counts from one round after the last answer, as without routers.
+                self._silent_since[partition] = now - before.get(partition, 0)
                 self._probe(now, probe)
 
     def _probe(self, now: int, probe: tuple[int, bytes, bytes]) -> None:

@@ -26,8 +26,9 @@ from zmqim.gateway.effects import (
     ToClient,
 )
 from zmqim.gateway.plugin import CloseReason, SessionChanged, TransientSent
+from zmqim.gateway.requests.questions import probe_pause_ms
 from zmqim.ids import Incarnation, Milliseconds, NodeName, NodeUuid, WallMilliseconds
-from zmqim.limits import LINK_SILENCE_MS_MAX
+from zmqim.limits import LEADER_PROBE_MS, LINK_SILENCE_MS_MAX
 from zmqim.meta.birth import BirthCore
 from zmqim.meta.record import BirthRecord, born
 from zmqim.ring.document import RingDocument, ring_of
@@ -150,6 +151,8 @@ class Node(Generic[CoreT]):
         """True if the bus had events for the core in this turn."""
         self._stopped_until = 0
         self._wake_at = -1
+        self._probe_at: int | None = None
+        """Time of the next round of probes. None for a process that probes no leaders."""
         self.topology = cluster.topology
         """The newest description of the cluster that this node has learned."""
         self.host_topology = cluster.topology
@@ -327,6 +330,17 @@ class Node(Generic[CoreT]):
         """End the core's turn and perform its effects. Then call `_rest`."""
         raise NotImplementedError
 
+    def _begin_to_probe(self) -> None:
+        """Plan the first round of probes. Real processes do not start at the same moment."""
+        self._probe_at = self.now() + self._random.randrange(LEADER_PROBE_MS)
+
+    def _takes_probe_round(self, now: Milliseconds, pause_ms: int) -> bool:
+        """Return True if a round of probes is due, and plan the next round."""
+        if self._probe_at is None or now < self._probe_at:
+            return False
+        self._probe_at = now + pause_ms
+        return True
+
     def _rest(self, now: Milliseconds, again: bool) -> None:
         """Send the collected frames, and plan the next turn."""
         self.endpoint.flush(now)
@@ -334,6 +348,8 @@ class Node(Generic[CoreT]):
         wake: int = self.endpoint.next_wake(now)
         if due is not None:
             wake = min(wake, due)
+        if self._probe_at is not None:
+            wake = min(wake, self._probe_at)
         if again or wake <= now:
             self.poke()
             return
@@ -417,10 +433,16 @@ class RouterNode(Node[RouterCore]):
         self._requests: set[tuple[NodeName, int]] = set()
         return self.cluster.cores.router(self.name, ring_of(self.topology), self.world.fork())
 
+    def _joined(self) -> None:
+        self.endpoint.publish_probes(self.core.probes.answered)
+        self._begin_to_probe()
+
     def _turn(self, now: Milliseconds) -> None:
         wake = self.core.next_wake()
         if wake is not None and wake <= now:
             self.core.wake(now)
+        if self._takes_probe_round(now, LEADER_PROBE_MS):
+            self.core.probe_leaders(now)
         again = False
         for effect in self.core.turn(now):
             if isinstance(effect.message, Answers):
@@ -665,6 +687,7 @@ class GatewayNode(Node[GatewayCore]):
         """The plug-ins begin and end with these functions."""
 
     def _joined(self) -> None:
+        self._begin_to_probe()
         for start in self.on_start:
             start()
 
@@ -740,6 +763,8 @@ class GatewayNode(Node[GatewayCore]):
     def _turn(self, now: Milliseconds) -> None:
         self.core.set_wall_offset(self.wall() - now)
         self.core.wake(now)
+        if self._takes_probe_round(now, probe_pause_ms(self.topology.partitions)):
+            self.core.probe_leaders(now, self.endpoint.seen_leaders())
         again = False
         for effect in self.core.turn(now):
             match effect:
