@@ -130,6 +130,12 @@ def _large(plan: Plan, random: Random) -> Plan:
     return replace(largest, features=plan.features)
 
 
+def _many_hosts(plan: Plan, _: Random) -> Plan:
+    """Give the cluster the topology of `zmqim init` for 24 small hosts."""
+    sized = replace(plan, gateways=24, routers=6, storages=24, replicas=3, partitions=32)
+    return replace(sized, storage_teams=True, faults=(*HOST_FAULTS, *plan.faults))
+
+
 def _busy(plan: Plan, random: Random) -> Plan:
     manners = replace(plan.manners, think_ms=random.choice(((20, 150), (50, 600))))
     partitions = random.choice((2, 8))
@@ -231,6 +237,7 @@ def _threads(plan: Plan, _: Random) -> Plan:
 FEATURES: Final = {
     "large": Feature(0.0, _large),
     "busy": Feature(0.08, _busy),
+    "many_hosts": Feature(0.01, _many_hosts),
     "long_faults": Feature(0.1, _setting(safety_us=20 * SECOND, fault_pause_ms=(800, 4_000))),
     "long_split": Feature(0.03, _long_split),
     "replacing": Feature(0.02, _replacing),
@@ -289,5 +296,6 @@ APART: Final = (
     ("clock_leaps", ("clock_jumps",), "a jump stands for a leap that a process believes"),
     ("elections", ("moves", "replacing"), "the check knows only the first place of each replica"),
     ("long_split", ("replacing", "zones"), "each needs its own number of storages"),
+    ("many_hosts", ("long_split", "replacing", "zones"), "each needs its own number of storages"),
 )
 """The features that no run can judge together: a feature, the other ones, and the reason."""

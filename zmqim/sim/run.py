@@ -116,6 +116,9 @@ CHANGE_US = 3 * SECOND
 """Time that a small change takes without faults."""
 LEFT_US = 5 * SECOND
 """Time after which all views lack a storage that left, even if its farewell was lost."""
+WOKEN_PROCESSES_MAX = 32
+"""Maximum number of processes of a run in which each heartbeat gets a turn. When reached: a
+heartbeat waits for the next turn, as in a real process."""
 ANSWERS_US_MAX = 40 * SECOND
 PROBES_US_MAX = 15 * SECOND
 REMOVAL_US_MAX = 40 * SECOND
@@ -226,7 +229,7 @@ class Simulation:
         self.plan = plan
         self.history = History()
         self.network = Network(self.world, CALM)
-        self.network.heartbeats_wake = self.plan.processes <= limits.HEAR_ALL_MAX
+        self.network.heartbeats_wake = self.plan.processes <= WOKEN_PROCESSES_MAX
         self.cluster = cluster_of(self.world, self.network, topology_of(self.plan), cores)
         self.gateways: list[GatewayNode] = []
         self.routers: list[RouterNode] = []
@@ -638,6 +641,11 @@ class Simulation:
         ):
             self.history.missing.append(f"{crowd.mistaken()} see who is online")
         self._must("every group is whole", WHOLE_US_MAX, lambda: is_whole(self.storages))
+        self._must(
+            "the gateways' health checks find all leaders",
+            ANSWERS_US_MAX,
+            lambda: not any(one.core.leaderless(one.now()) for one in self.gateways),
+        )
         self.history.healed = self.world.now
 
     def _end_absences(self) -> None:

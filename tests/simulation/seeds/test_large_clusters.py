@@ -33,6 +33,16 @@ def test_a_large_cluster_heals_and_elects_as_fast_as_a_small_one() -> None:
     assert len(report.elections_us) == 1
 
 
+@pytest.mark.compiled
+@pytest.mark.slow
+@pytest.mark.promise("P12")
+@pytest.mark.promise("P29")
+def test_24_hosts_with_six_routers_keep_the_promises() -> None:
+    report = run(1, plan=mix(1, ["many_hosts", "resumes"]))
+    assert not report.violations, report
+    assert report.faults
+
+
 @pytest.mark.slow
 @pytest.mark.plain_source
 def test_a_census_with_only_64_bits_is_found(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -80,9 +80,11 @@ def sure_faults(plan: Plan) -> set[str]:
 
 
 def test_the_fixed_seeds_have_each_feature_and_each_fault() -> None:
-    """The feature `large` takes hours, so `test_large_clusters.py` has a smaller cluster."""
+    """The feature `large` takes hours, and `many_hosts` a minute. `test_large_clusters.py`
+    runs such clusters."""
     plans = [mix(seed) for seed in (*QUICK_SEEDS, *SLOW_SEEDS)]
-    assert {name for plan in plans for name in plan.features} == FEATURES.keys() - {"large"}
+    cheap = FEATURES.keys() - {"large", "many_hosts"}
+    assert {name for plan in plans for name in plan.features} == cheap
     assert {fault for plan in plans for fault in sure_faults(plan)} == set(ALL_FAULTS)
     for values in (plans, [plan.weather for plan in plans], [plan.manners for plan in plans]):
         used = {name for one in values for name, value in vars(one).items() if value}
