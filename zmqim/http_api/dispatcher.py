@@ -15,6 +15,7 @@ from zmqim.http_api.admission.public_calls import PublicRefusal
 from zmqim.http_api.admission.rates import TooManyRequests
 from zmqim.http_api.calls.problems import Problem, stopped, stopped_reading
 from zmqim.http_api.calls.route import BENCH_PATH, Route
+from zmqim.http_api.document.asyncapi import ASYNCAPI_PATH, asyncapi_response
 from zmqim.http_api.document.openapi import DOCUMENT_PATHS, OPENAPI_HEADERS, Document
 from zmqim.http_api.document.user_openapi import user_document_of
 from zmqim.http_api.me.guard import Guard
@@ -87,6 +88,8 @@ class Dispatcher:
         name = (request.method, request.path.removeprefix(PREFIX))
         if name == ("GET", "/docs/openapi.json"):
             return Response(200, OPENAPI_HEADERS, self._user_document)
+        if name == ("GET", ASYNCAPI_PATH):
+            return asyncapi_response()
         call = guard.calls.get(name)
         if call is None:
             raise _not_for_users()

@@ -91,7 +91,8 @@ class Leaving(Params, frozen=True):
     reason: str | None = None
 
 
-def _camel(name: str) -> str:
+def camel_case(name: str) -> str:
+    """Return a name as the SDKs write it."""
     first, *others = name.split("_")
     return first + "".join(other.title() for other in others)
 
@@ -102,7 +103,7 @@ _READERS: Final[dict[type[Params], JsonReader[Params]]] = {
     shape: JsonReader[Params](shape, "the params")
     for shape in (Connecting, Sending, Acknowledging, Signalling, Leaving)
 }
-_NAMES: Final = {_camel(name): name for shape in _READERS for name in shape.__struct_fields__}
+_NAMES: Final = {camel_case(name): name for shape in _READERS for name in shape.__struct_fields__}
 _BY_SMALL_LETTERS: Final = {camel.lower(): name for camel, name in _NAMES.items()}
 
 

@@ -6,7 +6,6 @@ camelCase and in snake_case.
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from typing import Final
 
 import msgspec
@@ -17,6 +16,17 @@ from zmqim.chat.features.allowances.refusal import Refusal
 from zmqim.chat.features.threads.model import root_in
 from zmqim.errors import WireError
 from zmqim.jsonrpc.payloads import form_of
+from zmqim.jsonrpc.sent_shapes import (
+    ConnectResult,
+    DisconnectParams,
+    EventParams,
+    LimitReached,
+    PacketHeader,
+    PacketSetting,
+    RecvParams,
+    RpcError,
+    SendResult,
+)
 from zmqim.limits import FRAME_BYTES_MAX
 from zmqim.wkproto.packets import Connack, Disconnect, Event, Recv, Sendack, Setting
 
@@ -29,21 +39,25 @@ _SHOWN_SETTINGS: Final = int(Setting.RECEIPT | Setting.SIGNAL | Setting.TOPIC | 
 _encode: Final = msgspec.json.Encoder().encode
 
 
-def result(request_id: Raw, value: Mapping[str, object] | None) -> bytes:
+def result(request_id: Raw, value: ConnectResult | SendResult | None) -> bytes:
     """Return the response to a request that succeeded."""
     return _encode({"jsonrpc": VERSION, "id": request_id, "result": value})
 
 
 def error(request_id: Raw, code: int, sentence: str) -> bytes:
     """Return the response to a request that failed. An unknown `request_id` is empty."""
-    fault = {"code": code, "message": sentence}
+    fault: RpcError = {"code": code, "message": sentence}
     return _encode({"jsonrpc": VERSION, "id": request_id, "error": fault})
 
 
 def refused(request_id: Raw, refusal: Refusal) -> bytes:
     """Return the response to a send that `[public]` has refused."""
-    data = {"code": refusal.code, "limit": refusal.limit, "retry_after": refusal.retry_after}
-    fault = {"code": refusal.reason, "message": refusal.msg, "data": data}
+    data: LimitReached = {
+        "code": refusal.code,
+        "limit": refusal.limit,
+        "retry_after": refusal.retry_after,
+    }
+    fault: RpcError = {"code": refusal.reason, "message": refusal.msg, "data": data}
     return _encode({"jsonrpc": VERSION, "id": request_id, "error": fault})
 
 
@@ -86,7 +100,7 @@ def sent(request_id: Raw, packet: Sendack) -> bytes:
 def received(packet: Recv) -> bytes:
     """Return the notification of a message. All connections can share this text."""
     setting = packet.setting & _SHOWN_SETTINGS
-    params: dict[str, object] = {
+    params: RecvParams = {
         "header": _HEADERS[packet.flags & _FLAGS_MASK],
         "messageId": str(packet.message_id),
         "messageSeq": packet.message_seq,
@@ -137,7 +151,7 @@ def ended(packet: Disconnect) -> bytes:
     )
 
 
-def _notification(method: str, params: Mapping[str, object]) -> bytes:
+def _notification(method: str, params: RecvParams | EventParams | DisconnectParams) -> bytes:
     text = _encode({"jsonrpc": VERSION, "method": method, "params": params})
     if len(text) > FRAME_BYTES_MAX:
         raise WireError(f"a message of {len(text)} bytes exceeds the limit of {FRAME_BYTES_MAX}")
@@ -145,19 +159,16 @@ def _notification(method: str, params: Mapping[str, object]) -> bytes:
 
 
 def _header_of(flags: int) -> Raw:
-    return Raw(
-        _encode(
-            {
-                "noPersist": bool(flags & MessageFlag.NO_PERSIST),
-                "redDot": bool(flags & MessageFlag.RED_DOT),
-                "syncOnce": bool(flags & MessageFlag.SYNC_ONCE),
-                "dup": bool(flags & MessageFlag.DUP),
-            }
-        )
-    )
+    header: PacketHeader = {
+        "noPersist": bool(flags & MessageFlag.NO_PERSIST),
+        "redDot": bool(flags & MessageFlag.RED_DOT),
+        "syncOnce": bool(flags & MessageFlag.SYNC_ONCE),
+        "dup": bool(flags & MessageFlag.DUP),
+    }
+    return Raw(_encode(header))
 
 
-def _setting_of(setting: int) -> Mapping[str, bool]:
+def _setting_of(setting: int) -> PacketSetting:
     return {
         "receipt": bool(setting & Setting.RECEIPT),
         "signal": bool(setting & Setting.SIGNAL),

@@ -59,6 +59,9 @@ def operations(cluster: Any) -> Operations:
     """Every call of the document that the cluster serves."""
     # The gateway builds the document at the first request. A busy machine needs more than 10 s.
     document = httpx.get(f"{cluster.http}/docs/openapi.json", timeout=120).json()
+    for methods in document["paths"].values():
+        for call in methods.values():
+            del call["responses"]["default"]  # It would allow any status.
     schema = schemathesis.openapi.from_dict(widened(document))
     found = [operation.ok() for operation in schema.get_all_operations()]
     return {f"{one.method.upper()} {one.path}": one for one in found}

@@ -8,6 +8,8 @@ import json
 from typing import Any
 from urllib.parse import urlsplit
 
+from helpers.schemas.watch import note_answer
+
 DEADLINE_SECONDS = 30
 
 
@@ -38,7 +40,9 @@ class Api:
             connection.request(method, path, content, used)
             answer = connection.getresponse()
             text = answer.read().decode()
-            if "json" in (answer.getheader("content-type") or ""):
+            content_type = answer.getheader("content-type") or ""
+            note_answer(method, path, answer.status, content_type, text)
+            if "json" in content_type:
                 return answer.status, json.loads(text)
             return answer.status, text
         finally:

@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from helpers.clients.raw_client import WEB
+from helpers.schemas.watch import note
 from websockets.exceptions import ConnectionClosed
 from websockets.sync.client import ClientConnection
 
@@ -46,6 +47,7 @@ class JsonUser:
             text = self.socket.recv(DEADLINE_SECONDS)
             assert isinstance(text, str), "a binary message"
             self.received.append(json.loads(text))
+            note("packet", self.received[-1].get("method", "response"), text)
 
     def close_code(self) -> int:
         """The code with which the server closes the connection, without another word."""

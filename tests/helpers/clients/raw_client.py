@@ -11,12 +11,14 @@ from types import TracebackType
 from typing import Any, Self, TypeVar
 
 from helpers.clients.http_calls import Api
+from helpers.schemas.watch import note_event
 
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
 from zmqim.wkproto.crypto import KEY_BYTES
 from zmqim.wkproto.packets import (
     Connack,
     Connect,
+    Event,
     FromServer,
     Packet,
     Recv,
@@ -153,7 +155,7 @@ class RawClient:
                 continue
             if not data:
                 raise EOFError(f"closed, waiting for {kind.__name__}; got {self._received}")
-            self._received += self.codec.feed(data)
+            self._keep(data)
 
     def take(self, seconds: float) -> list[FromServer]:
         """Return all packets that have come. If there are none, wait up to `seconds` for the first
@@ -167,9 +169,15 @@ class RawClient:
                 break
             if not data:
                 raise EOFError("closed")
-            self._received += self.codec.feed(data)
+            self._keep(data)
         taken, self._received = self._received, []
         return taken
+
+    def _keep(self, data: bytes) -> None:
+        for packet in self.codec.feed(data):
+            self._received.append(packet)
+            if isinstance(packet, Event):
+                note_event(packet)
 
     def is_closed(self, seconds: float = DEADLINE_SECONDS) -> bool:
         """Return True if the server closes the connection without sending anything."""

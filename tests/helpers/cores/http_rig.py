@@ -23,6 +23,7 @@ import structlog
 from anyio.from_thread import BlockingPortal, start_blocking_portal
 from helpers.cores.chat_partition import HLC, Partition
 from helpers.cores.gateway_rig import Rig
+from helpers.schemas.watch import note_answer
 
 from zmqim.bus.effects import ProcessSeen, View
 from zmqim.bus.keys import without_key
@@ -268,6 +269,8 @@ class HttpRig:
             if response.stream is not None and response.stream.size is None:
                 response = response._replace(body=loop.call(_joined, response.stream.parts))
         content = b"" if sent.method == "HEAD" else response.body
+        content_type = dict(response.headers).get(b"content-type", b"").decode()
+        note_answer(sent.method, sent.url.path, response.status, content_type, content)
         return httpx.Response(response.status, headers=response.headers, content=content)
 
     def __enter__(self) -> HttpRig:

@@ -19,6 +19,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import parse_qs, urlsplit
 
+from helpers.schemas.watch import note
+
 from tools.ports import free_port
 
 SECRET = "a secret that must not be in any log"
@@ -111,6 +113,7 @@ class Application:
             if parts.path != "/im" or headers["X-Zmqim-Signature"] != wanted:
                 self.forged += 1
                 return 401
+            note("webhook", event, body)
             status = self.status_of.get(event, self.status)
             if status == 200:
                 self.told.append((event, json.loads(body)))

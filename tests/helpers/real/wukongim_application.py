@@ -8,6 +8,7 @@ from aiohttp import web
 from grpclib.const import Cardinality, Handler
 from grpclib.encoding.base import CodecBase
 from grpclib.server import Server
+from helpers.schemas.watch import note
 
 SUCCESS, ERROR = b"\x08\x01", b""
 
@@ -66,6 +67,7 @@ class WukongimApplication:
         event, rest = _field(await stream.recv_message(), 0x0A)
         body, rest = _field(rest, 0x12)
         assert not rest
+        note("webhook", event.decode(), body)
         answer = self.answer(body)
         if answer is None:
             await asyncio.Event().wait()

@@ -6,8 +6,6 @@ from collections import deque
 from collections.abc import Callable
 from typing import Final
 
-import msgspec
-
 from zmqim.chat.channels import (
     CHANNEL_TYPE_MAX,
     NAMED_TYPE_MAX,
@@ -19,6 +17,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.access.model import SIGHTED
 from zmqim.chat.features.access.recent import RecentRights
+from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.changes.rows import Changes
 from zmqim.chat.features.commands.rows import Commands
 from zmqim.chat.features.controls.model import HIDDEN
@@ -50,6 +49,7 @@ from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.chat.notices import ChannelEvent, EventNotice
+from zmqim.chat.schema.event_kinds import Body, EventKind
 from zmqim.replicated.applied import read_applied
 from zmqim.replicated.view import RowView
 from zmqim.segments.source import SegmentSource
@@ -195,26 +195,36 @@ class Tables:
             return None
         return None if messages.is_gone(channel.chan16 + sequence.to_bytes(8, "big")) else sequence
 
-    def event(self, channel: Channel, name: str, body: object, only: str = "") -> EventNotice:
+    def event(
+        self, channel: Channel, kind: EventKind[Body], body: Body, only: str = ""
+    ) -> EventNotice:
         """Return the notice that pushes a `ChannelEvent` to the channel's online members. Only the
         channel's partition knows them. With `only`, this user alone gets the event, from any
         partition."""
+        return self._event(channel, kind.name, kind.encode(body), only)
+
+    def announced(self, event: Announce) -> EventNotice:
+        """Return the notice that pushes the event which another rule has announced."""
+        channel = self.heads.find(event.channel_type, event.channel_id)
+        return self._event(channel, event.name, event.body, event.uid)
+
+    def _event(self, channel: Channel, name: str, data: bytes, only: str) -> EventNotice:
         kind, channel_id = channel.head.channel_type, channel.head.channel_id
-        event = self._encoded_event(kind, channel_id, name, body, only)
+        event = self._encoded_event(kind, channel_id, name, data, only)
         if only:
             return _notice_for_user(only, event)
         audience = self.heads.find(*members_channel(kind, channel_id))
         return EventNotice(kind, channel_id, audience.head.member_version, event)
 
-    def user_event(self, uid: str, name: str, body: object) -> EventNotice:
+    def user_event(self, uid: str, kind: EventKind[Body], body: Body) -> EventNotice:
         """Return the notice that pushes an event to the online devices of a user. The event names
         the user's person channel with themselves."""
-        return _notice_for_user(uid, self._encoded_event(_PERSON, f"{uid}@{uid}", name, body, uid))
+        event = self._encoded_event(_PERSON, f"{uid}@{uid}", kind.name, kind.encode(body), uid)
+        return _notice_for_user(uid, event)
 
     def _encoded_event(
-        self, channel_type: int, channel_id: str, name: str, body: object, only: str
+        self, channel_type: int, channel_id: str, name: str, data: bytes, only: str
     ) -> bytes:
-        data = msgspec.json.encode(body)
         assert data.startswith(b"{"), "the body of an event is a JSON object"
         return encode(
             ChannelEvent(channel_type, channel_id, [], name, self.applied.hlc, data, only)

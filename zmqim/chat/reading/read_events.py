@@ -9,14 +9,13 @@ from __future__ import annotations
 
 from typing import Final
 
-import msgspec
-
 from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.receipts.model import (
     READ_EVENT,
     READ_EVENT_MEMBERS_MAX,
+    READ_KIND,
     Announced,
     AnnounceRead,
     AnnounceReads,
@@ -64,7 +63,7 @@ def _notices(state: Tables, reads: ChannelReads, hlc: int) -> list[bytes]:
     authors_of = _authors_by_reader(state, audience, reads)
     notices: list[bytes] = []
     for reader, authors in authors_of.items():
-        body = msgspec.json.encode(HasRead(reader, reads.readers[reader]))
+        body = READ_KIND.encode(HasRead(reader, reads.readers[reader]))
         details = encode(ReadDetails(authors))
         if not is_large:
             event = encode(DetailedEvent(kind, name, [], READ_EVENT, hlc, body, "", details))

@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.emojis import reactions_of
+from zmqim.chat.features.changes.event_shapes import ChangeDetails, ReactionCount
 from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
@@ -21,7 +22,7 @@ DETAILS_BYTES_MAX: Final = 8_192
 
 
 def with_change(
-    state: Tables, channel: Channel, sequence: int, notice: EventNotice, change: dict[str, object]
+    state: Tables, channel: Channel, sequence: int, notice: EventNotice, change: ChangeDetails
 ) -> EventNotice:
     """Return the notice with the change, if every member may see the changed message."""
     if state.version.number < V0_5.log_version or sequence <= _hidden_from_anybody(state, channel):
@@ -40,6 +41,6 @@ def _hidden_from_anybody(state: Tables, channel: Channel) -> int:
     return max([controls_of(channel).hidden_upto, *starts])
 
 
-def counts_of(tally: dict[str, int]) -> list[dict[str, object]]:
+def counts_of(tally: dict[str, int]) -> list[ReactionCount]:
     """Return the reactions to a message as all members see them."""
     return [{"emoji": one["emoji"], "count": one["count"]} for one in reactions_of(tally, [])]

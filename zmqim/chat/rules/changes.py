@@ -12,6 +12,7 @@ from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.access.rights import access_of
 from zmqim.chat.features.changes.emojis import spellings_of
+from zmqim.chat.features.changes.event_shapes import ChangeDetails
 from zmqim.chat.features.changes.model import (
     ANY_EPOCH,
     EDIT,
@@ -22,7 +23,7 @@ from zmqim.chat.features.changes.model import (
     PIN,
     PINS_MAX,
     REACTIONS_MAX,
-    UPDATED_EVENT,
+    UPDATED_KIND,
     Actor,
     Changed,
     CountChanges,
@@ -103,7 +104,7 @@ def _announced(
     sequence: int,
     change: MessageChange,
     kind: str,
-    details: dict[str, object],
+    details: ChangeDetails,
 ) -> Change:
     """Return the result and the event of a change that is in the feed."""
     state.changes.trim(channel.chan16, state.messages.first_kept(channel))
@@ -111,7 +112,7 @@ def _announced(
     body = Updated(
         kind, str(change.message_id), str(sequence), str(result.version), result.change, change.uid
     )
-    notice = state.event(channel, UPDATED_EVENT, body)
+    notice = state.event(channel, UPDATED_KIND, body)
     return Change(with_change(state, channel, sequence, notice, details), result=result)
 
 
@@ -148,7 +149,7 @@ def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
     changes.note(chan16, sequence, row, hlc)
     first = FirstAnswer(edit.digest, _present(state, channel, sequence))
     state.rows.put(EDIT_REQUEST, (chan16, sequence, edit.edit_id), encode(first))
-    details: dict[str, object] = {"payload": edit.payload, "updated_at_ms": ms_of(hlc)}
+    details: ChangeDetails = {"payload": edit.payload, "updated_at_ms": ms_of(hlc)}
     return _announced(state, channel, sequence, edit, "edit", details)
 
 
@@ -206,7 +207,7 @@ def _react(state: Tables, react: React) -> Change | Changed:
     if isinstance(emoji, Changed):
         return emoji
     counts = counts_of(state.changes.tally(channel.chan16, message.sequence))
-    details: dict[str, object] = {"emoji": emoji, "on": react.on, "reactions": counts}
+    details: ChangeDetails = {"emoji": emoji, "on": react.on, "reactions": counts}
     return _announced(state, channel, message.sequence, react, "reaction", details)
 
 

@@ -79,7 +79,7 @@ def _mute(state: Tables, mute: MuteMembers) -> Change | Decision:
     state.heads.changed(channel)
     channel.head.controls = replace(controls_of(channel), muted_until=max([0, *kept.values()]))
     channel.muted = None
-    return Change(None, [record(state, channel, group, change, {"until": until})], ACCEPTED)
+    return Change(None, [record(state, channel, group, change, until)], ACCEPTED)
 
 
 def _out_of_reach(

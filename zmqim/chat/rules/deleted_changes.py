@@ -3,7 +3,7 @@ delete messages whose segments are damaged."""
 
 from __future__ import annotations
 
-from zmqim.chat.features.changes.model import CHANGES_VERSION, REACTION, UPDATED_EVENT, Updated
+from zmqim.chat.features.changes.model import CHANGES_VERSION, REACTION, UPDATED_KIND, Updated
 from zmqim.chat.features.deletions.model import USER_INDEX, DeleteMessages
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.machine.rows.heads import Channel
@@ -38,7 +38,7 @@ def count_deletion(
         body = Updated("erase", "0", "0", "0", changes.count(chan16, hlc), operation.erased_uid)
     else:
         return None
-    return state.event(channel, UPDATED_EVENT, body)
+    return state.event(channel, UPDATED_KIND, body)
 
 
 def count_erasure(state: Tables, uid: str) -> None:

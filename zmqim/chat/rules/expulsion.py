@@ -7,7 +7,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.features.announcements.model import announcement
-from zmqim.chat.features.changes.model import UPDATED_EVENT
+from zmqim.chat.features.changes.model import UPDATED_KIND, Updated
 from zmqim.chat.features.controls.model import REACTIONS_LEFT, RECALLED_UPTO, Expel
 from zmqim.chat.features.controls.rows import number_of, put_number
 from zmqim.chat.features.groups.model import ChangeGroup, GroupRow
@@ -89,12 +89,5 @@ def _delete_messages(state: Tables, channel: Channel, uid: str) -> bool:
 
 def _event(state: Tables, channel: Channel, uid: str) -> Derived:
     """Return the event for the last change. Devices treat it as the erasure of a sender."""
-    body: dict[str, object] = {
-        "kind": "erase",
-        "message_id": "0",
-        "message_seq": "0",
-        "version": "0",
-        "change_seq": state.changes.counter(channel.chan16).change,
-        "uid": uid,
-    }
-    return announcement(GROUP_TYPE, channel.head.channel_id, "", UPDATED_EVENT, body)
+    body = Updated("erase", "0", "0", "0", state.changes.counter(channel.chan16).change, uid)
+    return announcement(GROUP_TYPE, channel.head.channel_id, "", UPDATED_KIND, body)

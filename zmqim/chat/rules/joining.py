@@ -8,7 +8,8 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.announcements.model import CONVERSATION_UPDATED, announcement
+from zmqim.chat.features.announcements.event_shapes import ConversationEvent
+from zmqim.chat.features.announcements.model import CONVERSATION_KIND, announcement
 from zmqim.chat.features.groups.links import (
     channel_and_group,
     link_with,
@@ -56,8 +57,8 @@ from zmqim.releases import V0_6
 
 
 def _event(channel: Channel, uid: str, kind: str) -> Derived:
-    body: dict[str, object] = {"kind": kind, "uid": uid}
-    return announcement(GROUP_TYPE, channel.head.channel_id, uid, CONVERSATION_UPDATED, body)
+    body: ConversationEvent = {"kind": kind, "uid": uid}
+    return announcement(GROUP_TYPE, channel.head.channel_id, uid, CONVERSATION_KIND, body)
 
 
 # ---- admins --------------------------------------------------------------------------------------
@@ -167,7 +168,7 @@ def _withdraw(state: Tables, request: WithdrawRequest) -> Change | Decision:
         return ACCEPTED
     state.rows.delete_one(JOIN_REQUEST, (channel.chan16, uid))
     # After an unknown kind of `conversation.updated`, clients would read a group that refuses them.
-    event = user_event(state, uid, "withdrawn", [], {"group_id": request.channel_id})
+    event = user_event(state, uid, "withdrawn", [], request.channel_id)
     return Change(None, [event], ACCEPTED)
 
 

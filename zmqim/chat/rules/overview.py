@@ -5,7 +5,8 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.announcements.model import CONVERSATION_UPDATED, announcement
+from zmqim.chat.features.announcements.event_shapes import ConversationEvent
+from zmqim.chat.features.announcements.model import CONVERSATION_KIND, announcement
 from zmqim.chat.features.overview.model import (
     DEFAULT_SETTINGS,
     SETTINGS,
@@ -45,14 +46,14 @@ def _change(state: Tables, change: ChangeSettings) -> Change | Decision:
     else:
         text = f"a user can pin or mute at most {SETTINGS_MAX} conversations"
         return Decision("too_many_settings", text)
-    body: dict[str, object] = {
+    body: ConversationEvent = {
         "kind": "settings",
         "uid": uid,
         "notify": new.notify,
         "pinned": new.pinned,
         "version": state.applied.index,
     }
-    return Change(None, [announcement(kind, name, uid, CONVERSATION_UPDATED, body)], ACCEPTED)
+    return Change(None, [announcement(kind, name, uid, CONVERSATION_KIND, body)], ACCEPTED)
 
 
 RULES: Final[Rules] = Rules(operations={ChangeSettings: _change})

@@ -7,7 +7,8 @@ from typing import Final
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.announcements.model import USER_ERASED, announcement
+from zmqim.chat.features.announcements.event_shapes import ErasureEvent
+from zmqim.chat.features.announcements.model import ERASED_KIND, announcement
 from zmqim.chat.features.conversations.model import (
     ConversationRow,
     decode_conversation,
@@ -118,8 +119,8 @@ def _end(state: Tables, operation: EndErasure) -> Change:
         state.conversations.put(uid, row)
     if state.version.number < V0_5.log_version:
         return Change(notice)
-    body: dict[str, object] = {"uid": uid, "version": state.applied.index}
-    event = announcement(int(ChannelType.PERSON), f"{uid}@{uid}", uid, USER_ERASED, body)
+    body: ErasureEvent = {"uid": uid, "version": state.applied.index}
+    event = announcement(int(ChannelType.PERSON), f"{uid}@{uid}", uid, ERASED_KIND, body)
     return Change(notice, [event])
 
 

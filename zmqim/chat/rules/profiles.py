@@ -6,7 +6,8 @@ from typing import Final
 
 from zmqim.chat.codes import ChannelType, ListAction, ListName
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.announcements.model import USER_UPDATED, announcement
+from zmqim.chat.features.announcements.event_shapes import UserEvent
+from zmqim.chat.features.announcements.model import USER_KIND, announcement
 from zmqim.chat.features.members.model import ChangeList
 from zmqim.chat.features.partition.model import Derived, Rejected
 from zmqim.chat.features.profiles.model import (
@@ -29,17 +30,18 @@ _PERSON: Final = int(ChannelType.PERSON)
 
 
 def user_event(
-    state: Tables, uid: str, kind: str, uids: list[str], more: dict[str, object] | None = None
+    state: Tables, uid: str, kind: str, uids: list[str], group_id: str | None = None
 ) -> Derived:
-    """Return the event `user.updated` for the devices of `uid`, with `more` fields."""
-    body: dict[str, object] = {
+    """Return the event `user.updated` for the devices of `uid`."""
+    body: UserEvent = {
         "kind": kind,
         "uid": uid,
         "uids": uids,
         "version": state.applied.index,
-        **(more or {}),
     }
-    return announcement(_PERSON, f"{uid}@{uid}", uid, USER_UPDATED, body)
+    if group_id is not None:
+        body["group_id"] = group_id
+    return announcement(_PERSON, f"{uid}@{uid}", uid, USER_KIND, body)
 
 
 def _set_profile(state: Tables, change: SetProfile) -> Change | Decision:

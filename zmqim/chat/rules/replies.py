@@ -20,6 +20,7 @@ from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_s
 from zmqim.chat.features.overview.mentions import MENTION_MARK, MENTIONED_MAX, is_member, mention_in
 from zmqim.chat.features.partition.model import Derived, Rejected
 from zmqim.chat.features.profiles.blocks import packed_blocks
+from zmqim.chat.features.threads.event_shapes import ThreadEvent
 from zmqim.chat.features.threads.model import (
     ROOT_SHIFT,
     THREAD_UPDATED,
@@ -173,7 +174,7 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
     events = put_reply(state, channel, send)
     threads, chan16 = state.threads, channel.chan16
     sequence, root = channel.head.last_sequence, root_in(send.setting)
-    body: dict[str, object] = {
+    body: ThreadEvent = {
         "kind": "reply",
         "thread_seq": root,
         "change_seq": state.changes.counter(chan16).change,
@@ -248,11 +249,11 @@ def set_following(
 ) -> list[Derived]:
     """Store a user's state in a thread. Return an event if the thread replaces another one."""
     replaced = state.threads.follow(channel, uid, {root: new})
-    body: dict[str, object] = {"kind": "follow", "thread_seq": replaced, "on": False}
+    body: ThreadEvent = {"kind": "follow", "thread_seq": replaced, "on": False}
     return [_event(channel, uid, body)] if replaced else []
 
 
-def _event(channel: Channel, only: str, body: dict[str, object]) -> Derived:
+def _event(channel: Channel, only: str, body: ThreadEvent) -> Derived:
     """Return an event that stays in the channel's partition, so that it follows its reply."""
     kind, name = channel.head.channel_type, channel.head.channel_id
     event = announcement(kind, name, only, THREAD_UPDATED, body)

@@ -13,6 +13,7 @@ from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.profiles.model import ACCEPTED, Decision
+from zmqim.chat.features.reports.event_shapes import ReportEvent
 from zmqim.chat.features.reports.model import (
     MESSAGE,
     MODERATION,
@@ -41,6 +42,7 @@ from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.report_erasure import erase_in_reports
 from zmqim.chat.rules.report_room import make_room
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.releases import V0_6
 
 
@@ -115,10 +117,10 @@ def _is_group_outcome(state: Tables, resolve: ResolveReport) -> bool:
     return bool(resolve.uid) and not resolve.key and state.version.number >= V0_6.log_version
 
 
-def _event(name: str, uid: str, report_id: int, report: Report) -> Derived:
+def _event(kind: EventKind[ReportEvent], uid: str, report_id: int, report: Report) -> Derived:
     """Return the event for webhooks, and for the devices of `uid`. No erasure reaches an event, so
     it has no text."""
-    body: dict[str, object] = {
+    body: ReportEvent = {
         "report_id": str(report_id),
         "kind": report.kind,
         "reason": report.reason,
@@ -132,7 +134,7 @@ def _event(name: str, uid: str, report_id: int, report: Report) -> Derived:
         body["outcome"] = report.outcome
     if report.needs_review:
         body["group_outcome"] = report.outcome
-    return announcement(int(ChannelType.PERSON), f"{uid}@{uid}", uid, name, body)
+    return announcement(int(ChannelType.PERSON), f"{uid}@{uid}", uid, kind, body)
 
 
 RULES: Final[Rules] = Rules(

@@ -6,7 +6,8 @@ from typing import Final
 
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import StreamStatus
-from zmqim.chat.features.announcements.model import STREAM_STOPPED, announcement
+from zmqim.chat.features.announcements.event_shapes import StopEvent
+from zmqim.chat.features.announcements.model import STOPPED_KIND, announcement
 from zmqim.chat.features.groups.rows import group_of, moderates
 from zmqim.chat.features.messages.model import STREAM_SETTING, decode_send
 from zmqim.chat.features.profiles.model import Decision
@@ -55,14 +56,14 @@ def stop_stream(state: Tables, stop: StopStream) -> Change | Decision | None:
     if stream.row.finished or not keys:
         return None
     notice = state.streams.stop(stamp, channel, stream, keys, stop.uid)
-    facts: dict[str, object] = {
+    facts: StopEvent = {
         "message_idstr": str(stop.message_id),
         "message_seq": sequence,
         "client_msg_no": send.client_msg_no,
         "from_uid": send.from_uid,
         "stopped_by": stop.uid,
     }
-    event = announcement(stop.channel_type, stop.channel_id, "", STREAM_STOPPED, facts)
+    event = announcement(stop.channel_type, stop.channel_id, "", STOPPED_KIND, facts)
     return Change(notice, [event])
 
 

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from zmqim.chat.features.deletions.model import DeleteMessages, Erased, EraseUser
 from zmqim.chat.features.overview.mentions import is_member
 from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.features.threads.event_shapes import ThreadEvent
 from zmqim.chat.features.threads.model import (
     THREAD_UPDATED,
     Following,
@@ -44,7 +45,7 @@ def _follow(state: Tables, follow: FollowThread) -> Change | Decision | None:
     events = set_following(state, channel, uid, root, new if follow.on else None)
     if not follow.on and is_meant_for_its_people(state, channel):
         state.threads.note_left(channel, uid, root)
-    body = {"kind": "follow", "thread_seq": root, "on": follow.on}
+    body: ThreadEvent = {"kind": "follow", "thread_seq": root, "on": follow.on}
     return Change(state.event(channel, THREAD_UPDATED, body, uid), events)
 
 
@@ -66,7 +67,12 @@ def _read(state: Tables, mark: ReadThread) -> Change | None:
     if not moved:
         return None
     state.threads.follow(channel, mark.uid, moved)
-    body = {"kind": "read", "thread_seq": mark.root, "read_seq": upto, "finished": finished}
+    body: ThreadEvent = {
+        "kind": "read",
+        "thread_seq": mark.root,
+        "read_seq": upto,
+        "finished": finished,
+    }
     return Change(state.event(channel, THREAD_UPDATED, body, mark.uid))
 
 

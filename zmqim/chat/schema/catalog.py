@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Any, Final
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, route_key_of_head, route_key_of_user
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.members import model as members
 from zmqim.chat.features.messages import model as messages
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import ROUTE_FIELDS, Feature, Route
 from zmqim.chat.schema.folders import models
 from zmqim.chat.schema.row_kinds import Backup, Fate, RowKind
@@ -18,6 +19,13 @@ ROW_KINDS: Final = {kind.tag: kind for feature in FEATURES for kind in feature.r
 OPERATIONS: Final = {kind.struct: kind for feature in FEATURES for kind in feature.operations}
 QUERIES: Final = {kind.struct: kind for feature in FEATURES for kind in feature.queries}
 RESULTS: Final = [struct for feature in FEATURES for struct in feature.results]
+EVENTS: Final[dict[str, EventKind[Any]]] = {
+    one.name: one
+    for module in models()
+    for one in vars(module).values()
+    if isinstance(one, EventKind)
+}
+"""The events of rules, by name. A feature only declares them in its module `model`."""
 
 DELETED_WITH_MESSAGE: Final = [
     one for one in ROW_KINDS.values() if one.with_message is Fate.DELETED

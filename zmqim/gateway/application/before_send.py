@@ -26,6 +26,7 @@ from msgspec import Meta
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.errors import WireError
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.formats.json_reader import BASE64, JsonObject, JsonReader, plain_text
@@ -57,7 +58,7 @@ _NOT_SET = (b"null", b"false", b"0", b'"0"', b"[]")
 _UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError)
 
 
-class Question(msgspec.Struct):
+class BeforeSendQuestion(msgspec.Struct):
     """The body of a question. The fields have the same names and forms as in the history of a
     channel. Only the `from_uid` of the system account is empty there, and ``____system`` here."""
 
@@ -75,20 +76,26 @@ class Question(msgspec.Struct):
 class Decision(JsonObject):
     """The part of the application's answer that says whether the message is refused."""
 
-    refuse: Annotated[int, Meta(ge=0, le=255)] | bool | None = None
+    refuse: Annotated[
+        Annotated[int, Meta(ge=0, le=255)] | bool | None,
+        Meta(description="A reason code from 2 to 255 refuses the message."),
+    ] = None
 
 
-class Reply(Decision):
+class BeforeSendReply(Decision):
     """The body of the application's answer. A field that is null counts as left out."""
 
     payload: Annotated[str, Meta(extra=BASE64)] | None = None
-    text: str | None = None
+    text: Annotated[str | None, Meta(description="Words for the refused sender.")] = None
 
 
+BEFORE_SEND_KIND = EventKind(
+    EVENT, BeforeSendQuestion, "The gateway asks whether it may store a message."
+)
 _DECISION = JsonReader[Decision](Decision, "the answer")
-_REPLY = JsonReader[Reply](Reply, "the answer")
-_NAMES = Reply.__struct_fields__
-_PLAIN_REPLY = msgspec.json.Decoder(Reply, strict=False)
+_REPLY = JsonReader[BeforeSendReply](BeforeSendReply, "the answer")
+_NAMES = BeforeSendReply.__struct_fields__
+_PLAIN_REPLY = msgspec.json.Decoder(BeforeSendReply, strict=False)
 _MEMBERS = msgspec.json.Decoder(dict[str, msgspec.Raw])
 _TEXT = msgspec.json.Decoder(str)
 
@@ -194,8 +201,8 @@ def question_of(draft: Draft) -> bytes:
         int(bool(flags & MessageFlag.SYNC_ONCE)),
     )
     payload = binascii.b2a_base64(draft.payload, newline=False).decode()
-    return msgspec.json.encode(
-        Question(
+    return BEFORE_SEND_KIND.encode(
+        BeforeSendQuestion(
             draft.from_uid,
             channel_id,
             draft.channel_type,
@@ -234,7 +241,7 @@ def verdict_of(answer: bytes) -> HookVerdict:
     return HookVerdict(int(Reason.SUCCESS), payload)
 
 
-def _reply_in(answer: bytes) -> Reply:
+def _reply_in(answer: bytes) -> BeforeSendReply:
     """Read an answer. Keep a refusal even if its other fields are wrong, because `fail = "open"`
     would let the refused message pass."""
     try:
@@ -247,14 +254,14 @@ def _reply_in(answer: bytes) -> Reply:
         refuse = _DECISION.read(_only_refuse(known)).refuse
         if not refuse:
             raise
-        return Reply(refuse)
+        return BeforeSendReply(refuse)
     if reply.payload == "" and not _EMPTY_PAYLOAD.search(known):
         reply.payload = None  # The answer has `[]` or `Payload`, for a field that is not set.
     return reply
 
 
 def _only_known(answer: bytes) -> bytes:
-    """Return an answer with only the members of `Reply`, named in lower case and without escapes.
+    """Return an answer with only the known members, named in lower case and without escapes.
     Keep all members if the answer is no valid JSON object.
 
     If the answer sets a member in two spellings, the name in lower case counts.
@@ -307,7 +314,7 @@ def _only_refuse(text: bytes) -> bytes:
     return b"{%b}" % b",".join(members) if members and depth == 0 else text
 
 
-def _empties_payload(reply: Reply) -> bool:
+def _empties_payload(reply: BeforeSendReply) -> bool:
     """Return True if the application asks for an empty payload.
 
     Go, Java and C# write "" for a field that is not set. Such an answer usually has 0 or "" in

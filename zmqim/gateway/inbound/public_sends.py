@@ -9,7 +9,6 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-import msgspec
 from msgspec.structs import replace
 
 from zmqim import limits
@@ -18,7 +17,7 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.allowances.model import FirstAnswerQuery
-from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, Refusal
+from zmqim.chat.features.allowances.refusal import REFUSED_KIND, Refusal
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
 from zmqim.chat.features.reports.model import REPORTS_KEY, server_report
 from zmqim.chat.later_rules import unguarded
@@ -33,10 +32,11 @@ from zmqim.gateway.budgets.allowances import (
     Allowances,
     Claim,
 )
+from zmqim.gateway.event_packets import event_packet
 from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
 from zmqim.gateway.words.word_list import FORBIDDEN_WORD, Finding
-from zmqim.wkproto.packets import Event, Send, Sendack
+from zmqim.wkproto.packets import Send, Sendack
 
 FIRST_MESSAGE_ROWS: Final = 8
 """Number of further rows with which the first message of a channel counts: the channel's head, and
@@ -143,9 +143,9 @@ class PublicSends:
     def explain(self, session: Session, client_seq: int, refusal: Refusal) -> None:
         """Tell a client why it gets the SENDACK that follows."""
         if session.takes_events:
-            data = msgspec.json.encode(replace(refusal, client_seq=client_seq))
+            body = replace(refusal, client_seq=client_seq)
             wall_ms = session.active_at + self.wall_offset_ms
-            self._sessions.tell(session, Event(REFUSED_EVENT, REFUSED_EVENT, wall_ms, data))
+            self._sessions.tell(session, event_packet(REFUSED_KIND, body, wall_ms))
 
     def _ask_for_first_answer(self, now: int, refused: _RefusedSend, message: SendMessage) -> None:
         inbound = refused.session.inbound

@@ -7,7 +7,9 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.errors import WireError
+from zmqim.gateway.event_packets import event_packet
 from zmqim.wkproto.packets import Event
 
 MARK: Final = "message_read.set"
@@ -19,7 +21,7 @@ _INVALID: Final = 'send {"channel_id":"team","channel_type":2,"read_seq":7}, wit
 
 
 class MarkAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The data of MARKED. It repeats the mark, unless it has an `error`."""
+    """The answer to a read mark. It repeats the mark, unless it has an `error`."""
 
     stored: bool
     channel_id: str = ""
@@ -29,13 +31,14 @@ class MarkAnswer(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class MarkWish(msgspec.Struct, frozen=True):
-    """The data of MARK."""
+    """Marks the messages of a channel up to `read_seq` as read."""
 
     channel_id: str
     channel_type: int
     read_seq: int
 
 
+MARKED_KIND: Final = EventKind(MARKED, MarkAnswer, "The answer to `message_read.set`.")
 _decode: Final = msgspec.json.Decoder(MarkWish).decode
 
 
@@ -57,4 +60,4 @@ def answer_to(wish: MarkWish, is_stored: bool) -> MarkAnswer:
 
 def answer_packet(answer: MarkAnswer, wall_ms: int) -> Event:
     """Return the EVENT with an answer."""
-    return Event(MARKED, MARKED, wall_ms, msgspec.json.encode(answer))
+    return event_packet(MARKED_KIND, answer, wall_ms)

@@ -14,8 +14,9 @@ import msgspec
 from zmqim.chat.channels import peer_of
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.announcements.model import USER_UPDATED
+from zmqim.chat.features.changes.event_shapes import SkippedChange
 from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
-from zmqim.chat.features.receipts.model import READ_EVENT, HasRead, ReadDetails
+from zmqim.chat.features.receipts.model import READ_EVENT, READ_KIND, HasRead, ReadDetails
 from zmqim.chat.hints import EVERYTHING, PROFILE, Subject
 from zmqim.chat.notices import ChannelEvent, DetailedEvent
 from zmqim.gateway.counters import Counters
@@ -97,7 +98,7 @@ class ChannelEvents:
         if not tracked:
             return
         uid, hlc = tracked[0].uid, (now + self._tracker.wall_offset_ms) << HLC_COUNTER_BITS
-        body = msgspec.json.encode(HasRead(peer_of(channel[1], uid), sequence))
+        body = READ_KIND.encode(HasRead(peer_of(channel[1], uid), sequence))
         details = encode(ReadDetails({uid: sequence}, True))
         event = DetailedEvent(channel[0], channel[1], [], READ_EVENT, hlc, body, uid, details)
         self._push_read(now, event, _Read(event), [record.number for record in tracked])
@@ -211,7 +212,9 @@ def _packet_of(event: ChannelEvent, channel_id: str, form: int, changes: Skipped
         if number == max(changes):
             fields["change"] = msgspec.Raw(event.details)
         if len(changes) > 1:
-            earlier = [(one, uid) for one, uid in changes.items() if one != number]
-            fields["skipped"] = [{"change_seq": one, "uid": uid} for one, uid in earlier]
+            skipped: list[SkippedChange] = [
+                {"change_seq": one, "uid": uid} for one, uid in changes.items() if one != number
+            ]
+            fields["skipped"] = skipped
     data = msgspec.json.encode(fields)
     return Event(str(event.hlc), event.name, ms_of(event.hlc), data)

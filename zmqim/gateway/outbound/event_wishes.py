@@ -6,6 +6,8 @@ from typing import Annotated, Final
 
 import msgspec
 
+from zmqim.chat.schema.event_kinds import EventKind
+from zmqim.gateway.event_packets import event_packet
 from zmqim.gateway.sessions.sessions import Session
 from zmqim.wkproto.packets import Event
 
@@ -16,7 +18,8 @@ WISH_BYTES_MAX: Final = 1_024
 
 
 class Wish(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The data of the client's EVENT, and of the answer."""
+    """The events that a session asks for: changes with `enabled`, and read marks with `receipts`.
+    `cursor` and `heard` resume an earlier session with `track`."""
 
     enabled: bool
     receipts: bool = False
@@ -28,6 +31,20 @@ class Wish(msgspec.Struct, frozen=True, omit_defaults=True):
     heard: Annotated[int, msgspec.Meta(ge=0, le=2**53)] = 0
 
 
+class Granted(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The wishes that the gateway grants, or the `error` of an invalid wish."""
+
+    enabled: bool
+    receipts: bool = False
+    presence: bool = False
+    details: bool = False
+    marks: bool = False
+    track: bool = False
+    cursor: str = ""
+    error: str = ""
+
+
+READY_KIND: Final = EventKind(READY, Granted, "The answer to `message_updates.enable`.")
 _decode: Final = msgspec.json.Decoder(Wish).decode
 _INVALID: Final = 'send {"enabled":true}, or {"enabled":true,"receipts":true}'
 
@@ -44,14 +61,14 @@ def take_wish(session: Session, wish: Wish | None, offer: Wish, wall_ms: int) ->
     """Switch the session's events on or off, and return the answer. `offer` has the wishes that
     depend on the cluster."""
     if wish is None:
-        data = msgspec.json.encode({"enabled": session.wants_changes, "error": _INVALID})
+        granted = Granted(session.wants_changes, error=_INVALID)
     else:
         session.wants_changes = wish.enabled
         session.wants_reads = wish.enabled and wish.receipts
         session.wants_details = wish.enabled and wish.details
         if not offer.track:
             session.record = None
-        granted = Wish(
+        granted = Granted(
             session.wants_changes,
             session.wants_reads,
             wish.presence and offer.presence,
@@ -60,5 +77,4 @@ def take_wish(session: Session, wish: Wish | None, offer: Wish, wall_ms: int) ->
             offer.track,
             offer.cursor,
         )
-        data = msgspec.json.encode(granted)
-    return Event(READY, READY, wall_ms, data)
+    return event_packet(READY_KIND, granted, wall_ms)

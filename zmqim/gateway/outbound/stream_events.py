@@ -11,7 +11,7 @@ stream, and the gateway drops events at or below the cursor.
 from __future__ import annotations
 
 from collections.abc import Iterable
-from typing import Final
+from typing import Annotated, Final
 
 import msgspec
 from msgspec.structs import replace
@@ -22,6 +22,7 @@ from zmqim.chat.features.history.rows import is_id_before
 from zmqim.chat.features.owners.model import of_channel
 from zmqim.chat.notices import PushedEvent, PushedEvents
 from zmqim.chat.reading.streams import key_shown
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.sessions.sessions import OPEN, Sessions
 from zmqim.gateway.tracking.tracker import Tracker
@@ -37,9 +38,13 @@ TYPE_NAMES: Final[dict[int, str]] = {one: f"stream.{one.name.lower()}" for one i
 STATUS_NAMES: Final[dict[int, str]] = {one: one.name.lower() for one in StreamStatus}
 _PERSON: Final = int(ChannelType.PERSON)
 _encode: Final = msgspec.json.Encoder().encode
+OpenObject = Annotated[
+    msgspec.Raw,
+    msgspec.Meta(description="The application's own JSON.", extra_json_schema={"type": "object"}),
+]
 
 
-class EventData(msgspec.Struct, frozen=True):
+class StreamEvent(msgspec.Struct, frozen=True):
     """The JSON in an EVENT, as in WuKongIM v2.2. Only `message_idstr` is an addition, for
     JavaScript."""
 
@@ -53,7 +58,12 @@ class EventData(msgspec.Struct, frozen=True):
     msg_event_seq: int
     stream_status: str
     visibility: str
-    payload: msgspec.Raw | msgspec.UnsetType = msgspec.UNSET
+    payload: OpenObject | msgspec.UnsetType = msgspec.UNSET
+
+
+STREAM_KINDS: Final = [
+    EventKind(name, StreamEvent, "An event of a streamed answer.") for name in TYPE_NAMES.values()
+]
 
 
 class Events:
@@ -133,7 +143,7 @@ def _advance_cursor(cursors: dict[int, int], event: PushedEvent) -> bool:
 
 
 def _packet(event: PushedEvent, channel_id: str, channel_type: int) -> Event:
-    data = EventData(
+    data = StreamEvent(
         event.client_msg_no,
         channel_id,
         channel_type,

@@ -7,7 +7,9 @@ from typing import Annotated, Final
 import msgspec
 
 from zmqim.chat.channels import CHANNEL_TYPE_MAX, canonical_channel_id, fault_of_name
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.errors import WireError
+from zmqim.gateway.event_packets import event_packet
 from zmqim.gateway.presence.rights import TYPES_OF_TWO
 from zmqim.ids import Channel
 from zmqim.limits import KB, SUBSCRIBED_CHANNELS_MAX, SUBSCRIBED_GROUPS_MAX
@@ -19,13 +21,17 @@ SUBSCRIPTION_BYTES_MAX: Final = 128 * KB
 """Maximum size of the data of a subscription. When reached: the answer is an error."""
 
 
-class _Named(msgspec.Struct, frozen=True):
+class PresenceChannel(msgspec.Struct, frozen=True):
+    """A channel whose present users a session wants to know."""
+
     channel_id: str
     channel_type: Annotated[int, msgspec.Meta(ge=1, le=CHANNEL_TYPE_MAX)]
 
 
-class _Subscription(msgspec.Struct, frozen=True):
-    channels: Annotated[list[_Named], msgspec.Meta(max_length=SUBSCRIBED_CHANNELS_MAX)]
+class Subscription(msgspec.Struct, frozen=True):
+    """All channels that a session watches. It replaces the earlier subscription."""
+
+    channels: Annotated[list[PresenceChannel], msgspec.Meta(max_length=SUBSCRIBED_CHANNELS_MAX)]
 
 
 class Row(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -41,7 +47,17 @@ class Row(msgspec.Struct, frozen=True, omit_defaults=True):
     left: list[str] | None = None
 
 
-_decode: Final = msgspec.json.Decoder(_Subscription).decode
+class PresenceChange(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The channels whose present users have changed, or the `error` of a subscription."""
+
+    channels: list[Row]
+    error: str = ""
+
+
+CHANGED_KIND: Final = EventKind(
+    CHANGED, PresenceChange, "Users have come or left. It also answers `presence.subscribe`."
+)
+_decode: Final = msgspec.json.Decoder(Subscription).decode
 
 
 def channels_in(data: bytes, uid: str) -> dict[Channel, str]:
@@ -66,11 +82,9 @@ def channels_in(data: bytes, uid: str) -> dict[Channel, str]:
 
 def rows_event(rows: list[Row], wall_ms: int) -> Event:
     """Return the EVENT with these rows."""
-    return Event(CHANGED, CHANGED, wall_ms, msgspec.json.encode({"channels": rows}))
+    return event_packet(CHANGED_KIND, PresenceChange(rows), wall_ms)
 
 
 def error_event(sentence: str, wall_ms: int) -> Event:
     """Return the EVENT that refuses a subscription."""
-    return Event(
-        CHANGED, CHANGED, wall_ms, msgspec.json.encode({"channels": [], "error": sentence})
-    )
+    return event_packet(CHANGED_KIND, PresenceChange([], sentence), wall_ms)

@@ -8,20 +8,21 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
-import msgspec
 from lru import LRU
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.hints import EVERYTHING, PEER_READ, PROFILE, Subject
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.event_packets import event_packet
 from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.tracking.record import TRACKED_SUBJECTS_MAX, Record
 from zmqim.gateway.tracking.values import ChannelName, Stale
 from zmqim.gateway.wheel import Wheel
-from zmqim.wkproto.packets import Event
 
 STALE: Final = "message_updates.stale"
+STALE_KIND: Final = EventKind(STALE, Stale, "The session must read again. It needs `track`.")
 STALE_PAUSE_MS: Final = 250
 """Minimum time between two events that tell a session to read."""
 SPREAD_MS_MAX: Final = 60_000
@@ -204,8 +205,7 @@ class Tracker:
                 shown = peer_of(name, session.uid) if kind == ChannelType.PERSON else name
                 names.append(ChannelName(shown, kind))
         record.rests_until = now + STALE_PAUSE_MS
-        data = msgspec.json.encode(stale)
-        self._sessions.tell(session, Event(STALE, STALE, now + self.wall_offset_ms, data))
+        self._sessions.tell(session, event_packet(STALE_KIND, stale, now + self.wall_offset_ms))
 
 
 def _offset(record: Record, spread_ms: int) -> int:

@@ -16,7 +16,9 @@ class ChannelName(msgspec.Struct):
 
 
 class Stale(msgspec.Struct, omit_defaults=True):
-    """The data of `message_updates.stale`."""
+    """The things that the app must read again: the `rows` of the overview, the `channels` with
+    their messages, the profiles of `uids`, or `all`. With `all`, the messages up to the millisecond
+    `expired` are gone."""
 
     all: bool = False
     expired: int = 0

@@ -13,11 +13,19 @@ import msgspec
 
 import zmqim
 from zmqim.http_api.calls.route import Route
-from zmqim.http_api.document.field_words import FIELD_WORDS
+from zmqim.http_api.document.asyncapi import ASYNCAPI_PATH, asyncapi_response
 from zmqim.http_api.document.file_calls import FILE_BODY
-from zmqim.http_api.document.plain_types import ALSO, Json, make_plain, merged
+from zmqim.http_api.document.plain_types import ALSO, Json, make_plain
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
+from zmqim.http_api.document.shapes import (
+    REFERENCE,
+    complete_shape,
+    merge_shapes,
+    reference,
+    schemas_of,
+)
 from zmqim.http_api.document.tags import TAGS
+from zmqim.http_api.document.webhooks import add_webhooks
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.signature import signature_of
 from zmqim.http_api.wire.exchange import (
@@ -26,14 +34,13 @@ from zmqim.http_api.wire.exchange import (
     header,
 )
 
-DOCUMENT_PATHS: Final = ("/docs", "/docs/openapi.json")
+DOCUMENT_PATHS: Final = ("/docs", "/docs/openapi.json", ASYNCAPI_PATH)
 OPENAPI_HEADERS: Final = [(b"content-type", b"application/vnd.oai.openapi+json")]
 _JSON: Final = "application/json"
 _HOST: Final = re.compile(r"[\w.:\[\]-]{1,260}")
-_REFERENCE: Final = "#/components/schemas/"
 _MERGED_NAMES: Final = {("StoredMessage", "MissingMessage"): "MessageOrMissing"}
 """The names of the answers that have one of two shapes, by the names of these shapes."""
-_PROBLEM: Final = {"$ref": "#/components/schemas/Problem"}
+_PROBLEM: Final = reference("Problem")
 _PROBLEM_SCHEMA: Final = {
     "title": "Problem",
     "description": "A refusal. All calls use this format.",
@@ -115,6 +122,8 @@ class Document:
 
     def response_to(self, path: str, request: Request) -> Response:
         """Return the response to a GET of one of DOCUMENT_PATHS."""
+        if path == ASYNCAPI_PATH:
+            return asyncapi_response()
         if path.endswith(".json"):
             return Response(200, OPENAPI_HEADERS, msgspec.json.encode(self._content))
         host = header(request.headers, b"host").decode("latin-1")
@@ -128,15 +137,18 @@ class Document:
 
 
 def document_of(routes: Sequence[Route]) -> Json:
-    """Return the OpenAPI document of these calls."""
+    """Return the OpenAPI document for backends: these calls, and the webhooks."""
+    document = calls_document_of(routes)
+    add_webhooks(document)
+    return document
+
+
+def calls_document_of(routes: Sequence[Route]) -> Json:
+    """Return an OpenAPI document with these calls."""
     signatures = [signature_of(route.fn) for route in routes]
-    found, shapes = msgspec.json.schema_components(
-        [kind for one in signatures for kind in (one.body, *one.answers)],
-        ref_template=_REFERENCE + "{name}",
-    )
+    found, shapes = schemas_of([kind for one in signatures for kind in (one.body, *one.answers)])
     shapes["Problem"] = deepcopy(_PROBLEM_SCHEMA)
-    for shape in shapes.values():
-        _complete_shape(shape)
+    complete_shape(shapes["Problem"])
     paths: Json = {}
     schemas = iter(found)
     for route, types in zip(routes, signatures, strict=True):
@@ -144,8 +156,6 @@ def document_of(routes: Sequence[Route]) -> Json:
         call = _call_of(route, body, _one_answer(answers, shapes))
         _complete_call(route, call)
         paths.setdefault(route.path, {})[route.method.lower()] = call
-    for _, missing in _MERGED_NAMES:
-        shapes.pop(missing, None)
     make_plain(shapes.values())
     tags = {route.tag for route in routes}
     return {
@@ -176,18 +186,10 @@ def document_of(routes: Sequence[Route]) -> Json:
 
 def _one_answer(answers: list[Json], shapes: Json) -> Json:
     """Return the schema of an answer that has one of several types. Add its shape, if it is new."""
-    names = tuple(one.get("$ref", "").removeprefix(_REFERENCE) for one in answers)
+    names = tuple(one.get("$ref", "").removeprefix(REFERENCE) for one in answers)
     if name := _MERGED_NAMES.get(names):
-        shapes[name] = {"title": name, **deepcopy(merged(shapes[names[0]], shapes[names[1]]))}
-        return {"$ref": _REFERENCE + name}
+        return merge_shapes(shapes, name, *names)
     return answers[0] if len(answers) == 1 else {**answers[0], ALSO: answers[1:]}
-
-
-def _complete_shape(shape: Json) -> None:
-    shape["description"] = " ".join(shape.get("description", "").split())
-    shape.pop("additionalProperties", None)  # `JsonReader` leaves out unknown fields.
-    for field, described in shape.get("properties", {}).items():
-        _describe(described, field)
 
 
 def _call_of(route: Route, body: Json, answer: Json) -> Json:
@@ -216,19 +218,13 @@ def _call_of(route: Route, body: Json, answer: Json) -> Json:
 
 def _parameters_of(query: type[msgspec.Struct]) -> Iterator[Json]:
     shape = msgspec.json.schema(query)["$defs"][query.__name__]
-    _complete_shape(shape)
+    complete_shape(shape)
     make_plain([shape])
     for name, schema in shape["properties"].items():
         is_required = name in shape["required"]
         parameter = {"name": name, "in": "query", "required": is_required, "schema": schema}
         parameter["description"] = schema["description"]
         yield parameter
-
-
-def _describe(described: Json, field: str) -> None:
-    if field in FIELD_WORDS:
-        # OpenAPI 3.1 allows a description beside a reference.
-        described.setdefault("description", FIELD_WORDS[field])
 
 
 def _complete_call(route: Route, call: Json) -> None:
@@ -252,6 +248,8 @@ def _complete_call(route: Route, call: Json) -> None:
         says, problem = _BENCH_OFF if is_switch else _REFUSALS[status]
         content = {_JSON: {"schema": _PROBLEM, "example": problem}}
         answers[status] = {"description": says, "content": content}
+    content = {_JSON: {"schema": _PROBLEM, "example": _REFUSALS["400"][1]}}
+    answers["default"] = {"description": "Another refusal.", "content": content}
     if path == "/health":
         content = {_JSON: deepcopy(answers["200"]["content"][_JSON])}
         content[_JSON]["example"] = {"status": "error", "message": "no router is linked"}

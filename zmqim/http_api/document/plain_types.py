@@ -21,6 +21,7 @@ SMALL_FIELDS: Final = frozenset(
         "allow_stranger", "ban", "channel_type", "device_flag", "device_level", "disband", "done",
         "end", "exists", "height", "is_complete", "is_deleted", "is_erased", "is_expired",
         "is_pinned", "large", "more", "no_persist", "online", "partition", "port", "reason",
+        "reasonCode", "reason_code", "channelType", "code",
         "red_dot", "revoke", "send_ban", "setting", "status", "sync_once", "width",
     )
 )  # fmt: skip
@@ -61,18 +62,6 @@ def fields_in(schemas: Iterable[Json]) -> Iterator[tuple[str, Json]]:
             inner += [schema.get("additionalProperties"), schema.get("propertyNames")]
             waiting += [(field, one) for one in inner]
             waiting += schema.get("properties", {}).items()
-
-
-def merged(first: Json, second: Json) -> Json:
-    """Return one shape for an answer that has one of two shapes without a common field."""
-    assert not first["properties"].keys() & second["properties"].keys()
-    needed = first["required"]
-    return {
-        "type": "object",
-        "description": f"{first['description']} Or: {second['description']}",
-        "properties": first["properties"] | second["properties"],
-        "dependentRequired": {needed[0]: needed[1:]},
-    }
 
 
 def _choose_form(schema: Json) -> None:

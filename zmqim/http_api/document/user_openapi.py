@@ -7,7 +7,7 @@ from typing import Final
 
 from zmqim.http_api.calls.route import Route
 from zmqim.http_api.document.file_calls import DOWNLOADS
-from zmqim.http_api.document.openapi import FORMS_SENTENCE, document_of
+from zmqim.http_api.document.openapi import FORMS_SENTENCE, calls_document_of
 from zmqim.http_api.document.plain_types import ALSO, Json
 from zmqim.http_api.me.own_calls import OWN_ROUTES, PREFIX, WITHOUT_ACCESS_TOKEN
 from zmqim.http_api.me.policy import BACKEND_FIELDS, user_field
@@ -17,7 +17,6 @@ _REFUSALS: Final = {
     "401": "The token is wrong or has ended.",
     "403": "The user is banned, or lacks the right. `code` says which.",
     "429": "The user makes too many calls, or a message has too many edits.",
-    "default": "Another refusal.",
 }
 _RETRY_AFTER: Final = {
     "description": "Seconds to wait.",
@@ -28,7 +27,7 @@ _RETRY_AFTER: Final = {
 def user_document_of(routes: Sequence[Route]) -> Json:
     """Return the document for users. `routes` are the calls of backends."""
     served = [*OWN_ROUTES, *(one for one in routes if one.for_users)]
-    document = document_of(served)
+    document = calls_document_of(served)
     shapes = document["components"]["schemas"]
     bodies: Json = {}
     for route in served:

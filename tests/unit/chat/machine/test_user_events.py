@@ -8,6 +8,9 @@ from zmqim.chat.machine.rule_book import RULE_OF
 from zmqim.chat.machine.rules import Change
 from zmqim.chat.notices import decode_pushed
 from zmqim.chat.operations import MoveCursor
+from zmqim.chat.schema.event_kinds import EventKind
+
+NEWS = EventKind("news", dict, "Something is new.")
 
 
 def notice_of(monkeypatch, push):
@@ -21,8 +24,8 @@ def notice_of(monkeypatch, push):
 @pytest.mark.parametrize(
     ("push", "channel_id"),
     [
-        (lambda state: state.user_event("ann", "news", {}), "ann@ann"),
-        (lambda state: state.event(state.heads.find(2, "team"), "news", {}, only="ann"), "team"),
+        (lambda state: state.user_event("ann", NEWS, {}), "ann@ann"),
+        (lambda state: state.event(state.heads.find(2, "team"), NEWS, {}, only="ann"), "team"),
     ],
 )
 def test_a_router_finds_the_user_without_a_list_of_members(monkeypatch, push, channel_id):
@@ -34,4 +37,4 @@ def test_a_router_finds_the_user_without_a_list_of_members(monkeypatch, push, ch
 
 def test_a_push_to_the_members_of_a_group_fails_loudly(monkeypatch):
     with pytest.raises(AssertionError, match="push with `only`"):
-        notice_of(monkeypatch, lambda state: state.event(state.heads.find(2, "team"), "news", {}))
+        notice_of(monkeypatch, lambda state: state.event(state.heads.find(2, "team"), NEWS, {}))

@@ -9,6 +9,8 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.schema.event_kinds import EventKind
+
 REFUSED_EVENT: Final = "send.refused"
 LIMIT_REACHED: Final = "limit_reached"
 
@@ -26,6 +28,11 @@ class Refusal(msgspec.Struct, frozen=True, omit_defaults=True):
     client_seq: int = 0
 
 
+REFUSED_KIND: Final = EventKind(
+    REFUSED_EVENT,
+    Refusal,
+    "`[public]` refuses a message. Only WKProto has this event.",
+)
 _decode: Final = msgspec.json.Decoder(Refusal).decode
 
 

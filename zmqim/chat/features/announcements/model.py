@@ -8,12 +8,12 @@ from __future__ import annotations
 
 from typing import Final
 
-import msgspec
-
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import Done, Operation, encode
+from zmqim.chat.features.announcements import event_shapes
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.schema.checks import no_check
+from zmqim.chat.schema.event_kinds import Body, EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Sender
 
 GROUP_UPDATED: Final = "group.updated"
@@ -21,6 +21,22 @@ CONVERSATION_UPDATED: Final = "conversation.updated"
 USER_UPDATED: Final = "user.updated"
 USER_ERASED: Final = "user.erased"
 STREAM_STOPPED: Final = "stream.stopped"
+
+GROUP_KIND: Final = EventKind(GROUP_UPDATED, event_shapes.GroupEvent, "A group has changed.")
+CONVERSATION_KIND: Final = EventKind(
+    CONVERSATION_UPDATED, event_shapes.ConversationEvent, "A user's conversation has changed."
+)
+USER_KIND: Final = EventKind(
+    USER_UPDATED, event_shapes.UserEvent, "A user's profile or blocks have changed."
+)
+ERASED_KIND: Final = EventKind(
+    USER_ERASED, event_shapes.ErasureEvent, "An erasure is finished.", is_pushed=False
+)
+"""A push would reach the next owner of the uid."""
+STOPPED_KIND: Final = EventKind(
+    STREAM_STOPPED, event_shapes.StopEvent, "A streamed answer was stopped.", is_pushed=False
+)
+"""Readers learn of a stop by the events of its stream."""
 
 
 class Announce(Operation[Done], tag=100, frozen=True):
@@ -34,11 +50,11 @@ class Announce(Operation[Done], tag=100, frozen=True):
 
 
 def announcement(
-    channel_type: int, channel_id: str, uid: str, name: str, body: dict[str, object]
+    channel_type: int, channel_id: str, uid: str, kind: EventKind[Body], body: Body
 ) -> Derived:
     """Return the outbox row of an `Announce`."""
     key = route_key_of_user(uid) if uid else route_key_of_channel(channel_type, channel_id)
-    event = Announce(channel_type, channel_id, uid, name, msgspec.json.encode(body))
+    event = Announce(channel_type, channel_id, uid, kind.name, kind.encode(body))
     return Derived(key, encode(event))
 
 

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from zmqim.chat.features.changes.event_shapes import OwnReaction
+
 
 def plain_emoji(emoji: str) -> str:
     """Return the form that all spellings of an emoji share. Skin tones stay apart."""
@@ -15,7 +17,7 @@ def spellings_of(emoji: str, among: list[str]) -> list[str]:
     return [one for one in among if plain_emoji(one) == plain]
 
 
-def reactions_of(tally: dict[str, int], own: list[str]) -> list[dict[str, object]]:
+def reactions_of(tally: dict[str, int], own: list[str]) -> list[OwnReaction]:
     """Return one JSON object for each emoji. It has the reader's own spelling, so that the reader's
     app recognizes the emoji, or else the first spelling."""
     mine = {plain_emoji(one): one for one in own}

@@ -14,6 +14,7 @@ import msgspec
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.messages.model import MessageRow, MessagesFound, StreamView
 from zmqim.chat.schema.checks import check_name, no_check
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 from zmqim.errors import WireError
@@ -234,7 +235,7 @@ class FirstAnswer(Value, frozen=True):
 
 
 class Updated(msgspec.Struct, omit_defaults=True):
-    """The body of UPDATED_EVENT. `kind` is edit, recall, reaction, pin, delete, clear or erase.
+    """A change of messages. `kind` is edit, recall, reaction, pin, delete, clear or erase.
 
     The last three kinds read no message, so their `message_id` can be "0".
     """
@@ -246,6 +247,11 @@ class Updated(msgspec.Struct, omit_defaults=True):
     change_seq: int
     uid: str = ""
     message_seqs: list[int] = msgspec.field(default_factory=list)
+
+
+UPDATED_KIND: Final = EventKind(
+    UPDATED_EVENT, Updated, "A message was changed or deleted. The session needs `enabled`."
+)
 
 
 def details_have_content(body: bytes) -> bool:

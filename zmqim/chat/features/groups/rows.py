@@ -8,9 +8,10 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.announcements.event_shapes import ConversationEvent, GroupEvent
 from zmqim.chat.features.announcements.model import (
-    CONVERSATION_UPDATED,
-    GROUP_UPDATED,
+    CONVERSATION_KIND,
+    GROUP_KIND,
     announcement,
 )
 from zmqim.chat.features.controls.rows import controls_of, hide_history, muted_until
@@ -91,23 +92,24 @@ def record(
     channel: Channel,
     group: GroupRow,
     change: ChangeGroup,
-    more: dict[str, object] | None = None,
+    until: int | None = None,
 ) -> Derived:
-    """Store a changed row, and return the event for the members, with `more` fields."""
+    """Store a changed row, and return the event for the members. `until` is the end of a mute."""
     group.version += 1
     put_group(state, channel, group)
     if change.kind in ("remove", "leave", "set_role"):
         end_links(state, channel, group.roles)
-    body: dict[str, object] = {
+    body: GroupEvent = {
         "kind": change.kind,
         "operator": change.uid,
         "uids": change.uids,
         "version": group.version,
-        **(more or {}),
     }
+    if until is not None:
+        body["until"] = until
     if change.kind == "set_role":
         body["role"] = change.role
-    return announcement(GROUP_TYPE, change.channel_id, "", GROUP_UPDATED, body)
+    return announcement(GROUP_TYPE, change.channel_id, "", GROUP_KIND, body)
 
 
 def after_members(
@@ -130,8 +132,8 @@ def after_members(
         # A new group has its owner too. A backend's longer list must not cost an entry per uid.
         named = uids if len(uids) <= NAMED_UIDS_MAX + 1 else []
         for uid in named:
-            body: dict[str, object] = {"kind": own_kind, "uid": uid}
-            events.append(announcement(GROUP_TYPE, name, uid, CONVERSATION_UPDATED, body))
+            body: ConversationEvent = {"kind": own_kind, "uid": uid}
+            events.append(announcement(GROUP_TYPE, name, uid, CONVERSATION_KIND, body))
         change = replace(cause or ChangeGroup(GROUP_TYPE, name, "", kind), uids=named)
         event = record(state, channel, group, change)
         if change.kind != "join" or note_join(state, channel):

@@ -9,6 +9,7 @@ import msgspec
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 
@@ -174,10 +175,13 @@ class PreparedMark(Result, tag=280, frozen=True):
 
 
 class HasRead(msgspec.Struct):
-    """The body of READ_EVENT."""
+    """The user `uid` has read the channel up to `read_seq`."""
 
     uid: str
     read_seq: int = 0
+
+
+READ_KIND: Final = EventKind(READ_EVENT, HasRead, "A user has read. The session needs `receipts`.")
 
 
 class ReadDetails(Value, frozen=True):

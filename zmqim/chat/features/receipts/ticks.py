@@ -21,6 +21,7 @@ from zmqim.chat.features.history.senders import SENDERS_IN_HEAD
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.features.receipts.model import (
     READ_EVENT,
+    READ_KIND,
     TICKS,
     TYPES_WITHOUT_TICKS_ROW,
     HasRead,
@@ -160,7 +161,7 @@ def _notice(state: Tables, channel: Channel, old: TicksRow, note: NoteRead) -> E
         return None
     audience = state.heads.find(*members_channel(kind, name))
     only = next(iter(authors)) if len(authors) == 1 and not details.earlier else ""
-    body, hlc = msgspec.json.encode(HasRead(note.uid, sequence)), state.applied.hlc
+    body, hlc = READ_KIND.encode(HasRead(note.uid, sequence)), state.applied.hlc
     event = encode(DetailedEvent(kind, name, [], READ_EVENT, hlc, body, only, encode(details)))
     if only and state.sets.is_member(audience, only):
         return EventNotice(int(ChannelType.PERSON), f"{only}@{only}", 0, event)

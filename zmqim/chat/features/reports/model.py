@@ -15,7 +15,9 @@ from zmqim.chat.features.files.ids import file_id_in
 from zmqim.chat.features.files.model import HOLD, HoldFiles
 from zmqim.chat.features.messages.model import MessageRow, StreamView, decode_send
 from zmqim.chat.features.profiles.model import Decision, Profile
+from zmqim.chat.features.reports.event_shapes import ReportEvent
 from zmqim.chat.schema.checks import ID_CHARACTERS_MAX, check_channel_type, check_count, check_ids
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 from zmqim.errors import WireError
@@ -58,8 +60,8 @@ WORDS: Final = "words"
 ACTION_TAKEN: Final = "action_taken"
 USER_ERASED: Final = "user_erased"
 """The outcome of a report that was open when its user was erased."""
-REPORT_CREATED: Final = "report.created"
-REPORT_RESOLVED: Final = "report.resolved"
+REPORT_CREATED: Final = EventKind("report.created", ReportEvent, "Somebody has filed a report.")
+REPORT_RESOLVED: Final = EventKind("report.resolved", ReportEvent, "A report is resolved.")
 
 
 def moderation_row(tag: bytes, *parts: Part) -> RowKind:

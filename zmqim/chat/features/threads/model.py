@@ -8,11 +8,13 @@ import msgspec
 
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.messages.model import MessageRow, StreamView
+from zmqim.chat.features.threads.event_shapes import ThreadEvent
 from zmqim.chat.schema.checks import check_ids, no_check
+from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
 
-THREAD_UPDATED: Final = "thread.updated"
+THREAD_UPDATED: Final = EventKind("thread.updated", ThreadEvent, "A thread has changed.")
 ROOT_SHIFT: Final = 8
 """A reply has its root in `SendMessage.setting`, above the one byte that clients can set."""
 

@@ -14,6 +14,7 @@ from zmqim.chat.channels import shown_sender
 from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.changes.rows import Changes, body_of_number
 from zmqim.chat.features.history.senders import Senders
+from zmqim.chat.features.threads.event_shapes import ThreadState
 from zmqim.chat.features.threads.model import (
     ADDED_THREADS_MAX,
     COUNTED_REPLIES_MAX,
@@ -102,7 +103,7 @@ class Threads:
         body = self._rows.get(REPLY, (chan16, root, sequence))
         return None if body is None else _decode_reply(body)
 
-    def summary(self, chan16: bytes, root: int, visible: int) -> dict[str, object] | None:
+    def summary(self, chan16: bytes, root: int, visible: int) -> ThreadState | None:
         """Return the JSON of a thread for a reader who sees the messages up to `visible`."""
         thread = self.get(chan16, root)
         if thread is None:

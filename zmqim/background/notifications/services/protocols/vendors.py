@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import time
 
-import msgspec
 import orjson
 from yarl import URL
 
@@ -17,12 +16,9 @@ from zmqim.background.notifications.services.values import (
     Notification,
     Outcome,
 )
+from zmqim.background.notifications.services.webhook_shapes import BADGE_KIND, PUSH_KIND, PushResult
 from zmqim.gateway.application.http_post import SIGNATURE_HEADER, TIMESTAMP_HEADER, signature
 from zmqim.topology.notification_settings import VendorSettings
-
-
-class _Result(msgspec.Struct):
-    rejected: tuple[str, ...] = ()
 
 
 class Vendors:
@@ -42,10 +38,10 @@ class Vendors:
         body = orjson.dumps(fitted(what, plain_body) | address)
         now = str(int(time.time()))
         headers = {TIMESTAMP_HEADER: now, SIGNATURE_HEADER: signature(self._secret, now, body)}
-        event = "notification.badge" if isinstance(what, BadgeUpdate) else "notification"
+        event = BADGE_KIND.name if isinstance(what, BadgeUpdate) else PUSH_KIND.name
         reply = await self._http.post(str(self._url.extend_query(event=event)), headers, body)
         answer = reply.judged(reply.reason, is_general=reply.status in (401, 403, 404))
-        if answer.outcome is Outcome.SENT and device.token in reply.decoded(_Result).rejected:
+        if answer.outcome is Outcome.SENT and device.token in reply.decoded(PushResult).rejected:
             return Answer(Outcome.DEAD, f"{reply.status}: the application rejected the token")
         return answer
 

@@ -1,0 +1,118 @@
+"""Compares the server's answers, packets and webhooks with the documents that it publishes.
+
+The comparison is stricter than a client's: a field, an event or a webhook that the documents lack
+is a mismatch, and so is a number above the size of its `format`.
+"""
+
+import json
+import re
+from functools import cache
+
+import jsonschema_rs
+from helpers.schemas.forms import widened
+
+from zmqim.gateway.event_catalog import SESSION_EVENTS
+from zmqim.http_api.document.asyncapi import asyncapi_document
+from zmqim.http_api.document.openapi import document_of
+from zmqim.http_api.document.user_openapi import user_document_of
+from zmqim.http_api.routes import ROUTES
+
+JSON = "application/json"
+BITS = {"int32": 32, "int64": 64}
+EVENT_SHAPES = {one.name: one.body.__name__ for one in SESSION_EVENTS}
+
+
+def answer_faults(kind, value):
+    """Return the faults of an answer. `kind` is its method, path and status."""
+    method, path, status = kind.split()
+    name = "users" if path.startswith("/me/") else "backends"
+    call = document(name)["paths"].get(path, {}).get(method.lower())
+    if call is None:
+        is_refusal = int(status) >= 400
+        return faults(name, {"$ref": "#/components/schemas/Problem"}, value) if is_refusal else []
+    content = (call["responses"].get(status) or call["responses"]["default"])["content"]
+    return faults(name, content[JSON]["schema"], value) if JSON in content else ["it is JSON"]
+
+
+def event_faults(name, value):
+    """Return the faults of the data of an EVENT."""
+    if name not in EVENT_SHAPES:
+        return ["the event has no schema"]
+    return faults("packets", {"$ref": f"#/components/schemas/{EVENT_SHAPES[name]}"}, value)
+
+
+def packet_faults(_, value):
+    """Return the faults of a JSON-RPC message from the server."""
+    messages = document("packets")["channels"]["socket"]["messages"]
+    sent = document("packets")["operations"]["send"]["messages"]
+    payloads = [messages[one["$ref"].rpartition("/")[2]]["payload"] for one in sent]
+    alike = [one for one in payloads if _is_alike(one, value)]
+    found = [(faults("packets", one, value), one) for one in alike]
+    errors, payload = min(found, key=lambda one: len(one[0]), default=(["it has no schema"], None))
+    if errors or value.get("method") != "event":
+        return errors
+    content = payload["properties"]["params"]["properties"]["data"]["contentSchema"]
+    if not content:
+        return ["the event has no schema"]
+    return faults("packets", content, json.loads(value["params"]["data"]))
+
+
+def webhook_faults(name, value):
+    """Return the faults of the body of a webhook."""
+    webhook = document("backends")["webhooks"].get(name)
+    if webhook is None:
+        return ["the webhook has no schema"]
+    return faults("backends", webhook["post"]["requestBody"]["content"][JSON]["schema"], value)
+
+
+FAULTS_OF = {
+    "answer": answer_faults,
+    "event": event_faults,
+    "packet": packet_faults,
+    "webhook": webhook_faults,
+}
+
+
+@cache
+def document(name):
+    """Return one of the three documents, with all forms of each value."""
+    if name == "packets":
+        return widened(asyncapi_document())
+    return widened((user_document_of if name == "users" else document_of)(ROUTES))
+
+
+def faults(name, schema, value):
+    """Return a sentence for each part of a value that does not fit a schema of this document."""
+    errors = _validator(name, json.dumps(schema)).iter_errors(value)
+    return [f"{'/'.join(map(str, one.instance_path))}: {one.message[:300]}" for one in errors]
+
+
+def _is_alike(payload, value):
+    members = payload["properties"]
+    if members.get("method", {}).get("const") != value.get("method"):
+        return False
+    if value.get("method") != "event":
+        return set(payload["required"]) <= set(value)
+    name = members["params"]["properties"]["type"]
+    return jsonschema_rs.is_valid(name, value.get("params", {}).get("type"))
+
+
+@cache
+def _validator(name, text):
+    # A validator reads all shapes that it gets, so it gets only those that the schema needs.
+    shapes, needed, waiting = document(name)["components"]["schemas"], {}, [text]
+    while waiting:
+        for shape in set(re.findall(r'"#/components/schemas/(\w+)"', waiting.pop())) - set(needed):
+            needed[shape] = shapes[shape]
+            waiting.append(json.dumps(shapes[shape]))
+    whole = json.dumps({**json.loads(text), "components": {"schemas": needed}})
+    return jsonschema_rs.Draft202012Validator(json.loads(whole, object_hook=_strict))
+
+
+def _strict(part):
+    if part.get("type") == "object" and "properties" in part:
+        return {"additionalProperties": False} | part
+    if part.get("type") == "integer" and "format" in part:
+        bound = 2 ** (BITS[part["format"]] - 1)
+        return {"minimum": -bound, "maximum": bound - 1} | part
+    return part

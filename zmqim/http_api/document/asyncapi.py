@@ -1,0 +1,192 @@
+"""The AsyncAPI document of JSON-RPC: each message of a connection, and the data of each event.
+
+WKProto carries the same event data in its EVENT packets.
+"""
+
+from __future__ import annotations
+
+from functools import cache
+from typing import Final
+
+import msgspec
+
+import zmqim
+from zmqim.chat.features.allowances.refusal import REFUSED_KIND
+from zmqim.chat.features.changes.event_shapes import DetailedFields
+from zmqim.chat.features.changes.model import UPDATED_KIND
+from zmqim.chat.schema.catalog import EVENTS
+from zmqim.gateway.event_catalog import SESSION_EVENTS
+from zmqim.gateway.marks.packets import MARK, MarkWish
+from zmqim.gateway.outbound.event_wishes import ENABLE, Wish
+from zmqim.gateway.presence.events import SUBSCRIBE, Subscription
+from zmqim.http_api.document.field_words import FIELD_WORDS
+from zmqim.http_api.document.plain_types import ALSO, Json, make_plain
+from zmqim.http_api.document.shapes import add_channel, reference, schemas_of
+from zmqim.http_api.wire.exchange import Response
+from zmqim.jsonrpc import sent_shapes as sent
+from zmqim.jsonrpc import shapes as taken
+from zmqim.jsonrpc.texts import VERSION
+
+ASYNCAPI_PATH: Final = "/docs/asyncapi.json"
+_HEADERS: Final = [(b"content-type", b"application/vnd.aai.asyncapi+json")]
+_REQUESTS: Final[dict[str, type]] = {"connect": taken.Connecting, "send": taken.Sending}
+_NOTIFICATIONS: Final[dict[str, type]] = {
+    "recvack": taken.Acknowledging,
+    "disconnect": taken.Leaving,
+}
+_WISHES: Final[dict[str, type]] = {ENABLE: Wish, SUBSCRIBE: Subscription, MARK: MarkWish}
+_SENT: Final = (
+    sent.ConnectResult, sent.SendResult, sent.RpcError, sent.RecvParams, sent.EventParams,
+    sent.DisconnectParams, sent.PacketHeader, DetailedFields,
+)  # fmt: skip
+_ID: Final = {
+    "type": ["string", "number"],
+    "description": "The id of the request. A response has an empty id if it could not be read.",
+}
+_DESCRIPTION: Final = (
+    "One WebSocket message has one JSON object. The client sends `connect` first. The `data` of an "
+    "event from the server is a string with JSON, and `contentSchema` describes that JSON. A "
+    "missing field is 0, false or empty. Ignore the fields and events that you do not know."
+)
+
+
+@cache
+def asyncapi_response() -> Response:
+    """Return the response with the document. The first request builds it."""
+    return Response(200, _HEADERS, msgspec.json.encode(asyncapi_document()))
+
+
+def asyncapi_document() -> Json:
+    """Return the document. Its operations are those of the server, as AsyncAPI demands."""
+    shapes = _shapes()
+    directions = {"receive": _from_client(), "send": _from_server(shapes)}
+    messages = {name: one for found in directions.values() for name, one in found.items()}
+    socket = "#/channels/socket"
+    return {
+        "asyncapi": "3.0.0",
+        "info": {
+            "title": "zmqim JSON-RPC",
+            "version": zmqim.__version__,
+            "description": _DESCRIPTION,
+        },
+        "defaultContentType": "application/json",
+        "channels": {"socket": {"address": "/", "messages": messages}},
+        "operations": {
+            action: {
+                "action": action,
+                "channel": {"$ref": socket},
+                "messages": [{"$ref": f"{socket}/messages/{name}"} for name in found],
+            }
+            for action, found in directions.items()
+        },
+        "components": {"schemas": shapes},
+    }
+
+
+def _shapes() -> Json:
+    params = [*_REQUESTS.values(), *_NOTIFICATIONS.values()]
+    _, shapes = schemas_of(
+        [*params, *_WISHES.values(), *_SENT, *(one.body for one in SESSION_EVENTS)]
+    )
+    for kind in SESSION_EVENTS:
+        if kind.name in EVENTS:
+            add_channel(shapes[kind.body.__name__])
+    shapes[UPDATED_KIND.body.__name__]["properties"] |= shapes.pop("DetailedFields")["properties"]
+    for one in params:
+        _spell_as_sdks(shapes[one.__name__], shapes)
+    words = {taken.camel_case(name): says for name, says in FIELD_WORDS.items()}
+    for name, field in shapes["RecvParams"]["properties"].items():
+        field.setdefault("description", words.get(name, ""))
+    make_plain(shapes.values())
+    return shapes
+
+
+def _spell_as_sdks(shape: Json, shapes: Json) -> None:
+    """Write a client's params in camelCase, and name the flags that they can have."""
+    fields = shape["properties"]
+    for name, flags in (("header", "PacketHeader"), ("setting", "PacketSetting")):
+        if name in fields:
+            fields[name] = {"type": "object", "properties": shapes[flags]["properties"]}
+    if "payload" in fields:
+        says = "A JSON object of the application. Or its text, base64, or a list of bytes."
+        fields["payload"] = {
+            "description": says,
+            "type": "object",
+            ALSO: [{"type": "string"}, {"type": "array"}],
+        }
+        shape["description"] = "Params of send."
+    shape["properties"] = {taken.camel_case(name): one for name, one in fields.items()}
+    shape["required"] = [taken.camel_case(name) for name in shape["required"]]
+
+
+def _from_client() -> Json:
+    messages = {
+        f"{method}Request": _call(
+            method, f"The request `{method}`.", reference(kind.__name__), id=_ID
+        )
+        for method, kind in _REQUESTS.items()
+    }
+    messages["pingRequest"] = _message("A sign of life.", method=_constant("ping"), id=_ID)
+    for method, kind in _NOTIFICATIONS.items():
+        messages[f"{method}Notification"] = _call(
+            method, f"The client's `{method}`.", reference(kind.__name__)
+        )
+    for name, kind in _WISHES.items():
+        params = _object(type=_constant(name), data=reference(kind.__name__))
+        messages[_key_of(name)] = _call("event", f"The client's event `{name}`.", params)
+    return messages
+
+
+def _from_server(shapes: Json) -> Json:
+    messages = {
+        "connectResponse": _message(
+            "The user is logged in.", id=_ID, result=reference("ConnectResult")
+        ),
+        "sendResponse": _message(
+            "The message is accepted.", id=_ID, result=reference("SendResult")
+        ),
+        "emptyResponse": _message(
+            "The answer to any other request.", id=_ID, result={"type": "null"}
+        ),
+        "errorResponse": _message("A request has failed.", id=_ID, error=reference("RpcError")),
+        "recv": _call("recv", "A message has come.", reference("RecvParams")),
+        "disconnect": _call("disconnect", "The session has ended.", reference("DisconnectParams")),
+    }
+    general = shapes.pop("EventParams")["properties"]
+    # JSON-RPC has no such event, so only its shape is in the document, for WKProto.
+    kinds = [one for one in SESSION_EVENTS if one is not REFUSED_KIND]
+    for kind in kinds:
+        params = _event(general, _constant(kind.name), reference(kind.body.__name__))
+        messages[_key_of(kind.name)] = _call("event", kind.says, params)
+    other = {"type": "string", "not": {"enum": [one.name for one in kinds]}}
+    says = "An event of a later release, or of a plug-in. Its data can be any JSON."
+    messages["otherEvent"] = _call("event", says, _event(general, other, {}))
+    return messages
+
+
+def _event(general: Json, name: Json, content: Json) -> Json:
+    data = general["data"] | {"contentMediaType": "application/json", "contentSchema": content}
+    return _object(**general | {"type": name, "data": data})
+
+
+def _call(method: str, summary: str, params: Json, **more: Json) -> Json:
+    return _message(summary, method=_constant(method), **more, params=params)
+
+
+def _message(summary: str, **members: Json) -> Json:
+    payload = _object(**members)
+    payload["properties"] = {"jsonrpc": _constant(VERSION), **members}
+    return {"summary": summary, "payload": payload}
+
+
+def _object(**members: Json) -> Json:
+    return {"type": "object", "properties": members, "required": list(members)}
+
+
+def _constant(text: str) -> Json:
+    return {"type": "string", "const": text}
+
+
+def _key_of(event: str) -> str:
+    """Return the name of an event's message, such as `groupUpdatedEvent`."""
+    return taken.camel_case(event.replace(".", "_")) + "Event"

@@ -1,0 +1,63 @@
+"""Turns the types of the server into the named schemas of a document."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from copy import deepcopy
+from typing import Any, Final
+
+import msgspec
+
+from zmqim.http_api.document.field_words import FIELD_WORDS
+from zmqim.http_api.document.plain_types import Json
+
+REFERENCE: Final = "#/components/schemas/"
+
+
+def schemas_of(kinds: Iterable[Any]) -> tuple[tuple[Json, ...], Json]:
+    """Return a schema for each type, and the shapes that these schemas name."""
+    found, shapes = msgspec.json.schema_components(kinds, ref_template=REFERENCE + "{name}")
+    for shape in shapes.values():
+        complete_shape(shape)
+    return found, shapes
+
+
+def complete_shape(shape: Json) -> None:
+    """Add the shared descriptions to the fields of a shape."""
+    shape["description"] = " ".join(shape.get("description", "").split())
+    shape.pop("additionalProperties", None)  # `JsonReader` leaves out unknown fields.
+    for field, described in shape.get("properties", {}).items():
+        if field in FIELD_WORDS:
+            # OpenAPI 3.1 allows a description beside a reference.
+            described.setdefault("description", FIELD_WORDS[field])
+
+
+def reference(name: str) -> Json:
+    """Return the schema that names a shape."""
+    return {"$ref": REFERENCE + name}
+
+
+def add_channel(shape: Json) -> None:
+    """Add the fields with which a gateway names the channel in the event of a rule."""
+    channel = {"channel_id": {"type": "string"}, "channel_type": {"type": "integer"}}
+    shape["properties"] = channel | shape["properties"]
+    shape["required"] = sorted({*channel, *shape["required"]})
+    complete_shape(shape)
+
+
+def merge_shapes(shapes: Json, name: str, first: str, second: str) -> Json:
+    """Replace the shape `second` by a shape for a value that has one of two forms. Return the
+    schema of such a value."""
+    if name not in shapes:
+        one, other = shapes[first], shapes.pop(second)
+        common = [field for field in one["required"] if field in other["required"]]
+        own = [field for field in one["required"] if field not in common]
+        shapes[name] = {
+            "title": name,
+            "description": f"{one['description']} Or: {other['description']}",
+            "type": "object",
+            "properties": deepcopy(other["properties"] | one["properties"]),
+            "required": common,
+            "dependentRequired": {own[0]: own[1:]},
+        }
+    return reference(name)
