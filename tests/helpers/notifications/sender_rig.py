@@ -14,6 +14,7 @@ from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, NoEncryption, PrivateFormat
+from helpers.schemas.watch import note
 
 from zmqim.background.notifications.services.keys import public_text
 from zmqim.background.notifications.services.sender import Sender
@@ -138,6 +139,8 @@ class SenderRig:
             self.logins.append(seen)
             return web.json_response(self.grant[1], status=self.grant[0])
         self.requests.append(seen)
+        if "event" in request.query:
+            note("webhook", request.query["event"], await request.read())
         status, body, headers = self.reply
         content = body if isinstance(body, bytes) else json.dumps(body).encode()
         return web.Response(status=status, body=content, headers=headers)

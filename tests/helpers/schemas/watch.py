@@ -50,7 +50,7 @@ def take_mismatches():
     taken = [(key, list(_notes.pop(key))) for key in list(_notes)]
     if not taken:
         return [], []
-    from helpers.schemas.validators import FAULTS_OF  # noqa: PLC0415 - it takes a second
+    from helpers.schemas.validators import FAULTS_OF  # This import takes a second.
 
     lines = {
         f"{sort} {kind}: {fault}"

@@ -16,7 +16,9 @@ REFERENCE: Final = "#/components/schemas/"
 
 def schemas_of(kinds: Iterable[Any]) -> tuple[tuple[Json, ...], Json]:
     """Return a schema for each type, and the shapes that these schemas name."""
-    found, shapes = msgspec.json.schema_components(kinds, ref_template=REFERENCE + "{name}")
+    found, shapes = msgspec.json.schema_components(
+        kinds, ref_template=REFERENCE + "{name}", schema_hook=_open_type
+    )
     for shape in shapes.values():
         complete_shape(shape)
     return found, shapes
@@ -61,3 +63,10 @@ def merge_shapes(shapes: Json, name: str, first: str, second: str) -> Json:
             "dependentRequired": {own[0]: own[1:]},
         }
     return reference(name)
+
+
+def _open_type(kind: type) -> Json:
+    """Return the schema of `object`, which stands for any JSON."""
+    if kind is not object:
+        raise NotImplementedError(kind)
+    return {"description": "Any JSON."}

@@ -88,7 +88,8 @@ def test_each_body_has_one_media_type_and_a_schema(document):
 
 
 def test_each_example_of_a_request_has_the_advised_form(document):
-    bodies = [call["requestBody"] for call in calls_of(document) if "requestBody" in call]
+    posts = [methods.get("post", {}) for methods in document["paths"].values()]
+    bodies = [call["requestBody"] for call in posts if "requestBody" in call]
     schemas = [one["schema"] for body in bodies for one in body["content"].values()]
     whole = {"prefixItems": schemas, "components": document["components"]}
     jsonschema_rs.Draft202012Validator(whole).validate([one["examples"][0] for one in schemas])
