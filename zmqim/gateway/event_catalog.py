@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Any, Final
 
 from zmqim.chat.features.allowances.refusal import REFUSED_KIND
+from zmqim.chat.features.reports.model import REPORT_CREATED
 from zmqim.chat.schema.catalog import EVENTS
 from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.gateway.marks.packets import MARKED_KIND
@@ -20,5 +21,6 @@ SESSION_EVENTS: Final[list[EventKind[Any]]] = [
     CHANGED_KIND,
     REFUSED_KIND,
     *STREAM_KINDS,
-    *(one for one in EVENTS.values() if one.is_pushed),
+    # The event of a new report goes to a uid that no user can have.
+    *(one for one in EVENTS.values() if one.is_pushed and one is not REPORT_CREATED),
 ]
