@@ -24,6 +24,7 @@ from helpers.hooks.starting import Starting
 from helpers.real.chromium import Chromium
 from helpers.real.file_stores import file_place, seaweed  # noqa: F401 - fixtures
 from helpers.real.running_cluster import ClusterMaker, RunningCluster, topology_text
+from helpers.schemas import watch
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
@@ -53,6 +54,7 @@ def pytest_configure(config: pytest.Config) -> None:
     if os.environ.get("ZMQIM_COMPILED") == "1":  # make test-compiled
         assert is_compiled(), "the tests found the plain source instead of .compiled"
     config.pluginmanager.register(Starting())
+    config.pluginmanager.register(watch)
     if (coverage := Coverage.current()) is not None:
         config.pluginmanager.register(Measuring(coverage))
     # A shell that starts the tests in the background makes them, and all their children, deaf to

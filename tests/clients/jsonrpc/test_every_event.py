@@ -66,7 +66,7 @@ def change_messages(api, team, ann):
     api.done("/conversations/clearUnread", uid="bob", **team)
     ann.put("event", type="message_read.set", data={**team, "read_seq": root["message_seq"]})
     ann.hear("message_updated", "thread.updated", "message_read", "message_read.done")
-    report = api.done("/report/create", login_uid="ann", uid="bob", reason="spam")
+    report = api.done("/report/create", login_uid="ann", target_uid="bob", reason="spam")
     api.done("/report/resolve", report_id=report["report_id"], outcome="dismissed")
     api.done("/message/recall", login_uid="ann", **message)
 
@@ -77,7 +77,7 @@ def stream(api, team, ann):
         for name in names:
             lane = {"event_key": name} if name in ("error", "cancel") else {}
             event = {"event_id": name, "event_type": f"stream.{name}", **lane}
-            event["payload"] = {"kind": "text", "delta": "Hi"}
+            event["payload"] = {"kind": "text", "delta": "Hi", "text": "Hi"}
             api.done("/message/event", **team, from_uid="bob", client_msg_no=number, **event)
     api.done("/message/stop", login_uid="ann", **team, message_id=str(sent["message_id"]))
     ann.hear(*(f"stream.{name}" for name in STREAM))

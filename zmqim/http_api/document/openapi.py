@@ -221,6 +221,8 @@ def _parameters_of(query: type[msgspec.Struct]) -> Iterator[Json]:
     complete_shape(shape)
     make_plain([shape])
     for name, schema in shape["properties"].items():
+        if len(schema.get("enum", ())) == 1:  # Dart cannot have a type with the name `Show`.
+            schema["pattern"] = f"^{schema.pop('enum')[0]}$"
         is_required = name in shape["required"]
         parameter = {"name": name, "in": "query", "required": is_required, "schema": schema}
         parameter["description"] = schema["description"]

@@ -42,9 +42,7 @@ NodeId = Annotated[
         description="node_id of this gateway, or 0. The node_id of another gateway is refused.",
     ),
 ]
-ShowConnections = Annotated[
-    Literal["", "conn"], Meta(title="VarzDetail", description="`conn`: also list connections.")
-]
+ShowConnections = Annotated[Literal["", "conn"], Meta(description="`conn`: also list connections.")]
 
 
 class ConnRequest(JsonObject):
