@@ -92,7 +92,7 @@ def visit(visitor, uid):
         browser = Chromium(folder, f"--host-resolver-rules=MAP *.example.com {ADDRESS}")
     with browser:
         page = browser.open(f"https://www.example.com/?uid={uid}")
-        page.wait_text(uid.title(), "#me")
+        page.wait_text(uid.title(), ".me")
         yield page
         assert page.errors == []
     shutil.rmtree(folder)
@@ -104,8 +104,8 @@ def say(page, text):
 
 
 def open_chat(page, name):
-    page.wait_text(name, "zmqim-chat")
-    page.click(f"text={name}")
+    page.wait_text(name, "#conversations")
+    page.click(".conversation")
 
 
 def check_that_only_users_get_in(server, visitor, key):
@@ -152,9 +152,10 @@ def test_two_users_chat_over_https_through_an_upgrade_and_each_loss(new_server, 
         ann.click("#new-chat")
         ann.write("#people", "ben")
         ann.press("Enter")
-        ann.wait_text("Ben", "#talk-name")
+        ann.wait("!deep.querySelector('.talk').hidden && !deep.querySelector('dialog[open]')")
         say(ann, "Is the shop open?")
         open_chat(ben, "Ann")
+        ben.wait_text("Is the shop open?", "#messages")
         say(ben, "Until six.")
         ann.wait_text("Until six.", "#messages")
 

@@ -23,6 +23,8 @@ CLONE = CACHE / "clone"
 TODAY, RELEASED = "localhost/zmqim:today", "localhost/zmqim:0.6"
 CADDY = "docker.io/library/caddy:2"
 PLAIN = "--build-arg=ZMQIM_COMPILE=0"
+LAYERS_MAX = 100
+"""A build adds about 12 layers. When reached: the next build installs the libraries again."""
 CADDY_DOCKERFILE = """
 FROM debian:13-slim
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates caddy
@@ -48,8 +50,6 @@ def copy_source():
 
 def build_today(images):
     copy_source()
-    # Without a name, this stage would be pruned. `docker compose up` needs it to build offline.
-    images.add("localhost/zmqim:build", CLONE, PLAIN, "--target=build")
     images.add(TODAY, CLONE, PLAIN)
 
 
@@ -68,10 +68,10 @@ def build_others(images):
 def main():
     print(f"Building images in {STORE}; the first time takes some minutes ...", flush=True)
     images = Images(STORE)
+    images.close()  # An interrupted build leaves a container, which holds its layers.
+    images.prune_above(LAYERS_MAX)
     with ThreadPoolExecutor() as pool:
         list(pool.map(lambda build: build(images), (build_today, build_others)))
-    images.close()  # An interrupted build leaves a container, which holds its layers.
-    images.prune()
 
 
 if __name__ == "__main__":

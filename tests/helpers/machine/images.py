@@ -52,9 +52,10 @@ class Images:
         how = ["--pull-never", "--isolation=chroot", "--format=docker", "--layers", *options]
         self._buildah("build", *how, "--tag", name, source)
 
-    def prune(self):
-        """Remove the layers that no image with a name needs."""
-        self._buildah("rmi", "--prune")
+    def prune_above(self, layers_max):
+        """If the store has more layers, remove those that no image with a name needs."""
+        if len(self._buildah("images", "--all", "--quiet").split()) > layers_max:
+            self._buildah("rmi", "--prune")
 
     def build(self, target, *options):
         """Build a target, and return a container of it."""
