@@ -460,7 +460,7 @@ def test_an_import_runs_again_after_a_kill(run, tmp_path, file_place):
     files = attached(tmp_path, "a", b"content")
     words = ["import", tmp_path / "a.jsonl", "--topology", tmp_path / "t.toml", "--data", data]
     assert subprocess.run([sys.executable, "-c", KILLED, *words], check=False).returncode == -9
-    assert [one.name for one in data.iterdir()] == [".restoring"]
+    assert {one.name for one in data.iterdir()} - {"files"} == {".restoring"}  # S3 has spools.
     new = run(message(1, files=files), tables=place.table(), data=data)
     assert place.objects()[files_of(new, 1)[0].file_id] == b"content"
     assert new.notes[notes.UNKNOWN_FILES] == 1
