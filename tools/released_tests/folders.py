@@ -16,6 +16,7 @@ PRODUCT: Final = ("zmqim", "javascript")
 topologies and pages of the manual are tested too."""
 RIGS: Final = "tests/helpers/cores"
 """The helpers that build the cores of a server without processes. They depend on internals."""
+_SCHEMAS: Final = "tests/helpers/schemas"
 _INSTALLED: Final = (".venv", "javascript/node_modules", "tests/clients/node_modules")
 _NOT_COPIED: Final = shutil.ignore_patterns("node_modules", "__pycache__")
 
@@ -47,7 +48,8 @@ def prepare(release: Path, source: Path) -> None:
 
 def take_later_rigs(release: Path, source: Path) -> None:
     """Give the tests of a release the rigs of `source`. The tests' expectations stay."""
-    _copy(source, release, [RIGS])
+    # The rigs import the package that notes their answers.
+    _copy(source, release, [RIGS, *(one for one in [_SCHEMAS] if (source / one).exists())])
 
 
 def _copy(source: Path, target: Path, names: Iterable[str]) -> None:
