@@ -59,7 +59,7 @@ def test_a_feature_takes_a_few_new_source_files_and_changes_one(steps, new, old)
 
 @pytest.mark.slow
 def test_the_feature_of_the_page_works(tmp_path):
-    for folder in ("zmqim", "tests", "tools"):
+    for folder in ("zmqim", "tests", "tools", "docs/build"):
         copytree(ROOT / folder, tmp_path / folder, ignore=ignore_patterns("node_modules"))
     copy(ROOT / "setup.cfg", tmp_path)
     follow_page(tmp_path, STARS + MUTES)
