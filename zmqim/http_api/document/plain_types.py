@@ -35,6 +35,10 @@ def make_plain(schemas: Iterable[Json]) -> None:
     """Give these schemas, and all schemas inside them, one type and a size."""
     for field, schema in fields_in(schemas):
         _choose_form(schema)
+        values = schema.get("additionalProperties")
+        if isinstance(values, dict) and "enum" in values:
+            # For a map of enums, Kotlin's generator writes one enum, which cannot read the map.
+            values |= {"type": "string", "pattern": f"^({'|'.join(values.pop('enum'))})$"}
         if "enum" in schema:
             schema["type"] = "string" if isinstance(schema["enum"][0], str) else "integer"
             if "" in schema["enum"]:  # No language can name this member. It means "left out".
