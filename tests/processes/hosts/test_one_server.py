@@ -93,6 +93,14 @@ def check_sockets_count_for_the_true_address(site, visitor):
     assert re.findall(r"(?m)^zmqim.*connections_of_address_refused.* (\d+)", metrics) == ["1"]
 
 
+def check_a_mistake_in_caddys_settings_stops_the_upgrade(site, visitor):
+    settings = "/etc/zmqim/systemd/caddy/site.caddy"
+    site.run(f"echo revers_proxy >> {settings}")
+    assert "Caddy would not start" in site.run(f"! {command('upgrade')}")
+    assert visitor.call("/me/components/index.js")[0] == 200
+    site.run(f"sed -i /revers_proxy/d {settings}")
+
+
 @pytest.mark.needs_root
 @pytest.mark.needs_caddy
 def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
@@ -123,7 +131,10 @@ def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
         services = visitor.call("/me/notifications/services", b"{}", login["access_token"])
         assert b"vapid_public_key" in services[1]
 
+        check_a_mistake_in_caddys_settings_stops_the_upgrade(site, visitor)
+        site.run("echo '# My sites' >> /etc/caddy/Caddyfile")
         site.run(command("upgrade --backup-keep"))
+        assert "# My sites" in site.run("cat /etc/caddy/Caddyfile")
         assert "--keep 30" in site.run("cat /etc/systemd/system/zmqim-nightly.service")
         assert site.run(f"cat {OPTIONS}") == "local_certs\nskip_install_trust\n"
         site.run("systemctl start zmqim-nightly")
