@@ -134,6 +134,7 @@ shift
 for unit; do
     case $verb/$unit in
         enable/--now) verb=start ;;
+        disable/--now) verb=stop ;;
         */--no-block) waits= ;;
         */*.timer) file_of "$unit"; file_of "${unit%.*}.service" ;;
         enable/*) file_of "$unit.service" ;;

@@ -101,6 +101,19 @@ def check_a_mistake_in_caddys_settings_stops_the_upgrade(site, visitor):
     site.run(f"sed -i /revers_proxy/d {settings}")
 
 
+def check_the_good_backup_returns_after_an_empty_start(site, secret):
+    good = site.run("basename -s .backup.json /var/backups/zmqim/*.backup.json").split()[-1]
+    site.run("systemctl stop zmqim; rm -r /var/lib/zmqim/*")
+    for task in ("install", "upgrade"):
+        assert "The chat has no data" in site.run(f"! {command(task)}")
+    site.run("systemctl start zmqim zmqim-nightly")  # as after a reboot and a night
+    assert site.run(f"zmqim keys jwt {DATA}").strip() != secret
+    assert good in site.run(f"! {command('restore')} yesterday")
+    assert "from before the restore is in" in site.run(f"{command('restore')} {good}")
+    assert site.run(f"zmqim keys jwt {DATA}").strip() == secret
+    site.run("systemctl start zmqim-nightly")
+
+
 @pytest.mark.needs_root
 @pytest.mark.needs_caddy
 def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
@@ -138,7 +151,7 @@ def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
         assert "--keep 30" in site.run("cat /etc/systemd/system/zmqim-nightly.service")
         assert site.run(f"cat {OPTIONS}") == "local_certs\nskip_install_trust\n"
         site.run("systemctl start zmqim-nightly")
-        assert "from before the restore is in" in site.run(command("restore"))
+        check_the_good_backup_returns_after_an_empty_start(site, secret)
         site.run("ls /var/backups/zmqim-data.old-*/storage-1; systemctl stop zmqim caddy")
 
         site.run(f"rsync -aH /var/backups/zmqim host-2:/var/backups/; ssh host-2 '{BARE}'")
