@@ -162,3 +162,20 @@ def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
         access = visitor.log_in(token)["access_token"]
         assert visitor.call(file, token=access)[:2] == (200, b"a file")
         assert visitor.call("/me/notifications/services", b"{}", access) == services
+
+
+@pytest.mark.needs_root
+def test_mistaken_arguments_change_nothing(tmp_path):
+    script = "zmqim/deploy/one-server"
+    with closing(Site(tmp_path / "site", "10.0.0", {})) as site:
+        site.run("mount -t tmpfs tmpfs /srv")  # Otherwise it is this machine's own.
+        assert "Usage" in site.run(f"! {script} install --systemd {DOMAIN} {ORIGIN}")
+
+        site.run("mkdir -p /etc/zmqim; touch /etc/zmqim/topology.toml /var/backups/dpkg.status.0")
+        for option in ("--backup-folder /var/backups", "--backup-folder=/var/backups/"):
+            assert "has other files" in site.run(f"! {script} --systemd upgrade {option}")
+        assert site.run("stat -c '%U %a' /var/backups") == "root 755\n"
+
+        site.run("mkdir /srv/chat; touch /srv/chat/compose.yaml")
+        assert "runs with Compose" in site.run(f"! {script} --systemd restore")
+        site.run("test ! -e /var/log/packages")
