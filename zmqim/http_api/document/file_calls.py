@@ -6,6 +6,8 @@ from typing import Any, Final
 
 from zmqim.http_api.files.addresses import FILES_PATH, THUMBNAIL
 
+_FILE_PATH: Final = FILES_PATH + "{file_id}"
+DOWNLOADS_SENTENCE: Final = f"Download a file from `{_FILE_PATH}` or `{_FILE_PATH}{THUMBNAIL}`. "
 _BYTES: Final = {"type": "string", "format": "binary"}
 _FORM: Final = {
     "type": "object",
@@ -28,16 +30,16 @@ def _parameter(name: str, place: str, description: str) -> dict[str, Any]:
     return {**about, "required": place == "path", "schema": {"type": "string"}}
 
 
-def _download(operation: str, summary: str) -> dict[str, Any]:
+def _download(operation: str, summary: str, security: list[dict[str, Any]]) -> dict[str, Any]:
     content = {"*/*": {"schema": _BYTES}}
     return {
         "tags": ["files"],
         "operationId": operation,
         "summary": summary,
-        "description": f"{summary}. It needs a login or `access` only if files are private. "
+        "description": f"{summary}. It needs a token or `access` only if files are private. "
         # `range` is a reserved word in Go and Swift, so the header is no parameter.
         "The header `Range` selects one range of bytes.",
-        "security": [{}, {"access_token": []}],
+        "security": [{}, *security],
         "parameters": [
             _parameter("file_id", "path", "The file's id."),
             _parameter("access", "query", "The signature in an address from /me/file/sign."),
@@ -56,9 +58,10 @@ def _download(operation: str, summary: str) -> dict[str, Any]:
     }
 
 
-DOWNLOADS: Final = {
-    FILES_PATH + "{file_id}": {"get": _download("downloadFile", "Download a file")},
-    FILES_PATH + "{file_id}" + THUMBNAIL: {
-        "get": _download("downloadThumbnail", "Download the small copy of a picture")
-    },
-}
+def download_calls(*security: dict[str, Any]) -> dict[str, Any]:
+    """Return the downloads by their paths. Each entry of `security` opens a private file."""
+    small = "Download the small copy of a picture"
+    return {
+        _FILE_PATH: {"get": _download("downloadFile", "Download a file", [*security])},
+        _FILE_PATH + THUMBNAIL: {"get": _download("downloadThumbnail", small, [*security])},
+    }

@@ -101,6 +101,8 @@ def _calls_by_tag(document: Json, routes: Sequence[Route]) -> dict[str, list[Cal
     tasks = {(one.path, one.method.lower()): one.task for one in routes}
     for path, methods in document["paths"].items():
         for method, call in methods.items():
+            if (path, method) not in tasks:  # A download has no route, and no example to try.
+                continue
             tag = (call.get("tags") or ["system"])[0]
             groups.setdefault(tag, []).append(
                 (path, method.upper(), {**call, "task": tasks[path, method]})

@@ -87,6 +87,18 @@ def test_each_body_has_one_media_type_and_a_schema(document):
                     assert place != "request" or "example" not in content
 
 
+@pytest.mark.parametrize("path", ["/me/files/{file_id}", "/me/files/{file_id}/thumbnail"])
+def test_a_download_has_bytes_and_takes_each_login_of_its_document(document, path):
+    call = document["paths"][path]["get"]
+    assert call["responses"]["200"]["content"]["*/*"]["schema"]["format"] == "binary"
+    assert call["security"] == [{}, *document["paths"][sign_path(document)]["post"]["security"]]
+
+
+def sign_path(document):
+    """Return the path of the call that decides who may read a private file."""
+    return next(path for path in document["paths"] if path.endswith("/file/sign"))
+
+
 def test_each_example_of_a_request_has_the_advised_form(document):
     posts = [methods.get("post", {}) for methods in document["paths"].values()]
     bodies = [call["requestBody"] for call in posts if "requestBody" in call]
