@@ -113,7 +113,7 @@ class EventParams(TypedDict):
 
 
 class DisconnectParams(TypedDict):
-    """The server ends the session. The client must not connect again."""
+    """The server ends the session. Connect again only after reason 2, with a new token."""
 
     reasonCode: Annotated[int, Meta(description="A reason of WKProto.")]
     reason_code: Annotated[int, Meta(description="The same as `reasonCode`.")]
