@@ -208,6 +208,7 @@ def test_a_block_hides_a_member_of_a_group_only_from_the_blocked_user(cluster):
     leave(ben)
     assert rows(cluster, ann) == []
     come(cluster, "ben")
+    cluster.wait(SOON_MS)
     assert rows(cluster, watcher(cluster, "cy", TEAM)) == [TEAM | {"uids": ["ann", "ben"]}]
     assert rows(cluster, ann) == [TEAM | {"came": ["cy"], "left": []}]
 
