@@ -26,10 +26,11 @@ from msgspec import msgpack, structs
 
 from zmqim.backup.folder import backup_set
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
-from zmqim.chat.features.changes.model import Actor, RecallMessage
+from zmqim.chat.features.changes.model import Actor, React, RecallMessage
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.files.model import BY_MESSAGE
 from zmqim.chat.features.followers.model import Follow
+from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import RED_DOT
 from zmqim.chat.features.members.model import MembersQuery, UpsertChannel
@@ -37,6 +38,7 @@ from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesQuery, Send
 from zmqim.chat.features.overview.mentions import mentions_after
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure
 from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.profiles.model import ProfilePatch
 from zmqim.chat.features.profiles.rows import profile_row_of
 from zmqim.chat.features.threads.model import ThreadsQuery, root_in
 from zmqim.errors import UsageError
@@ -501,7 +503,8 @@ def test_onto_adds_the_rest_and_keeps_what_was_unread(run, tmp_path, where):
     assert (new.ids(), new.roots()) == (["a", "b", "1", "2"], [0, 0, 0, 2])
     assert msgpack.decode(new.history()[1].extras)["reactions"][0]["count"] == 1
     assert [new.conversation(uid).read for uid in ("ann", "bob", "cy", "dan")] == [4, 0, 4, 4]
-    assert (new.report.known["messages"], new.report.known["members"], new.notes) == (1, 2, {})
+    assert (new.report.known["messages"], new.report.known["members"]) == (1, 2)
+    assert new.notes == {notes.NEW_READERS: 1}
     going_on = Partition.copy_of(new.state)
     going_on.hlc = new.state.applied.hlc
     sent = going_on.apply(SendMessage(GROUP, "g", "dan", "next", b""))
@@ -533,6 +536,28 @@ def test_onto_brings_back_nothing_that_the_cluster_has_removed(run, tmp_path):
     assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "cy"]
     assert not any(b"Eve" in body or b"text" in body for _, body in new.rows)
     assert new.notes == {notes.ERASED: 5, notes.REMOVED: 1, notes.DISBANDED: 1}
+
+
+def test_onto_brings_back_no_removed_reaction(run, tmp_path):
+    old = old_cluster()
+    state = old.states[[one.heads.find(GROUP, "g").exists for one in old.states].index(True)]
+    first = state.messages.id_of(state.heads.find(GROUP, "g"), 1)
+    for uid, on in (("bob", True), ("cy", True), ("cy", False)):
+        old.do(KEY, React(GROUP, "g", first, uid, emoji="👍", on=on))
+    reactions = [Reaction(*AT, name, uid, "👍", "g") for name in "ab" for uid in ("cy", "bob")]
+    new = run(*reactions, onto=onto(old, tmp_path))
+    assert [msgpack.decode(row.extras)["reactions"][0]["count"] for row in new.history()] == [1, 2]
+    assert (new.report.known["reactions"], new.notes) == (1, {notes.MAYBE_REMOVED: 1})
+
+
+@pytest.mark.parametrize(("names", "kept"), [((), "Team"), (("Team", ""), "")])
+def test_onto_names_a_group_unless_its_name_was_removed(run, tmp_path, names, kept):
+    old = old_cluster()
+    for name in names:
+        old.do(KEY, ChangeGroup(GROUP, "g", "", "update", patch=ProfilePatch(name)))
+    new = run(Group(*AT, "g", "Team"), onto=onto(old, tmp_path))
+    assert group_of(new.state, new.channel).profile.name == kept
+    assert new.notes == ({} if kept else {notes.CHANGED_SINCE: 1})
 
 
 def test_onto_reports_what_it_cannot_add(run, tmp_path):

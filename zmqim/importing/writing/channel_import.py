@@ -54,6 +54,7 @@ class ChannelImport:
         self.old_last = head.last_sequence
         self.old_red_count = head.red_count
         self.old_senders = dict(head.senders)
+        self.old_change = self.tables.changes.counter(channel.chan16).change
         newest = messages.newest(channel)
         self.old_hlc = 0 if newest is None else newest.hlc
         self._expired_ms = ms_of(self.tables.retention.expiry.bound(name[0]))

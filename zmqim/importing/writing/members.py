@@ -30,10 +30,11 @@ def write_group(work: ChannelImport, groups: Iterator[Group]) -> None:
     patch = patch_of(first)
     if patch == NO_PATCH:
         return
-    profile = (group_of(tables, work.log.channel) or GroupRow()).profile
+    group = group_of(tables, work.log.channel) or GroupRow()
+    profile = group.profile
     if obstacle := work.obstacle(""):
         work.note(obstacle, first, "The profile")
-    elif profile == NO_PROFILE:
+    elif profile == NO_PROFILE and not group.version:  # A change may have emptied it.
         target.apply(tables, ChangeGroup(*work.name, "", "update", patch=patch))
     elif patch.applied_to(profile) != profile:
         work.note(notes.CHANGED_SINCE, first, "The profile")
@@ -55,6 +56,8 @@ def write_members(work: ChannelImport, members: Iterator[Member]) -> None:
         work.job.report.counts["members"] += len(new)
         target.wrote(RECORD_BYTES * len(new))
         for member in new.values():
+            if work.old_last:  # Another customer's group may have the same id.
+                work.note(notes.NEW_READERS, member, f"The member {member.uid!r}")
             if member.role != MEMBER:
                 _set_role(work, member)
 

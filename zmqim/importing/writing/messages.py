@@ -8,6 +8,7 @@ from typing import Final
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import REPLY_SETTING
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.emojis import spellings_of
 from zmqim.chat.features.changes.model import Changed, React
 from zmqim.chat.features.history.rows import RED_DOT, is_deleted
 from zmqim.chat.features.messages.model import SendMessage, decode_send
@@ -67,6 +68,8 @@ class MessageWriter:
         sequence, channel = work.sequence_of(reaction.id), work.log.channel
         if not sequence or is_deleted(tables.messages.get(channel, sequence)):
             return notes.NO_MESSAGE
+        if self._may_be_removed(reaction, sequence):
+            return notes.MAYBE_REMOVED
         tables.applied.hlc = max(self._hlc, tables.changes.counter(channel.chan16).hlc)
         react = React(*work.name, 0, reaction.uid, emoji=reaction.emoji)
         result = put_reaction(tables, channel, sequence, react)
@@ -79,6 +82,16 @@ class MessageWriter:
         else:
             self._report.known["reactions"] += 1
         return ""
+
+    def _may_be_removed(self, reaction: Reaction, sequence: int) -> bool:
+        """Return True if the message lacks the reaction, and has changed before this import. A
+        removed reaction leaves no other trace."""
+        changes, chan16 = self._tables.changes, self._work.log.channel.chan16
+        if sequence > self._work.old_last:
+            return False
+        has_changed = 0 < changes.state(chan16, sequence).change <= self._work.old_change
+        own = changes.emojis_of(chan16, sequence, reaction.uid)
+        return has_changed and not spellings_of(reaction.emoji, own)
 
     def _append(self, message: Message) -> None:
         work, log, counts = self._work, self._work.log, self._report.counts
