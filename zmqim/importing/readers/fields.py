@@ -111,6 +111,8 @@ class RecordMaker:
         if fields.uid is None:
             raise BadValue("The message has no `uid`. Write ____system if it has no sender.")
         channel, to = _place(fields)
+        if fields.payload != NO_JSON and fields.payload_base64 is not None:
+            raise BadValue("The message has `payload` and `payload_base64`. Give only one.")
         payload = _object(fields, "payload") or fields.payload_base64
         has_mentions = bool(fields.mentions or fields.mentions_all)
         if payload is not None and (fields.text or has_mentions):

@@ -61,6 +61,7 @@ def test_each_kind_becomes_its_record(tmp_path):
         ({**MESSAGE, "id": None}, "has no `id`"),
         ({**MESSAGE, "time": "2021-03-04 09:30:00"}, "--timezone"),
         ({**MESSAGE, "payload": {}}, "Give only one"),
+        ({**BARE, "payload": {}, "payload_base64": "aGk="}, "Give only one"),
         ({**BARE, "payload": "{}"}, "must be a JSON object"),
         (BARE, "no `text`"),
         ({"kind": "member", "channel": "team", "uid": "ann", "deleted": True}, "Only a message"),

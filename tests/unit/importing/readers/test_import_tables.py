@@ -147,9 +147,19 @@ def test_a_column_for_the_kind_brings_all_records(tmp_path):
 
 def test_a_deletion_is_a_flag_or_a_time(tmp_path):
     kept = ["", "0", "f", "FALSE", "NULL", "\\N", "0000-00-00 00:00:00"]
-    gone = ["1", "t", "TRUE", "2021-03-05 10:00:00+00", "1614850200"]
+    kept += ["0001-01-01T00:00:00Z", "1970-01-01 00:00:00", "9999-12-31", "1/1/1900 0:00"]
+    gone = ["1", "t", "TRUE", "2021-03-05 10:00:00+00", "1614850200", "05.03.2021 10:00"]
     found = Reading(saved(tmp_path, with_column("deleted", *kept, *gone))).clean()
     assert [one.deleted for one in found] == [False] * len(kept) + [True] * len(gone)
+
+
+@pytest.mark.parametrize("name", ["deleted_at", "isDeleted", "left_at"])
+def test_a_column_of_deletions_is_ignored_only_if_the_operator_says_so(tmp_path, name):
+    path = saved(tmp_path, with_column(name, "1"))
+    assert f"--column deleted={name.lower()}" in Reading(path).fault()[1]
+    assert "seems to mark rows" in Reading(members=[path]).fault()[1]
+    found = [Reading(path, columns=(("deleted", one),)).clean()[0] for one in (name, "")]
+    assert [one.deleted for one in found] == [True, False]
 
 
 def test_a_text_null_is_no_text_or_a_word_as_the_operator_says(tmp_path):

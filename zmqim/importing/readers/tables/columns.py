@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Sequence
 from typing import Final
 
@@ -27,6 +28,9 @@ _NEEDED: Final = {
 }
 """For each kind of table: groups of fields, of which it needs one each."""
 _NAMES_SHOWN: Final = 30
+_OF_DELETION: Final = re.compile(
+    r"(?:is_?)?(?:deleted?|removed|recalled|revoked?|left)(?:_?(?:at|on|time))?"
+)
 
 
 class Columns:
@@ -56,6 +60,7 @@ class Columns:
                 self.places[field] = found[field][0]
         self.unused = [names[place] for place in sorted(named - set(self.places.values()))]
         self._check_needed()
+        self._check_deletions()
 
     def _places_of(self, field: str) -> list[int]:
         wanted = {name for mapped, name in self._mapped if mapped == field}
@@ -64,6 +69,17 @@ class Columns:
         if places or "" in wanted or any(name == field for _, name in self._mapped):
             return places
         return [place for place, name in enumerate(self._names) if name == field]
+
+    def _check_deletions(self) -> None:
+        """Refuse to ignore such a column, because users would read deleted messages again, and
+        former members would read everything."""
+        if "deleted" in self.places or ("deleted", "") in self._mapped:
+            return
+        if name := next(filter(_OF_DELETION.fullmatch, self.unused), ""):
+            raise BadFile(
+                f"The column {shown(name)} seems to mark rows that are gone. Add --column"
+                f" deleted={name}, or --column deleted= if all rows count."
+            )
 
     def _check_needed(self) -> None:
         missing = [one for one in _NEEDED[self.kind] if self.places.keys().isdisjoint(one)]

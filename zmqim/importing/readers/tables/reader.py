@@ -35,8 +35,8 @@ _MAYBE_NULLS: Final = frozenset(("NA", "N/A", "#N/A", "NaN", "None"))
 _FREE_TEXTS: Final = ("text", "name")
 _TRUE: Final = frozenset(("1", "t", "true", "y", "yes", "wahr", "vrai", "是"))
 _FALSE: Final = frozenset(("0", "f", "false", "n", "no", "falsch", "faux", "否"))
-_ZERO_DATE: Final = "0000-00-00"
-"""MySQL writes this date for none."""
+_NEVER: Final = re.compile(r"(?:\d\d?[-/.]\d\d?[-/.])?(?:0\d{3}|1[0-8]\d\d|19[0-6]\d|1970|9999)\b")
+"""A column without NULL has a date in such a year for "never", such as 0001-01-01 from Go."""
 _DELETION_TIME: Final = re.compile(r"\d{1,4}[-/.]\d\d?[-/.]\d.*|\d{10,}")
 _ESCAPE: Final = re.compile(r'\\[\\nrt\n",]')
 _decode_raw: Final = msgspec.json.Decoder(msgspec.Raw).decode
@@ -171,8 +171,8 @@ class TableReader:
 def _is_deleted(cell: str) -> bool:
     """Return the value of a flag, or True for the time of a deletion."""
     word = cell.lower()
-    if word in _FALSE or word.startswith(_ZERO_DATE):
-        return False
-    if word in _TRUE or _DELETION_TIME.fullmatch(word):
-        return True
+    if word in _TRUE or word in _FALSE:
+        return word in _TRUE
+    if _DELETION_TIME.fullmatch(word):
+        return not _NEVER.match(word)
     raise BadValue(f"`deleted` is {shown(cell)}. Write true, false, or the time of the deletion.")
