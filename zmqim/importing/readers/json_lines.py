@@ -13,11 +13,27 @@ import msgspec
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
-from zmqim.importing.readers.fields import FORMAT_VERSION, Fields, RecordMaker
+from zmqim.importing.readers.fields import FORMAT_VERSION, NO_JSON, Fields, RecordMaker
 from zmqim.importing.readers.text_files import lines_of, whole_characters
 from zmqim.importing.records import Record
 from zmqim.importing.report import Report
 
+FIELDS_LEFT_OUT: Final = "Left out: fields that belong to another kind of line"
+_PROFILE: Final = {"name", "avatar", "extra"}
+_PLACE: Final = {"channel", "channel_type", "to", "id", "uid"}
+_OWN_FIELDS: Final = {
+    "user": {"uid", *_PROFILE},
+    "group": {"channel", "channel_type", *_PROFILE},
+    "member": {"channel", "channel_type", "uid", "role"},
+    "message": {*Fields.__struct_fields__} - {"version", "role", "emoji", *_PROFILE},
+    "reaction": {*_PLACE, "emoji"},
+    "read": _PLACE,
+}
+_FOREIGN_FIELDS: Final = {
+    kind: [name for name in Fields.__struct_fields__ if name not in {"kind", *own}]
+    for kind, own in _OWN_FIELDS.items()
+}
+_EMPTY: Final = (None, NO_JSON, "", False)
 _AROUND: Final = " \t\n\ufeff\x1a\x1e"
 """Joined files have a byte-order mark inside, and DOS ends a file with Ctrl-Z."""
 _HALF_PAIR: Final = re.compile(r"\\u[dD][89a-fA-F]")
@@ -44,7 +60,12 @@ def read_json_lines(
         try:
             fields = _fields_of(line)
             if fields.kind != "format":
-                yield maker.record_of(fields, number)
+                record = maker.record_of(fields, number)
+                for name in _FOREIGN_FIELDS[fields.kind]:
+                    if getattr(fields, name) not in _EMPTY:
+                        text = f"`{name}` of a {fields.kind}"
+                        report.note(FIELDS_LEFT_OUT, maker.source, number, text)
+                yield record
             elif fields.version != FORMAT_VERSION:
                 raise BadFile(_sentence_of_version(fields.version), number)
         except BadValue as fault:

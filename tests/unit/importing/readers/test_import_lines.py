@@ -9,6 +9,7 @@ import pytest
 from helpers.read_inputs import MS, Reading, saved
 
 from zmqim.importing.readers.fields import LINKS_LEFT_OUT
+from zmqim.importing.readers.json_lines import FIELDS_LEFT_OUT
 from zmqim.importing.readers.mapping import MERGED
 from zmqim.importing.records import Attached, Group, Member, Message, Reaction, Read, User
 
@@ -50,6 +51,13 @@ def test_each_kind_becomes_its_record(tmp_path):
         Reaction("", 0, "1", "7", "👍", to="bob"),
         Read("", 0, "", "bob", "team"),
     ]
+
+
+def test_a_field_of_another_kind_gets_a_note(tmp_path):
+    user = {"kind": "user", "uid": "ann", "text": None, "deleted": False}
+    found = Reading(lines(tmp_path, {**MESSAGE, "name": "Ann"}, user, {**user, "role": "admin"}))
+    assert len(found.clean()) == 3
+    assert found.note_counts == {FIELDS_LEFT_OUT: 2}
 
 
 @pytest.mark.parametrize(

@@ -32,7 +32,7 @@ EXPORT = {
     "mpims.json": [{"id": "G1", "name": "mpdm-ann--bob-1", "members": ["U2"]}],
     "dms.json": [{"id": "D1", "members": ["U1", "U2"]}],
     "büro/2021-03-05.json": [
-        {"ts": T[4], "user": "U2", "text": "cut \ud83d", "thread_ts": T[1]},
+        {"ts": T[4], "user": "U2", "text": "cut \ud83d", "thread_ts": T[1], "attachments": [{}]},
         {"ts": T[5], "bot_id": "B1", "username": "CI", "attachments": [{"fallback": "green"}]},
         {"ts": T[6], "user": "U1", "files": [{"name": "plan.pdf", "url_private": LINK}]},
         {"ts": T[7], "subtype": "message_changed", "text": "the first version"},
@@ -127,6 +127,7 @@ def test_an_export_gives_its_records_day_by_day(tmp_path, save):
         reader.NOTICES_LEFT_OUT: 1,
         reader.REACTIONS_UNNAMED: 1,
         reader.NAMES_KEPT: 1,
+        reader.ATTACHMENTS_LEFT_OUT: 1,
         LINKS_LEFT_OUT: 1,
         reader.VERSIONS_LEFT_OUT: 1,
         reader.FOLDERS_LEFT_OUT: 1,

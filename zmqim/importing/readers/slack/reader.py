@@ -31,6 +31,7 @@ VERSIONS_LEFT_OUT: Final = "Left out: earlier versions of edited and deleted mes
 THIRD_LEFT_OUT: Final = "Left out: messages and reactions of a third party in a direct chat"
 FOLDERS_LEFT_OUT: Final = "Left out: folders that the export lists as no conversation"
 REACTIONS_UNNAMED: Final = "Left out: reactions whose users the export does not name"
+ATTACHMENTS_LEFT_OUT: Final = "Left out: attachments, such as the previews of links"
 NAMES_KEPT: Final = "Kept as :name: in reactions: emojis with unknown names"
 _NOTICES: Final = ("channel_join", "channel_leave", "group_join", "group_leave")
 _VERSIONS: Final = ("message_changed", "message_deleted")
@@ -191,6 +192,8 @@ class _Export:
             plain.text = with_file_name(plain.text, file.name or "")
         for _ in range(len(files) or plain.file_links):
             note(LINKS_LEFT_OUT, source, line, named)
+        if found.attachments and (found.text or not plain.text) and not is_deleted:
+            note(ATTACHMENTS_LEFT_OUT, source, line, named)
         yield Message(
             source,
             line,
