@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
+from operator import attrgetter
 from pathlib import Path
 from typing import Final
 
@@ -33,6 +34,8 @@ _FOREIGN_FIELDS: Final = {
     kind: [name for name in Fields.__struct_fields__ if name not in {"kind", *own}]
     for kind, own in _OWN_FIELDS.items()
 }
+_GET_FOREIGN: Final = {kind: attrgetter(*names) for kind, names in _FOREIGN_FIELDS.items()}
+_UNSET: Final = {kind: get(Fields(kind)) for kind, get in _GET_FOREIGN.items()}
 _EMPTY: Final = (None, NO_JSON, "", False)
 _AROUND: Final = " \t\n\ufeff\x1a\x1e"
 """Joined files have a byte-order mark inside, and DOS ends a file with Ctrl-Z."""
@@ -61,10 +64,9 @@ def read_json_lines(
             fields = _fields_of(line)
             if fields.kind != "format":
                 record = maker.record_of(fields, number)
-                for name in _FOREIGN_FIELDS[fields.kind]:
-                    if getattr(fields, name) not in _EMPTY:
-                        text = f"`{name}` of a {fields.kind}"
-                        report.note(FIELDS_LEFT_OUT, maker.source, number, text)
+                for name in _foreign_names(fields):
+                    text = f"`{name}` of a {fields.kind}"
+                    report.note(FIELDS_LEFT_OUT, maker.source, number, text)
                 yield record
             elif fields.version != FORMAT_VERSION:
                 raise BadFile(_sentence_of_version(fields.version), number)
@@ -87,6 +89,14 @@ def _fields_of(line: str) -> Fields:
         raise BadValue(f"The line does not fit the format: {error}.") from None
     except (ValueError, RecursionError, msgspec.DecodeError) as error:
         raise BadValue(f"The line is no JSON object: {error}.") from None
+
+
+def _foreign_names(fields: Fields) -> list[str]:
+    """Return the names of the fields that have a value, but belong to another kind of line."""
+    kind = fields.kind
+    if _GET_FOREIGN[kind](fields) == _UNSET[kind]:
+        return []
+    return [name for name in _FOREIGN_FIELDS[kind] if getattr(fields, name) not in _EMPTY]
 
 
 def _sentence_of_version(version: int | None) -> str:
