@@ -16,6 +16,8 @@ from stage import Program, cluster_for
 
 FOR_EACH_3_1_FILE = "OpenAPI 3.1 support is still in beta"
 """No document of version 3.1 can avoid this warning."""
+OF_DART = {"Show (reserved word) cannot be used as model name"}
+"""WuKongIM has named a parameter of /varz `show`. The generator makes no model of it."""
 MODELS = {
     "java": ("src/main/java/**/models/*.java", r"@SerializedName\(|public enum "),
     "kotlin": ("src/main/kotlin/**/models/*.kt", r"@Json\(name"),
@@ -39,7 +41,8 @@ MAIN_CALLS = {
 def test_the_generator_warns_only_of_its_own_support_for_3_1(language, name):
     log = (BUILT / f"{language}-{name}.log").read_text()
     warnings = re.findall(r"\] (?:WARN|ERROR) .*? - (.*)", log)
-    assert {warning.partition(". ")[0] for warning in warnings} == {FOR_EACH_3_1_FILE}
+    expected = {FOR_EACH_3_1_FILE} | (OF_DART if (language, name) == ("dart", "backend") else set())
+    assert {warning.partition(". ")[0] for warning in warnings} == expected
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
