@@ -22,6 +22,8 @@ TEXT_BYTES_MAX = 200_000
 """Maximum size of a note. When reached: it is not compared."""
 OTHER_BUILDS = ("tests/processes/upgrades/", "tests/tools/test_add_a_feature.py")
 """The places of the tests whose servers are of another release."""
+MADE_UP = ("tests/unit/background/webhooks/test_webhook_grpc_and_datasource.py",)
+"""The tests of a transport, which post their own bytes."""
 
 _notes = defaultdict(set)
 
@@ -84,7 +86,7 @@ def pytest_runtest_teardown(item):
 
 
 def _judge(item):
-    if item.nodeid.startswith(OTHER_BUILDS):
+    if item.nodeid.startswith(OTHER_BUILDS + MADE_UP):
         _notes.clear()
     kinds, lines = take_mismatches()
     if path := os.environ.get("ZMQIM_MISMATCHES"):
