@@ -22,8 +22,11 @@ TEXT_BYTES_MAX = 200_000
 """Maximum size of a note. When reached: it is not compared."""
 OTHER_BUILDS = ("tests/processes/upgrades/", "tests/tools/test_add_a_feature.py")
 """The places of the tests whose servers are of another release."""
-MADE_UP = ("tests/unit/background/webhooks/test_webhook_grpc_and_datasource.py",)
-"""The tests of a transport, which post their own bytes."""
+MADE_UP = (
+    "tests/pages/test_console_page.py::test_a_dead_letter_is_sent_again",
+    "tests/unit/background/webhooks/test_webhook_grpc_and_datasource.py",
+)
+"""The tests that let a webhook carry their own bytes."""
 
 _notes = defaultdict(set)
 
