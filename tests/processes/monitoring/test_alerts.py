@@ -256,6 +256,8 @@ def test_alerts_fire_for_a_bad_disk_a_dead_application_and_too_many_clients(
     cluster = RunningCluster(tmp_path, text)
     try:
         before = read(cluster.up())
+        # The files of this disk have no times, so the host seems old enough to need a backup.
+        (DataFolder(cluster.data).run / EXTERNAL).write_bytes(b"")
         api = Api(cluster.http, cluster.api_key)
         api.sent("ada", "bob", "a message that will be damaged")
         assert zmqim("segment", "seal", "--data", str(cluster.data)).returncode == 0
