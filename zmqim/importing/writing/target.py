@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from typing import Final
 
 from zmqim.backup.restoring.new_storages import NewStorages, Position, id_above
@@ -40,6 +41,8 @@ SMALL_MEMORY: Final = LevelOptions(
 )
 """LevelDB maps each open table into memory, and a compaction reads about 25 tables. So the import
 uses small tables, and the fewest open files that LevelDB allows."""
+WRITE_BUFFERS_BYTES: Final = 32 * MB
+"""The storages share this memory for LevelDB's newest rows. With less, compactions stall writes."""
 RECORD_BYTES: Final = 500
 """Approximate memory for the rows of a record, without a payload."""
 _DISK_FACTOR: Final = 1.5
@@ -81,9 +84,11 @@ class Target:
         self._new = new
         self._drops_messages = drops_messages
         self._waiting_bytes = 0
-        for stores in {one for partition in new.partitions for one in partition.stores}:
+        all_stores = {one for partition in new.partitions for one in partition.stores}
+        share = max(WRITE_BUFFERS_BYTES // len(all_stores), SMALL_MEMORY.write_buffer_bytes)
+        for stores in all_stores:
             assert isinstance(stores.rows, LevelFolder)
-            stores.rows.reopen(SMALL_MEMORY)
+            stores.rows.reopen(replace(SMALL_MEMORY, write_buffer_bytes=share))
         count = len(new.partitions)
         self._tables = [tables_of(one.number, count, one.view) for one in new.partitions]
         for tables in self._tables:
