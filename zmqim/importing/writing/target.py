@@ -41,8 +41,9 @@ SMALL_MEMORY: Final = LevelOptions(
 )
 """LevelDB maps each open table into memory, and a compaction reads about 25 tables. So the import
 uses small tables, and the fewest open files that LevelDB allows."""
-WRITE_BUFFERS_BYTES: Final = 32 * MB
-"""The storages share this memory for LevelDB's newest rows. With less, compactions stall writes."""
+WRITE_BUFFERS_BYTES: Final = 16 * MB
+"""The storages share this memory for LevelDB's newest rows. With less, compactions stall writes.
+With more, the first tables get large, and LevelDB maps each of them into memory."""
 RECORD_BYTES: Final = 500
 """Approximate memory for the rows of a record, without a payload."""
 _DISK_FACTOR: Final = 1.5
