@@ -26,7 +26,7 @@ EXTERNAL: Final = "backup.external"
 
 @dataclass(frozen=True, slots=True)
 class BackupState:
-    """What the marks of one host say."""
+    """The state of the backups of one host, read from its marks."""
 
     ages: Mapping[str, float]
     """The result of `backup_ages`."""

@@ -1,4 +1,4 @@
-"""What an export has, and what it never has."""
+"""Checks that an export has the history, and nothing that was deleted."""
 
 from __future__ import annotations
 

@@ -21,4 +21,4 @@ class Choices(NamedTuple):
     null: str | None = None
     """The text that stands for NULL in a table. With None, the usual spellings do."""
     backslash: str = ""
-    """What a backslash is in a table: "escape", "text", or empty."""
+    """The meaning of a backslash in a table: "escape", "text", or empty."""

@@ -13,7 +13,7 @@ from zmqim.importing.readers.faults import BadValue, shown
 
 EXPORT_AGAIN: Final = "Export the table again, and do not save it with a spreadsheet."
 SPREADSHEET_ERRORS: Final = frozenset(("#NAME?", "#VALUE!", "#REF!", "#DIV/0!", "#NUM!", "#ERROR!"))
-"""What a spreadsheet saves for a text that begins like a formula, such as "-1 from me"."""
+"""A spreadsheet saves this for a text that begins like a formula, such as "-1 from me"."""
 _KEPT_DIGITS: Final = 15
 """A spreadsheet keeps this many digits of a number."""
 _ZEROS_AS_PROOF: Final = 3
