@@ -488,7 +488,9 @@ class StorageCore:
         if stepping is not None:
             self._touched[stepping.partition] = stepping
         self._admit_all(now, turn.stamp)
-        if turn.looks_at_all and not self.proposals.is_disk_full:
+        if can_log:
+            self.dispatcher.record_beside(now, turn.stamp, self._touched.values())
+        if turn.looks_at_all and can_log:
             for replica in self.dispatcher.record_acknowledgements(now, turn.stamp):
                 self._touched[replica.partition] = replica
         for replica in self.sealer.propose(now, wall_ms, can_log=can_log):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from typing import Final
 
 from zmqim.bus.effects import Send, View
@@ -20,8 +20,10 @@ from zmqim.storage.partition.partition import Partition
 from zmqim.storage.requests.items import submits_of
 from zmqim.store.interface import JournalReader
 
-RECORD_MS: Final = 1_000
-"""Minimum time between two entries that record acknowledgements in a partition's log."""
+RECORD_MS: Final = 3_000
+"""Minimum time after a record of acknowledgements before the next one gets a commit of its own."""
+SHARED_RECORD_MS: Final = 1_000
+"""The same time for a record that shares the commit of other entries, and so needs no frame."""
 _NO_VIEW: Final = View((), (), ())
 
 
@@ -114,23 +116,18 @@ class Dispatcher:
     def record_acknowledgements(self, now: int, wall_ms: int) -> list[Partition]:
         """Record acknowledged notices and outbox rows in the logs. Return the partitions
         that got an entry."""
-        recorded = []
-        for replica in self.busy.values():
-            raft, duties = replica.raft, replica.duties
-            if now < replica.record_at or duties is None or not replica.needs_record:
-                continue
-            replica.record_at = now + RECORD_MS
-            if not raft.accepts:
-                continue  # The leader is handing over. If that fails, look again later.
-            recorded.append(replica)
-            is_news = duties.notices.acknowledged > replica.state.applied.notified
-            if is_news or duties.is_clock_late:
-                duties.is_clock_late = False
-                raft.propose(encode(Notified(duties.notices.acknowledged)), wall_ms)
-            if duties.outbox.delivered > duties.outbox_logged:
-                duties.outbox_logged = duties.outbox.delivered
-                raft.propose(encode(OutboxDone(duties.outbox_logged)), wall_ms)
-        return recorded
+        return [
+            replica
+            for replica in self.busy.values()
+            if now >= replica.record_at and _record(now, wall_ms, replica)
+        ]
+
+    def record_beside(self, now: int, wall_ms: int, changed: Iterable[Partition]) -> None:
+        """Record the acknowledgements early in the partitions that commit an entry anyway."""
+        due = now + RECORD_MS - SHARED_RECORD_MS
+        for replica in changed:
+            if replica.record_at <= due and replica.raft.log.has_unsaved:
+                _record(now, wall_ms, replica)
 
     def transient_notices(
         self, transient: Mapping[int, list[NoticeItem]], terms: Mapping[int, Partition]
@@ -212,6 +209,23 @@ class Dispatcher:
         for _, deadline, _, _ in duties.outbox_asked:
             due = min(due, deadline)
         return due
+
+
+def _record(now: int, wall_ms: int, replica: Partition) -> bool:
+    """Propose the entries that a partition needs. Return True if it got one."""
+    raft, duties = replica.raft, replica.duties
+    if duties is None or not replica.needs_record:
+        return False
+    replica.record_at = now + RECORD_MS
+    if not raft.accepts:
+        return False  # The leader is handing over. If that fails, look again later.
+    if duties.notices.acknowledged > replica.state.applied.notified or duties.is_clock_late:
+        duties.is_clock_late = False
+        raft.propose(encode(Notified(duties.notices.acknowledged)), wall_ms)
+    if duties.outbox.delivered > duties.outbox_logged:
+        duties.outbox_logged = duties.outbox.delivered
+        raft.propose(encode(OutboxDone(duties.outbox_logged)), wall_ms)
+    return True
 
 
 def _must_follow(transient: Notices | None, logged: list[Notices]) -> bool:

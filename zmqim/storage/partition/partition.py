@@ -109,7 +109,7 @@ class Partition(Replica):
         self.uncommitted = 0
         """Bytes of the entries that were proposed here and are not applied yet."""
         self.record_at = 0
-        """Earliest time for the next Notified or OutboxDone entry."""
+        """Earliest time for the next Notified or OutboxDone entry with a commit of its own."""
         self._last_notice = state.applied.index
         """Index after which no applied entry made a notice."""
         self._new_notices: list[NoticeItem] = []

@@ -46,7 +46,7 @@ from zmqim.chat.results import ConversationsPage, Done, Rejected, Sent
 from zmqim.ids import HLC_COUNTER_BITS, NodeName
 from zmqim.limits import REQUEST_RETRY_MS
 from zmqim.raft.peers import NEVER
-from zmqim.storage.outbound.dispatcher import RECORD_MS
+from zmqim.storage.outbound.dispatcher import RECORD_MS, SHARED_RECORD_MS
 from zmqim.storage.partition.notices import NOTICE_REPEAT_MS
 from zmqim.storage.partition.partition import STAMP_AGE_MS_MAX
 
@@ -88,8 +88,22 @@ def test_acknowledgements_are_logged_at_most_once_a_second_and_partition() -> No
         world.receive(ack_of(0, 1, 99))
         world.turn(100)
     assert raft.last == 2 + 20 + 2
-    world.turn(1_000)
+    world.turn(RECORD_MS)
     assert world.core.partitions[0].state.applied.notified == raft.last - 1
+
+
+def test_the_records_of_a_busy_partition_share_the_writes_of_its_messages() -> None:
+    world = StorageWorld(ring(1))
+    world.add("g", "alice")
+    world.receive(ack_of(0, 1, 99))
+    world.turn()
+    before = world.core.counters
+    for n in range(10):
+        world.turn(SHARED_RECORD_MS)
+        world.send(message("alice", "g", str(n)))
+        world.receive(ack_of(0, 1, 99))
+    grown = {name: count - before[name] for name, count in world.core.counters.items()}
+    assert (grown["journal_syncs"], grown["journal_entries"]) == (10, 10 + 9)
 
 
 @pytest.mark.promise("P4")
@@ -390,8 +404,7 @@ def test_a_partition_without_writes_still_gives_readers_fresh_versions() -> None
         world.turn(STAMP_AGE_MS_MAX)
     assert world.core.log_ends() == ends, "nobody asked, so nothing is logged"
     first, asked_at = promised(), world.wall_ms
-    for _ in range(3):
-        world.turn(RECORD_MS)
+    world.turn()
     assert first < asked_at - STAMP_AGE_MS_MAX
     assert promised() >= asked_at
     ends = world.core.log_ends()
