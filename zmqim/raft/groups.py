@@ -38,6 +38,7 @@ from zmqim.limits import (
     QUORUM_SILENCE_MS,
 )
 from zmqim.raft import homing
+from zmqim.raft.append_batches import AppendBatches
 from zmqim.raft.config import CONF_UNKNOWN, Step, StepKind, StepRefused
 from zmqim.raft.core import RaftCore
 from zmqim.raft.peers import NEVER, Peer, Peers
@@ -93,6 +94,7 @@ class MultiRaft:
         self._asking: set[int] = set()
         """Groups with new reads. Enough of their voters get a heartbeat in the next turn."""
         self._read_rounds = ReadRounds(self.peers)
+        self._batches = AppendBatches()
         self._reading: set[int] = set()
         """Groups with reads that wait for echoes. The next echo puts them into `touched`."""
         self._next_round = now
@@ -389,14 +391,17 @@ class MultiRaft:
             return 0
         wake = min(self._election_at.values(), default=NEVER)
         if self.peers.by_name:
-            wake = min(wake, self._next_round, self._next_home, self._read_rounds.due_at)
+            wake = min(wake, self._next_round, self._next_home)
+            wake = min(wake, self._read_rounds.due_at, self._batches.due_at)
         return wake
 
     # ---- sending ---------------------------------------------------------------------------------
 
     def early(self, now: int, touched: Iterable[int]) -> list[tuple[NodeName, Appends]]:
-        """Return the Appends of the touched groups. Send them before the write."""
+        """Return the Appends of the touched groups, and the batches that are due. Send them before
+        the write."""
         found: dict[NodeName, list[Append]] = {}
+        batches = self._batches
         for partition in touched:
             core = self.cores[partition]
             if core.lead is None:
@@ -404,11 +409,17 @@ class MultiRaft:
             if core.holds_back:
                 self.touched.add(partition)
             names = self.peers.reached(core)
-            appends = self._paced_appends(now, core) if self._links else core.take_early(now, names)
-            for append in appends:
-                found.setdefault(names[append.target], []).append(append)
+            chosen = batches.choose(now, core, names, self.preference[partition])
+            self._add_appends(now, core, chosen, found)
             for name in names.values():
                 self.peers.by_name[name].told.dirty.add(partition)
+        due = batches.take_late(now, self.cores)
+        due |= batches.take_waiting(self.peers.by_name if now >= self._next_round else found)
+        for partition in sorted(due & self.cores.keys()) if due else []:
+            core = self.cores[partition]
+            self._add_appends(now, core, self.peers.reached(core), found)
+            if core.lead is not None and core.lead.wants_snapshot:
+                self.touched.add(partition)
         for name, link in self._links.items():
             for append in link.old_appends(now, self.cores, self.touched):
                 found.setdefault(name, []).append(append)
@@ -467,15 +478,23 @@ class MultiRaft:
 
     # ---- private ---------------------------------------------------------------------------------
 
-    def _paced_appends(self, now: int, core: RaftCore) -> list[Append]:
-        found: list[Append] = []
-        for replica, name in self.peers.reached(core).items():
+    def _add_appends(
+        self,
+        now: int,
+        core: RaftCore,
+        replicas: Collection[int],
+        found: dict[NodeName, list[Append]],
+    ) -> None:
+        names = self.peers.reached(core)
+        for replica in replicas:
+            name = names[replica]
             link = self._links.get(name)
             if link is None:
-                found += core.take_early(now, (replica,))
+                appends = core.take_early(now, (replica,))
             else:
-                found += link.new_appends(now, core, replica)
-        return found
+                appends = link.new_appends(now, core, replica)
+            if appends:
+                found.setdefault(name, []).extend(appends)
 
     def _watch_links(self, now: int) -> None:
         """Begin a round on the links to other hosts. Repeat nothing on a congested link."""

@@ -500,6 +500,7 @@ def test_another_life_of_a_voter_confirms_no_read() -> None:
 @pytest.mark.promise("P2")
 def test_a_damaged_replica_confirms_no_read() -> None:
     rig = led()
+    rig[1].groups.preference[PARTITION] = name_of(1), name_of(3), name_of(2)
     rig.propose(1)
     rig.step()
     assert rig[3].replica.damage()

@@ -14,6 +14,7 @@ from zmqim.limits import (
     SEND_WINDOW_ENTRIES_MAX,
 )
 from zmqim.raft import log, progress
+from zmqim.raft.append_batches import BATCHED_ENTRIES_MAX
 from zmqim.storage.sizes import Sizes
 
 STEP_MS = NODE_HEARTBEAT_MS // 3
@@ -45,11 +46,13 @@ def back_after(entries: int, far_behind: int) -> Trio:
 
 
 def catch_up(trio: Trio, per_step: int, rounds_max: int) -> None:
-    """Send messages until the third storage has all of them."""
+    """Send messages until the third storage lacks only its next batch."""
     end = trio.now + rounds_max * NODE_HEARTBEAT_MS
-    while lag(trio):
+    while lag(trio) >= BATCHED_ENTRIES_MAX:
         assert trio.now < end, f"the follower is still {lag(trio)} entries behind"
         send(trio, per_step)
+    trio.run(NODE_HEARTBEAT_MS)
+    assert not lag(trio)
     assert trio.leads(ONE)
     assert trio[THREE].core.counters["snapshots_installed"] == 0
 

@@ -256,15 +256,14 @@ def test_appends_leave_before_the_leaders_own_write_and_answers_after_it() -> No
     item = trio.put(ONE, message("alice", "g", "1"))
     proposing = trio.turn(ONE)
     (write,) = places(proposing, WriteJournal)
-    assert len(places(proposing, Appends)) == 2
+    assert len(places(proposing, Appends)) == 1
     assert max(places(proposing, Appends)) < write
     assert places(proposing, Outcomes) == places(proposing, WriteState) == []
     trio.step()
-    for name in (TWO, THREE):
-        following = trio[name].effects
-        (write,), (answer,) = places(following, WriteJournal), places(following, AppendResults)
-        assert write < answer
-        assert places(following, WriteState) == []
+    following = trio[TWO].effects
+    (write,), (answer,) = places(following, WriteJournal), places(following, AppendResults)
+    assert write < answer
+    assert places(following, WriteState) == []
     trio.now += 1
     trio.step()
     applying = trio[ONE].effects
@@ -276,11 +275,12 @@ def test_appends_leave_before_the_leaders_own_write_and_answers_after_it() -> No
 
 def test_a_turn_sends_each_peer_one_message_with_all_its_appends() -> None:
     trio = Trio(4)
+    trio[ONE].core.multi_raft.preference[3] = ONE, THREE, TWO
     for partition in range(4):
         trio.put(ONE, AddMembers(GROUP, trio.channel(partition), ["alice"]), partition)
     appends = [one for one in sends_of(trio.turn(ONE)) if isinstance(one.message, Appends)]
     assert [send.to for send in appends] == [TWO, THREE]
-    assert [partitions_of(send) for send in appends] == [[0, 1, 2, 3]] * 2
+    assert [sorted(partitions_of(send)) for send in appends] == [[0, 1, 2, 3]] * 2
     trio.step()
     for name in (TWO, THREE):
         (answer,) = sends_of(trio[name].effects)
