@@ -504,7 +504,7 @@ class GatewayCore:
 
     def announce_mark(self, now: Milliseconds, mark: ReadMark) -> None:
         """Have the events of a read mark pushed, which an HTTP call has stored."""
-        self._marks.announce(now, [mark])
+        self._marks.announce(now, mark)
 
     def online(self, now: Milliseconds, token: int, uids: Sequence[str]) -> None:
         """Find the online sessions of `uids`. One `OnlineFound` with the same `token` follows."""

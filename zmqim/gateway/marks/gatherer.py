@@ -62,6 +62,11 @@ USER_OPEN_MARKS_MAX: Final = 200
 ANNOUNCE_DEADLINE_MS: Final = 1_500
 """Maximum time for which a gateway tries to announce read marks. When reached: no event is sent."""
 
+ANNOUNCE_REST_MS_PER_REQUEST: Final = 10
+"""Time by which each request for events delays the next ones, so that many marks share one."""
+ANNOUNCE_REST_MS_MAX: Final = 100
+"""Maximum time between two rounds of such requests. When reached: the gathered ones leave."""
+
 
 class _OpenMark:
     __slots__ = ("mark", "session", "wish")
@@ -103,6 +108,7 @@ class MarkGatherer:
         self._unannounced: list[ReadMark] = []
         self._is_gathering = False
         self._rests_until = 0
+        self._announces_at = 0
 
     def take(self, now: int, session: Session, packet: Event) -> None:
         """Take the EVENT with a session's mark. Exactly one answer follows."""
@@ -180,23 +186,35 @@ class MarkGatherer:
     def _stored(self, now: int, marks: list[_OpenMark], result: Marked | Done | Problem) -> None:
         refused = set(result.refused) if isinstance(result, Marked) else set()
         is_done = not isinstance(result, Problem)
-        if is_done and not self._unannounced:
-            self._wheel.add(now, self._announce, None)
         for place, one in enumerate(marks):
             is_stored = is_done and place not in refused
             self._answer(now, one, is_stored)
             if is_stored:
                 self._listeners.note_own(one.session, _channel_of(one.mark), one.mark.sequence)
-                self._unannounced.append(one.mark)
+                self._announce_soon(now, one.mark)
 
-    def _announce(self, now: int, _: None) -> None:
+    def announce(self, now: int, mark: ReadMark) -> None:
+        """Have the events of a stored mark pushed. Ignore a failure: the events are only hints."""
+        if self._unannounced or now < self._announces_at:
+            self._announce_soon(now, mark)
+        else:
+            self._announce(now, [mark])
+
+    def _announce_soon(self, now: int, mark: ReadMark) -> None:
+        if not self._unannounced:
+            self._wheel.add(max(now, self._announces_at), self._announce_gathered, None)
+        self._unannounced.append(mark)
+
+    def _announce_gathered(self, now: int, _: None) -> None:
         unannounced, self._unannounced = self._unannounced, []
-        self.announce(now, unannounced)
+        self._announce(now, unannounced)
 
-    def announce(self, now: int, marks: list[ReadMark]) -> None:
-        """Have the events of stored marks pushed. Ignore a failure: the events are only hints."""
+    def _announce(self, now: int, marks: list[ReadMark]) -> None:
         count = self._routers.partitions
-        for some in split_by_channel(marks, _channel_of, count, MARKS_PER_REQUEST_MAX):
+        requests = split_by_channel(marks, _channel_of, count, MARKS_PER_REQUEST_MAX)
+        rest_ms = len(requests) * ANNOUNCE_REST_MS_PER_REQUEST
+        self._announces_at = now + min(rest_ms, ANNOUNCE_REST_MS_MAX)
+        for some in requests:
             channels: dict[tuple[int, str], dict[str, int]] = {}
             for mark in some:
                 readers = channels.setdefault(_channel_of(mark), {})

@@ -119,6 +119,20 @@ def heard(uid, sequence):
     return {"uid": uid, "read_seq": sequence, "channel_id": "g", "channel_type": 2}
 
 
+def test_the_marks_of_http_calls_share_a_request_while_the_gateway_is_busy():
+    group = Group()
+    rig = group.rig
+    rig.core.announce_mark(rig.now, ReadMark("bob", 2, "g", 1))
+    for uid in ["cy", *[f"u{one}" for one in range(16)]]:
+        rig.core.announce_mark(rig.now, ReadMark(uid, 2, "g", 1))
+    rig.turn()
+    assert len(rig.asked) == 1, "the first mark waits for nothing"
+    rig.advance(2 * TICK_MS)
+    assert len(rig.asked) == 2
+    events = group.settle()
+    assert (events[CY], len(events[OLD_APP])) == ([heard("cy", 1)], 18)
+
+
 def test_a_mark_waits_for_one_trip_and_reaches_those_who_show_it():
     group = Group()
     group.mark(BOB, 1)
