@@ -35,13 +35,16 @@ class Routed(NamedTuple):
 
 def routed(asked: Request | Directed, partitions: int) -> Routed:
     """Return a request with its route in a cluster with this number of partitions."""
-    one = asked if isinstance(asked, Directed) else Directed(asked)
-    if one.partition is None:
-        key = _key_of(one.request, partitions)
+    if isinstance(asked, Directed):
+        request, partition, result = asked.request, asked.partition, asked.result
     else:
-        key = keys_of_partitions(partitions)[one.partition]
-    result = one.result or declared_result(type(one.request))
-    return Routed(one.request, key, partition_of(key, partitions), result)
+        request, partition, result = asked, None, None
+    if partition is None:
+        key = _key_of(request, partitions)
+        partition = partition_of(key, partitions)
+    else:
+        key = keys_of_partitions(partitions)[partition]
+    return Routed(request, key, partition, result or declared_result(type(request)))
 
 
 @cache

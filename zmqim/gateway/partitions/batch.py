@@ -25,7 +25,8 @@ LARGE_BYTES: Final = 1 * MB
 LARGE_AT_ONCE_MAX: Final = 2
 """Maximum number of separate queries that such a call has open, because each answer may have 4 MB.
 When reached: the other queries wait for their turn."""
-_SMALL: Final = tuple(struct for struct, kind in QUERIES.items() if kind.is_small)
+_SMALL: Final = frozenset(struct for struct, kind in QUERIES.items() if kind.is_small)
+_DONE: Final = OutcomeCode.DONE
 
 
 class Room(Protocol):
@@ -49,7 +50,7 @@ class Batch:
         self._sent: list[tuple[Routed, list[int]]] = []
         # A bundle counts as a large read, so a small query only joins a large one of its partition.
         fitting = {number: one for number, one in self._left.items() if size_in_bundle(one)}
-        large = {one.partition for one in fitting.values() if not isinstance(one.request, _SMALL)}
+        large = {one.partition for one in fitting.values() if type(one.request) not in _SMALL}
         self._for_bundles = {number for number, one in fitting.items() if one.partition in large}
 
     def next_trip(self) -> list[Routed]:
@@ -78,7 +79,7 @@ class Batch:
         failures: dict[int, Answer | Problem] = {}
         for (request, numbers), answer in zip(self._sent, answers, strict=True):
             parts = [self._left[number] for number in numbers]
-            if isinstance(answer, Problem) or answer.code != OutcomeCode.DONE:
+            if isinstance(answer, Problem) or answer.code != _DONE:
                 failures[request.partition] = answer
             elif request is parts[0]:
                 self._keep(numbers[0], answer)
@@ -87,7 +88,7 @@ class Batch:
             else:
                 for number, body in zip(numbers, self._bundler.unpack(parts, found), strict=True):
                     if body:
-                        self._keep(number, Answer(OutcomeCode.DONE, body))
+                        self._keep(number, Answer(_DONE, body))
         for number in [at for at, one in self._left.items() if one.partition in failures]:
             self.answers[number] = failures[self._left.pop(number).partition]
             self._has_failed = True

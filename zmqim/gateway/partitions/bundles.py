@@ -18,7 +18,7 @@ _ItemT = TypeVar("_ItemT")
 
 def size_in_bundle(asked: Routed) -> int:
     """Return the number of channels or users in a query, or 0 if no bundle takes the query."""
-    return items_in(asked.request) if isinstance(asked.request, Bundled) else 0
+    return items_in(asked.request)
 
 
 def in_bundles(items: Iterable[tuple[str, int, _ItemT]]) -> list[list[_ItemT]]:
@@ -50,9 +50,9 @@ class Bundler:
 
     def group(self, queries: Mapping[int, Routed]) -> list[list[int]]:
         """Return the numbers of the queries in each bundle."""
+        home_of = self.homes.get
         return in_bundles(
-            (self.homes.get(one.partition, ""), size_in_bundle(one), number)
-            for number, one in queries.items()
+            [(home_of(one.partition, ""), items_in(one.request), at) for at, one in queries.items()]
         )
 
     def unpack(self, parts: Sequence[Routed], answers: Answers) -> list[bytes]:

@@ -12,6 +12,7 @@ If nobody knows whether a request was done, its problem has the code ``unknown_o
 
 from __future__ import annotations
 
+from functools import cache
 from typing import Any, Final
 
 from zmqim.bus.messages import STOPPED, OutcomeCode
@@ -28,6 +29,8 @@ from zmqim.chat.schema.routing import Routed
 from zmqim.errors import WireError
 
 UNKNOWN_OUTCOME: Final = "unknown_outcome"
+_DONE: Final = OutcomeCode.DONE
+_MAY_REFUSE: Final = frozenset((Rejected, Decision, Filed, Found, Changed))
 
 REFUSALS: Final[dict[int, tuple[str, str]]] = {
     Reason.NOT_SUBSCRIBER: ("not_subscriber", "add the sender with /channel/subscriber_add"),
@@ -172,12 +175,14 @@ class Unreadable(Problem):
 
 def outcome_of(asked: Routed, code: int, body: bytes) -> Any:
     """Return the declared result of a request, or its `Problem`. `code` is an `OutcomeCode`."""
-    if code != OutcomeCode.DONE:
+    if code != _DONE:
         return not_done(asked.request, code, body)
     try:
-        result = decode_answer(body, asked.result | Decision)
+        result = decode_answer(body, _or_decision(asked.result))
     except WireError as error:
         return Unreadable(500, "internal", f"a storage has answered wrongly: {error}")
+    if type(result) not in _MAY_REFUSE:
+        return result
     if isinstance(result, Rejected):
         problem = refused(result.reason, result.text)
         if code_of_rejected(body) == CHANGE_UNDER_WAY:
@@ -190,6 +195,11 @@ def outcome_of(asked: Routed, code: int, body: bytes) -> Any:
         decided.epoch = result.epoch
         return decided
     return result
+
+
+@cache
+def _or_decision(declared: Any) -> Any:
+    return declared | Decision
 
 
 def not_done(request: Request, code: int, body: bytes) -> Problem:

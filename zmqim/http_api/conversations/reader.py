@@ -7,7 +7,7 @@ reaches the row late. So the channel's partition also sends a *card*, which has 
 from __future__ import annotations
 
 from collections.abc import Sequence
-from typing import Final
+from typing import Final, cast
 
 from msgspec.structs import replace
 
@@ -114,16 +114,18 @@ class ConversationReader:
         caller, room = self._caller, AnswerRoom()
         of_peers = profile_queries(caller, peers)
 
+        def query_for(some: list[HeadWanted]) -> Read[PackedHeads | Profiles]:
+            partition = caller.shared.partition_of_channel(some[0].channel_type, some[0].channel_id)
+            heads = replace(query, channels=some, with_cards=self._needs_cards(some))
+            return heads.packed(partition)
+
         async def read_round(parts: list[list[HeadWanted]]) -> list[PackedHeads | Problem]:
-            queries: list[Read[PackedHeads | Profiles]] = [
-                replace(query, channels=some, with_cards=self._needs_cards(some)).packed()
-                for some in parts
-            ]
+            queries = [query_for(some) for some in parts]
             queries += of_peers
             pages = await caller.read_each(queries, room)
             self.profiles |= profiles_in(of_peers, pages[len(parts) :])
             of_peers.clear()
-            return [one for one in pages[: len(parts)] if isinstance(one, PackedHeads | Problem)]
+            return cast("list[PackedHeads | Problem]", pages[: len(parts)])
 
         dead: list[tuple[int, str]] = []
         views: list[bytes | None] = [None] * len(rows)

@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
-from typing import Final
+from collections.abc import Callable
+from typing import Any, Final, get_args
 
-from zmqim.chat.encoding import Query, Result, Value
+from zmqim.chat.encoding import Query, Request, Result, Value
 from zmqim.chat.features.access.model import AccessQuery
 from zmqim.chat.features.changes.model import ChangesQuery
 from zmqim.chat.features.commands.model import CommandsQuery
@@ -40,15 +41,27 @@ class PartQuery(Value, frozen=True):
     query: Bundled
 
 
-def items_in(query: Bundled) -> int:
-    """Return the number of channels or users in a part."""
-    if isinstance(query, ChangesQuery | MessagesQuery | ConversationsQuery):
-        return 1
-    if isinstance(query, SettingsQuery):
-        return max(len(query.channels), 1)
-    if isinstance(query, ContactsQuery):
-        return max(len(query.channels), len(query.uids))
-    return len(query.uids if isinstance(query, ProfilesQuery | LastSeenQuery) else query.channels)
+# A list has a part for nearly each of its channels, and a table is much faster than `isinstance`.
+_ITEMS_OF: Final[dict[type, Callable[[Any], int]]] = {
+    HeadsQuery: lambda query: len(query.channels),
+    CommandsQuery: lambda query: len(query.channels),
+    ProfilesQuery: lambda query: len(query.uids),
+    AccessQuery: lambda query: len(query.channels),
+    LastSeenQuery: lambda query: len(query.uids),
+    ChangesQuery: lambda _: 1,
+    MessagesQuery: lambda _: 1,
+    ConversationsQuery: lambda _: 1,
+    SettingsQuery: lambda query: max(len(query.channels), 1),
+    ContactsQuery: lambda query: max(len(query.channels), len(query.uids)),
+    MutesQuery: lambda query: len(query.channels),
+}
+assert tuple(_ITEMS_OF) == get_args(Bundled)
+
+
+def items_in(request: Request) -> int:
+    """Return the number of channels or users in a part, or 0 if no bundle takes the request."""
+    count = _ITEMS_OF.get(type(request))
+    return 0 if count is None else count(request)
 
 
 class Together(Query["Answers"], tag=24, frozen=True):

@@ -156,9 +156,9 @@ class HeadsQuery(Query["HeadsPage"], tag=21, frozen=True):
     """True if deleted, cleared and expired messages are not unread, and if the messages of blocked
     people neither move a conversation up nor list a deleted one again."""
 
-    def packed(self) -> Directed[PackedHeads]:
+    def packed(self, partition: int | None = None) -> Directed[PackedHeads]:
         """Return this query for a reader who wants the heads still encoded."""
-        return Directed(self, result=PackedHeads)
+        return Directed(self, partition, PackedHeads)
 
 
 class ActivityQuery(Query["ActiveChannels"], tag=27, frozen=True):
