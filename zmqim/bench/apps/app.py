@@ -1,7 +1,6 @@
 """One app. For each action it sends the calls and frames of the JavaScript client.
 
-The app behaves like the client of its gateway's release. tests/clients/sdks/test_js_client.py
-compares the app with the client.
+tests/clients/sdks/test_js_client.py compares the app with the client.
 """
 
 from __future__ import annotations
@@ -9,6 +8,7 @@ from __future__ import annotations
 import asyncio
 import secrets
 from collections.abc import Awaitable, Callable
+from time import monotonic
 from typing import Any, Final
 
 import msgspec
@@ -24,6 +24,8 @@ CHECK_SECONDS: Final = 3_600
 POLL_SECONDS: Final = 60
 """The period of the check if the gateway does not track what changes."""
 GATHER_SECONDS: Final = 0.3
+ADDRESS_SECONDS: Final = 300
+"""An app that returns within this time connects to its last address."""
 _WISHES: Final = ("enabled", "receipts", "presence", "details", "marks", "track")
 _READY: Final = "message_updates.ready"
 _STALE: Final = "message_updates.stale"
@@ -67,6 +69,8 @@ class App:
         self._token = token
         self._on_push = on_push
         self._device = ""
+        self._address = ""
+        self._address_until = 0.0
         self._has_members = False
         self._read_at = 0
         self._cursor = ""
@@ -92,12 +96,15 @@ class App:
         self._device, self._read_at, self._cursor = secrets.token_hex(16), 0, ""
         login = await self.link.log_in(uid=self.uid, token=self._token, device_flag=WEB)
         self._has_members = "members" in login["features"]
-        await self._connect(login.get("ws_addr", ""))
+        self._address = login.get("ws_addr", "")
+        await self._connect()
         self.conversations_count = len(await self.check())
         await self._watch(self._people)
 
     async def sleep(self) -> None:
         """Go to the background, with the list on the screen."""
+        if self.link.is_open:
+            self._address_until = monotonic() + ADDRESS_SECONDS
         await self.link.close()
         if self._refresh is not None:
             self._refresh.cancel()
@@ -105,7 +112,9 @@ class App:
 
     async def wake(self) -> None:
         """Return from the background, and catch up."""
-        await self._connect(msgspec.json.decode(await self.link.call("/route"))["ws_addr"])
+        if monotonic() >= self._address_until:
+            self._address = msgspec.json.decode(await self.link.call("/route"))["ws_addr"]
+        await self._connect()
         await asyncio.gather(self._watch(self._people), self._read_stale())
 
     async def ping(self) -> None:
@@ -154,9 +163,9 @@ class App:
         fields = {**_fields_of((GROUP, group)), "message_id": self._last_ids[group]}
         await self.link.call("/message/react", **fields, emoji="👍", on=True)
 
-    async def _connect(self, address: str) -> None:
-        link, self._watched = self.link, []
-        await link.open(address, self._take)
+    async def _connect(self) -> None:
+        link, self._watched, self._address_until = self.link, [], 0
+        await link.open(self._address, self._take)
         await link.request(
             "connect", uid=self.uid, token=self._token, deviceId=self._device, deviceFlag=WEB
         )

@@ -91,7 +91,7 @@ for (const size of [100, 1000]) {
   const quiet = await leastCostsOf(() => [...timers.values()].forEach(({ work, ms }) => ms > 20_000 && ms <= 120_000 && work()));
   console.log(JSON.stringify({ size, started, here, elsewhere, quiet }));
   assert.ok([...timers.values()].some(({ ms }) => ms > 3_000_000));
-  assert.deepEqual([here.calls, elsewhere.calls, quiet.calls], [["route"], ["route"], []]);
+  assert.deepEqual([here.calls, elsewhere.calls, quiet.calls], [[], [], []]);
   assert.ok(started.rows > size && started.rows <= 27 * size);
   assert.ok(Math.max(here.rows, elsewhere.rows) <= started.rows / 5 && quiet.rows <= started.rows / 30);
   const { length } = place.messages;

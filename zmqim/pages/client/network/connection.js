@@ -22,6 +22,8 @@ const READY = "message_updates.ready";
 /** The close code of a gateway that stops. All its apps come back, so they spread over this time. */
 const TRY_AGAIN_LATER = 1013;
 const RETURN_MS_MAX = 5_000;
+/** An app that returns within this time tries its last address, before it asks for one. */
+const ADDRESS_MS_MAX = 300_000;
 const WRONG_TOKEN = 2;
 const BANNED = 19;
 /** After so many failures without any open socket, the client blames the address. */
@@ -52,6 +54,8 @@ export class Connection {
   /** Each client is a device of its own. A second session of one device would end the first. */
   #device = randomDigits();
   #address = "";
+  /** Until this time, the next attempt needs no new address. */
+  #addressUntil = 0;
   /** @type {WebSocket | null} */
   #socket = null;
   /** @type {Map<string, {method: string, sent: string, resolve: Function, reject: Function}>} */
@@ -90,18 +94,21 @@ export class Connection {
   }
 
   async connect() {
+    const knowsAddress = Date.now() < this.#addressUntil;
     this.#drop();
     const attempt = this.#attempt;
     if (this.state === "ended" || this.state === "asleep") this.#change("connecting", null);
     try {
-      this.#address = await this.#api.socketAddress().catch((error) => {
-        if (!this.#hasOpened) throw error;
-        const failures = this.#failures;
-        if (error.isTemporary && failures > BLIND_ATTEMPTS_MAX && failures % BLIND_EVERY) {
-          throw lost();
-        }
-        return this.#address; // The socket may work while the HTTP listener is away.
-      });
+      if (!knowsAddress) {
+        this.#address = await this.#api.socketAddress().catch((error) => {
+          if (!this.#hasOpened) throw error;
+          const failures = this.#failures;
+          if (error.isTemporary && failures > BLIND_ATTEMPTS_MAX && failures % BLIND_EVERY) {
+            throw lost();
+          }
+          return this.#address; // The socket may work while the HTTP listener is away.
+        });
+      }
       const token = await this.#api.token();
       const deviceId = (await this.#owner.deviceId()) + this.#device;
       if (attempt === this.#attempt) this.#use(new this.#Socket(this.#address), token, deviceId);
@@ -121,6 +128,7 @@ export class Connection {
   /** Close the socket, and open none until `connect`. */
   sleep() {
     this.#drop();
+    if (this.state === "online") this.#addressUntil = Date.now() + ADDRESS_MS_MAX;
     this.#change("asleep", null);
   }
 
@@ -281,7 +289,7 @@ export class Connection {
     clearInterval(this.#ping);
     clearTimeout(this.#silence);
     clearTimeout(this.#retry);
-    this.#retry = 0;
+    this.#retry = this.#addressUntil = 0;
     const socket = this.#socket;
     this.#socket = null;
     socket?.close();
