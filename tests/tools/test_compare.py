@@ -125,6 +125,19 @@ def test_the_sizing_follows_from_the_saved_runs(tmp_path: Path) -> None:
     assert "the cluster may hold more" in tables["apps"]
 
 
+def test_several_searches_give_their_median_and_their_range() -> None:
+    used = {"actions": day(few=100).kinds["few"], "cores": 1, "generator_cores": 0.1, "busy": 0.5}
+    runs = []
+    for users in (3_400, 1_900, 2_500):
+        level = Level(users=users, online=users, is_hold=True, holds=True, seconds=120, **used)
+        held = {"zmqim, three replicas": report_of([level], 120, 0, {})}
+        runs.append(HeldApps("m", 2, {"zmqim": "zmqim 0.6.0"}, False, held))
+    tables = tables_of(runs)
+    cells = [one.strip() for one in tables["apps"].splitlines()[2].split("|")]
+    assert cells[4:6] == ["2,500", "1,900; 2,500; 3,400"]
+    assert tables["sizing"].split("**")[1::2] == ["620 users"]
+
+
 @pytest.mark.parametrize("size", apps.TOPOLOGIES)
 def test_each_gateway_of_a_day_of_apps_serves_users(size: str, tmp_path: Path) -> None:
     (tmp_path / "topology.toml").write_text(apps.topology_of(size, has_search=True))

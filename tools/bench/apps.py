@@ -14,8 +14,8 @@ Options:
   --save FILE      Write the JSON to this file after each server, for `tools.bench.figures`.
   -h --help        Show this.
 
-Each server starts in a new folder, and gets the search of `zmqim bench apps --hold`. Its apps make
-the calls of the JavaScript client of its own release.
+Each server starts in a new folder, and gets the search of `zmqim bench apps --hold`. Searches
+differ much, so save three. `tools.bench.figures` takes their median.
 
 `make apps APPS="--before FOLDER"` compiles zmqim first. The exit code is 1 if a server could not be
 measured, held no level or had a fault. It is 2 if an option is wrong, and 130 after Ctrl-C, which

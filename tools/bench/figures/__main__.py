@@ -11,7 +11,7 @@ Options:
 Each FILE has the JSON of `make apps`, `make scale` or `make compare`. All files must be of one
 version and one kind of machine. A page keeps the tables for which no file has results.
 
-  apps, sizing  the rows of all files of `make apps`; sizing also has the factors of the hosts
+  apps, sizing  the medians of all files of `make apps`; sizing also has the factors of the hosts
   hosts         the first file of `make scale`
   rates, costs  the first comparison with one node, and the first with three replicas
   capacity      the rows of all comparisons; `faults` has their faults
