@@ -1,6 +1,7 @@
 // node returns.mjs METRICS OTHER_SOCKET: counts the calls and rows of an app that starts, returns and
 // rests, with 100 and with 1,000 conversations. Then it checks an expiry, an erasure and a slow server.
 import assert from "node:assert/strict";
+import { createServer } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import WebSocket from "ws";
 import { backend, chatOf, eventually } from "./users.mjs";
@@ -48,9 +49,10 @@ async function leastCostsOf(action) {
 }
 
 let isElsewhere = false;
+const nextAddresses = [];
 class Socket extends WebSocket {
   constructor(url) {
-    super(isElsewhere ? otherSocket : url);
+    super(nextAddresses.shift() ?? (isElsewhere ? otherSocket : url));
   }
 }
 
@@ -111,6 +113,14 @@ const place = ann.person("friend-1");
 delay = (path) => path === "channel/open" && write("friend-1").then(() => becomes(() => place.last.sequence > 1, true));
 assert.deepEqual((await costsOf(() => place.open())).calls, ["channel/open"]);
 delay = () => {};
+
+// If the last gateway has become silent, a returning app asks for another one, and never seems lost.
+const silent = createServer((socket) => socket.on("error", () => {}).unref()).unref();
+await new Promise((resolve) => silent.listen(0, "127.0.0.1", resolve));
+const states = [];
+ann.on("state", (state) => states.push(state));
+const moved = await costsOf(() => returnAfter(ann, () => nextAddresses.push(`ws://127.0.0.1:${silent.address().port}`)));
+assert.deepEqual([moved.calls[0], states], ["route", ["asleep", "connecting", "online"]]);
 
 await backend("/user/profile_set", { uid: "friend-1", name: "Ben" });
 await becomes(() => place.title, "Ben");

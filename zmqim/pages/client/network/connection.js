@@ -24,6 +24,8 @@ const TRY_AGAIN_LATER = 1013;
 const RETURN_MS_MAX = 5_000;
 /** An app that returns within this time tries its last address, before it asks for one. */
 const ADDRESS_MS_MAX = 300_000;
+/** The host of that address may be gone. Then its socket neither opens nor fails. */
+const LAST_ADDRESS_WAIT_MS = 1_500;
 const WRONG_TOKEN = 2;
 const BANNED = 19;
 /** After so many failures without any open socket, the client blames the address. */
@@ -99,7 +101,10 @@ export class Connection {
     const attempt = this.#attempt;
     if (this.state === "ended" || this.state === "asleep") this.#change("connecting", null);
     try {
-      if (!knowsAddress) {
+      if (knowsAddress) {
+        const askIfSilent = () => attempt === this.#attempt && this.isOpening && this.connect();
+        setTimeout(askIfSilent, LAST_ADDRESS_WAIT_MS);
+      } else {
         this.#address = await this.#api.socketAddress().catch((error) => {
           if (!this.#hasOpened) throw error;
           const failures = this.#failures;
