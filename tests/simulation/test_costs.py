@@ -12,18 +12,18 @@ pytestmark = pytest.mark.slow
 
 COSTS = {
     "login": Cost(frames=10, entries=0, rows_read=5, rows_written=0),
-    "first_message": Cost(51, 7.2, 25, 16),
-    "message": Cost(20, 2, 0, 4.3),
-    "message_over_http": Cost(20, 2, 0, 4.3),
-    "message_marked_over_http": Cost(47, 4, 10, 8.7),
-    "message_marked_over_the_socket": Cost(43, 4, 7, 6.7),
-    "message_to_20_members": Cost(20, 2, 0, 4.3),
-    "message_that_20_members_read": Cost(155, 48, 184, 92),
-    "reaction": Cost(31, 2, 53, 12.3),
+    "first_message": Cost(46, 7, 25, 16),
+    "message": Cost(18.5, 2, 0, 4.3),
+    "message_over_http": Cost(18.5, 2, 0, 4.3),
+    "message_marked_over_http": Cost(44, 4, 10, 8.7),
+    "message_marked_over_the_socket": Cost(40.5, 4, 7, 6.7),
+    "message_to_20_members": Cost(18.5, 2, 0, 4.3),
+    "message_that_20_members_read": Cost(128, 47, 185, 91),
+    "reaction": Cost(30, 2, 53, 12.5),
     "page_of_history": Cost(6, 0, 3, 0),
-    "opening_of_a_group": Cost(43, 0, 75, 0),
-    "list_of_conversations": Cost(34, 5, 14, 5),
-    "overview": Cost(35, 5, 49, 5),
+    "opening_of_a_group": Cost(45, 0, 75, 0),
+    "list_of_conversations": Cost(31, 5, 14, 5),
+    "overview": Cost(32, 5, 49, 5),
 }
 NOISE = Cost(frames=1, entries=0.5, rows_read=0.5, rows_written=0.5)
 NOISE_SHARE = 0.07

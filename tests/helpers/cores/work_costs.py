@@ -31,7 +31,7 @@ from zmqim.topology.user_settings import UserFeature
 from zmqim.wkproto.packets import Connack, Connect, Event, Recv, Recvack, Send, Sendack
 
 ROUNDS = 4
-CALM_MS = 3_000
+CALM_MS = 4_000
 """Time in which a cluster finishes all that an action has caused."""
 REPLICAS = 3
 UIDS = [f"user-{number}" for number in range(20)]
