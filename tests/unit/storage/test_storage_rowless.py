@@ -189,6 +189,7 @@ def test_a_storage_knows_the_present_number_of_voters(trio: Trio) -> None:
 def test_a_replica_whose_folder_lacks_the_voters_votes_but_starts_no_election(trio: Trio) -> None:
     """Earlier versions wrote no configurations into the journal."""
     last = write(trio)
+    trio.until(trio.applied_alike)
     lose_rows(trio, ONE)
     for number, loaded in trio[ONE].journal.load().items():
         meta = ReplicaMeta.decode(loaded.replica_meta or b"")

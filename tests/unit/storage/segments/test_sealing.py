@@ -397,6 +397,7 @@ def test_a_storage_without_rows_gets_the_segments_that_it_lacks_as_files() -> No
     trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, 1, trio.group(ONE).raft.last))
     trio.run(3_000)
     write(trio, 60, 70)
+    trio.until(trio.applied_alike)
     trio.run(1_000)  # A segment that these messages begin is finished.
     assert trio.group(THREE).raft.log.first > 1
     member = trio[THREE]
@@ -421,6 +422,7 @@ def test_segment_files_are_checked_in_short_steps_while_a_snapshot_is_sent(
     trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, 1, trio.group(ONE).raft.last))
     trio.run(3_000)
     write(trio, 60, 70)
+    trio.until(trio.applied_alike)
     files = trio[THREE].segments.files
     lose_rows(trio, THREE)
     trio.boot(THREE)
@@ -439,6 +441,7 @@ def test_a_follower_with_a_slow_disk_needs_one_snapshot(monkeypatch: pytest.Monk
     trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, 1, trio.group(ONE).raft.last))
     trio.run(3_000)
     write(trio, 60, 70)
+    trio.until(trio.applied_alike)
     lose_rows(trio, THREE)
     trio.boot(THREE)
     three = trio[THREE]
@@ -567,6 +570,7 @@ def test_a_leader_with_a_damaged_segment_lets_a_whole_replica_feed_the_others() 
     trio[ONE].core.receive(trio.now, ROUTER, ack_of(0, 1, trio.group(ONE).raft.last))
     trio.run(3_000)
     write(trio, 60, 70)
+    trio.until(trio.applied_alike)
     trio.run(1_000)  # A segment that these messages begin is finished.
     whole = dict(trio[TWO].segments.files)
     damage_block(trio, ONE)
