@@ -12,6 +12,8 @@ from zmqim.chat.machine.rows.keys import CHAN_BYTES, PREFIX_BYTES
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.results import MessagesPage
+from zmqim.chat.schema.catalog import backup_tags
+from zmqim.chat.schema.row_kinds import Backup
 from zmqim.limits import HEADS_CACHED_MAX
 from zmqim.raft.entry import Entry, decode_entry
 from zmqim.replicated.applied import decode_applied
@@ -25,7 +27,7 @@ from zmqim.sim.world import MS
 from zmqim.storage.snapshots.backup_state import BackupLoader, apply_archived
 from zmqim.store.memory import MemoryRowStore
 
-_NOT_COMPARED: Final = (b"A", b"K", b"G", b"D", b"V", b"M", b"L", b"Z", b"cx", b"rt", b"vg", b"vn")
+_NOT_COMPARED: Final = (b"G", b"D", b"M", b"L", b"Z", *backup_tags(Backup.LEFT_OUT))
 """The tags of rows that a backup lacks or changes, or that each replica removes at its own time."""
 _PAGE_ROWS: Final = 1_000
 
