@@ -39,8 +39,16 @@ def usages_of(pids: dict[str, int]) -> dict[str, Usage]:
 
 def with_indexers(pids: dict[str, int]) -> dict[str, int]:
     """Return the processes of a server, and the indexers that its storages have started."""
-    indexers = children_of(set(pids.values()))
+    # A gateway also has children, which make thumbnails and end when they are idle.
+    indexers = [pid for pid in children_of(set(pids.values())) if _is_indexer(pid)]
     return pids | {f"indexer-{number}": pid for number, pid in enumerate(indexers, 1)}
+
+
+def _is_indexer(pid: int) -> bool:
+    try:
+        return b"zmqim.search.main" in Path(f"/proc/{pid}/cmdline").read_bytes()
+    except OSError:
+        return False
 
 
 def kind_of(process: str) -> str:
