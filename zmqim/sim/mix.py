@@ -40,6 +40,8 @@ ZONES = (
 
 Change = Callable[[Plan, Random], Plan]
 
+_MANY_HOSTS: Final = 24
+
 
 class Feature(NamedTuple):
     """A kind of cluster, of fault or of user that a run may have."""
@@ -132,7 +134,8 @@ def _large(plan: Plan, random: Random) -> Plan:
 
 def _many_hosts(plan: Plan, _: Random) -> Plan:
     """Give the cluster the topology of `zmqim init` for 24 small hosts."""
-    sized = replace(plan, gateways=24, routers=6, storages=24, replicas=3, partitions=32)
+    hosts = _MANY_HOSTS
+    sized = replace(plan, gateways=hosts, routers=6, storages=hosts, replicas=3, partitions=32)
     return replace(sized, storage_teams=True, faults=(*HOST_FAULTS, *plan.faults))
 
 
@@ -196,7 +199,9 @@ def _long_split(plan: Plan, random: Random) -> Plan:
 
 
 def _narrow_link(plan: Plan, random: Random) -> Plan:
-    return replace(plan, narrow_link=(random.choice((250, 2_500)), random.choice((0, 10))))
+    """Put one host behind a link of 2 or 20 Mbit/s. The gossip of 24 hosts would fill the first."""
+    rate = random.choice((250, 2_500) if plan.storages < _MANY_HOSTS else (2_500,))
+    return replace(plan, narrow_link=(rate, random.choice((0, 10))))
 
 
 def _refusals(plan: Plan, random: Random) -> Plan:
