@@ -111,7 +111,7 @@ def test_the_sizing_follows_from_the_saved_runs(tmp_path: Path) -> None:
     rates, versions = day(few=100, many=300).kinds, {"zmqim": "zmqim 0.6.0"}
     used = {"actions": rates["few"], "cores": 1, "generator_cores": 0.1, "busy": 0.5}
     level = Level(users=2_000, online=1_800, is_hold=True, holds=True, seconds=120, **used)
-    held = {"zmqim, three replicas": report_of([level], 120, 0, {})}
+    held = {"zmqim, three replicas": [report_of([level], 120, 0, {})]}
     scale = Results(machine="m", versions=versions, cores=1, slower=1, seconds=2, search=False)
     for hosts, result in zip((3, 12), rates.values(), strict=True):
         sizes = {"hosts": hosts, "processes": 0, "users": 0, "idle_cores": 0}
@@ -130,7 +130,7 @@ def test_several_searches_give_their_median_and_their_range() -> None:
     runs = []
     for users in (3_400, 1_900, 2_500):
         level = Level(users=users, online=users, is_hold=True, holds=True, seconds=120, **used)
-        held = {"zmqim, three replicas": report_of([level], 120, 0, {})}
+        held = {"zmqim, three replicas": [report_of([level], 120, 0, {})]}
         runs.append(HeldApps("m", 2, {"zmqim": "zmqim 0.6.0"}, False, held))
     tables = tables_of(runs)
     cells = [one.strip() for one in tables["apps"].splitlines()[2].split("|")]

@@ -11,11 +11,12 @@ Options:
   --most N         Try no more users than this [default: 100000].
   --seconds S      Time of a probe [default: 10].
   --hold S         Time for which a server must hold its users [default: 120].
+  --rounds N       Number of searches on each server, which differ much [default: 3].
   --save FILE      Write the JSON to this file after each server, for `tools.bench.figures`.
   -h --help        Show this.
 
-Each server starts in a new folder, and gets the search of `zmqim bench apps --hold`. Searches
-differ much, so save three. `tools.bench.figures` takes their median.
+Each server starts in a new folder, and gets the searches of `zmqim bench apps --hold` one after the
+other. They share their users. The table has their median.
 
 `make apps APPS="--before FOLDER"` compiles zmqim first. The exit code is 1 if a server could not be
 measured, held no level or had a fault. It is 2 if an option is wrong, and 130 after Ctrl-C, which
@@ -37,7 +38,7 @@ from tools.bench.parts.command_line import FAILURES, Arguments, run_tool, say, t
 from tools.bench.parts.servers import FEATURES_OF_APPS, on_free_ports, running_zmqim
 from zmqim.bench.apps.levels import Search
 from zmqim.bench.apps.report import AppsReport
-from zmqim.bench.apps.run import measure_apps
+from zmqim.bench.apps.run import repeat_apps
 from zmqim.commands.bench import target_of
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.formats.toml_text import toml_text
@@ -53,6 +54,7 @@ def main(arguments: Arguments) -> int:
         builds[BEFORE] = build_of(arguments, "--before")
     options = "--users", "--seconds", "--hold", "--most"
     search = Search(*[whole(arguments, option) for option in options])
+    rounds = whole(arguments, "--rounds")
     servers = {name_of(one, size): (builds[one], size) for size in TOPOLOGIES for one in builds}
     words = arguments["--only"] or ""
     if not (names := [name for name in servers if words in name]):
@@ -64,15 +66,16 @@ def main(arguments: Arguments) -> int:
         for name in names:
             say(name)
             build, size = servers[name]
+            topology = topology_of(size, results.search)
             try:
-                results.held[name] = _measure(build, topology_of(size, results.search), search)
+                results.held[name] = _measure(build, topology, search, rounds)
             except FAILURES as error:
                 say(f"  could not measure: {text_of(error)}")
             _save(results, arguments["--save"])
     finally:
         print(apps_table([results]))
-    good = [name for name, report in results.held.items() if not report.has_failed]
-    return EXIT_OK if good == names else EXIT_FAILED
+    has_failed = any(one.has_failed for reports in results.held.values() for one in reports)
+    return EXIT_FAILED if has_failed or list(results.held) != names else EXIT_OK
 
 
 def topology_of(size: str, has_search: bool) -> str:
@@ -87,14 +90,17 @@ def topology_of(size: str, has_search: bool) -> str:
     return f"{text}\n{FEATURES_OF_APPS}{'[search]' if has_search else ''}\n"
 
 
-def _measure(build: Path, topology: str, search: Search) -> AppsReport:
+def _measure(build: Path, topology: str, search: Search, rounds: int) -> list[AppsReport]:
     began = monotonic()
+
+    def tell(text: str) -> None:
+        say(f"{monotonic() - began:5.0f} s  {text}")
+
     with running_zmqim(topology, build) as cluster:
-        report = measure_apps(
-            search, target_of(cluster), lambda text: say(f"{monotonic() - began:5.0f} s  {text}")
-        )
-    say(str(report))
-    return report
+        reports = repeat_apps(search, rounds, target_of(cluster), tell)
+    for report in reports:
+        say(str(report))
+    return reports
 
 
 def _save(results: HeldApps, file: str | None) -> None:

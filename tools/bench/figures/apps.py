@@ -22,8 +22,8 @@ class HeldApps(Struct):
     cores: int
     versions: dict[str, str]
     search: bool
-    held: dict[str, AppsReport]
-    """The report of each server."""
+    held: dict[str, list[AppsReport]]
+    """The searches of each server."""
 
 
 Searches = list[tuple[HeldApps, AppsReport]]
@@ -78,8 +78,8 @@ def _searches_in(runs: list[HeldApps]) -> dict[tuple[str, bool], Searches]:
     """Return the searches by the name of their server, and by whether it had `[search]`."""
     found: dict[tuple[str, bool], Searches] = {}
     for run in runs:
-        for name, report in run.held.items():
-            found.setdefault((name, run.search), []).append((run, report))
+        for name, reports in run.held.items():
+            found.setdefault((name, run.search), []).extend((run, one) for one in reports)
     for searches in found.values():
         searches.sort(key=lambda one: _found_in(one[1]).users)
     return found

@@ -30,14 +30,21 @@ PROGRESS_SECONDS = 20
 
 def measure_apps(search: Search, target: Target, tell: Callable[[str], None]) -> AppsReport:
     """Put a day of apps on a server, and return the report. `tell` gets lines of progress."""
+    return repeat_apps(search, 1, target, tell)[0]
+
+
+def repeat_apps(
+    search: Search, rounds: int, target: Target, tell: Callable[[str], None]
+) -> list[AppsReport]:
+    """Return the reports of several searches. They share their users, whose set-up takes long."""
     if search.hold_seconds:  # All levels of a search have whole circles.
         users = ceil(search.users / CIRCLE_SIZE) * CIRCLE_SIZE
         most = min(search.users_max, online_max()) // CIRCLE_SIZE * CIRCLE_SIZE
         search = search._replace(users=users, users_max=max(users, most))
     prepare_process(search.users, search.users)
 
-    async def run() -> AppsReport:
-        return await _Run(search, target, tell).report()
+    async def run() -> list[AppsReport]:
+        return await _Run(search, target, tell).reports(rounds)
 
     return uvloop.run(run())
 
@@ -49,26 +56,29 @@ class _Run:
         self._meter = Meter(target)
         self._tell = tell
 
-    async def report(self) -> AppsReport:
-        search, crowd, meter = self._search, self._crowd, self._meter
-        background = asyncio.create_task(crowd.stay_online())
-        tries: list[Level] = []
-        users, is_hold = search.users, False
+    async def reports(self, rounds: int) -> list[AppsReport]:
+        background = asyncio.create_task(self._crowd.stay_online())
         try:
-            idle_cores = await meter.cores(IDLE_SECONDS)
-            while users:
-                await crowd.resize(users, self._tell)
-                await meter.settle(idle_cores)
-                tries.append(await self._measure(users, is_hold))
-                if not search.hold_seconds:
-                    break
-                self._tell(str(tries[-1]))
-                users, is_hold = next_level(tries, search.users_max)
-            rss_mb = {name: one.rss_bytes // MB for name, one in meter.usages().items()}
+            idle_cores = await self._meter.cores(IDLE_SECONDS)
+            return [await self._report(idle_cores) for _ in range(rounds)]
         finally:
             background.cancel()
-            await crowd.close()
+            await self._crowd.close()
             gc.unfreeze()
+
+    async def _report(self, idle_cores: float) -> AppsReport:
+        search, meter = self._search, self._meter
+        tries: list[Level] = []
+        users, is_hold = search.users, False
+        while users:
+            await self._crowd.resize(users, self._tell)
+            await meter.settle(idle_cores)
+            tries.append(await self._measure(users, is_hold))
+            if not search.hold_seconds:
+                break
+            self._tell(str(tries[-1]))
+            users, is_hold = next_level(tries, search.users_max)
+        rss_mb = {name: one.rss_bytes // MB for name, one in meter.usages().items()}
         return report_of(tries, search.hold_seconds, idle_cores, rss_mb)
 
     async def _measure(self, users: int, is_hold: bool) -> Level:
