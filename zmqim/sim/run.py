@@ -578,7 +578,7 @@ class Simulation:
         for client in self.clients:
             client.connect()
         if self.plan.phones:
-            self.phones = Phones(self.world, self.history, self.gateways, self.plan.phones)
+            self.phones = Phones(self.world, self.history, self.gateways, self.plan)
         actors: list[Actor | None] = [*self.clients[self.plan.listeners :], self.backend]
         actors += [self.deleter, self.sealing, self.backups, self.onlookers, self.phones]
         actors += [*self.phone_changers, self.apps, self.discussers]
@@ -948,8 +948,8 @@ class Simulation:
                     self.history.partitions[channel] = partition
                     self.history.firsts[channel] = page.first_sequence
         if self.audience is not None:
-            alike = self.audience.replicas_are_alike
-            self._must("replicas are alike", ANSWERS_US_MAX, lambda: alike(self.storages))
+            has_caught_up = self.audience.catching_up(self.storages)
+            self._must("the replicas catch up", ANSWERS_US_MAX, has_caught_up)
             self.audience.look_at(self.storages)
         if self.deleter is not None:
             self.history.contents = contents_on(self.storages)

@@ -38,6 +38,7 @@ from zmqim.http_api.notifications.registration import register_device
 from zmqim.sim.checks.history import History, Phone
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.notifications.plugin import SimulatedPlugin
+from zmqim.sim.plan import Plan
 from zmqim.sim.users.calls import Call, Calls, Steps, handling, partition_calls, writing
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.topology.notification_settings import NotificationSettings
@@ -62,11 +63,12 @@ class Phones:
     """The users, their services, and the notifier of each gateway."""
 
     def __init__(
-        self, world: World, history: History, gateways: Sequence[GatewayNode], count: int
+        self, world: World, history: History, gateways: Sequence[GatewayNode], plan: Plan
     ) -> None:
         self.calls = Calls(world, gateways)
         self.is_quiet = False
-        self._count = count
+        self._count = plan.phones
+        self._clocks_apart_ms = 2 * plan.skew_ms
         self._world = world
         self._history = history
         self._random = world.fork()
@@ -194,7 +196,8 @@ class Phones:
             yield from committing(MoveCursor(uid, *channel, sent.sequence))
             phone.read(shown)
             phone.read_early.add((shown, sent.sequence))
-        yield random.choice((300, 3_000)) * MS
+        thinking_ms = random.choice((300, 3_000))
+        yield thinking_ms * MS
         if random.randrange(8) == 0 and not self.is_quiet:
             for plugin in self._plugins:
                 plugin.crash()
@@ -205,4 +208,6 @@ class Phones:
             yield from committing(replace(delta, event_id="2", event_type=end))
         else:
             yield from committing(StopStream(*channel, FRIEND, sent.message_id))
-        phone.answers[shown] = sent.sequence
+        # Two hosts stamp the mark and the end, so a skew can make the mark look like the later one.
+        if (shown, sent.sequence) not in phone.read_early or thinking_ms > self._clocks_apart_ms:
+            phone.answers[shown] = sent.sequence

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.machine.reading import answer
@@ -89,13 +89,15 @@ class Audience:
             if partition in storage.core.partitions
         }
 
-    def replicas_are_alike(self, storages: Sequence[StorageNode]) -> bool:
-        """Return True if all replicas of the channels have applied their logs up to the same
-        entry."""
-        return all(
-            len({one.state.applied.index for one in self._groups(channel, storages).values()}) == 1
-            for channel in self._channels
-        )
+    def catching_up(self, storages: Sequence[StorageNode]) -> Callable[[], bool]:
+        """Return a check that each replica of the channels has applied all that any has by now.
+        Backups keep adding entries, so many partitions are never all alike at the same moment."""
+
+        def applied(channel: ChannelKey) -> list[int]:
+            return [one.state.applied.index for one in self._groups(channel, storages).values()]
+
+        goals = {channel: max(applied(channel), default=0) for channel in self._channels}
+        return lambda: all(min(applied(one), default=-1) >= goal for one, goal in goals.items())
 
     def look_at(self, storages: Sequence[StorageNode]) -> None:
         """Note the streams on each replica."""
