@@ -1,4 +1,4 @@
-"""The day of apps at full load, with the calls of each build's own JavaScript client.
+"""The day of apps at full load, with the calls of the JavaScript client.
 
 In a real day, a user acts every 30 s and pings every 25 s. At full load the users act far more
 often. So periodic calls follow the actions here, not the clock: five actions bring six pings. An

@@ -25,8 +25,7 @@ NOT_SHOWN = (
 )
 ABOUT_APPS = (
     f"An action of apps includes the pings and checks of {ACTION_EVERY_SECONDS} s of one user. But "
-    "users act far more often than real users, so a gateway gathers more of their events. Each "
-    "build gets a model of its own client."
+    "users act far more often than real users, so a gateway gathers more of their events."
 )
 
 
