@@ -47,8 +47,15 @@ def check_all(api: Api, sent: dict[str, list[tuple[int, str]]]) -> None:
         assert answer["message_seq"] == len(messages) + 1
 
 
-def is_whole(cluster: RunningCluster) -> bool:
-    return all(one["fully_replicated"] for one in cluster.status()["partitions"])
+def lacks_nothing(cluster: RunningCluster) -> bool:
+    """Return True if each voter has every entry.
+
+    A partition is also fully replicated while a follower waits for its batch of the newest entries.
+    """
+    return all(
+        one["fully_replicated"] and all(voter["match_lag"] == 0 for voter in one["voters"])
+        for one in cluster.status()["partitions"]
+    )
 
 
 def storage_address(cluster: RunningCluster) -> tuple[str, int]:
@@ -116,7 +123,7 @@ def test_one_of_three_storages_goes_on_alone(tmp_path: Path) -> None:
         sent = send(Api(cluster.http, cluster.api_key), 30)
         running = zmqim("recover", "--data", str(cluster.data), "--yes", "test")
         assert (running.returncode, "already runs" in running.stderr) == (4, True)
-        wait_for(lambda: is_whole(cluster), 30, "storage-2 has everything")
+        wait_for(lambda: lacks_nothing(cluster), 30, "storage-2 has everything")
         cluster.kill_all()
         assert "nothing is lost" in refusal(cluster, "--yes", "test")
         for name in ("storage-1", "storage-2", "storage-3"):
@@ -138,7 +145,8 @@ def test_one_of_three_storages_goes_on_alone(tmp_path: Path) -> None:
             assert "Nothing was changed" in on_a_terminal(typed, *words).stderr
         assert names_in(cluster.data) == before
         done = on_a_terminal("test", *words)
-        assert (done.returncode, "240 messages in 8 channels" in done.stdout) == (0, True)
+        assert done.returncode == 0, done.stderr
+        assert "240 messages in 8 channels" in done.stdout
         (old,) = cluster.data.glob("before-recovery-*")
         assert [one[1:] for one in names_in(old)] == [one[1:] for one in before]
         cluster.up()
