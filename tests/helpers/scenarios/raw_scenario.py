@@ -112,6 +112,14 @@ class Device:
             return False
         return True
 
+    def take_all(self) -> None:
+        """Record packets until an open connection is silent. The end of a broken connection shows
+        only after its last packets."""
+        while True:
+            before = len(self.received), len(self.events)
+            if self.take() and (len(self.received), len(self.events)) == before:
+                return
+
     def _note(self, packet: FromServer) -> None:
         match packet:
             case Recv():
@@ -385,7 +393,7 @@ class RawScenario:
         """Send one more message to each channel, which all members must get. Then check the
         history, the conversations and the received messages."""
         for device in self.devices:
-            device.take()
+            device.take_all()
         for chat in (self.private, self.group, self.temporary):
             for speaker in (self.phone, self.ben):
                 _, text = self.say(speaker, chat)
