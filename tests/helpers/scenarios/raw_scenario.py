@@ -115,10 +115,12 @@ class Device:
     def take_all(self) -> None:
         """Record packets until an open connection is silent. The end of a broken connection shows
         only after its last packets."""
-        while True:
+        deadline = time.monotonic() + SECONDS
+        while time.monotonic() < deadline:
             before = len(self.received), len(self.events)
             if self.take() and (len(self.received), len(self.events)) == before:
                 return
+        raise AssertionError(f"{self.uid}: no silence: {self.received[-20:]}")
 
     def _note(self, packet: FromServer) -> None:
         match packet:
