@@ -218,6 +218,7 @@ V0_7: Final = Release(
         ),
     ),
 )
+V0_8: Final = Release(name="0.8", log_version=8, feature_level=9, disk_mark=10, backup_format=6)
 
 RELEASES: Final = (
     V0_1,
@@ -227,6 +228,7 @@ RELEASES: Final = (
     V0_5,
     V0_6,
     V0_7,
+    V0_8,
 )
 CURRENT: Final = RELEASES[-1]
 PREVIOUS: Final = RELEASES[-2]

@@ -214,8 +214,9 @@ def test_apply_says_what_the_key_changes():
     assert plan_of(after, next_topology(after, before.text), 0)[0].startswith("defaults is removed")
 
 
-def test_a_process_of_0_6_cannot_read_the_key():
-    assert first_reader(tomllib.loads(KEY + PLAIN)) is V0_7
+@pytest.mark.parametrize("release", defaults.releases_after(""), ids=lambda one: one.name)
+def test_no_earlier_release_can_read_the_defaults_of_a_release(release):
+    assert first_reader(tomllib.loads(f'defaults = "{release.name}"\n{PLAIN}')) is release
 
 
 def our_topologies():

@@ -44,6 +44,8 @@ def _needs_of_value(table: str, key: str, value: object) -> Iterator[_Need]:
         yield from _needs_of_table(key, value)
     elif key == "url" and not _is_plain_url(str(value).strip()):
         yield V0_3, name
+    elif name == ".defaults":
+        yield next((one for one in RELEASES if one.name == value), CURRENT), f'{key} = "{value}"'
     elif listing := [one for one in RELEASES if name in one.topology_values]:
         adding = (one for one in listing if value in one.topology_values[name].split())
         yield next(adding, CURRENT), f"{value!r} in {name.removeprefix('.')}"
