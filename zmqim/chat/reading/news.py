@@ -26,7 +26,6 @@ from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import Content
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import ms_of
-from zmqim.releases import V0_7
 
 
 class News:
@@ -36,8 +35,7 @@ class News:
         self._state = state
         self._counts_all = query.counts_all
         self._hides_blocked = query.hides_blocked
-        # Fallback for 0.6: its notifier waits for no stream, and its log has no `AwaitStreams`.
-        self._awaits = query.streams is not None and state.version.number >= V0_7.log_version
+        self._awaits = query.streams is not None
         self._streams = dict.fromkeys(query.streams or (), False)
         """The places of streams, with True for those that begin in these entries."""
         self._changed = ChangedCounts(state)

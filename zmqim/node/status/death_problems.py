@@ -18,7 +18,7 @@ DIES_OFTEN: Final = "dies again and again"
 
 def recent_deaths(supervisor: Mapping[str, Any]) -> dict[str, int]:
     """Return how often each process of this host has died lately."""
-    # A supervisor that is silent, or that runs 0.6, tells no deaths.
+    # A supervisor that is silent tells no deaths.
     return {name: one.get("recent_deaths", 0) for name, one in supervisor["processes"].items()}
 
 

@@ -155,7 +155,7 @@ class NewsPage(Result, tag=120, frozen=True):
     conversations: list[tuple[str, int, str]] = msgspec.field(default_factory=list)
     """The conversations that some of these users have read, with the uid first."""
     changed: Changed | None = None
-    """Fallback for 0.6: None if the storage does not know this field."""
+    """None if the notifier does not follow this partition."""
     streams: list[StreamNews] = msgspec.field(default_factory=list)
     """The streams that may have begun or ended, and those that the query names."""
     awaited: list[StreamNews] = msgspec.field(default_factory=list)
