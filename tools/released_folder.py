@@ -7,7 +7,8 @@ a cluster with it, fills the cluster over HTTP, asks the questions below, stops 
 and writes `tests/data/NAME.tar.xz` and `tests/data/NAME.json`: topology, questions and answers.
 `tests/processes/upgrades/test_released_folders.py` opens every such pair. With --backup, the
 data has segments and an erased user, and `tests/data/NAME.backup.tar.xz` has a backup with an
-archived log. The tool needs release 0.6 or later.
+archived log. `tests/data/NAME.export.tar.xz` then has the history that the release exports from
+this backup. The tool needs release 0.7 or later.
 """
 
 from __future__ import annotations
@@ -54,12 +55,11 @@ def topology_text(webhook_port: int, storages: int) -> str:
     replicas = 3 if storages >= 3 else 1
     text = f"""\
 cluster = "released"
+defaults = "0.7"
 replicas = {replicas}
 partitions = 8
 [limits]
 reserve_file_bytes = 1_048_576
-[chat]
-threads = true
 [files]
 [notifications.webhook]
 url = "http://127.0.0.1:{next(ports)}/notify"
@@ -287,6 +287,18 @@ def fill_threads(api: Api) -> list[tuple[str, str, object]]:
     ]
 
 
+def fill_freed_file(api: Api) -> list[tuple[str, str, object]]:
+    """Write a message with a file, and an edit that frees the file. Return a question about it."""
+    chat = {"channel_id": "sue", "channel_type": 1}
+    upload = urlencode({**chat, "from_uid": "rob", "client_msg_no": "freed-1", "name": "b.json"})
+    url = api.post(f"/file/upload?{upload}", content="of the freed file")["url"]
+    sent = api.send("rob", json.dumps({"type": 8, "url": url}), "freed-1", **chat)
+    payload = base64.b64encode(b'{"type": 1, "content": "no file"}').decode()
+    edit = {"expected_version": "0", "request_id": "edit-2", "payload": payload}
+    api.post("/message/update", **chat, login_uid="rob", message_id=sent["message_idstr"], **edit)
+    return [("POST", "/channel/messagesync", {**chat, "login_uid": "rob"})]
+
+
 def _change_messages(api: Api) -> None:
     def sent(name: str) -> dict[str, object]:
         message = api.send("ada", f"to be {name}", name, **TEAM)
@@ -387,7 +399,7 @@ def main() -> None:
     parser.add_argument("name", help="of the files in tests/data")
     parser.add_argument("--storages", type=int, default=1)
     parser.add_argument("--kill", action="store_true", help="end the cluster as a power cut does")
-    parser.add_argument("--backup", action="store_true", help="make a backup too")
+    parser.add_argument("--backup", action="store_true", help="make a backup and an export too")
     given = parser.parse_args()
     with tempfile.TemporaryDirectory() as place:
         folder, application = Path(place), Application()
@@ -404,10 +416,14 @@ def main() -> None:
             api = Api(found["gateways"][0]["http"], key)
             wait_for(lambda: _is_ready(api), "the cluster serves")
             about_app = fill_app(api) + fill_measures(api) + fill_threads(api)
+            about_app += fill_freed_file(api)
             fill(api, application)
             if given.backup:
                 back_up(api, given.zmqim, data, folder / "backups")
                 pack(folder / "backups", DATA / f"{given.name}.backup.tar.xz")
+                words = [given.zmqim, "export", folder / "backups", folder / "export"]
+                subprocess.run(words, check=True)
+                pack(folder / "export", DATA / f"{given.name}.export.tar.xz")
             time.sleep(3)  # Conversations and commands follow a moment later.
             asked = [(*question, api.call(*question)) for question in (*questions(), *about_app)]
             if given.kill:

@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 import json
+from datetime import datetime
 
 import pytest
 from helpers.disks.old_cluster import ALL, GROUP, ROWS, SEGMENTS, OldCluster, write_backup
-from helpers.disks.released_data import BACKUPS, DATA, unpack
+from helpers.disks.released_data import BACKUPS, DATA, EXPORTS, unpack
 from helpers.disks.round_trip import backed_up, exported, imported, lines_in
 from helpers.read_inputs import MS, saved
 
@@ -22,7 +23,7 @@ from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.profiles.model import ProfilePatch, SetProfile
 from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.errors import DamagedData, UsageError
-from zmqim.exporting.export import export_history
+from zmqim.exporting.export import LINES_NAME, export_history
 from zmqim.importing.report import Steps
 from zmqim.releases import CURRENT
 from zmqim.ring.partitions import partition_of
@@ -171,6 +172,22 @@ def test_the_backup_of_each_release_gives_its_history_and_survives_an_import(tmp
     assert [one["text"] for one in team if one["id"] == "stream-open"] == ["An answer grows."]
     second = exported(imported(first, tmp_path / "2")[0], tmp_path / "2/out", now_ms)
     assert first.read_text().split("\n") == second.read_text().split("\n")
+
+
+@pytest.mark.parametrize("name", EXPORTS)
+def test_an_import_keeps_each_line_and_file_of_the_export_of_a_release(tmp_path, name):
+    def files_beside(lines):
+        paths = (one for one in (lines.parent / "files").rglob("*") if one.is_file())
+        return {one.relative_to(lines.parent): one.read_bytes() for one in paths}
+
+    unpack(name, tmp_path / "released")
+    first = tmp_path / "released" / LINES_NAME
+    # At a later time, a message of the export could have expired.
+    last = max(datetime.fromisoformat(one["time"]) for one in lines_in(first, "message"))
+    backup, _ = imported(first, tmp_path / "new")
+    second = exported(backup, tmp_path / "out", int(last.timestamp() * 1_000))
+    assert second.read_text().split("\n") == first.read_text().split("\n")
+    assert files_beside(second) == files_beside(first) != {}
 
 
 def test_a_failed_export_leaves_nothing_and_a_full_folder_stays_as_it_is(tmp_path):
