@@ -84,7 +84,9 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
 ) -> None:
     before = source_of(PREVIOUS, tmp_path)
     installed.install(before)
-    text = topology_text(gateways=2, routers=2, storages=3, replicas=3, extra="partitions = 16")
+    old_key, new_key = (f'defaults = "{one.name}"' for one in (PREVIOUS, CURRENT))
+    extra = f"{old_key}\npartitions = 16"
+    text = topology_text(gateways=2, routers=2, storages=3, replicas=3, extra=extra)
     cluster = new_cluster(re.sub('("http:[^"]*")', r"{ url = \1, me = true }", text)).up()
     kept, finished = str(tmp_path / "kept"), str(tmp_path / "finished")
     with chatting(before, cluster):
@@ -112,9 +114,9 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
                 use_a_group(api, f"after-{name}-{number}")
         assert marks(cluster) == {PREVIOUS.disk_mark}
         advised = tmp_path / "advised.toml"
-        advised.write_text(f'defaults = "{CURRENT.name}"\n{cluster.topology.read_text()}')
+        advised.write_text(cluster.topology.read_text().replace(old_key, new_key))
         assert attempt(cluster, "apply", str(advised), "--yes").returncode != 0
-        assert "defaults" not in (cluster.data / "run" / "topology.toml").read_text()
+        assert old_key in (cluster.data / "run" / "topology.toml").read_text()
         run(cluster, "restart", "gateway-2")
         wait_for(lambda: marks(cluster) == {CURRENT.disk_mark}, 60, "the new log version")
         run(cluster, "apply", str(advised), "--yes")
