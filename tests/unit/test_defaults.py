@@ -15,7 +15,7 @@ from zmqim.meta.next_layout import next_topology
 from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.changes.process_changes import host_changes
 from zmqim.node.machine_checks import Check
-from zmqim.releases import CURRENT, V0_7, Advice
+from zmqim.releases import CURRENT, RELEASES, V0_7, Advice
 from zmqim.sizing.machine import Machine
 from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import defaults, read_learned, shipped, shipped_names
@@ -67,15 +67,15 @@ BEHAVIOURS_OF_0_7 = {
 }
 
 
-def changed_by_the_key(text):
+def changed_by_the_key(text, key=KEY):
     """Return each value that the key changes, by its path."""
-    before, after = (asdict(read_learned(one)) for one in (text, KEY + text))
+    before, after = (asdict(read_learned(one)) for one in (text, key + text))
     return {
-        f"{table}.{key}": value
+        f"{table}.{name}": value
         for table, values in after.items()
         if isinstance(values, dict)
-        for key, value in values.items()
-        if value != (before[table] or {}).get(key)
+        for name, value in values.items()
+        if value != (before[table] or {}).get(name)
     }
 
 
@@ -162,7 +162,7 @@ def test_a_table_of_the_wrong_type_keeps_its_fault():
 @pytest.mark.parametrize("text", [PLAIN, ALL_TABLES, f"{ALL_TABLES}known_uids_only = false\n"])
 def test_the_advice_names_just_what_the_key_would_change(text):
     named = {one.name: one.value for one in newer_defaults(read_learned(text))}
-    changed = changed_by_the_key(text)
+    changed = changed_by_the_key(text, f'defaults = "{CURRENT.name}"\n')
     assert named == {name.removeprefix("behaviours."): value for name, value in changed.items()}
     assert newer_defaults(read_learned(f"{defaults.LINE}\n{text}")) == []
 
@@ -237,7 +237,7 @@ def test_the_manual_lists_each_value_and_each_behaviour():
     section = page.split("\n## Defaults\n")[1].split("\n## ")[0]
     for one in V0_7.advised:
         assert f"| `[{one.table}] {one.key} = {json.dumps(one.value)}` |" in section
-    assert section.count("\n- ") == len(behaviours_of(V0_7))
+    assert section.count("\n- ") == sum(len(behaviours_of(one)) for one in RELEASES)
 
 
 def test_a_written_topology_reads_back():

@@ -6,6 +6,7 @@ Usage:
   zmqim backup list DIR [--also DIR]... [--json]
   zmqim backup verify DIR [--name NAME] [--also DIR]... [--json]
   zmqim backup restore DIR [TOPOLOGY] --data FOLDER [--name NAME | --at TIME] [--also DIR]...
+                       [--as-it-was | [--reapply] [--bring-back UID]...] [--old-data OLD]...
                        [--force] [--reuse-files] [--json]
   zmqim backup remove DIR (--keep N | NAME...) [--json]
   zmqim backup adopt --data FOLDER [--force]
@@ -32,6 +33,14 @@ Options:
                  adopt: take the copy although the original seems to run, or ran when it was copied.
   --reuse-files  Take over the uploaded files in the bucket or folder that [files] names. The old
                  cluster must never run again.
+  --reapply      Apply the erasures and revocations after the restored moment again. A topology
+                 with defaults = "0.8" needs no such option, nor does --old-data or --bring-back.
+  --old-data OLD
+                 A data folder of the stopped old cluster, from which to read them. `restore`
+                 finds FOLDER.old by itself.
+  --bring-back UID
+                 Leave out the erasure, ban and logouts of this user, because they were a mistake.
+  --as-it-was    Apply none of them again, and only say what comes back.
   --json         For programs. create: {"name", "time", "partitions", "missing", "failed",
                  "segments_copied", "segments_shared", "bytes_copied"}; follow: a line {"until",
                  "file", "bytes"} for each file, and {"event"} for each sentence; list: [{"name",
@@ -51,6 +60,9 @@ Options:
                  [{"name", "state", "time", "place", "hosts", "copies", "loss"}]. "state" is
                  restored, set_aside (bring a copy to its place), kept (not in the backup) or
                  missing.
+                 restore also has "reapplied" and "brought_back", each {"erased": [uid], "banned":
+                 [uid], "logins": [uid], "links": [{"channel_id", "link_id"}], "devices"}, and
+                 "read_until", the time up to which it could read these changes.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
@@ -81,6 +93,8 @@ partitions and hosts than the old one. The default is the topology in the backup
 newest secrets back, names each missing secret, and prints the command that starts the cluster.
 If two backups may be the newest because a clock was wrong, `restore` names both and needs --name.
 Without --at and --name, `restore` takes the newest backup, and warns if the archived log is newer.
+It reads later erasures, bans, logouts, revoked links and ended devices from newer backups, from the
+archived log and from the old data folder. It says which it applies, and which it takes back.
 
 `remove` also removes the segments and the parts of the archived log that no other backup needs. If
 another backup has a damaged manifest, these all stay, and the exit code is 6. Then remove the

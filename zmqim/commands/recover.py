@@ -182,7 +182,7 @@ def _show(remains: Remains) -> None:
     if remains.missing and not all(left.is_whole for left in remains.partitions):
         print(
             "Nobody can know how many messages only the lost storages had. Acknowledged ones can be"
-            " among them."
+            " among them. Erasures and revocations that only they had are lost too."
         )
 
 

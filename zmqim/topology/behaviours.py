@@ -7,7 +7,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, fields
 
-from zmqim.releases import V0_7, Release
+from zmqim.releases import V0_7, V0_8, Release
 
 
 def _since(release: Release, effect: str) -> bool:
@@ -39,6 +39,9 @@ class Behaviours:
     )
     render_remembers_all: bool = _since(
         V0_7, "`zmqim render` also remembers --image and --backup-gb"
+    )
+    restore_keeps_revocations: bool = _since(
+        V0_8, "`zmqim backup restore` applies later erasures and revocations again"
     )
 
 

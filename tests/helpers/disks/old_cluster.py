@@ -85,7 +85,8 @@ class OldCluster:
     def do(self, route_key: bytes, operation: Operation) -> None:
         self.apply(partition_of(route_key, OLD_PARTITIONS), operation)
 
-    def apply(self, number: int, operation: Operation) -> None:
+    def apply(self, number: int, operation: Operation) -> bytes:
+        """Log an operation in a partition, and return its encoded result."""
         state = self.states[number]
         self.clock += 1 << 16
         index = state.applied.index + 1
@@ -94,8 +95,9 @@ class OldCluster:
         content = encode_entry(Entry(1, index, self.clock, OPERATION, payload, 0))[CHAIN.size :]
         before = CHAIN.unpack_from(log[-1])[0] if log else 0
         log.append(CHAIN.pack(chain_of(before, content)) + content)
-        state.apply(index, 1, self.clock, payload, operation)
+        result, _ = state.apply(index, 1, self.clock, payload, operation)
         state.flush()
+        return result
 
     def deliver(self) -> None:
         """Bring all reports to their partitions."""

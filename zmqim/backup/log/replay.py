@@ -73,6 +73,13 @@ def backup_at_end(bases: list[Base], progress: Progress) -> tuple[BackupSet, Rep
     return found, lambda place: _replayed(bases, end_of(bases), NEVER, place, progress, {})
 
 
+def partition_at_end(base: Base, partitions: int, place: Path, progress: Progress) -> Source:
+    """Return one of `partitions` partitions after all its archived entries, with its rows in the
+    folder `place`."""
+    replay = _Replay(base, partitions, base.until_ms, NEVER, place)
+    return base.source._replace(partition=replay.run(progress))
+
+
 def end_of(bases: list[Base]) -> int:
     """Return the time up to which no partition lacks an entry."""
     return min([base.until_ms for base in bases])

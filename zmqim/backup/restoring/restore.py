@@ -33,6 +33,7 @@ from zmqim.topology import Topology
 from zmqim.topology.file_settings import FOLDER_DEFAULT
 
 _REPLAYED: Final = ".replayed"
+_REVIEWED: Final = ".reviewed"
 
 
 class Restored(NamedTuple):
@@ -46,6 +47,9 @@ Replay = Callable[[Path], BackupSet]
 """A function that writes the rows of another moment into a folder, and returns them as a backup."""
 Addition = Callable[[NewStorages, Position], Position]
 """A function that adds rows to the restored ones, as an import does, and returns their position."""
+Review = Callable[[Sequence[Source], Path], Addition | None]
+"""A function that looks at the rows to restore, and returns the changes that they need, if any. It
+may write into the given folder."""
 
 
 def restore(
@@ -57,6 +61,7 @@ def restore(
     lost: list[Lost] | None = None,
     files: FileRestorer | None = None,
     finish: Callable[[], None] = lambda: None,
+    review: Review | None = None,
 ) -> Restored:
     """Write the data folder of each storage of the topology, below `data`.
 
@@ -68,10 +73,11 @@ def restore(
     with restoring_into(data) as place:
         if replay is not None:
             found = replay(place / _REPLAYED)
+        addition = review(found.sources, place / _REVIEWED) if review else None
         files = files or FileRestorer(topology, data.path, progress)
         with files.restoring(found.sources):
             restored = write_storages(
-                found.sources, topology, place, progress, (), lost, files.absent
+                found.sources, topology, place, progress, (), lost, files.absent, addition
             )
             move_in_restored(found, topology, data, reuses_files=files.reuses)
             finish()

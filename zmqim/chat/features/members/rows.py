@@ -37,6 +37,11 @@ FORGOTTEN: Final = Membership(False, 0)
 """The tombstone of an erased member. It counts as no row, but pages of earlier versions need it."""
 
 
+def decode_membership(body: bytes) -> Membership:
+    """Return the membership in the body of a row."""
+    return Membership(*_MEMBERSHIP.unpack(body))
+
+
 class MemberSets:
     """Reads and changes the sets of all channels in one partition."""
 

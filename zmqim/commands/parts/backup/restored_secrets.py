@@ -10,6 +10,7 @@ from shlex import quote
 from typing import Any
 
 from zmqim.backup.folder import TIME_FORMAT, BackupSet, manifest_paths, secrets_paths
+from zmqim.backup.secrets.old_data import with_later_keys
 from zmqim.backup.secrets.restorer import RestoredSecret, SecretRestorer, SecretState
 from zmqim.backup.secrets.saved import read_secrets, values_for
 from zmqim.commands.parts.backup.choice import folders_of
@@ -22,14 +23,23 @@ _FOREIGN_BACKUP = "another user owns the backup, and you have named no TOPOLOGY"
 
 
 def secret_restorer(
-    arguments: Mapping[str, Any], found: BackupSet, topology: Topology, data: DataFolder
+    arguments: Mapping[str, Any],
+    found: BackupSet,
+    topology: Topology,
+    data: DataFolder,
+    old_data: Sequence[Path] | None = None,
 ) -> SecretRestorer:
-    """Return the restorer for the secrets of the backup `found`. Warn of damaged secrets."""
+    """Return the restorer for the secrets of the backup `found`. Warn of damaged secrets.
+
+    With `old_data`, even an empty one, no revoked key comes back. The newest keys win, also with
+    --name, and also if only these data folders have them.
+    """
     folders = folders_of(arguments)
     files, damaged = read_secrets(folders)
     for error in damaged:
         print(f"Warning: {error.what} The restore goes on without it.", file=sys.stderr)
-    saved = values_for(found.main, files, is_named=bool(arguments["--name"]))
+    saved = values_for(found.main, files, is_named=bool(arguments["--name"]) and old_data is None)
+    saved = with_later_keys(saved, topology, old_data or ())
     # The owner of a backup chooses the paths in its topology, and the bytes of its secrets.
     is_foreign = not arguments["TOPOLOGY"] and any(
         path.stat().st_uid not in (0, os.geteuid())

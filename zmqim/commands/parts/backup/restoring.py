@@ -32,6 +32,7 @@ from zmqim.commands.parts.backup.choice import (
     warn_of_outdated,
     warn_of_rival,
 )
+from zmqim.commands.parts.backup.restored_revocations import RestoredRevocations
 from zmqim.commands.parts.backup.restored_secrets import (
     copies_for_hosts,
     facts_of_secret,
@@ -79,7 +80,9 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
     topology = without_layout(described)
     if given is None or given.layout:
         file = str(data.restored_topology)
-    secrets = secret_restorer(arguments, found, topology, data)
+    revocations = RestoredRevocations(arguments, found, topology, data, line.add)
+    old_data = revocations.old_data if revocations.reapplies else None
+    secrets = secret_restorer(arguments, found, topology, data, old_data)
 
     def finish() -> None:
         old = [described.text, *{one.manifest.topology for one in found.sources}]
@@ -97,7 +100,9 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
             files = FileRestorer(
                 for_files, data.path, line.add, reuses=reuses, is_forced=is_forced, say=say_between
             )
-            restored = restore(found, topology, data, line.add, replay, lost, files, finish)
+            restored = restore(
+                found, topology, data, line.add, replay, lost, files, finish, revocations.review
+            )
     except DamagedData as fault:
         if not fault.path.endswith(SUFFIX):
             raise
@@ -114,6 +119,7 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
     archived_until = "" if has_chosen else _warn_of_newer_log(arguments, found)
     ahead = _warn_of_future_changes(next_times)
     restored_files = _warn_of_files(files, topology)
+    revocations.warn()
     if arguments["--json"]:
         folders = [
             {"storage": one.name, "host": one.host, "folder": str(data.path / one.name)}
@@ -132,6 +138,7 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
             "files_lost": sorted(files.lost),
             "topology": file,
             "secrets": [facts_of_secret(one, data) for one in secrets.results],
+            **revocations.facts(),
         }
         print(json.dumps(facts))
         return EXIT_OK
@@ -145,6 +152,7 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
         print(sentence_of_lost(one_lost))
     if restored_files:
         print(f"The new cluster has {amount(restored_files, 'uploaded file')}.")
+    revocations.print_outcome()
     print_secrets(secrets.results, data)
     if not arguments["TOPOLOGY"]:
         print(f"The topology of the backup is in {file}.")

@@ -1,0 +1,384 @@
+"""A restore applies later erasures and revocations again, or says what comes back."""
+
+from __future__ import annotations
+
+import asyncio
+import json
+import os
+from collections.abc import Callable
+from pathlib import Path
+from shutil import copytree
+from typing import Any
+
+import pytest
+from helpers.disks.old_cluster import (
+    ALL,
+    GROUP,
+    OLD_PARTITIONS,
+    PERSON,
+    NewCluster,
+    OldCluster,
+    new_topology,
+    write_backup,
+)
+from helpers.disks.stored_folder import DiskWorld
+from msgspec.structs import replace
+
+from zmqim.background.erasure.eraser import Eraser
+from zmqim.background.erasure.run import JobRun, RunTools
+from zmqim.backup.folder import SUFFIX, read_manifest, write_manifest
+from zmqim.backup.log.moment import text_of
+from zmqim.backup.restoring.stopped import stopped_storage
+from zmqim.backup.secrets.old_data import with_later_keys
+from zmqim.backup.secrets.saved import FORMAT, SavedSecrets, values_for, write_secrets
+from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.chat.codes import ListAction, ListName
+from zmqim.chat.encoding import Query, encode
+from zmqim.chat.features.controls.model import MuteMembers
+from zmqim.chat.features.controls.rows import muted_until
+from zmqim.chat.features.devices.model import ClaimsQuery, ClaimToken, ReleaseToken
+from zmqim.chat.features.erasure_jobs.model import ErasureJobQuery, StartErasureJob
+from zmqim.chat.features.groups.model import ChangeGroup
+from zmqim.chat.features.history.rows import is_deleted
+from zmqim.chat.features.joining.model import CreateLink, LinksQuery, RevokeLink
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, TakeStep, UploadPart
+from zmqim.chat.features.messages.model import MessagesQuery
+from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.users.model import LogOut, SetToken, SetUser, UserQuery
+from zmqim.chat.features.users.rows import EVERY_FLAG
+from zmqim.chat.machine.reading import answer
+from zmqim.chat.operations import Operation, decode_operation
+from zmqim.chat.queries import ListQuery, Together, decode_query
+from zmqim.chat.results import Answers, decode_result
+from zmqim.chat.schema.routing import routed
+from zmqim.cli import main
+from zmqim.errors import EXIT_USAGE
+from zmqim.gateway.partitions.asker import Asker, write_together
+from zmqim.gateway.plugin import Answer
+from zmqim.ids import ms_of
+from zmqim.releases import CURRENT
+from zmqim.ring.partitions import partition_of
+from zmqim.storage.sizes import Sizes
+from zmqim.storage.stores import open_stores
+from zmqim.store.interface import END_OF_KEYS
+from zmqim.topology import load
+
+NEW_PARTITIONS = 2
+KEY = route_key_of_channel(GROUP, "g")
+NOTHING = {"erased": [], "banned": [], "logins": [], "links": [], "devices": 0}
+
+
+class Site(OldCluster):
+    """A cluster with a group, a link, and three users with tokens. It is a gateway's port too."""
+
+    def __init__(self, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+        super().__init__()
+        self.folder, self.backups, self.capsys = folder, folder / "backups", capsys
+        self.asker = Asker(self, OLD_PARTITIONS)
+        for number in ALL:
+            self.apply(number, RaiseVersion(CURRENT.log_version))
+        self.write(
+            ChangeGroup(GROUP, "g", "", "create", ["bob", "cy"], owner="ann"),
+            CreateLink(GROUP, "g", "ann", "leaked", b"leaked"),
+            CreateLink(GROUP, "g", "ann", "kept", b"kept"),
+            *[SetToken(uid, 0, 0, b"salt", b"first") for uid in ("ann", "bob", "cy")],
+        )
+        self.send("ann", "stays")
+        self.send("bob", "private")
+
+    def write(self, *operations: Operation) -> None:
+        for one in operations:
+            self.do(routed(one, OLD_PARTITIONS).key, one)
+            self.deliver()
+
+    async def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        state = self.states[partition_of(key, OLD_PARTITIONS)]
+        if kind != ItemKind.READ:
+            result = self.apply(state.partition, decode_operation(body))
+            self.deliver()
+        elif isinstance(query := decode_query(body), Together):
+            parts = [answer(self.states[one.partition], one.query) for one in query.parts]
+            result = encode(Answers([encode(one) for one in parts]))
+        else:
+            result = encode(answer(state, query))
+        return Answer(OutcomeCode.DONE, result)
+
+    def count(self, counter: str) -> None:
+        raise AssertionError(counter)
+
+    def erase(self, uid: str, *, leaves: bool = True) -> None:
+        number = asyncio.run(log_out(self.asker, uid))
+        asyncio.run(Eraser(self.asker, uid, write_together, leaves=leaves).erase(number))
+
+    def run_job(self, uid: str, *, is_purge: bool) -> None:
+        self.write(StartErasureJob(uid, is_purge))
+        tools = RunTools(lambda: 0, asyncio.sleep, write_together, log_out)
+        assert asyncio.run(JobRun(self.asker, uid, bytes(16), tools).run()) == ""
+
+    def back_up(self, name: str, *partitions: int, birth: str = "") -> None:
+        """Make a backup, whose time is that of the last entry, rounded up to a second."""
+        write_backup(self.backups, self.save(self.backups, *partitions or ALL, name=name), name)
+        self.clock += 1_000 << 16
+        made = read_manifest(self.backups / (name + SUFFIX))
+        time = text_of(self.now_ms // 1_000 * 1_000)
+        write_manifest(self.backups, replace(made, time=time, birth=birth))
+
+    def words(self, defaults: str = "0.8") -> list[str]:
+        new_topology(self.folder, NEW_PARTITIONS, 1)
+        path = self.folder / "topology.toml"
+        path.write_text(f'defaults = "{defaults}"\n{path.read_text()}')
+        return ["backup", "restore", str(self.backups), str(path), f"--data={self.folder}/new"]
+
+    def restore(self, *words: str, defaults: str = "0.8") -> Restored:
+        assert main([*self.words(defaults), *words, "--json"]) == 0
+        out, warnings = self.capsys.readouterr()
+        topology = load(self.folder / "topology.toml", key_needed=False)
+        stores = open_stores(self.folder / "new" / "storage-1", topology)
+        new = Restored(list(stores.rows.scan(b"", END_OF_KEYS)), NEW_PARTITIONS)
+        stores.close()
+        new.facts, new.warnings = json.loads(out), warnings
+        assert not any(one.outbox_rows or one.notice_rows for one in new.states)
+        return new
+
+
+class Restored(NewCluster):
+    facts: dict[str, Any]
+    warnings: str
+
+    def read(self, query: Query) -> Any:
+        return decode_result(encode(answer(self.at(routed(query, NEW_PARTITIONS).key), query)))
+
+    def deleted(self) -> list[bool]:
+        return [is_deleted(one) for one in self.read(MessagesQuery(GROUP, "g", "")).messages]
+
+    def links(self) -> list[str]:
+        return [one.link_id for one in self.read(LinksQuery(GROUP, "g", "")).links]
+
+    def has_member(self, uid: str, group: str = "g") -> bool:
+        state = self.at(route_key_of_channel(GROUP, group))
+        return state.sets.is_member(state.heads.find(GROUP, group), uid)
+
+
+async def log_out(asker: Asker, uid: str) -> int:
+    return (await asker.write(LogOut(uid, EVERY_FLAG))).log_index
+
+
+@pytest.fixture
+def site(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Site:
+    return Site(tmp_path, capsys)
+
+
+def end_bob_and_the_link(site: Site) -> dict[str, object]:
+    """Make the backup `a`, and then two changes. Return them as --json has them."""
+    site.back_up("a")
+    site.write(RevokeLink(GROUP, "g", "ann", "leaked"))
+    site.write(RevokeLink(GROUP, "g", "cy", "kept"))  # The group refuses a plain member.
+    site.erase("bob")
+    site.send("ann", "later")
+    return {**NOTHING, "erased": ["bob"], "links": [{"channel_id": "g", "link_id": "leaked"}]}
+
+
+@pytest.mark.parametrize("source", ["backup", "archive", "archive after a moment"])
+def test_an_erased_user_and_a_revoked_link_stay_ended(site: Site, source: str) -> None:
+    moment = text_of(site.now_ms)
+    ended = end_bob_and_the_link(site)
+    if source == "backup":
+        site.back_up("b")
+    else:
+        site.archive(site.backups, "1")
+    new = site.restore(*(["--at", moment] if "moment" in source else ["--name", "a"]))
+    assert (new.facts["reapplied"], new.facts["brought_back"], new.warnings) == (ended, NOTHING, "")
+    assert new.facts["read_until"][:19] == text_of(site.now_ms)[:19]
+    assert (new.deleted(), new.links(), new.has_member("bob")) == ([False, True], ["kept"], False)
+    assert [new.read(UserQuery(uid, 0)).token_hash for uid in ("ann", "bob")] == [b"first", b""]
+    assert not new.conversation("bob").present
+
+
+@pytest.mark.parametrize(("defaults", "words"), [("0.7", []), ("0.8", ["--as-it-was"])])
+def test_a_restore_that_applies_nothing_says_what_comes_back(
+    site: Site, defaults: str, words: list[str]
+) -> None:
+    ended = end_bob_and_the_link(site)
+    site.back_up("b")
+    new = site.restore("--name", "a", *words, defaults=defaults)
+    assert (new.facts["reapplied"], new.facts["brought_back"]) == (NOTHING, ended)
+    assert "takes back the erasure of 1 user ('bob') and the end of 1 invite link." in new.warnings
+    assert ("--reapply" in new.warnings) == (not words)
+    assert (new.deleted(), new.links()) == ([False, False], ["leaked", "kept"])
+
+
+def test_a_wrong_erasure_is_undone_while_the_others_hold(site: Site) -> None:
+    end_bob_and_the_link(site)
+    site.erase("cy")
+    site.back_up("b")
+    assert main([*site.words(), "--name", "a", "--bring-back", "bobby"]) == EXIT_USAGE
+    assert "No erasure, ban or logout of 'bobby'" in site.capsys.readouterr().err
+    new = site.restore("--name", "a", "--bring-back", "bob", defaults="0.7")
+    assert [new.facts[one]["erased"] for one in ("reapplied", "brought_back")] == [["cy"], ["bob"]]
+    assert (new.deleted(), new.links(), new.has_member("cy")) == ([False, False], ["kept"], False)
+    bob = new.read(UserQuery("bob", 0))
+    assert (bob.token_hash, bob.logout_ms) == (b"first", 0)
+
+
+def test_logins_bans_and_devices_stay_ended(site: Site) -> None:
+    site.write(*[ClaimToken(key, b"ann") for key in ("#kept", "#dropped", "#passed on")])
+    site.back_up("a")
+    site.write(
+        SetToken("ann", 0, 0, b"salt", b"second"),
+        LogOut("bob", 0),
+        LogOut("new user with a JWT", EVERY_FLAG),
+        SetUser("cy", True, False),
+        ClaimToken("#kept", b"ann"),
+        ClaimToken("#passed on", b"bob"),
+    )
+    serial = asyncio.run(site.asker.read(ClaimsQuery(["#dropped"]))).rows[0].serial
+    site.do(route_key_of_user("#dropped"), ReleaseToken("#dropped", serial))
+    site.back_up("b")
+    new = site.restore("--name", "a")
+    logins = ["ann", "bob", "new user with a JWT"]
+    assert new.facts["reapplied"] == {**NOTHING, "banned": ["cy"], "logins": logins, "devices": 2}
+    for uid in logins:
+        old, now = asyncio.run(site.asker.read(UserQuery(uid, 0))), new.read(UserQuery(uid, 0))
+        for name in ("token_hash", "logout_ms", "endings"):
+            assert getattr(now, name) == getattr(old, name), (uid, name)
+    assert new.read(UserQuery("cy", 0)).ban
+    owners = [new.read(ClaimsQuery([key])).rows[0].owner for key in ("#kept", "#dropped")]
+    assert [*owners, new.read(ClaimsQuery(["#passed on"])).rows[0].owner] == [b"ann", b"", b""]
+
+
+@pytest.mark.parametrize(
+    ("erase", "stays", "is_muted", "is_purged"),
+    [
+        (lambda site: site.erase("bob", leaves=False), True, False, False),
+        (lambda site: site.erase("bob"), False, False, False),
+        (lambda site: site.run_job("bob", is_purge=False), False, True, False),
+        (lambda site: site.run_job("bob", is_purge=True), False, False, True),
+    ],
+    ids=["stays in channels", "leaves channels", "own erasure", "purge"],
+)
+def test_an_erasure_keeps_its_terms(
+    site: Site, erase: Callable[[Site], None], stays: bool, is_muted: bool, is_purged: bool
+) -> None:
+    site.write(ChangeGroup(GROUP, "made", "", "create", ["cy"], owner="bob"))
+    site.write(MuteMembers(GROUP, "g", "ann", ["bob"], 86_400))
+    site.deny("bob", "cy")
+    site.deny("cy", "bob")
+    site.back_up("a")
+    erase(site)
+    site.add("bob", group="of the next owner")
+    site.back_up("b")
+    new = site.restore("--name", "a")
+    state, made = new.at(KEY), new.at(route_key_of_channel(GROUP, "made"))
+    assert (new.deleted(), new.has_member("bob")) == ([False, True], stays)
+    assert new.read(ListQuery(PERSON, "bob", ListName.DENY, "", 9)).uids == (["cy"] * stays)
+    until = muted_until(state.rows, state.heads.find(GROUP, "g"), "bob", site.now_ms)
+    assert bool(until) == is_muted
+    assert made.heads.find(GROUP, "made").head.disband == is_purged
+    assert new.read(UserQuery("bob", 0)).ban == is_purged
+
+
+def test_an_unfinished_job_erases_at_once_and_stays_open_for_the_webhook(site: Site) -> None:
+    site.back_up("a")
+    site.write(StartErasureJob("bob", False))
+    site.back_up("b")
+    new = site.restore("--name", "a")
+    assert (new.deleted(), new.read(ErasureJobQuery("bob")).step) == ([False, True], "waiting")
+
+
+def test_an_erasure_follows_a_long_change_that_the_backup_interrupted(site: Site) -> None:
+    site.write(UploadPart(GROUP, "g", 0, ["bob", "di"], creates=False))
+    state = site.states[partition_of(KEY, OLD_PARTITIONS)]
+    ((chan16, upload),) = state.long_changes.uploads
+    site.write(ChangeSet(GROUP, "g", MEMBERS, ListAction.ADD, [], upload=upload))
+    assert state.long_changes.under_way
+    site.back_up("a")
+    while state.long_changes.under_way:
+        site.do(KEY, TakeStep(chan16))
+    site.erase("bob")
+    site.back_up("b")
+    new = site.restore("--name", "a")
+    assert (new.deleted(), new.has_member("bob"), new.has_member("di")) == ([0, 1], False, True)
+
+
+def test_an_erasure_reaches_the_older_backup_of_another_host(site: Site) -> None:
+    older = partition_of(KEY, OLD_PARTITIONS)
+    assert older != site.asker.partition_of_user("bob")
+    site.back_up("a", older)
+    site.erase("bob")
+    site.back_up("b", *(set(ALL) - {older}))
+    new = site.restore()
+    assert (new.deleted(), new.has_member("bob")) == ([False, True], False)
+    assert new.facts["read_until"] == read_manifest(site.backups / f"a{SUFFIX}").time
+
+
+def test_a_damaged_backup_yields_to_the_one_before_and_another_life_counts_for_nothing(
+    site: Site,
+) -> None:
+    ended = end_bob_and_the_link(site)
+    site.back_up("b")
+    site.erase("cy")
+    site.back_up("c")
+    site.back_up("d", birth="another")
+    (site.backups / "rows" / "c" / f"{site.asker.partition_of_user('cy'):04d}.rows").write_text("")
+    new = site.restore("--name", "a")
+    assert new.facts["reapplied"] == ended
+    assert new.facts["read_until"] == read_manifest(site.backups / f"b{SUFFIX}").time
+    assert "later erasures and revocations cannot be read" in new.warnings
+
+
+def test_a_restore_without_later_data_says_what_can_come_back(site: Site) -> None:
+    end_bob_and_the_link(site)
+    assert main([*site.words(), "--old-data", str(site.backups)]) == EXIT_USAGE
+    assert "has no storage of the cluster that made backup a" in site.capsys.readouterr().err
+    assert main(site.words()) == 0
+    time = read_manifest(site.backups / f"a{SUFFIX}").time
+    assert f"logins were revoked after {time}, they are back" in site.capsys.readouterr()[0]
+
+
+@pytest.mark.parametrize(("defaults", "key"), [("0.7", "leaked"), ("0.8", "renewed")])
+def test_a_named_backup_brings_no_revoked_key_back(site: Site, defaults: str, key: str) -> None:
+    for name, value in (("a", b"leaked"), ("b", b"renewed")):
+        site.back_up(name)
+        time = read_manifest(site.backups / (name + SUFFIX)).time
+        saved = SavedSecrets(FORMAT, name, "", "", "", time, True, {"api_key": value})
+        write_secrets(site.backups, saved)
+    site.restore("--name", "a", defaults=defaults)
+    assert (site.folder / "new" / "secrets" / "api_key").read_text() == key
+
+
+@pytest.mark.parametrize(("seconds", "key"), [(-1, b"saved"), (1, b"in the folder")])
+def test_a_key_in_the_old_data_folder_wins_if_it_is_later(
+    site: Site, seconds: int, key: bytes
+) -> None:
+    site.back_up("a")
+    made = read_manifest(site.backups / f"a{SUFFIX}")
+    files = [SavedSecrets(FORMAT, "a", "", "", "", made.time, True, {"api_key": b"saved"})]
+    path = site.folder / "secrets" / "api_key"
+    path.parent.mkdir()
+    path.write_text("in the folder")
+    os.utime(path, (0, made.at.timestamp() + seconds))
+    saved, topology = values_for(made, files, is_named=False), new_topology(site.folder, 2, 1)
+    assert with_later_keys(saved, topology, [site.folder])["api_key"][0].content == key
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["new.old", "elsewhere"])
+def test_the_old_data_folder_has_the_changes_after_the_last_backup(site: Site, name: str) -> None:
+    folder = site.folder / name / "storage-1"
+    world = DiskWorld(folder, Sizes(rows_wait_ms=1_000_000))
+    world.write(route_key_of_user("ann"), SetToken("ann", 0, 0, b"salt", b"leaked"))
+    with stopped_storage(copytree(folder, site.folder / "copy")) as storage:
+        assert storage is not None
+        saved = [storage.write_partition(one, site.backups, storage.newest) for one in storage.ends]
+        birth, time = storage.record.digest.hex(), text_of(ms_of(storage.newest) // 1_000 * 1_000)
+    write_backup(site.backups, saved)
+    made = read_manifest(site.backups / f"a{SUFFIX}")
+    write_manifest(site.backups, replace(made, birth=birth, time=time, partition_count=len(saved)))
+    world.write(route_key_of_user("ann"), LogOut("ann", 0))
+    world.kill()  # Only the log has the logout.
+    before = {one: one.read_bytes() for one in folder.rglob("*") if one.is_file()}
+    new = site.restore(*([] if name == "new.old" else ["--old-data", str(folder.parent)]))
+    assert new.facts["reapplied"] == {**NOTHING, "logins": ["ann"]}
+    assert new.read(UserQuery("ann", 0)).token_hash == b""
+    assert {one: one.read_bytes() for one in folder.rglob("*") if one.is_file()} == before

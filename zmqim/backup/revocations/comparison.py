@@ -1,0 +1,253 @@
+"""Finds the erasures and revocations between the restored rows and later rows of the same cluster.
+
+Rows are compared, and not log entries, because a backup has no log. Besides, only the rows show
+whether a partition has accepted an entry. The memory holds the differences, and the links, logins
+and heads of one partition, as `zmqim.backup.restoring.distribution` holds its heads.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Callable, Collection, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Final, NamedTuple
+
+import msgspec
+
+from zmqim.backup.folder import Source
+from zmqim.backup.rows_file import Row, read_rows
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.devices.model import CLAIM, Claim, ReleaseToken
+from zmqim.chat.features.erasure_jobs.model import LAST_PURGE, OPEN_JOB
+from zmqim.chat.features.erasure_jobs.rows import decode_job
+from zmqim.chat.features.joining.model import ENTRANCE, Entrance, RevokeLink
+from zmqim.chat.features.members.model import ALLOWED, DENIED, HEAD, MEMBER, decode_head_row
+from zmqim.chat.features.members.rows import decode_membership
+from zmqim.chat.features.owners.model import FORMER_MEMBER, OWNER, OwnerRow
+from zmqim.chat.features.owners.rows import decode_owner
+from zmqim.chat.features.reports.model import REPORT, Report
+from zmqim.chat.features.users.model import ENDINGS, LOGOUT, TOKEN, USER, User
+from zmqim.chat.schema.catalog import kind_of_row
+from zmqim.chat.schema.row_kinds import RowKind
+from zmqim.ids import is_over
+
+_COMPARED: Final = (
+    HEAD,
+    ENTRANCE,
+    USER,
+    TOKEN,
+    LOGOUT,
+    ENDINGS,
+    CLAIM,
+    OWNER,
+    OPEN_JOB,
+    LAST_PURGE,
+)
+_TRACES: Final = (HEAD, MEMBER, ALLOWED, DENIED, FORMER_MEMBER, REPORT)
+"""The rows that show how a user was erased. The heads come first in a file."""
+_decode_claim: Final = msgspec.msgpack.Decoder(Claim).decode
+_decode_entrance: Final = msgspec.msgpack.Decoder(Entrance).decode
+_decode_report: Final = msgspec.msgpack.Decoder(Report).decode
+_decode_user: Final = msgspec.msgpack.Decoder(User).decode
+
+_Rows = dict[RowKind, dict[bytes, bytes]]
+
+
+@dataclass
+class Erasure:
+    """An erasure with its terms, as `zmqim.background.erasure` takes them."""
+
+    owner: OwnerRow
+    is_purge: bool = False
+    is_own: bool = False
+    leaves: bool = True
+    is_open: bool = False
+    """True if the old cluster had not finished the job, so that no webhook knows of it."""
+
+
+class LoginRow(NamedTuple):
+    """A token, the time of a logout, or a count of ended sessions. Without a body, the row goes."""
+
+    kind: RowKind
+    key: bytes
+    body: bytes | None
+
+
+@dataclass
+class Revocations:
+    """All that the old cluster has ended after the restored moment."""
+
+    erasures: dict[str, Erasure] = field(default_factory=dict)
+    bans: list[str] = field(default_factory=list)
+    logins: dict[str, list[LoginRow]] = field(default_factory=dict)
+    links: list[RevokeLink] = field(default_factory=list)
+    devices: list[ReleaseToken] = field(default_factory=list)
+
+    def __bool__(self) -> bool:
+        return any((self.erasures, self.bans, self.logins, self.links, self.devices))
+
+    def split(self, uids: Collection[str]) -> tuple[Revocations, Revocations]:
+        """Return all except the erasures, bans and ended logins of these users, and then those."""
+        others, theirs = Revocations(links=self.links, devices=self.devices), Revocations()
+        for uid, erasure in self.erasures.items():
+            (theirs if uid in uids else others).erasures[uid] = erasure
+        for uid in self.bans:
+            (theirs if uid in uids else others).bans.append(uid)
+        for uid, rows in self.logins.items():
+            (theirs if uid in uids else others).logins[uid] = rows
+        return others, theirs
+
+
+def revocations_between(
+    restored: Sequence[Source],
+    later: Sequence[Source],
+    now_ms: int,
+    progress: Callable[[int], None],
+) -> Revocations:
+    """Return what has ended between two states. Each state has a source for each partition."""
+    found = Revocations()
+    clocks = [one.partition.clock for one in restored]
+    for before, after in zip(restored, later, strict=True):
+        if after is before:
+            # The erasures still count, because other partitions can be older than this one.
+            old = new = _read(before, (USER, OWNER, LAST_PURGE))
+        else:
+            old, new = _read(before, _COMPARED), _read(after, _COMPARED)
+        erasures = dict(_erasures(old, new, clocks))
+        found.erasures |= erasures
+        found.bans += _bans(old, new, erasures)
+        for row in _login_rows(old, new):
+            found.logins.setdefault(row.kind.uid_in(row.key), []).append(row)
+        found.links += _links(old, new, now_ms)
+        found.devices += _devices(old, new)
+        progress(0)
+    for before, after in zip(restored, later, strict=True) if found.erasures else ():
+        _learn_terms(found.erasures, before.partition.applied, after, len(later))
+        progress(0)
+    return found
+
+
+def _read(source: Source, kinds: Sequence[RowKind]) -> _Rows:
+    rows: _Rows = defaultdict(dict)
+    for kind, (key, body) in _rows_of(source, kinds):
+        rows[kind][key] = body
+    return rows
+
+
+def _rows_of(source: Source, kinds: Sequence[RowKind]) -> Iterator[tuple[RowKind, Row]]:
+    tags = tuple(one.tag for one in kinds)
+    for rows in read_rows(source.folder, source.partition.rows):
+        for row in rows:
+            if row[0].startswith(tags) and (kind := kind_of_row(row[0])) is not None:
+                yield kind, row
+
+
+def _erasures(old: _Rows, new: _Rows, clocks: Sequence[int]) -> Iterator[tuple[str, Erasure]]:
+    """Yield each erasure that the restored rows lack, in one partition or in all."""
+    for key, body in new[OWNER].items():
+        uid, owner = OWNER.uid_in(key), decode_owner(body)
+        if body != old[OWNER].get(key) or (_is_partial(owner, clocks) and _is_unused(old, uid)):
+            purge = new[LAST_PURGE].get(LAST_PURGE.key_of(uid))
+            is_purge = purge is not None and decode_job(purge).number == owner.number
+            yield uid, Erasure(owner, is_purge, is_own=OPEN_JOB.key_of(uid) in old[OPEN_JOB])
+    for key, body in new[OPEN_JOB].items():
+        job, known = decode_job(body), old[OPEN_JOB].get(key)
+        # The new cluster goes on by itself with a job that the restored rows have.
+        if known is None or decode_job(known).started_ms != job.started_ms:
+            yield OPEN_JOB.uid_in(key), Erasure(OwnerRow(), job.is_purge, is_own=True, is_open=True)
+
+
+def _is_partial(owner: OwnerRow, clocks: Sequence[int]) -> bool:
+    """Return True if a restored partition is from before the erasure, as the backup of another host
+    can be. An erasure with another number of partitions is from before an earlier restore."""
+    if len(owner.stamps) != len(clocks):
+        return False
+    return any(stamp > clock for stamp, clock in zip(owner.stamps, clocks, strict=True))
+
+
+def _is_unused(rows: _Rows, uid: str) -> bool:
+    """Return True if an erased uid has no next owner, whom another erasure would hit."""
+    user = _user_in(rows, USER.key_of(uid))
+    return user.ban or not user.version
+
+
+def _user_in(rows: _Rows, key: bytes) -> User:
+    body = rows[USER].get(key)
+    return User() if body is None else _decode_user(body)
+
+
+def _bans(old: _Rows, new: _Rows, erased: Collection[str]) -> Iterator[str]:
+    """Yield the users with a new ban. An erasure lifts a ban, so each ban after it is new."""
+    for key in new[USER]:
+        if _user_in(new, key).ban and (USER.uid_in(key) in erased or not _user_in(old, key).ban):
+            yield USER.uid_in(key)
+
+
+def _login_rows(old: _Rows, new: _Rows) -> Iterator[LoginRow]:
+    """Yield the later form of each row that has ended a login. A token that has replaced a restored
+    token counts too, so that its user can still log in."""
+    for key, body in old[TOKEN].items():
+        if new[TOKEN].get(key) != body:
+            yield LoginRow(TOKEN, key, new[TOKEN].get(key))
+    for kind in (LOGOUT, ENDINGS):
+        for key in old[kind] | new[kind]:
+            if new[kind].get(key) != old[kind].get(key):
+                yield LoginRow(kind, key, new[kind].get(key))
+
+
+def _links(old: _Rows, new: _Rows, now_ms: int) -> Iterator[RevokeLink]:
+    """Yield the end of each link that would still work, and that the later rows lack."""
+    kept = {link.digest for body in new[ENTRANCE].values() for link in _decode_entrance(body).links}
+    for key, body in old[ENTRANCE].items():
+        for link in _decode_entrance(body).links:
+            is_dead = is_over(link.expires_at, now_ms) or 0 < link.uses_max <= link.uses
+            if link.digest not in kept and not is_dead:
+                head = decode_head_row(old[HEAD][HEAD.key_of(*ENTRANCE.values_of(key))])
+                yield RevokeLink(head.channel_type, head.channel_id, "", link.link_id)
+
+
+def _devices(old: _Rows, new: _Rows) -> Iterator[ReleaseToken]:
+    """Yield the end of each device whose push token has another user now, or none."""
+    for key, body in old[CLAIM].items():
+        claim, later = _decode_claim(body), new[CLAIM].get(key)
+        if later is None or _decode_claim(later).owner != claim.owner:
+            yield ReleaseToken(CLAIM.uid_in(key), claim.serial)
+
+
+def _learn_terms(erasures: dict[str, Erasure], restored: int, later: Source, count: int) -> None:
+    """Set the terms of the erasures from the later rows of one of `count` partitions. `restored` is
+    the last log index of its restored rows.
+
+    No row stores these terms. But only an erasure without `leave_channels` keeps an earlier place
+    in a channel or on a list. And only a user's own erasure leaves notes in groups and reports.
+    """
+    number, applied = later.partition.id, later.partition.applied
+    ends = {
+        uid: one.owner.reported[number]
+        for uid, one in erasures.items()
+        if len(one.owner.reported) == count and one.owner.reported[number] <= applied
+    }
+    """By uid: the log index of the erasure's last step, if the later rows have this step."""
+    list_owners: dict[bytes, str] = {}
+    for kind, (key, body) in _rows_of(later, _TRACES) if ends else ():
+        if kind is HEAD:
+            head = decode_head_row(body)
+            if head.channel_type == ChannelType.PERSON and head.channel_id in ends:
+                list_owners[HEAD.values_of(key)[0]] = head.channel_id
+        elif kind is FORMER_MEMBER or kind is REPORT:
+            for uid in ends.keys() & _erased_by_themselves(kind, key, body):
+                erasures[uid].is_own = True
+        else:
+            chan16, uid = kind.values_of(key)
+            # Every erasure keeps the uid on the blacklists of others.
+            for one in ends.keys() & {list_owners.get(chan16, ""), "" if kind is DENIED else uid}:
+                place = decode_membership(body)
+                if place.present and place.version <= min(restored, ends[one]):
+                    erasures[one].leaves = False
+
+
+def _erased_by_themselves(kind: RowKind, key: bytes, body: bytes) -> set[str]:
+    if kind is FORMER_MEMBER:
+        return {kind.uid_in(key)}
+    report = _decode_report(body)
+    return {report.former_reporter, report.target_uid if report.evidence_until_ms else ""}

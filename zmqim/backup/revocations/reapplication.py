@@ -1,0 +1,107 @@
+"""Applies erasures and revocations to the restored partitions, before they enter the data folder.
+
+So nothing that had ended works for a moment, and an interrupted restore leaves no half erasure.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Callable
+from typing import Final
+
+from zmqim.background.erasure.eraser import Eraser
+from zmqim.background.erasure.run import JobRun, RunTools
+from zmqim.backup.restoring.new_storages import NewStorages, Position
+from zmqim.backup.revocations.comparison import Erasure, LoginRow, Revocations
+from zmqim.backup.revocations.offline_partitions import OfflinePartitions
+from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.chat.features.erasure_jobs.model import RUNNER_BYTES, StartErasureJob
+from zmqim.chat.features.users.model import LOGOUT, ClearToken, SetUser, UserQuery
+from zmqim.chat.features.users.rows import EVERY_FLAG
+from zmqim.chat.machine.state import ChatState
+from zmqim.errors import ZmqimError
+from zmqim.gateway.partitions.asker import Asker, write_together
+from zmqim.gateway.partitions.refusals import Problem
+from zmqim.ids import ERA_MS, MS_MASK
+from zmqim.limits import CLOCK_JUMP_MS
+
+_RUNNER: Final = bytes(RUNNER_BYTES)
+
+
+def reapply(
+    found: Revocations,
+    evidence_days: int,
+    now_ms: int,
+    progress: Callable[[int], None],
+    new: NewStorages,
+    start: Position,
+) -> Position:
+    """End in the rows of `new` all that is in `found`, and return the position of the rows."""
+    partitions = OfflinePartitions(new, start, now_ms, progress)
+    for link in found.links:
+        state = partitions.at(route_key_of_channel(link.channel_type, link.channel_id))
+        partitions.write(state, link)
+    for device in found.devices:
+        partitions.write(partitions.at(route_key_of_user(device.key)), device)
+    # The erasures follow the logins, because a later token can belong to the uid's next owner.
+    for uid, rows in found.logins.items():
+        for row in rows:
+            _put_login_row(partitions.at(route_key_of_user(uid)), row, now_ms)
+        new.flush_after(len(rows))
+    asyncio.run(_erase_and_ban(Asker(partitions, len(new.partitions)), found, evidence_days))
+    return partitions.position
+
+
+def _put_login_row(state: ChatState, row: LoginRow, now_ms: int) -> None:
+    kind, key, body = row
+    if body is None:
+        state.rows.delete_one(kind, tuple(kind.values_of(key)))
+        return
+    if kind is LOGOUT:
+        # If a clock was ahead, the restored rows lack the era that corrects this time.
+        ms = min(int.from_bytes(body, "big") & MS_MASK, now_ms + CLOCK_JUMP_MS)
+        body = (state.version.era * ERA_MS + ms).to_bytes(8, "big")
+    state.rows.put_key(kind, key, body)
+
+
+async def _erase_and_ban(asker: Asker, found: Revocations, evidence_days: int) -> None:
+    for uid, erasure in found.erasures.items():
+        try:
+            problem = await _erase(asker, uid, erasure, evidence_days)
+        except Problem as refusal:
+            problem = refusal.msg
+        if problem:
+            raise ZmqimError(
+                f"The user {uid!r} cannot be erased again: {problem}. Nothing was restored.",
+                hint="Restore with --bring-back and this uid, and erase the user after the start.",
+            )
+    for uid in found.bans:
+        user = await asker.read(UserQuery(uid, 0))
+        await asker.write(SetUser(uid, True, user.send_ban, user.allow_stranger))
+
+
+async def _erase(asker: Asker, uid: str, erasure: Erasure, evidence_days: int) -> str:
+    """Erase a user as a gateway did. Return the reason of a failure, or an empty string."""
+    if not (erasure.is_purge or erasure.is_own):
+        eraser = Eraser(asker, uid, write_together, leaves=erasure.leaves)
+        await eraser.erase(await _log_out(asker, uid))
+        return ""
+    job = StartErasureJob(uid, erasure.is_purge)
+    await asker.write(job)
+    # No other run can have the lease, so this run needs no time and no pause.
+    tools = RunTools(
+        lambda: 0,
+        lambda ms: asyncio.sleep(0),
+        write_together,
+        _log_out,
+        evidence_days=evidence_days,
+    )
+    problem = await JobRun(asker, uid, _RUNNER, tools).run()
+    if erasure.is_open:
+        await asker.write(job)  # The new cluster repeats the job, and then tells the webhooks.
+    return problem
+
+
+async def _log_out(asker: Asker, uid: str) -> int:
+    """End the tokens of a user. The login rows already have the true time of the logout."""
+    return (await asker.write(ClearToken(uid, EVERY_FLAG))).log_index
