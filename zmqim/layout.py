@@ -34,6 +34,9 @@ FEATURE_LEVEL = CURRENT.feature_level
 """Highest feature level that this version of zmqim knows."""
 FIRST_VERSION = 1
 """Version of a cluster that was never changed. It has no layout."""
+UNDONE = "\n# `zmqim apply --undo` has taken this file back.\n"
+"""The mark of an undo. It is a comment, because a further field would change the bytes of every
+layout, on which the replicas of two releases must agree."""
 _HEAD = f"""
 # zmqim wrote this table, and `zmqim apply` replaces it. Do not change it.
 [{TABLE}]
@@ -73,10 +76,21 @@ class Layout(msgspec.Struct, array_like=True, frozen=True):
     is_paused: bool = False
     """True if no further replica may move for now."""
     before: str = ""
-    """The topology file of the version before the last change, for `zmqim apply --undo`."""
+    """The topology file of the version before the last change, for `zmqim apply --undo`. It ends
+    with UNDONE if that change was an undo which must not be undone."""
     replaced: tuple[NodeName, ...] = ()
     """Storages of the topology that have been away for too long. Others hold their partitions until
     they are back."""
+
+    @property
+    def is_undo(self) -> bool:
+        """True if `before` has the mark of an undo."""
+        return self.before.endswith(UNDONE)
+
+    @property
+    def file_before(self) -> str:
+        """`before` as the operator wrote it."""
+        return self.before.removesuffix(UNDONE)
 
 
 def level_of(layout: Layout, text: str) -> int:

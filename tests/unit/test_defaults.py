@@ -162,7 +162,7 @@ def test_a_table_of_the_wrong_type_keeps_its_fault():
 @pytest.mark.parametrize("text", [PLAIN, ALL_TABLES, f"{ALL_TABLES}known_uids_only = false\n"])
 def test_the_advice_names_just_what_the_key_would_change(text):
     named = {one.name: one.value for one in newer_defaults(read_learned(text))}
-    changed = changed_by_the_key(text, f'defaults = "{CURRENT.name}"\n')
+    changed = changed_by_the_key(text, f"{defaults.LINE}\n")
     assert named == {name.removeprefix("behaviours."): value for name, value in changed.items()}
     assert newer_defaults(read_learned(f"{defaults.LINE}\n{text}")) == []
 

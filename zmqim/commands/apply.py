@@ -11,7 +11,8 @@ Options:
   --no-wait   Return when the cluster has accepted the change. The work goes on in the cluster.
   --pause     Let no further replica move. A replica that is being copied takes over after --resume.
   --resume    Go on after --pause.
-  --undo      Go back to the topology before the last change, also if that change was an undo.
+  --undo      Go back to the topology before the last change. With defaults = "0.8", a second
+              undo only shows the rest of the first. With earlier ones, it redoes the change.
   --data DIR  The data folder of the cluster [default: zmqim-data].
   -h --help   Show this.
 
@@ -55,7 +56,7 @@ from zmqim.errors import EXIT_OK, DeadlinePassed, NotAdmitted, NotRunning, Usage
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
 from zmqim.layout import parted
-from zmqim.meta.next_layout import next_topology, paused
+from zmqim.meta.next_layout import next_topology, paused, undone
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.change_sentences import plan_of
@@ -80,6 +81,9 @@ def run(arguments: Mapping[str, Any]) -> int:
         raise UsageError("--json needs --yes or --dry-run.")
     running = running_cluster(arguments["--data"])
     present = running.topology()
+    if arguments["--undo"] and present.layout is not None and present.layout.is_undo:
+        _show_last_undo(running, present, arguments)
+        return EXIT_OK
     wanted = _wanted(present, running, arguments)
     check_routers(running, present, wanted)
     if wanted.needs_bus_key and not present.needs_bus_key:
@@ -91,7 +95,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if plan:
         check_own_supervisor(running, present, wanted)
         warnings += check_all_hosts(running, present, wanted)
-    if arguments["--undo"] and plan:
+    if arguments["--undo"] and plan and not (wanted.layout and wanted.layout.is_undo):
         _explain_undo(running)
     if is_json:
         shown = {"version": present.version, "changes": plan, "warnings": warnings}
@@ -148,7 +152,7 @@ def _wanted(present: Topology, running: Running, arguments: Mapping[str, Any]) -
     if arguments["--undo"]:
         if layout is None or not layout.before:
             raise UsageError("The cluster was never changed, so there is nothing to undo.")
-        wanted = next_topology(present, layout.before)
+        wanted = undone(present)
     else:
         path = find(arguments["TOPOLOGY"])
         load(path, key_needed=False)  # Lists all faults of the file with their lines.
@@ -158,9 +162,22 @@ def _wanted(present: Topology, running: Running, arguments: Mapping[str, Any]) -
     return wanted
 
 
+def _show_last_undo(running: Running, present: Topology, arguments: Mapping[str, Any]) -> None:
+    """Answer a second undo as an unchanged file: change nothing, and show the rest of the first."""
+    is_json = arguments["--json"]
+    said = "the last change was an undo. To make the undone change again, apply its file"
+    if is_json:
+        shown = {"version": present.version, "changes": [], "warnings": [said]}
+        print(json.dumps(shown), flush=True)
+    else:
+        print(f"Nothing to undo: {said}.", flush=True)
+    if not (arguments["--dry-run"] or arguments["--no-wait"]):
+        _show_rest(running, present, is_quiet=is_json)
+
+
 def _explain_undo(running: Running) -> None:
-    """Warn that an undo must not be repeated. The cluster does not know whether its last change was
-    an undo. The warning comes before the change, because the operator can lose the connection."""
+    """Warn that an undo must not be repeated, because these defaults do not mark it as an undo. The
+    warning comes before the change, because the operator can lose the connection."""
     words = ["zmqim", "apply", str(running.folder.topology), "--data", str(running.data)]
     print(
         "This reverses the last change. If that was an undo, the undone change is made again.",

@@ -270,7 +270,7 @@ def present_topology(wanted: Topology, data: DataFolder) -> Topology:
     if wanted.version > last.version:
         return wanted
     wanted = without_layout(wanted)
-    is_old = len(last.hosts) > 1 or wanted.text == last.layout.before
+    is_old = len(last.hosts) > 1 or wanted.text == last.layout.file_before
     if is_old or not _is_described(last, wanted):
         return last
     if is_shipped(wanted):

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 
 from zmqim.errors import UsageError
 from zmqim.ids import NodeName
-from zmqim.layout import Layout, LeavingStorage, joined, parted
+from zmqim.layout import UNDONE, Layout, LeavingStorage, joined, parted
 from zmqim.meta.record import meta_storages, meta_voters
 from zmqim.ring.document import birth_hash_of, ring_of
 from zmqim.ring.placement import Placement, Share, changed
@@ -71,6 +71,21 @@ def next_topology(present: Topology, text: str) -> Topology:
     _check_addresses(present, described)
     layout = replace(layout, addresses=_addresses(described.processes()))
     return read_learned(joined(text, layout))
+
+
+def undone(present: Topology) -> Topology:
+    """Return the description with the topology file from before the last change.
+
+    The defaults of either file can forbid a second undo. So an undo of the change that brought
+    these defaults is safe too.
+    """
+    assert present.layout is not None
+    wanted = next_topology(present, present.layout.before)
+    if not (present.behaviours.undo_is_final or wanted.behaviours.undo_is_final):
+        return wanted
+    text, layout = parted(wanted.text)
+    assert layout is not None
+    return read_learned(joined(text, replace(layout, before=layout.before + UNDONE)))
 
 
 def with_replaced(present: Topology, names: Collection[NodeName]) -> Topology | None:

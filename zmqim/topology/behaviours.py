@@ -43,6 +43,7 @@ class Behaviours:
     restore_keeps_revocations: bool = _since(
         V0_8, "`zmqim backup restore` applies later erasures and revocations again"
     )
+    undo_is_final: bool = _since(V0_8, "a second `zmqim apply --undo` changes nothing")
 
 
 def behaviours_of(release: Release) -> dict[str, str]:

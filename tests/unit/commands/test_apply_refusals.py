@@ -17,7 +17,8 @@ from zmqim.commands import apply, join
 from zmqim.commands.parts.change_checks import about_silent_storages, check_hosts
 from zmqim.errors import DeadlinePassed, NotAdmitted, PortInUse, UsageError
 from zmqim.ids import NodeName
-from zmqim.meta.next_layout import next_topology, paused, with_replaced
+from zmqim.layout import parted
+from zmqim.meta.next_layout import next_topology, paused, undone, with_replaced
 from zmqim.node.bus_client import BusClient
 from zmqim.node.cluster import Running
 from zmqim.node.folders import DataFolder, write_json
@@ -234,6 +235,37 @@ def test_an_undo_says_what_to_run_in_place_of_a_second_undo(
         assert "the undone change is made again" in warning
         assert main([*shlex.split(warning.splitlines()[-1])[1:], "--dry-run"]) == 0
         assert "Nothing to change" in capsys.readouterr().out
+    finally:
+        os.close(lock)
+
+
+@pytest.mark.parametrize(("good", "bad"), [("0.8", "0.8"), ("0.7", "0.8"), ("0.8", "0.7")])
+def test_a_second_undo_changes_nothing(
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
+    good: str,
+    bad: str,
+) -> None:
+    monkeypatch.setattr(Running, "supervisor", lambda _: {"processes": {}})
+    text, bad_text = (
+        f'defaults = "{good}"\n{TEXT}',
+        f'defaults = "{bad}"\nreplace_after = 30\n{TEXT}',
+    )
+    present = paused(undone(next_topology(read_learned(text), bad_text)), is_paused=True)
+    assert (parted(present.text)[0], present.layout.file_before) == (text, bad_text)
+    assert not next_topology(present, bad_text).layout.is_undo
+    data = DataFolder(tmp_path)
+    data.create()
+    data.topology.write_text(present.text)
+    write_json(data.cluster, {"cluster": "a", "host": "", "gateways": [], "api_key_file": "key"})
+    lock = data.lock()
+    try:
+        words = ["apply", "--undo", "--yes", "--no-wait", "--data", str(data.path)]
+        assert main(words) == 0
+        assert capsys.readouterr().out.startswith("Nothing to undo: the last change was an undo.")
+        assert main([*words, "--json"]) == 0
+        assert json.loads(capsys.readouterr().out)["changes"] == []
     finally:
         os.close(lock)
 

@@ -156,11 +156,13 @@ class ChangeProgress:
 
     def _halt(self, failures: Mapping[str, str]) -> ZmqimError:
         self._clear()
+        layout = self._topology.layout
+        back = "" if layout and layout.is_undo else ", or go back with `zmqim apply --undo`"
         return ZmqimError(
             "\n".join(f"The change has halted at {host}: {why}" for host, why in failures.items()),
             hint="No further process restarts. Remove the cause, and the change goes on by itself"
             " after a few seconds; a failed storage also needs `zmqim restart`. Or apply a"
-            " corrected file, or go back with `zmqim apply --undo`.",
+            f" corrected file{back}.",
         )
 
     def _check_processes(self, supervisor: Mapping[str, Any]) -> None:
