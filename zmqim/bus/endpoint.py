@@ -74,6 +74,7 @@ from zmqim.bus.peers.strangers import (
     ANOTHER_CLUSTER,
     ANOTHER_KEY,
     KEYS_DIFFER,
+    REFUSED_HINT,
     TOO_OLD,
     Strangers,
     key_refusal,
@@ -481,7 +482,7 @@ class Endpoint:
             case Refused(sentence):
                 raise NotAdmitted(
                     f"{self._me.name} is not admitted: {sentence}.",
-                    hint="Give all hosts the same topology file, version of zmqim and bus key.",
+                    hint=REFUSED_HINT,
                 )
             case _:
                 assert_never(event)

@@ -180,6 +180,7 @@ def test_a_process_with_another_key_stops_and_says_why(
     assert "secrets/bus_key" in error.what
     assert "router-1" in told[0]
     assert "another bus key than this process" in told[0]
+    assert all("was removed from the cluster" in one for one in (error.what, error.hint, told[0]))
     assert world.peers("router-1") == {"storage-1"}
 
 

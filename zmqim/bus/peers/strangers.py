@@ -32,7 +32,14 @@ ONE_VERSION: Final = (
     "run the same version of zmqim on all hosts, and restart all processes together"
 )
 ONE_KEY: Final = (
-    "give all hosts the same key, in secrets/bus_key of the data folder or in ZMQIM_BUS_KEY"
+    "a host that was removed from the cluster must not get the key, so run `zmqim down` there. All"
+    " other hosts need the same key, in secrets/bus_key of the data folder or in ZMQIM_BUS_KEY"
+)
+"""The cluster tells a process with an old key nothing, not even that its host was removed."""
+REFUSED_HINT: Final = (
+    "If `zmqim status` on another host does not list this host, it was removed from the cluster:"
+    " leave it stopped, and give it no key. Otherwise give all hosts the same topology file,"
+    " version of zmqim and bus key."
 )
 KEYS_DIFFER: Final = "their bus keys differ"
 ANOTHER_CLUSTER: Final = 0
@@ -114,7 +121,11 @@ def version_refusal(name: str, version: int, me: str) -> str:
 
 def key_refusal(name: str, me: str) -> str:
     """Return why the process `me` cannot talk to the process `name`, which has another key."""
-    return f"{me} and {name} have different bus keys, or only one of them has a key: {ONE_KEY}"
+    return (
+        f"{me} and {name} have different bus keys, or only one of them has a key. So one of their"
+        " hosts was removed from the cluster, or lacks the present key in secrets/bus_key of the"
+        " data folder or in ZMQIM_BUS_KEY"
+    )
 
 
 def release_refusal(who: str) -> str:
