@@ -25,6 +25,7 @@ from typing import Any, Final, NamedTuple
 import msgspec
 
 from zmqim.backup.acknowledged import ask_ends
+from zmqim.backup.births import save_origin
 from zmqim.backup.files.copier import CopiedFiles, Copier
 from zmqim.backup.files.copies import saved_objects
 from zmqim.backup.folder import (
@@ -249,6 +250,8 @@ class _Backup:
             if secrets:
                 saved = secrets.as_saved(self._running, name, moment, manifest.birth)
                 self._owner.give(write_secrets(self._folder, saved))
+            storages = [self._running.data / one for one in self._storages]
+            self._owner.give(*save_origin(storages, self._folder, manifest))
             write_manifest(self._folder, manifest)
             self._owner.give(self._folder / (name + SUFFIX))
         except BaseException:

@@ -6,6 +6,7 @@
     segments/0017/000012-9f86….segment       old messages, shared by all backups of the folder
     log/20261221-103000.log                  a part of the archived log (`zmqim.backup.log`)
     files/9f/9f86…                           uploaded files, also shared (`zmqim.backup.files`)
+    origins/3fa9….json                       where a restored cluster began (`zmqim.backup.births`)
 
 The manifest is written last, so an interrupted backup does not count. The next
 backup uses its segments.
@@ -46,12 +47,13 @@ ROWS: Final = "rows"
 SEGMENTS: Final = "segments"
 FILES: Final = "files"
 LOG: Final = "log"
+ORIGINS: Final = "origins"
 LOCKS: Final = ".lock"
 READERS_LOCK: Final = f"_readers{LOCKS}"
 """The name of the readers' lock. No name of a host begins with an underscore."""
 PLAIN_NAME: Final = r"[a-z0-9][a-z0-9-]*"
 """The name of a host or a cluster."""
-_KNOWN: Final = frozenset((ROWS, SEGMENTS, FILES, LOG))
+_KNOWN: Final = frozenset((ROWS, SEGMENTS, FILES, LOG, ORIGINS))
 _LITTER: Final = re.compile(
     r"[.@#$~].*|lost\+found|thumbs\.db|desktop\.ini|system volume information"
     r"|network trash folder|temporary items",
@@ -302,14 +304,24 @@ def name_in(error: DamagedData) -> str:
     return Path(error.path).name.removesuffix(SUFFIX)
 
 
-def all_manifests(folders: Iterable[Path]) -> tuple[list[tuple[Path, Manifest]], list[DamagedData]]:
-    """Return the same as `manifests` for several folders. Each backup comes with its folder."""
+def all_manifests(
+    folders: Iterable[Path], birth: str = ""
+) -> tuple[list[tuple[Path, Manifest]], list[DamagedData]]:
+    """Return the same as `manifests` for several folders. Each backup comes with its folder.
+
+    With `birth`, return only the backups whose birth begins with this text.
+    """
     found: list[tuple[Path, Manifest]] = []
     damaged: list[DamagedData] = []
     for folder in folders:
         some, errors = manifests(folder)
-        found += [(folder, one) for one in some]
+        found += [(folder, one) for one in some if one.birth.startswith(birth)]
         damaged += errors
+    if birth and len({one.birth for _, one in found}) != 1:
+        raise UsageError(
+            f"--birth {birth!r} does not name one of the births that have backups here.",
+            hint="`zmqim backup list` shows the birth of each backup.",
+        )
     return [found[place] for place in _newest_first([one for _, one in found])], damaged
 
 
@@ -334,17 +346,17 @@ def rival_of(main: Manifest, found: Iterable[Manifest]) -> Manifest | None:
     return next((one for one in latest_times_first(found)[:1] if one.name != main.name), None)
 
 
-def backup_set(folders: Sequence[Path], name: str = "") -> BackupSet:
-    """Return the partitions of the backup `name`, or of the newest backup. The first folder decides
-    which cluster is meant.
+def backup_set(folders: Sequence[Path], name: str = "", birth: str = "") -> BackupSet:
+    """Return the partitions of the backup `name`, or of the newest backup. Without `birth`, the
+    first folder decides which cluster is meant.
 
     A missing partition comes from the backup of the same cluster that is closest in time. Raise
     `DamagedData` if a damaged manifest hides the wanted backup or a missing partition.
     """
-    found, damaged = all_manifests(folders)
-    birth = next((one.birth for folder, one in found if folder == folders[0]), None)
+    found, damaged = all_manifests(folders, birth)
+    meant = next((one.birth for folder, one in found if birth or folder == folders[0]), None)
     mains = [
-        (folder, one) for folder, one in found if (one.name == name if name else one.birth == birth)
+        (folder, one) for folder, one in found if (one.name == name if name else one.birth == meant)
     ]
     newest = mains[0][1].name if mains else ""
     for error in damaged:

@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 import re
-from collections import defaultdict
 from collections.abc import Collection, Sequence
 from contextlib import suppress
 from pathlib import Path
 from shlex import quote
 from typing import Final, NamedTuple
 
+from zmqim.backup.births import Births
 from zmqim.backup.files.copies import remove_copies
 from zmqim.backup.folder import (
     LOG,
@@ -22,12 +22,13 @@ from zmqim.backup.folder import (
     manifests,
     name_in,
     remove_rows,
+    rival_of,
     secrets_paths,
     unfinished_backups,
 )
 from zmqim.backup.locks import Waiting, lock_for_removal, lock_of_follower
 from zmqim.backup.log.archive import log_paths
-from zmqim.backup.log.log_file import LogFile
+from zmqim.backup.log.log_file import UNTIL, LogFile
 from zmqim.backup.secrets.saved import unneeded_secrets
 from zmqim.backup.share_lock import share_lock
 from zmqim.errors import AlreadyRunning, DamagedData, TopologyError, UsageError
@@ -53,40 +54,45 @@ class Removed(NamedTuple):
     last_copies: dict[str, list[int]]
     """The old or named backups that have the newest copy of partitions, with their numbers. Only a
     removal by name removes such a backup."""
+    of_other_births: list[str]
+    """The backups that are left because the newest backup's cluster lacks their data."""
 
 
-def older_than(found: Collection[Manifest], keep: int) -> list[str]:
-    """Return the names of all backups except the newest `keep` of each host.
+def older_than(found: Sequence[Manifest], keep: int, births: Births) -> list[str]:
+    """Return the names of the backups that `keep` newer backups of their host continue.
 
     `found` must begin with the newest backup.
     """
-    kept: dict[str, int] = defaultdict(int)
     names: list[str] = []
-    for one in found:
-        kept[one.host] += 1
-        if kept[one.host] > keep:
+    for place, one in enumerate(found):
+        newer = [other.birth for other in found[:place] if other.host == one.host]
+        if sum(newer.count(birth) for birth in set(newer) if births.continues(birth, one)) >= keep:
             names.append(one.name)
     return names
 
 
-def newest_by_time(found: Collection[Manifest], keep: int) -> set[str]:
+def newest_by_time(found: Collection[Manifest], keep: int, births: Births) -> set[str]:
     """Return the names of the `keep` backups of each host that have the latest times up to now."""
     past = latest_times_first(found)
-    return {one.name for one in past} - set(older_than(past, keep))
+    return {one.name for one in past} - set(older_than(past, keep, births))
 
 
-def last_copies(found: Sequence[Manifest]) -> dict[str, list[int]]:
-    """Return the backups that have the newest copy of partitions which the newest backup lacks.
+def last_copies(found: Sequence[Manifest], births: Births) -> dict[str, list[int]]:
+    """Return the backups that have the newest copy of partitions which the newest backup of their
+    birth lacks. A birth that another one continues needs no such copies.
 
     Example: partition 3 has moved to a host that makes no backups. `found` must begin with the
     newest backup.
     """
     copies = {}
-    missing = set(found[0].missing) if found else set()
+    missing: dict[str, set[int]] = {}
     for one in found:
-        if one.birth == found[0].birth and (held := missing.difference(one.missing)):
+        if one.birth not in missing:
+            is_continued = any(births.continues(birth, one) for birth in missing)
+            missing[one.birth] = set() if is_continued else set(one.missing)
+        elif held := missing[one.birth].difference(one.missing):
             copies[one.name] = sorted(held)
-            missing -= held
+            missing[one.birth] -= held
     return copies
 
 
@@ -110,6 +116,8 @@ def remove_backups(
 ) -> Removed:
     """Remove the backups `names`, or with `keep` all except the newest `keep` ones of each host.
 
+    Newer backups push out only those whose data their cluster has had (`zmqim.backup.births`).
+
     All segments and log files stay while another backup has a damaged manifest, because that backup
     may need them. Wait while a backup is being made or read.
 
@@ -120,11 +128,12 @@ def remove_backups(
     with lock_for_removal(folder, waiting):
         found, damaged = manifests(folder)
         chosen, in_doubt = list(dict.fromkeys(names)), []
+        births = Births([folder])
         if keep is not None:
-            old, recent = older_than(found, keep), newest_by_time(found, keep)
+            old, recent = older_than(found, keep, births), newest_by_time(found, keep, births)
             chosen = [name for name in old if name not in recent]
             in_doubt = [name for name in old if name in recent]
-        last = {name: held for name, held in last_copies(found).items() if name in chosen}
+        last = {name: held for name, held in last_copies(found, births).items() if name in chosen}
         if keep is not None:
             chosen = [name for name in chosen if name not in last]
         known = {one.name for one in found} | set(map(name_in, damaged))
@@ -142,7 +151,9 @@ def remove_backups(
                 (folder / (name + SUFFIX)).unlink(missing_ok=True)
             sync_folder(folder)
             size = _remove_unfinished_log(folder)
-            ended = chosen if keep is None else unneeded_secrets(folder, known - set(chosen))
+            ended = chosen
+            if keep is not None:
+                ended = unneeded_secrets(folder, known - set(chosen), {one.birth for one in kept})
             paths = [folder / (name + SECRETS_SUFFIX) for name in with_secrets.intersection(ended)]
             for suffix in (SUFFIX, SECRETS_SUFFIX):  # Both can have the API key.
                 paths += folder.glob(f"[!.]*{suffix}{TEMPORARY_SUFFIX}")
@@ -154,7 +165,15 @@ def remove_backups(
             if not left:
                 size += _remove_segments(folder, kept) + _remove_log(folder, kept)
                 size += remove_copies(folder, kept)
-    return Removed(chosen, size, left, of_gone_hosts(kept), in_doubt, last)
+    newest = kept[:1]
+    if kept and (rival := rival_of(kept[0], kept)) and rival.birth != kept[0].birth:
+        newest.append(rival)
+        in_doubt = list(dict.fromkeys([*in_doubt, rival.name] if keep else ()))
+    others = [
+        one.name for one in kept if not any(births.continues(top.birth, one) for top in newest)
+    ]
+    gone = [name for name in of_gone_hosts(kept) if name not in others]
+    return Removed(chosen, size, left, gone, in_doubt, last, others)
 
 
 def _remove_unfinished_log(folder: Path) -> int:
@@ -193,7 +212,7 @@ def _remove_log(folder: Path, kept: Collection[Manifest]) -> int:
         for partition in one.partitions:
             place = one.birth, partition.id
             starts[place] = min(partition.applied, starts.get(place, partition.applied))
-    size = 0
+    size, births = 0, {one.birth for one in kept}
     for path in log_paths(folder):
         try:
             file = LogFile(path)
@@ -204,7 +223,9 @@ def _remove_log(folder: Path, kept: Collection[Manifest]) -> int:
             one.last >= one.first and one.last > starts.get((info.birth, one.partition), one.last)
             for one in info.ranges
         )
-        if info.blocks and not is_needed:
+        # A file without entries only tells up to when the log of its birth is complete.
+        has_ended = info.birth not in births and not path.name.startswith(UNTIL)
+        if (info.blocks or has_ended) and not is_needed:
             size += file.size
             path.unlink()
     return size

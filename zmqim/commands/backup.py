@@ -4,10 +4,10 @@ Usage:
   zmqim backup create DIR [--with-secrets] [--with-key] [--force] [--json] [--data FOLDER]
   zmqim backup follow DIR [--every N] [--force] [--json] [--data FOLDER]
   zmqim backup list DIR [--also DIR]... [--json]
-  zmqim backup verify DIR [--name NAME] [--also DIR]... [--json]
+  zmqim backup verify DIR [--name NAME] [--birth ID] [--also DIR]... [--json]
   zmqim backup restore DIR [TOPOLOGY] --data FOLDER [--name NAME | --at TIME] [--also DIR]...
                        [--as-it-was | [--reapply] [--bring-back UID]...] [--old-data OLD]...
-                       [--force] [--reuse-files] [--json]
+                       [--birth ID] [--force] [--reuse-files] [--json]
   zmqim backup remove DIR (--keep N | NAME...) [--json]
   zmqim backup adopt --data FOLDER [--force]
 
@@ -19,11 +19,13 @@ Options:
   --name NAME    The backup to check or restore; the newest one if you leave it out.
   --at TIME      The moment to restore, for example "2026-12-21 10:30" or 2026-12-21T10:30:00Z.
                  Without a zone it is a local time of this machine. "latest" is the last moment.
+  --birth ID     Use only the backups of this birth, which `list` shows. A cluster gets a new birth
+                 when it starts empty, and with each restore, recovery or import.
   --also DIR     Another folder with backups of the same cluster, from another host.
   --every N      End a file of the archived log after N seconds [default: 60]. If all storages are
                  lost at once, the messages of this time may be lost too.
   --keep N       Remove all backups except the newest N of each host, and the newest backup of each
-                 partition.
+                 partition. Backups of another birth count only if the cluster began with them.
   --data FOLDER  create, follow: the data folder of the cluster [default: zmqim-data].
                  restore: an empty folder, which becomes the data folder of the new cluster.
                  adopt: a copy of a whole data folder.
@@ -44,7 +46,8 @@ Options:
   --json         For programs. create: {"name", "time", "partitions", "missing", "failed",
                  "segments_copied", "segments_shared", "bytes_copied"}; follow: a line {"until",
                  "file", "bytes"} for each file, and {"event"} for each sentence; list: [{"name",
-                 "cluster", "host", "time", "zmqim", "partitions", "missing", "bytes", "until"}];
+                 "cluster", "host", "time", "zmqim", "partitions", "missing", "bytes", "until",
+                 "birth", "needs_choice"}];
                  verify: {"name", "time", "messages", "channels", "missing", "other_backups":
                  [{"name", "time", "partitions"}], "damaged": [{"partition", "file", "what"}],
                  "outdated": [partition]};
@@ -52,7 +55,7 @@ Options:
                  [{"channel_id", "channel_type", "commands", "first", "last"}], "folders":
                  [{"storage", "host", "folder"}], "ahead": [partition], "archived_until"};
                  remove: {"removed": [name], "bytes", "of_gone_hosts": [name], "in_doubt": [name],
-                 "last_copies": {name: [partition]}}.
+                 "last_copies": {name: [partition]}, "of_other_births": [name]}.
                  About uploaded files, create adds "files_copied",
                  "files_shared" and "files_problem", and restore "files" and "files_lost": [id].
                  create also has "same_disk", "secrets": [name] and "secrets_problems"; verify
@@ -92,6 +95,8 @@ exit code is 6 if something is damaged or missing. It warns of partitions from a
 partitions and hosts than the old one. The default is the topology in the backup. `restore` puts the
 newest secrets back, names each missing secret, and prints the command that starts the cluster.
 If two backups may be the newest because a clock was wrong, `restore` names both and needs --name.
+If the newest backup is of a cluster that began empty, and DIR also has backups of another birth,
+`restore` names both births and needs --birth or --name. `list --json` then has "needs_choice".
 Without --at and --name, `restore` takes the newest backup, and warns if the archived log is newer.
 It reads later erasures, bans, logouts, revoked links and ended devices from newer backups, from the
 archived log and from the old data folder. It says which it applies, and which it takes back.

@@ -19,7 +19,9 @@ from helpers.machine.restic_key import replace_key
 from helpers.real.log_archive import backup, following, moment, wait_until
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import ROOT
+from msgspec.structs import replace
 
+from zmqim.backup.folder import read_manifest, write_manifest
 from zmqim.cli import main
 from zmqim.node.backup_marks import backup_ages
 from zmqim.node.folders import DataFolder
@@ -219,6 +221,20 @@ def test_keep_days_ends_the_snapshots_of_an_earlier_folder_and_no_foreign_ones(h
     blobs = host.run("restic", "list", "blobs")
     assert [sha256(text).hexdigest() in blobs for text in (b"copy", b"foreign")] == [False, True]
     assert backup_ages(DataFolder(host.cluster.data))["sent"] < 3_600
+
+
+@pytest.mark.needs_restic
+def test_a_new_folder_takes_over_the_snapshot_of_another_birth(host, tmp_path):
+    """A host has lost its data together with its folder of backups, and has started empty."""
+    lost, new = tmp_path / "lost/.restic/copy", tmp_path / "new"
+    made = backup("create", lost, "--data", host.cluster.data)["name"]
+    manifest = read_manifest(lost / f"{made}.backup.json")
+    (lost / f"{made}.backup.json").unlink()
+    write_manifest(lost, replace(manifest, name="20200101-040000", birth="earlier"))
+    host.run("sh", "-c", f"cd {lost} && restic backup --tag zmqim .")
+    assert "another birth" in host.run("zmqim-backup", str(host.cluster.data), str(new))
+    copy = host.restored(tmp_path / "copy")
+    assert backup("verify", copy, "--birth", "earlier")["damaged"] == []
 
 
 def test_the_cron_job_may_enter_exactly_the_pods_of_a_rendered_cluster():

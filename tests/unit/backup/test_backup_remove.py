@@ -76,7 +76,7 @@ def left(folder: Path) -> tuple[set[str], set[str], set[str]]:
 def test_the_newest_backups_of_each_host_stay(folder: Path) -> None:
     (folder / "segments" / "0000" / "s4.segment.a.tmp").write_bytes(b"part")
     removed = remove_backups(folder, [], 2)
-    assert removed == (["a-1"], 4 + 7 + 4, [], [], [], {})
+    assert removed == (["a-1"], 4 + 7 + 4, [], [], [], {}, [])
     kept = {"a-2", "a-3", "b-1"}
     assert left(folder) == (kept, kept, {"s2", "s3", "s9"})
 
@@ -182,7 +182,7 @@ def test_the_files_of_killed_commands_are_removed(folder: Path) -> None:
     FileLock(folder / "log" / "b.lock", folder).release()
     follower = FileLock(folder / "log" / "a.lock", folder)
     before = set(folder.rglob("*"))
-    assert remove_backups(folder, [], 3) == ([], 3 * 4, [], [], [], {})
+    assert remove_backups(folder, [], 3) == ([], 3 * 4, [], [], [], {}, [])
     follower.release()
     gone = {str(path.relative_to(folder)) for path in before - set(folder.rglob("*"))}
     assert gone == {*killed, "rows/20260101-040000-b"}

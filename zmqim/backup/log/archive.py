@@ -265,13 +265,14 @@ class LogReader:
 class Archive:
     """All archived logs and backups in some folders."""
 
-    def __init__(self, folders: Sequence[Path]) -> None:
-        """Read the descriptions of all files. Each folder must have a backup."""
+    def __init__(self, folders: Sequence[Path], birth: str = "") -> None:
+        """Read the descriptions of all files. Each folder must have a backup. With `birth`, use
+        only the backups of this birth."""
         self.log = LogReader(folders)
         self.histories: list[History] = []
         """The histories of this cluster, the one with the newest backup first."""
         histories: dict[str, History] = {}
-        found, _ = all_manifests(folders)
+        found, _ = all_manifests(folders, birth)
         for folder, manifest in found:
             history = histories.get(manifest.birth)
             if history is None:

@@ -42,6 +42,7 @@ from zmqim.backup.log.confirmed_times import ConfirmedTimes
 from zmqim.backup.log.log_file import (
     SUFFIX,
     UNTIL,
+    LogFile,
     LogInfo,
     LogRange,
     LogWriter,
@@ -52,6 +53,7 @@ from zmqim.backup.room import Room
 from zmqim.backup.share_lock import share_lock
 from zmqim.errors import (
     AlreadyRunning,
+    DamagedData,
     DeadlinePassed,
     DiskError,
     NotRunning,
@@ -68,7 +70,7 @@ from zmqim.storage.snapshots.log_source import (
     LOG_QUESTION,
     LogState,
 )
-from zmqim.store.folder.files import create_folder
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder
 from zmqim.store.folder.names import TEMPORARY_SUFFIX
 from zmqim.system.wall_clock import time_of_host
 
@@ -178,6 +180,7 @@ class Follower:
         self._confirmed = ConfirmedTimes(self._running)
         self._is_away = False
         history = History(self._birth, self._partition_count)
+        self._keep_until_of_other_birth()
         log = LogReader([self._folder])
         for error in log.damaged:
             self._say(str(error))
@@ -369,6 +372,14 @@ class Follower:
         while (path := self._folder / LOG / (name_of(moment, "") + self._ending)).exists():
             moment += timedelta(seconds=1)
         return path
+
+    def _keep_until_of_other_birth(self) -> None:
+        """Rename the file that tells where another birth's archive ends, so that it stays."""
+        until = self._folder / LOG / (UNTIL + self._ending)
+        with suppress(DamagedData), disk_errors(until):  # The next file replaces a damaged one.
+            if until.exists() and LogFile(until).info.birth != self._birth:
+                until.rename(self._new_path())
+                sync_folder(until.parent)
 
     def _end_file(self) -> tuple[str, int]:
         """End the file, if there is one. Return the name and the size of the file."""

@@ -12,6 +12,7 @@ from pathlib import Path
 from shutil import rmtree
 from typing import Final, NamedTuple
 
+from zmqim.backup.births import note_origin
 from zmqim.backup.files.original_place import note_original_place
 from zmqim.backup.files.restorer import FileRestorer
 from zmqim.backup.folder import BackupSet, Source
@@ -230,6 +231,7 @@ def write_storages(
         new.finish(index, position.hlc, position.last_message_id, logs)
     finally:
         new.close()
+    note_origin(sources, [place / one.name for one in topology.storages])
     return Restored(messages, given.channels)
 
 

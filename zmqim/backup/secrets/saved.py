@@ -95,6 +95,7 @@ def values_for(main: Manifest, files: Sequence[SavedSecrets], *, is_named: bool)
     count only if the cluster of `main` has saved none.
     """
     own = [one for one in files if one.cluster_id == main.cluster_id]
+    births = births_of(own)
     if any(one.birth == main.birth for one in own):
         own = [one for one in own if one.birth in ("", main.birth)]
     if main.api_key and all(one.name != main.name for one in own):
@@ -103,6 +104,7 @@ def values_for(main: Manifest, files: Sequence[SavedSecrets], *, is_named: bool)
     own = _newest_first(own)
     if is_named:
         own.sort(key=lambda one: (one.name != main.name, abs(one.at - main.at)))
+    own.sort(key=lambda one: not one.birth and births.get(one.name, "") not in ("", main.birth))
     found: dict[str, dict[str, SavedValue]] = {}
     for one in own:
         for name, content in one.contents.items():
@@ -123,12 +125,30 @@ def is_missing(secret: Secret, saved: SavedValues) -> bool:
     return secret.name not in saved and secret.kind is not BUS_KEY
 
 
-def unneeded_secrets(folder: Path, kept: Collection[str]) -> list[str]:
+def unneeded_secrets(
+    folder: Path, kept: Collection[str], births: Collection[str] = ()
+) -> list[str]:
     """Return the names of the files that belong to none of the backups `kept`. The newest whole
-    file of each host is needed too, and so is a file that cannot be read."""
+    file of each host is needed too, also for each of the `births` that still have backups. So is a
+    file that cannot be read."""
     files = _newest_first(read_secrets([folder])[0])
-    newest = {one.host: one.name for one in reversed(files) if one.is_whole}
-    return [one.name for one in files if one.name not in (*kept, *newest.values())]
+    birth_of = births_of(files)
+    needed = {*kept}
+    for birth in (None, *births):
+        own = [one for one in files if one.is_whole and birth in (None, birth_of[one.name])]
+        needed.update({one.host: one.name for one in reversed(own)}.values())
+    return [one.name for one in files if one.name not in needed]
+
+
+def births_of(files: Sequence[SavedSecrets]) -> dict[str, str]:
+    """Return the birth of each file, by name. A host without storages knows no birth, so its file
+    gets the birth of the file that is closest in time."""
+    known = [one for one in files if one.birth]
+
+    def birth_near(file: SavedSecrets) -> str:
+        return min(known, key=lambda one: abs(one.at - file.at), default=file).birth
+
+    return {one.name: one.birth or birth_near(one) for one in files}
 
 
 def _newest_first(files: Iterable[SavedSecrets]) -> list[SavedSecrets]:

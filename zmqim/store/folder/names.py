@@ -9,6 +9,7 @@ NODE_NAME: Final = "NODE"
 RESTORED_NAME: Final = "RESTORED"
 ORIGINAL_FILES_NAME: Final = "ORIGINAL_FILES"
 FORMER_LAYOUTS_NAME: Final = "FORMER_LAYOUTS"
+ORIGIN_NAME: Final = "ORIGIN"
 BIRTH_NAME: Final = "BIRTH"
 LOCK_NAME: Final = "node.lock"
 JOURNAL_NAME: Final = "raft"
@@ -33,6 +34,7 @@ NOT_DATA: Final = frozenset(
         SEARCH_NAME,
         ORIGINAL_FILES_NAME,
         FORMER_LAYOUTS_NAME,
+        ORIGIN_NAME,
         "lost+found",
     }
 )

@@ -9,6 +9,7 @@ from typing import Any
 
 from rich.table import Table
 
+from zmqim.backup.births import own_secrets, short_name
 from zmqim.backup.folder import (
     FILES,
     BackupSet,
@@ -32,6 +33,7 @@ from zmqim.commands.parts.backup.choice import (
     warn_of_outdated,
     warn_of_rival,
 )
+from zmqim.commands.parts.backup.other_births import hidden_by, warn_of_births
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, TopologyError
 from zmqim.formats.words import amount
 from zmqim.ring.partitions import ranges
@@ -57,6 +59,7 @@ def run_list(arguments: Mapping[str, Any]) -> int:
         {
             "name": one.name,
             "cluster": one.cluster,
+            "birth": one.birth,
             "host": one.host,
             "time": one.time,
             "zmqim": one.zmqim,
@@ -64,6 +67,7 @@ def run_list(arguments: Mapping[str, Any]) -> int:
             "missing": one.missing,
             "bytes": one.bytes,
             "until": None if until is None else text_of(until),
+            "needs_choice": one is found[0] and bool(hidden_by(folders_of(arguments), one)),
         }
         for one, until in zip(found, untils, strict=True)
     ]
@@ -71,10 +75,14 @@ def run_list(arguments: Mapping[str, Any]) -> int:
         print(json.dumps(rows))
     elif rows:
         table = Table("backup", "cluster", "time (UTC)", "partitions", "not in it", "MB")
+        has_births = len({one.birth for one in found}) > 1
+        if has_births:
+            table.add_column("birth")
         for one in found:
             count = str(len(one.partitions))
             size = f"{one.bytes / MEGABYTE:,.1f}"
-            table.add_row(one.name, one.cluster, one.time, count, ranges(one.missing) or "-", size)
+            cells = [one.name, one.cluster, one.time, count, ranges(one.missing) or "-", size]
+            table.add_row(*cells, *([short_name(one.birth)] if has_births else []))
         print_table(table)
         if archive.periods:
             print("Every moment in these times (UTC) can be restored with --at:")
@@ -84,6 +92,7 @@ def run_list(arguments: Mapping[str, Any]) -> int:
             print("Only these moments can be restored.")
     if found:
         warn_of_rival(found[0], rival_of(found[0], found))
+        warn_of_births(folders_of(arguments), found[0])
     damaged += archive.log.damaged
     if damaged:
         raise damaged[0]
@@ -94,6 +103,7 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
     """Check a backup and the archived log, and return the exit code."""
     found = chosen_backup(arguments)
     warn_of_rival(found.main, found.rival)
+    warn_of_births(folders_of(arguments), found.main)
     warn_of_outdated(found)
     log = LogReader(folders_of(arguments))
     line = ProgressLine("checked", size_of(found) + log.bytes)
@@ -104,6 +114,7 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
         line.clear()
     files, damaged = read_secrets(folders_of(arguments))
     other_damages = [*log_damages, *[Damage(None, one.path, str(one)) for one in damaged]]
+    files = own_secrets(folders_of(arguments), found.main, files)
     saved = values_for(found.main, files, is_named=bool(arguments["--name"]))
     absent = _absent_secrets(found.main, saved)
     is_whole = not (checked.damages or found.missing)

@@ -35,6 +35,7 @@ def run_remove(arguments: Mapping[str, Any]) -> int:
     if arguments["--json"]:
         facts = {"removed": removed.names, "bytes": removed.bytes}
         left = {"of_gone_hosts": removed.of_gone_hosts, "in_doubt": removed.in_doubt}
+        left["of_other_births"] = removed.of_other_births
         print(json.dumps(facts | left | {"last_copies": removed.last_copies}))
     else:
         for name in removed.names:
@@ -47,6 +48,10 @@ def run_remove(arguments: Mapping[str, Any]) -> int:
             print("--keep never removes the last backups of hosts that have left the cluster.")
             print("The archived log after these backups stays too.")
             words = " ".join([quote(arguments["DIR"]), *removed.of_gone_hosts])
+            print(f"When you no longer need them, run `zmqim backup remove {words}`.")
+        if removed.of_other_births:
+            print("Backups of another birth stay, because the newest backup lacks their data.")
+            words = " ".join([quote(arguments["DIR"]), *removed.of_other_births])
             print(f"When you no longer need them, run `zmqim backup remove {words}`.")
         if removed.in_doubt:
             names = ", ".join(removed.in_doubt)

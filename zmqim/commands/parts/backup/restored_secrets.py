@@ -9,6 +9,7 @@ from pathlib import Path
 from shlex import quote
 from typing import Any
 
+from zmqim.backup.births import own_secrets
 from zmqim.backup.folder import TIME_FORMAT, BackupSet, manifest_paths, secrets_paths
 from zmqim.backup.secrets.old_data import with_later_keys
 from zmqim.backup.secrets.restorer import RestoredSecret, SecretRestorer, SecretState
@@ -38,6 +39,7 @@ def secret_restorer(
     files, damaged = read_secrets(folders)
     for error in damaged:
         print(f"Warning: {error.what} The restore goes on without it.", file=sys.stderr)
+    files = own_secrets(folders, found.main, files)
     saved = values_for(found.main, files, is_named=bool(arguments["--name"]) and old_data is None)
     saved = with_later_keys(saved, topology, old_data or ())
     # The owner of a backup chooses the paths in its topology, and the bytes of its secrets.

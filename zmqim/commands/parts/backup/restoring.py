@@ -12,7 +12,6 @@ from typing import Any
 from zmqim.backup.files.restorer import FileRestorer
 from zmqim.backup.folder import (
     BackupSet,
-    backup_set,
 )
 from zmqim.backup.log.archive import Archive, Base
 from zmqim.backup.log.moment import parse_moment, text_of
@@ -24,6 +23,7 @@ from zmqim.backup.restoring.restore import Replay, restore
 from zmqim.commands.output.progress import ProgressLine, after_interruption, say_between
 from zmqim.commands.parts.backup.choice import (
     chosen_backup,
+    chosen_birth,
     facts_of_others,
     folders_of,
     print_others,
@@ -32,6 +32,7 @@ from zmqim.commands.parts.backup.choice import (
     warn_of_outdated,
     warn_of_rival,
 )
+from zmqim.commands.parts.backup.other_births import check_births
 from zmqim.commands.parts.backup.restored_revocations import RestoredRevocations
 from zmqim.commands.parts.backup.restored_secrets import (
     copies_for_hosts,
@@ -73,6 +74,7 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
     line = ProgressLine("restored")
     next_times: NextTimes = {}
     found, replay, moment = _chosen_moment(arguments, line, next_times)
+    check_births(arguments, found.main, "Nothing was restored.")
     lost: list[Lost] | None = [] if arguments["--force"] else None
     described = given or read(
         found.main.topology, f"{found.main.name}'s topology", key_needed=False
@@ -183,10 +185,10 @@ def _chosen_moment(
         return found, None, found.main.time
     if wanted.strip().lower() != _LATEST:
         at_ms = parse_moment(wanted)
-        found, replay = backup_at(Archive(folders_of(arguments)), at_ms, line.add, next_times)
+        found, replay = backup_at(_archive(arguments), at_ms, line.add, next_times)
     else:
-        bases = Archive(folders_of(arguments)).latest()
-        newest = backup_set(folders_of(arguments))
+        bases = _archive(arguments).latest()
+        newest = chosen_backup(arguments)
         if not bases or _is_newer(newest, bases):
             refuse_rival(newest)
             line.total = size_of(newest)
@@ -205,6 +207,10 @@ def _chosen_moment(
         found, replay = backup_at_end(bases, line.add)
     line.total = 2 * size_of(found)
     return found, replay, text_of(at_ms)
+
+
+def _archive(arguments: Mapping[str, Any]) -> Archive:
+    return Archive(folders_of(arguments), chosen_birth(arguments))
 
 
 def _is_newer(backups: BackupSet, bases: list[Base]) -> bool:
@@ -226,7 +232,7 @@ def _warn_of_newer_log(arguments: Mapping[str, Any], found: BackupSet) -> str:
     """Warn if the archived log has changes that the restored backup lacks. Return the time at which
     that log ends, or else an empty string."""
     try:
-        bases = Archive(folders_of(arguments)).latest()
+        bases = Archive(folders_of(arguments), found.main.birth).latest()
     except ZmqimError as error:  # The restore is complete, and has needed no log.
         print(f"Warning: the archived log cannot be read. {error.what}", file=sys.stderr)
         return ""

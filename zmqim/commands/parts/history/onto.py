@@ -16,6 +16,7 @@ from zmqim.commands.parts.backup.choice import (
     saying_once,
     warn_of_outdated,
 )
+from zmqim.commands.parts.backup.other_births import check_births
 from zmqim.commands.parts.backup.restored_secrets import (
     copies_for_hosts,
     print_secrets,
@@ -43,6 +44,7 @@ class ChosenBackup:
                 )
         self._found = chosen_backup(as_restore)
         refuse_rival(self._found)
+        check_births(as_restore, self._found.main, "Nothing was imported.")
         warn_of_outdated(self._found)
         self._given, self._topology, self._data = given, without_layout(given), data
         self._file = str(data.restored_topology) if given.layout else arguments["--topology"]

@@ -1,0 +1,63 @@
+"""Tells the operator if a folder also has backups of another birth (`zmqim.backup.births`)."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from zmqim.backup.births import Births, began_empty, short_name
+from zmqim.backup.folder import Manifest, all_manifests
+from zmqim.commands.parts.backup.choice import chosen_birth, folders_of
+from zmqim.errors import UsageError
+
+
+def check_births(arguments: Mapping[str, Any], main: Manifest, outcome: str) -> None:
+    """Raise `UsageError` if the operator has chosen no birth, and the backup `main` may be of an
+    empty chat that took the place of the real one. Warn of other births in all other cases."""
+    folders = folders_of(arguments)
+    if arguments["--name"] or chosen_birth(arguments):
+        return
+    is_moment = (arguments.get("--at") or "latest").strip().lower() != "latest"
+    if not is_moment and (others := hidden_by(folders, main)):
+        options = [
+            f"--birth {short_name(one.birth)}" if "--birth" in arguments else f"--name {one.name}"
+            for one in (others[0], main)
+        ]
+        raise UsageError(
+            f"The newest backup is of a cluster that began empty. {_sentence(main, others)}"
+            f" {outcome}",
+            hint=f"For the earlier data, add {options[0]}. For the newest backup, add"
+            f" {options[1]}.",
+        )
+    warn_of_births(folders, main)
+
+
+def hidden_by(folders: Sequence[Path], main: Manifest) -> list[Manifest]:
+    """Return the newest backup of each unrelated birth, if the cluster of `main` began empty."""
+    births = Births(folders)
+    others = [one for one in _left_out(folders, main) if not births.descends(one.birth, main.birth)]
+    places = (folder for folder, one in all_manifests(folders)[0] if one == main)
+    return others if others and any(began_empty(one, main) for one in places) else []
+
+
+def warn_of_births(folders: Sequence[Path], main: Manifest) -> None:
+    """Warn if backups of another birth have data that the cluster of `main` has never had."""
+    if others := _left_out(folders, main):
+        print(f"Warning: {_sentence(main, others)}", file=sys.stderr)
+
+
+def _left_out(folders: Sequence[Path], main: Manifest) -> list[Manifest]:
+    """Return the newest backup of each birth that `main` does not continue, the newest first."""
+    births = Births(folders)
+    newest: dict[str, Manifest] = {}
+    for _, one in all_manifests(folders)[0]:
+        if not births.continues(main.birth, one):
+            newest.setdefault(one.birth, one)
+    return list(newest.values())
+
+
+def _sentence(main: Manifest, others: Sequence[Manifest]) -> str:
+    names = ", ".join(f"{one.name} (birth {short_name(one.birth)})" for one in others)
+    return f"Backup {main.name} (birth {short_name(main.birth)}) may lack data of {names}."
