@@ -12,7 +12,7 @@ RUN apt-get update -qq \
     libheif1 libheif-plugin-dav1d libheif-plugin-libde265 \
  && rm -rf /var/lib/apt/lists/* \
  && useradd --uid 10001 --home-dir /srv --no-create-home zmqim \
- && install -d -o zmqim -g zmqim -m 0700 /srv/zmqim-data
+ && install -d -o zmqim -g zmqim -m 0700 /srv/zmqim-data /srv/zmqim-witness
 
 FROM libraries AS build
 ARG ZMQIM_COMPILE=1
@@ -63,6 +63,7 @@ CMD []
 # With `auto`, `docker run -p` reaches the quickstart. With `--network host` it stays on loopback.
 FROM installed AS server
 ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin ZMQIM_PUBLISHED=auto
+ENV ZMQIM_WITNESS=/srv/zmqim-witness/had-data
 WORKDIR /srv
 USER 10001:10001
 VOLUME /srv/zmqim-data

@@ -24,8 +24,11 @@ services:
       ZMQIM_PUBLISHED: ${ZMQIM_HTTP_PORT:-5001}:5001,${ZMQIM_TCP_PORT:-5100}:5100,${ZMQIM_WS_PORT:-5200}:5200
     volumes:
       - data:/srv/zmqim-data
+      # Shows that there was data. `docker compose down --volumes` deletes both volumes.
+      - witness:/srv/zmqim-witness
     # `zmqim up` stops its processes in order.
     stop_grace_period: 45s
 
 volumes:
   data:
+  witness:

@@ -124,3 +124,7 @@ class ProcessContext:
     """The changes in `topology` that this gateway can serve only after its restart."""
     heartbeat: Callable[[], object] = tuple
     """Tells the supervisor that this process does not hang."""
+    has_had_data: bool = False
+    """True if this storage must found no cluster, because its host has had data."""
+    note_data: Callable[[], str] = str
+    """Notes outside of the data folder that this host has data. Returns a warning, or ""."""

@@ -38,7 +38,7 @@ from zmqim.errors import EXIT_OK, UsageError
 from zmqim.meta.zone_warnings import quick_zone_warnings
 from zmqim.render.caddy import SITE_FILES
 from zmqim.render.choices import FROM_0_6, Choices, Values, as_words, choices_of, given_values
-from zmqim.render.compose import files_for_compose
+from zmqim.render.compose import files_for_compose, witness_folders
 from zmqim.render.exposure import firewall_advice, is_keyless, outer_listeners
 from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kubernetes, kustomization
 from zmqim.render.kubernetes_edits import with_edits
@@ -83,6 +83,8 @@ def run(arguments: Mapping[str, Any]) -> int:
         print(advice)
     if target == "kubernetes" and len(topology.hosts) > 1:
         print(f"`kubectl apply` restarts no pod. Run `sh {folder / 'rollout.sh'}` after it.")
+    elif target == "kubernetes":
+        print(f"Run `sh {folder / 'rollout.sh'}` after `kubectl apply`, to guard the pod's data.")
     for uploads in upload_folders(topology):
         what = "the claim *-uploads for " if target == "kubernetes" else ""
         print(f"Create {what}the folder {uploads}. The user of zmqim must be able to write there.")
@@ -115,7 +117,8 @@ def _rendered(target: str, topology: Topology, choices: Choices, output: OutputF
         case "systemd":
             return Rendered(files_for_systemd(topology, choices), site_files)
         case "compose":
-            return Rendered(files_for_compose(topology, choices.image, choices), site_files)
+            files = files_for_compose(topology, choices.image, choices)
+            return Rendered(files, site_files, open_folders=witness_folders(topology))
         case _:
             return _for_kubernetes(topology, choices, output)
 

@@ -1,15 +1,19 @@
 """Start a cluster, wait until it serves, and keep it running until Ctrl-C or `zmqim down`.
 
 Usage:
-  zmqim up [TOPOLOGY] [--host NAME] [--data DIR]
+  zmqim up [TOPOLOGY] [--host NAME] [--data DIR] [--allow-empty]
 
 Options:
-  --host NAME  Start only the processes of this host of the topology.
-  --data DIR   Keep the data in this folder, not in the one that the topology names.
-  -h --help    Show this.
+  --host NAME    Start only the processes of this host of the topology.
+  --data DIR     Keep the data in this folder, not in the one that the topology names.
+  --allow-empty  Start a new cluster if the data folder has lost its data. This deletes nothing.
+  -h --help      Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The default is quickstart.toml:
 one process of each kind, which only this machine can reach.
+
+With `defaults = "0.8"`, an empty data folder that has had data starts no new cluster. A file in
+~/.local/state/zmqim/, or the file $ZMQIM_WITNESS, shows that the folder has had data.
 """
 
 from __future__ import annotations
@@ -24,7 +28,7 @@ from collections.abc import Set as AbstractSet
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
-from shlex import quote
+from shlex import join, quote
 
 import orjson
 
@@ -35,6 +39,7 @@ from zmqim.commands.output.printer import Printer
 from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.cluster_contact import ask_cluster, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
+from zmqim.commands.parts.lost_data import ALLOW_EMPTY, check_lost_data
 from zmqim.commands.parts.notification_checks import library_warnings
 from zmqim.commands.parts.start_checks import check_change, check_settings, check_stored_data
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
@@ -136,7 +141,9 @@ def run(arguments: Mapping[str, str | None]) -> int:
     if not given:
         publish_by_default(guarded_ports(topology))
     published_ports()  # A fault in the variable must end the start before it leaves any file.
-    remarks = check_settings(topology, processes)
+    typed, allows_empty = f"{_own_program()} {join(sys.argv[1:])}", bool(arguments.get(ALLOW_EMPTY))
+    remarks = check_lost_data(topology, data, processes, typed, allows_empty=allows_empty)
+    remarks += check_settings(topology, processes)
     if not data.locked():
         check_stored_data(topology, data, processes)
     if not data.run.exists():
@@ -579,9 +586,14 @@ def _addresses(gateway: Gateway) -> dict[str, str]:
 
 
 def _own_command() -> str:
-    """Return `zmqim`, or the words that started it if the shell would not find it."""
+    """Return the words that run a command beside this cluster."""
     if published_ports() and container_id():
         return f"docker exec -it {container_id()} zmqim"
+    return _own_program()
+
+
+def _own_program() -> str:
+    """Return `zmqim`, or the words that started it if the shell would not find it."""
     command = sys.argv[0]
     if command.endswith("__main__.py"):
         return f"{quote(sys.executable)} -m zmqim"

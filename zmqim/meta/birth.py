@@ -39,7 +39,7 @@ from zmqim.ring.document import RingDocument, StorageLike
 SET_ASIDE = b"-"
 """Value of `BirthStatus.born` from an empty storage that can join a cluster, but never helps to
 found one, because there may have been data. For example, its damaged data was moved to
-`quarantine/`."""
+`quarantine/`, or its host has lost the data folder."""
 
 
 FORMER = "its data is from before `zmqim recover`, and the cluster went on without it"
@@ -212,6 +212,12 @@ class BirthCore:
             return self._sentence_of_empty()
         return self._sentence_of_unfinished(self.record)
 
+    @property
+    def needs_operator(self) -> bool:
+        """True if all storages are empty, and one of them may have had data."""
+        told = {self._empty, *map(self._told_by, self._others)}
+        return self.record is None and SET_ASIDE in told and told <= {b"", SET_ASIDE}
+
     def _sentence_of_empty(self) -> str:
         silent = [name for name in self._others if self._told_by(name) is None]
         if silent:
@@ -224,11 +230,11 @@ class BirthCore:
         if self._empty:
             aside.append(self._name)
         holders = [name for name in self._others if self._told_by(name) not in (b"", SET_ASIDE)]
-        if aside and not holders:
+        if self.needs_operator:
             return (
-                f"{_listed(aside)} set damaged data aside, and no other storage has data of the"
-                " cluster, so no new cluster is born. Put back a good copy, or remove the folder"
-                " quarantine there to start with nothing"
+                f"{_listed(aside)} lost data or set damaged data aside, and no other storage has"
+                " data of the cluster, so no new cluster is born. Mount the volumes, or restore a"
+                " backup. docs/operate/lost-data.md also says how to start with nothing"
             )
         if holders:
             return f"waits for {_listed(holders)} to finish the birth of the cluster"

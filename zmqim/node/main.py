@@ -45,6 +45,7 @@ from zmqim.node.learned_topology import LearnedTopology
 from zmqim.node.reports import ReportWriter
 from zmqim.node.status.topology_problems import TOPOLOGY_VERSION
 from zmqim.node.stopping import StopRequest
+from zmqim.node.witness import Witness
 from zmqim.process import ProcessContext
 from zmqim.system.resolver import RESOLVER
 from zmqim.system.scheduling import go_first
@@ -133,6 +134,7 @@ def _run(
         learned.keep(newer)
         control.set_fact(TOPOLOGY_VERSION, newer.version)
 
+    witness = Witness(topology, data)
     context = ProcessContext(
         topology=topology,
         me=me,
@@ -154,6 +156,8 @@ def _run(
         board=Board().answer,
         reads_files=reads_files,
         keep_topology=keep_topology,
+        has_had_data=witness.forbids_birth(),
+        note_data=witness.create,
     )
     logger.info("starting", incarnation=identity.incarnation, pid=os.getpid())
     if me.role is not Role.ROUTER:

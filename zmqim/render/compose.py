@@ -10,11 +10,14 @@ import json
 import zlib
 from collections.abc import Sequence
 
+from zmqim.node import witness
 from zmqim.render.caddy import CADDYFILE, FOLDER, caddyfile
 from zmqim.render.choices import Choices
 from zmqim.render.needs import (
     BACKUP_HOUR,
     STOP_SECONDS,
+    WITNESS_FOLDER,
+    WITNESS_NAME,
     HostNeeds,
     backup_folder,
     file_folders,
@@ -27,6 +30,8 @@ DATA = "/srv/zmqim-data"
 """The data folder in the image. The image starts in /srv, so commands need no --data."""
 TOPOLOGY = "/etc/zmqim-topology"
 """A folder and not a file: Docker would not show a replaced file to a running container."""
+WITNESS = "witness"
+"""The folder of the witness, beside compose.yaml. `down --volumes` would delete a volume."""
 CADDY_IMAGE = "docker.io/library/caddy:2"
 _NO_CHOICES = Choices()
 
@@ -39,13 +44,14 @@ def files_for_compose(
     binds = [f"{one}:{one}:ro" for one in file_folders(topology)]
     binds += [f"{one}:{one}" for one in upload_folders(topology)]
     common = _common(image, binds)
+    of_server = _common(image, [f"./{WITNESS}:{WITNESS_FOLDER}", *binds])
     for host in topology.hosts:
         is_alone = len(topology.hosts) == 1
         folder = "" if is_alone else f"{host.name}/"
         words = ["up", f"{TOPOLOGY}/topology.toml", "--data", DATA]
         words += [] if is_alone else ["--host", host.name]
         needs = needs_of(topology, "" if is_alone else host.name, choices.memory_gb)
-        services, volumes = [_zmqim(words, needs) + common], ["data"]
+        services, volumes = [_zmqim(words, needs) + of_server], ["data"]
         if backups := backup_folder(topology, choices.backup_folder):
             services.append(_backup(choices.backup_keep) + common + _backup_mount(backups))
         if topology.domain:
@@ -55,6 +61,12 @@ def files_for_compose(
         found[f"{folder}compose.yaml"] = _compose(topology.cluster, services, volumes)
         found[f"{folder}topology/topology.toml"] = topology.text
     return found
+
+
+def witness_folders(topology: Topology) -> list[str]:
+    """Return the folders in which the containers create their witnesses."""
+    is_alone = len(topology.hosts) == 1
+    return [WITNESS if is_alone else f"{host.name}/{WITNESS}" for host in topology.hosts]
 
 
 def _compose(cluster: str, services: Sequence[str], volumes: Sequence[str]) -> str:
@@ -77,6 +89,9 @@ def _zmqim(words: Sequence[str], needs: HostNeeds) -> str:
     return f"""\
   zmqim:
     command: {json.dumps(words)}
+    # While this file exists, a lost volume does not become an empty chat.
+    environment:
+      {witness.VARIABLE}: {WITNESS_FOLDER}/{WITNESS_NAME}
     # `zmqim up` stops its processes in order.
     stop_grace_period: {STOP_SECONDS}s
     healthcheck:

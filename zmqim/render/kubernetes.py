@@ -13,10 +13,19 @@ from textwrap import indent
 from typing import NamedTuple
 
 from zmqim.errors import UsageError
+from zmqim.node import witness
 from zmqim.node.supervising.ports import PRIVILEGED_PORTS
 from zmqim.render.choices import Choices
 from zmqim.render.exposure import is_keyless, outer_listeners
-from zmqim.render.needs import STOP_SECONDS, file_folders, needs_of, upload_folders, variables_of
+from zmqim.render.needs import (
+    STOP_SECONDS,
+    WITNESS_FOLDER,
+    WITNESS_NAME,
+    file_folders,
+    needs_of,
+    upload_folders,
+    variables_of,
+)
 from zmqim.render.pods import cluster_name, pod_topology
 from zmqim.render.rollout import rollout_script
 from zmqim.topology import Listener, Topology
@@ -260,6 +269,7 @@ spec:
             - name: POD
               valueFrom:
                 fieldRef: {{fieldPath: metadata.name}}
+            - {{name: {witness.VARIABLE}, value: {WITNESS_FOLDER}/{WITNESS_NAME}}}
           envFrom:
             - secretRef: {{name: {secret_name(name)}, optional: {_yes(not variables_of(topology))}}}
           startupProbe:
@@ -283,6 +293,7 @@ spec:
           volumeMounts:
             - {{name: data, mountPath: {DATA}}}
             - {{name: topology, mountPath: {TOPOLOGY}}}
+            - {{name: witness, mountPath: {WITNESS_FOLDER}}}
             # `zmqim segment` reads a stopped storage through temporary copies.
             - {{name: tmp, mountPath: /tmp}}
 {_backup_mount() if backup_gb else ""}\
@@ -291,6 +302,9 @@ spec:
       volumes:
         - name: topology
           configMap: {{name: {name}-topology}}
+        # rollout.sh creates this ConfigMap. Then lost volumes do not become an empty chat.
+        - name: witness
+          configMap: {{name: {name}-witness, optional: true}}
         - name: tmp
           emptyDir: {{}}
 {_backup_volume(backup_gb) if backup_gb else ""}\

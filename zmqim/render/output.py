@@ -36,6 +36,8 @@ class Rendered(NamedTuple):
     site_files: Mapping[str, str] = {}
     """First versions of the files that belong to the site. No run overwrites them."""
     notes: Sequence[str] = ()
+    open_folders: Sequence[str] = ()
+    """Folders in which the user of a container creates files."""
 
 
 class OutputFolder:
@@ -80,11 +82,21 @@ class OutputFolder:
         for name, text in rendered.site_files.items():
             if not (self.path / name).exists():
                 self._write(name, text)
+        for name in rendered.open_folders:
+            self._create_open_folder(self.path / name)
         tables = {name: table for name, table in self._record.items() if name != _CHECKSUMS}
         tables[self._target] = values
         tables[_CHECKSUMS] = {json.dumps(name): one for name, one in checksums.items()}
         self._write(RECORD, _HEAD + toml_text(tables))
         return notes
+
+    def _create_open_folder(self, path: Path) -> None:
+        try:
+            if not path.exists():
+                path.mkdir()
+                path.chmod(0o1777)  # Only root could give the folder to the container's user.
+        except OSError as error:
+            raise write_error(path, error) from None
 
     def _save_copy(self, name: str, text: str) -> Path:
         # The checksum in the name keeps the copies of earlier runs.

@@ -4,12 +4,15 @@ The pods must start in parallel, because storages wait for each other. The rolli
 StatefulSet deletes the last pod even while the first one is down, and it ignores the disruption
 budget. So the StatefulSet leaves its updates to this script.
 
-The script asks the pods only questions that the previous release can answer too.
+The script asks the pods only questions that the previous release can answer too. It also creates
+the witness (`zmqim.node.witness`), because a pod can write only to volumes that may get lost.
 """
 
 from __future__ import annotations
 
 from typing import Final
+
+from zmqim.render.needs import WITNESS_NAME
 
 _SCRIPT: Final = r"""#!/bin/sh
 # `zmqim render kubernetes` wrote this file. Run it after `kubectl apply`: it replaces each outdated
@@ -58,6 +61,13 @@ is_replicated() {
     ! echo "$states" | grep -qv true
 }
 
+# While this ConfigMap exists, pods that have lost their volumes do not start an empty chat.
+note_data() {
+    kubectl "$@" get configmap "$name-witness" > /dev/null 2>&1 ||
+        kubectl "$@" create configmap "$name-witness" --from-literal=@WITNESS@=yes ||
+        echo "Warning: without the ConfigMap $name-witness, lost volumes start an empty chat." >&2
+}
+
 said='' since=$(date +%s)
 while :; do
     next=''
@@ -72,6 +82,7 @@ while :; do
     elif ! is_replicated "$@"; then
         why="some partitions are not fully replicated"
     elif [ -z "$outdated" ]; then
+        note_data "$@"
         echo "These pods are up to date and serve:$all"
         exit 0
     else
@@ -94,4 +105,4 @@ done
 
 def rollout_script(name: str) -> str:
     """Return the script for the StatefulSet `name`."""
-    return _SCRIPT.replace("@NAME@", name)
+    return _SCRIPT.replace("@NAME@", name).replace("@WITNESS@", WITNESS_NAME)

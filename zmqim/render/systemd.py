@@ -9,11 +9,13 @@ import json
 from pathlib import PurePosixPath
 
 from zmqim.errors import UsageError
+from zmqim.node import witness
 from zmqim.render.caddy import CADDYFILE, caddyfile
 from zmqim.render.choices import Choices
 from zmqim.render.needs import (
     BACKUP_HOUR,
     STOP_SECONDS,
+    WITNESS_NAME,
     HostNeeds,
     backup_folder,
     file_folders,
@@ -94,7 +96,9 @@ ExecStart={PROGRAM} up {words} --data {DATA}
 # Keys and other secrets, as lines VARIABLE=value. Only root may read this file.
 EnvironmentFile=-{SETTINGS}/secrets.env
 User=zmqim
-StateDirectory=zmqim
+# While this file exists, a lost data folder does not become an empty chat.
+Environment={witness.VARIABLE}={DATA}-witness/{WITNESS_NAME}
+StateDirectory=zmqim zmqim-witness
 StateDirectoryMode=0700
 TimeoutStartSec=infinity
 

@@ -98,6 +98,8 @@ def _run(context: ProcessContext) -> None:
     record = read_birth(folder)
     if record is not None:
         check_birth(folder, record, topology, ring)
+    # If the cluster was born long ago, this storage joins it and never founds one.
+    was_born = context.has_had_data or topology.layout is not None
     birth = BirthCore(
         identity.name,
         identity.node_uuid,
@@ -105,8 +107,7 @@ def _run(context: ProcessContext) -> None:
         ring,
         topology.storages,
         record,
-        # A cluster with a layout was born long ago, so this storage joins and never founds one.
-        was_set_aside=holds_quarantine(folder) or topology.layout is not None,
+        was_set_aside=holds_quarantine(folder) or was_born,
         log_version=LOG_VERSION,
     )
     # Open existing data before any message is sent, so that damaged data joins no cluster.
@@ -135,6 +136,8 @@ def _run(context: ProcessContext) -> None:
                 return
             opened = _open(context, ring, birth)
         stores, core = opened
+        if warning := context.note_data():
+            context.logger.warning(warning)
         for peer in storage_birth.peers.values():
             core.peer_up(now_ms(), peer)
         core.view_changed(now_ms(), storage_birth.view)

@@ -13,7 +13,7 @@ from zmqim.releases import V0_7, V0_8, Release
 def _since(release: Release, effect: str) -> bool:
     """Declare a behaviour of the defaults of `release`. `check` and `doctor` print `effect`.
 
-    Of the processes, only gateways may read a behaviour, because `zmqim apply` restarts only them
+    Only gateways may use a behaviour after their start, because `zmqim apply` restarts only them
     when it changes.
     """
     return field(default=False, metadata={"release": release, "effect": effect})
@@ -44,6 +44,9 @@ class Behaviours:
         V0_8, "`zmqim backup restore` applies later erasures and revocations again"
     )
     undo_is_final: bool = _since(V0_8, "a second `zmqim apply --undo` changes nothing")
+    lost_data_stops_start: bool = _since(
+        V0_8, "a server that has lost its data does not start as an empty chat"
+    )
 
 
 def behaviours_of(release: Release) -> dict[str, str]:

@@ -87,6 +87,7 @@ SYSTEMCTL = r"""#!/bin/sh -e
 # Runs a service with the user, variables and capabilities of its unit.
 file_of() { ls "/etc/systemd/system/$1" "/lib/systemd/system/$1" 2> /dev/null | grep -m 1 .; }
 value() { sed -n "s/^$1=//p" "$(file_of "$unit.service")"; }
+runs() { grep -qs '^State:.[^Z]' "/proc/$1/status"; }
 become() {
     set -a
     eval "$(value Environment)"
@@ -94,6 +95,10 @@ become() {
         case $file in -*) [ ! -e "${file#-}" ] || . "${file#-}" ;; *) . "$file" ;; esac
     done
     $(value ExecStartPre | sed 's/^-+//')
+    for name in $(value StateDirectory); do
+        install -d -m "$(value StateDirectoryMode | grep . || echo 755)" -o "$(value User)" \
+            "/var/lib/$name"
+    done
     user=$(value User) cap=$(value AmbientCapabilities | sed 's/CAP_/,+/' | tr A-Z a-z)
     HOME=$(getent passwd "$user" | cut -d: -f6)
     cd /
@@ -119,7 +124,10 @@ while b"READY=1" not in notes.recv(4096): pass' &
     fi
     become "$(value ExecStart)" < /dev/null >> /var/log/journal 2>&1 &
     echo $! > "/var/lib/$unit.pid"
-    [ -z "$waits" ] || wait "$ready"
+    [ -n "$waits" ] || return 0
+    while runs "$ready" && runs $!; do sleep 0.1; done
+    runs $! || { kill "$ready"; rm "/var/lib/$unit.pid"; exit 1; }
+    wait "$ready"
 }
 stop() {
     file_of "$unit.service" > /dev/null # systemd refuses a unit that it does not know.
@@ -127,7 +135,7 @@ stop() {
     pid=$(cat "/var/lib/$unit.pid")
     rm "/var/lib/$unit.pid"
     kill "$pid"
-    while grep -qs '^State:.[^Z]' "/proc/$pid/status"; do sleep 0.1; done
+    while runs "$pid"; do sleep 0.1; done
 }
 verb=$1 waits=yes
 shift
@@ -159,6 +167,7 @@ class Site:
         (folder / "server.sh").write_text(SERVER)
         shutil.copytree(ROOT / "deploy", folder / f"files{HOME}/zmqim/deploy")
         programs = {"ssh": SSH, "systemctl": SYSTEMCTL, "apt-get": APT_GET, "python3": PYTHON}
+        programs["journalctl"] = "#!/bin/sh\ntail /var/log/journal\n"
         scripts = {f"/usr/local/bin/{name}": _filled(text) for name, text in programs.items()}
         for name, text in {**files, **scripts}.items():
             path = folder / f"files{name}"

@@ -19,6 +19,7 @@ from helpers.repository import ROOT
 PAGE = (ROOT / "docs/start/one-server.md").read_text()
 DOMAIN, ORIGIN = "chat.example.com", "https://www.example.com"
 DATA = "--data /var/lib/zmqim"
+WITNESS = "/var/lib/zmqim-witness"
 OPTIONS = "/etc/zmqim/systemd/caddy/options.caddy"
 ROOT_CERTIFICATE = "/var/lib/caddy/.local/share/caddy/pki/authorities/local/root.crt"
 BARE = f"""
@@ -104,10 +105,13 @@ def check_a_mistake_in_caddys_settings_stops_the_upgrade(site, visitor):
 def check_the_good_backup_returns_after_an_empty_start(site, secret):
     good = site.run("basename -s .backup.json /var/backups/zmqim/*.backup.json").split()[-1]
     site.run("systemctl stop zmqim; rm -r /var/lib/zmqim/*")
-    for task in ("install", "upgrade"):
-        assert "The chat has no data" in site.run(f"! {command(task)}")
-    site.run("systemctl start zmqim zmqim-nightly")  # as after a reboot and a night
+    site.run("! systemctl start zmqim")  # as after a reboot
+    site.run(f"rm -r {WITNESS}")  # as on a server of 0.7
+    assert "The chat has no data" in site.run(f"! {command('upgrade')}")
+    site.run(f"rm {WITNESS}/had-data; systemctl start zmqim zmqim-nightly")
     assert site.run(f"zmqim keys jwt {DATA}").strip() != secret
+    assert good in site.run(f"! {command('restore')}")
+    site.run(f"zmqim status {DATA}")  # The refused restore has not stopped the chat.
     assert good in site.run(f"! {command('restore')} yesterday")
     assert "from before the restore is in" in site.run(f"{command('restore')} {good}")
     assert site.run(f"zmqim keys jwt {DATA}").strip() == secret

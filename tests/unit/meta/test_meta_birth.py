@@ -287,10 +287,11 @@ def test_nothing_is_founded_while_anyone_set_data_aside(aside: NodeName) -> None
         asked = SET_ASIDE if name == aside else b""
         assert told == {BirthStatus(asked, False, True)}
         assert one.record is None
+        assert one.needs_operator
         assert one.sentence == (
-            f"{aside} set damaged data aside, and no other storage has data of the cluster, so no"
-            " new cluster is born. Put back a good copy, or remove the folder quarantine there to"
-            " start with nothing"
+            f"{aside} lost data or set damaged data aside, and no other storage has data of the"
+            " cluster, so no new cluster is born. Mount the volumes, or restore a backup."
+            " docs/operate/lost-data.md also says how to start with nothing"
         )
 
 

@@ -38,6 +38,8 @@ case "$*" in
         printf $pod >> deleted
         touch new-$pod
         if [ -e broken-image ]; then touch down-$pod; else rm -f down-$pod; fi ;;
+    "get configmap three-hosts-witness") [ -e witness ] ;;
+    "create configmap three-hosts-witness --from-literal=had-data=yes") touch witness ;;
     *) exit 2 ;;
 esac
 """
@@ -82,3 +84,4 @@ def test_the_script_stops_a_pod_only_while_all_others_serve(state, deleted, code
         check=False,
     )
     assert ((tmp_path / "deleted").read_text(), done.returncode) == (deleted, code), done.stderr
+    assert (tmp_path / "witness").exists() == (code == 0)

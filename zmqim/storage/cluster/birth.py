@@ -80,7 +80,10 @@ def begin(context: ProcessContext, endpoint: Endpoint, storage_birth: StorageBir
         endpoint.flush(now)
         if birth.sentence != said:
             said = birth.sentence
-            context.logger.info("the cluster is not born yet", why=said)
+            if birth.needs_operator:
+                context.logger.warning(said)
+            else:
+                context.logger.info("the cluster is not born yet", why=said)
         wake = min(endpoint.next_wake(now), now + BIRTH_REPEAT_MS, birth.next_wake() or now)
         if control_fd in endpoint.wait(max(0, wake - now), extra_fds):
             context.control.serve(status)

@@ -1,0 +1,85 @@
+"""The witness: a file outside of the data folder, which shows that the folder has had data.
+
+An empty data folder cannot tell a first start from a lost disk, or from a volume that is not
+mounted. So each storage creates the witness before it serves. While the witness exists, an empty
+storage may join its cluster, but founds no new one. Only the file's existence counts.
+
+The witness is ``$ZMQIM_WITNESS``, or else a file in ``~/.local/state/zmqim/``.
+"""
+
+from __future__ import annotations
+
+import os
+from hashlib import blake2b
+from pathlib import Path
+from typing import Final
+
+from zmqim.errors import DiskError
+from zmqim.node.folders import DataFolder
+from zmqim.store.folder.files import create_folder, disk_errors, sync_file, sync_folder
+from zmqim.topology import Topology
+
+VARIABLE: Final = "ZMQIM_WITNESS"
+
+
+class Witness:
+    """The witness of one cluster's data folder."""
+
+    def __init__(self, topology: Topology, data: DataFolder) -> None:
+        self.path = _path_of(topology, data)
+        self.is_binding = topology.behaviours.lost_data_stops_start or bool(topology.domain)
+        """True if the witness prevents a new cluster. A public server never starts empty."""
+        self._data = data
+
+    def exists(self) -> bool:
+        """Return True if the data folder has had data."""
+        return os.path.exists(self.path)
+
+    def forbids_birth(self) -> bool:
+        """Return True if an empty storage must not help to found a cluster."""
+        return self.is_binding and self.exists()
+
+    def create(self) -> str:
+        """Create the witness durably. Return a warning if it is binding and cannot be created,
+        because a chat must also serve without it. Otherwise return an empty string."""
+        fault = self._try_to_create()
+        if not fault or not self.is_binding:
+            return ""
+        return (
+            f"zmqim cannot note that this host has data ({fault}). If the data folder is lost, the"
+            " host may start as an empty chat. docs/operate/lost-data.md says where the note"
+            f" belongs, and how to set {VARIABLE}"
+        )
+
+    def remove(self) -> None:
+        """Allow a new cluster. Raise `DiskError` if the witness cannot be removed."""
+        with disk_errors(self.path):
+            self.path.unlink()
+            sync_folder(self.path.parent)
+
+    def _try_to_create(self) -> str:
+        if not self.path.is_absolute():
+            return f"{self.path} is no absolute path"
+        if Path(os.path.realpath(self.path)).is_relative_to(os.path.realpath(self._data.path)):
+            return f"{self.path} would be lost with the data folder"
+        if self.exists():
+            return ""
+        text = b"zmqim has had data in %s\n" % os.fsencode(self._data.path)
+        try:
+            with disk_errors(self.path):
+                create_folder(self.path.parent)
+                self.path.write_bytes(text)  # No rename: several storages may write at once.
+                sync_file(self.path)
+                sync_folder(self.path.parent)
+        except DiskError as error:
+            return error.what
+        return ""
+
+
+def _path_of(topology: Topology, data: DataFolder) -> Path:
+    if given := os.environ.get(VARIABLE):
+        return Path(given)
+    state = os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")
+    # Links are not followed, because a link may be lost together with the data.
+    place = topology.cluster_id + os.fsencode(os.path.abspath(data.path))
+    return Path(state, "zmqim", f"{topology.cluster}-{blake2b(place, digest_size=8).hexdigest()}")
