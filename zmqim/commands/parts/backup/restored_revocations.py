@@ -120,7 +120,7 @@ class RestoredRevocations:
 
     def _old_data_beside(self, data: DataFolder, found: BackupSet) -> list[Path]:
         """Return the folder to which the manual moves the old data, if it is from this cluster."""
-        old = data.path.with_name(f"{data.path.name}.old")
+        old = data.path.parent / f"{data.path.name}.old"
         try:
             # In a folder such as /tmp, any user could put tokens and keys there.
             owners = 0, os.geteuid(), old.parent.stat().st_uid
