@@ -37,9 +37,9 @@ ONE_KEY: Final = (
 )
 """The cluster tells a process with an old key nothing, not even that its host was removed."""
 REFUSED_HINT: Final = (
-    "If `zmqim status` on another host does not list this host, it was removed from the cluster:"
-    " leave it stopped, and give it no key. Otherwise give all hosts the same topology file,"
-    " version of zmqim and bus key."
+    "If run/topology.toml in another host's data folder has no [[host]] table for this host, this"
+    " host was removed from the cluster: leave it stopped, and give it no key. Otherwise give all"
+    " hosts the same topology file, version of zmqim and bus key."
 )
 KEYS_DIFFER: Final = "their bus keys differ"
 ANOTHER_CLUSTER: Final = 0
