@@ -16,6 +16,8 @@ PRODUCT: Final = ("zmqim", "javascript")
 topologies and pages of the manual are tested too."""
 RIGS: Final = "tests/helpers/cores"
 """The helpers that build the cores of a server without processes. They depend on internals."""
+_GIT_PACKAGE: Final = "package.json"
+"""The part of the product that lets npm install the client from git."""
 _SCHEMAS: Final = "tests/helpers/schemas"
 _INSTALLED: Final = (".venv", "javascript/node_modules", "tests/clients/node_modules")
 _NOT_COPIED: Final = shutil.ignore_patterns("node_modules", "__pycache__")
@@ -41,6 +43,8 @@ def prepare(release: Path, source: Path) -> None:
     for name in PRODUCT:
         shutil.rmtree(release / name)
         _copy(source, release, [name])
+    if (source / _GIT_PACKAGE).exists():
+        shutil.copy(source / _GIT_PACKAGE, release)
     for name in _INSTALLED:
         (release / name).symlink_to(ROOT / name)
     follow_moves(release / "zmqim", [release / "tests", release / "tools"])
