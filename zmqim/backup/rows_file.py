@@ -22,7 +22,7 @@ import zstandard
 
 from zmqim.backup.folder import StoredFile
 from zmqim.errors import DamagedData
-from zmqim.store.folder.files import create_folder, disk_errors
+from zmqim.store.folder.files import create_folder, disk_errors, sync_folder
 
 MAGIC: Final = b"zmqimrow"
 END: Final = b"zmqimend"
@@ -66,6 +66,7 @@ class RowsWriter:
         with disk_errors(self._path):
             self._file.flush()
             os.fsync(self._file.fileno())
+            sync_folder(self._path.parent)
         self.close()
         return StoredFile(self._name, self.size, self._digest.hexdigest())
 

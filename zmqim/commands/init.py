@@ -42,6 +42,7 @@ from zmqim.limits import MB, PROCESSES_MAX
 from zmqim.node.folders import DataFolder, write_error
 from zmqim.ring.guarantee import guarantee
 from zmqim.sizing.topology_text import NewCluster, topology_text
+from zmqim.store.folder.files import sync_written
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, read
 from zmqim.topology.domain import is_domain
 from zmqim.topology.http_settings import as_origin
@@ -159,6 +160,7 @@ def _write(path: Path, text: str, *, may_replace: bool) -> None:
     try:
         with path.open("w" if may_replace else "x", encoding="utf-8") as file:
             file.write(text)
+        sync_written(path)
     except FileExistsError:
         raise UsageError(
             f"{str(path)!r} exists already.",

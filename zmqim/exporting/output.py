@@ -20,6 +20,7 @@ from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
 from zmqim.exporting.payloads import on_one_line
 from zmqim.files.objects import Expected
 from zmqim.importing.readers.fields import FORMAT_VERSION
+from zmqim.store.folder.files import make_folders, sync_written
 
 FLAWS_KEPT_MAX: Final = 20
 """Maximum number of damaged files that an export names. When reached: it only counts them."""
@@ -85,8 +86,9 @@ class Output:
         # Users choose the names, so a path takes only a harmless ending from them.
         ending = _ENDING.search(row.info.name)
         target = self._files / row.file_id[:2] / (row.file_id + (ending[0] if ending else ""))
-        target.parent.mkdir(parents=True, exist_ok=True)
+        make_folders(target.parent)
         copyfile(source, target)
+        sync_written(target)
         self.summary.counts["files"] += 1
         return {
             "path": str(target.relative_to(self._files.parent)),

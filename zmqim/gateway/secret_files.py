@@ -13,12 +13,13 @@ import re
 import tempfile
 from collections.abc import Callable
 from contextlib import suppress
-from functools import partial
+from functools import cache, partial
 from pathlib import Path
 from typing import TYPE_CHECKING, Final, Generic, Protocol, TypeVar
 
 from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.saved_text import as_seen, read_secret_file
+from zmqim.store.folder.files import sync_name
 from zmqim.system.paths import absolute_path
 from zmqim.topology.file_settings import Credentials, FileSettings
 from zmqim.topology.http_settings import WukongimKey
@@ -108,17 +109,35 @@ def watch_of(
     return SecretWatch(title or settings.title, user.secret, read, take, port, logger)
 
 
+def has_secret(path: Path) -> bool:
+    """Return True if the file exists. From then on it survives a power cut."""
+    if not os.path.exists(path):
+        return False
+    _sync_once(path)
+    return True
+
+
+@cache
+def _sync_once(path: Path) -> None:
+    """Sync the name, because the worker that created the file may not have done so yet."""
+    with suppress(OSError):  # The disk may be read-only.
+        sync_name(path)
+
+
 def create_secret(path: Path, text: str) -> bool:
-    """Write a new secret and return True, unless the file exists. Workers may try at once."""
+    """Write a new secret durably and return True, unless the file exists. Workers may try at
+    once."""
+    is_new = False
     try:
         with suppress(FileExistsError), tempfile.NamedTemporaryFile("w", dir=path.parent) as file:
             print(text, file=file, flush=True)
             os.fsync(file.fileno())
             os.link(file.name, path)
-            return True
+            is_new = True
+        sync_name(path)
     except OSError as error:
         raise UsageError(f"The key {str(path)!r} cannot be written: {error.strerror}.") from None
-    return False
+    return is_new
 
 
 def secret_of(settings: SecretPlace) -> bytes:

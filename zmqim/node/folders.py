@@ -30,7 +30,7 @@ import orjson
 
 from zmqim.errors import AlreadyRunning, DiskError, NotRunning, UsageError, ZmqimError
 from zmqim.formats.saved_text import read_secret_file
-from zmqim.store.folder.files import sync_folder
+from zmqim.store.folder.files import make_folders, sync_folder, sync_name
 from zmqim.system.paths import absolute_path
 from zmqim.topology import API_KEY_VARIABLE, Topology, check_api_key, given_api_key
 
@@ -115,7 +115,7 @@ class DataFolder:
         """Create folders in the data folder. If root does this, the new folders belong to the
         owner of the data folder, whose processes must use them."""
         try:
-            self.path.mkdir(parents=True, exist_ok=True)
+            make_folders(self.path)
             owner = self.path.stat()
             for folder in folders:
                 is_new = not folder.exists()
@@ -125,6 +125,8 @@ class DataFolder:
                 if is_new and os.geteuid() == 0:
                     with suppress(PermissionError):  # A container can deny this to root.
                         os.chown(folder, owner.st_uid, owner.st_gid, follow_symlinks=False)
+                if is_new:
+                    sync_name(folder)
         except OSError as error:
             if error.errno in _DISK_FAULTS:
                 raise write_error(self.path, error) from None

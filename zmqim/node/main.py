@@ -24,6 +24,7 @@ import signal
 import sys
 import uuid
 from collections.abc import Callable, Mapping
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 from types import TracebackType
@@ -47,6 +48,7 @@ from zmqim.node.status.topology_problems import TOPOLOGY_VERSION
 from zmqim.node.stopping import StopRequest
 from zmqim.node.witness import Witness
 from zmqim.process import ProcessContext
+from zmqim.store.folder.files import sync_name
 from zmqim.system.resolver import RESOLVER
 from zmqim.system.scheduling import go_first
 from zmqim.system.wall_clock import CLOCK
@@ -108,6 +110,10 @@ def _run(
     run = _shell_of(me.role)
     folder = data.path / gateway_of(me.name)
     folder.mkdir(mode=0o700, exist_ok=True)
+    # Each start syncs, because an earlier process may have died between these two steps. A
+    # read-only disk refuses the sync, and a storage then fails at its first write.
+    with suppress(OSError):
+        sync_name(folder)
     identity = _identity(topology, me, folder)
     metrics = Metrics()
     metrics.about_process(build_text(), compiled=is_compiled())

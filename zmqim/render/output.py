@@ -17,6 +17,7 @@ from zmqim.errors import UsageError
 from zmqim.node.folders import write_error
 from zmqim.render.choices import Values, checked_values
 from zmqim.render.pods import toml_text
+from zmqim.store.folder.files import make_folders, sync_written
 
 RECORD = "render.toml"
 COPIES = "replaced.old"
@@ -107,8 +108,9 @@ class OutputFolder:
     def _write(self, name: str, text: str) -> None:
         path = self.path / name
         try:
-            path.parent.mkdir(parents=True, exist_ok=True)
+            make_folders(path.parent)
             path.write_text(text, encoding="utf-8", errors="surrogateescape")
+            sync_written(path)
         except OSError as error:
             raise write_error(path, error) from None
 

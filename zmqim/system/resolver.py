@@ -10,6 +10,7 @@ reach the cluster, while the DNS is silent.
 
 from __future__ import annotations
 
+import os
 import re
 import socket
 import time
@@ -155,7 +156,9 @@ class Resolver:
         with suppress(OSError):  # On a full disk, a restarted process needs the DNS.
             path.parent.mkdir(exist_ok=True)
             try:
-                unfinished.write_text("\n".join(addresses), encoding="ascii")
+                with unfinished.open("w", encoding="ascii") as file:
+                    print(*addresses, sep="\n", end="", file=file, flush=True)
+                    os.fsync(file.fileno())  # After a power cut, the DNS may be down too.
                 unfinished.replace(path)
             finally:
                 unfinished.unlink(missing_ok=True)

@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.serialization import load_pem_public_key
 
 from zmqim.errors import UsageError, WireError
 from zmqim.formats.saved_text import read_secret_file
-from zmqim.gateway.secret_files import create_secret, secret_of
+from zmqim.gateway.secret_files import create_secret, has_secret, secret_of
 from zmqim.system.paths import absolute_path
 from zmqim.topology.secrets import JWT_SECRET
 from zmqim.topology.user_settings import JwtSettings
@@ -51,7 +51,7 @@ def with_secret(settings: JwtSettings, data: Path) -> JwtSettings:
     if not settings.generate_secret:
         return settings
     path = data / JWT_SECRET.data_file
-    if not os.path.exists(path):
+    if not has_secret(path):
         # 64 bytes are enough for HS512 too.
         create_secret(path, os.urandom(32).hex())
     return replace(settings, secret_file=str(path))

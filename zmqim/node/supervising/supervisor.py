@@ -61,6 +61,7 @@ from zmqim.node.supervising.supervision import (
     Supervision,
     Terminate,
 )
+from zmqim.store.folder.files import sync_name
 from zmqim.system.orphans import reap_orphans
 from zmqim.telemetry.logs import readable, tail
 from zmqim.topology import Process, Topology, read
@@ -561,7 +562,10 @@ class Supervisor:
             if not folder.exists():
                 return
             aside.parent.mkdir(mode=0o700, exist_ok=True)
+            sync_name(aside.parent)
             folder.rename(aside)
+            sync_name(aside)
+            sync_name(folder)
         except OSError as error:
             # For example, a folder with its own disk cannot move. The other processes go on.
             self._logger.warning("old data not moved", name=name, reason=error.strerror)

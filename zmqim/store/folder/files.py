@@ -60,13 +60,32 @@ def sync_file(path: Path) -> None:
         os.close(descriptor)
 
 
+def sync_written(path: Path) -> None:
+    """Make the content and the name of a file durable. Do nothing for a pipe or a terminal."""
+    if path.is_file():
+        sync_file(path)
+        sync_name(path.resolve())
+
+
+def sync_name(path: Path) -> None:
+    """Make the name of a file or folder durable, if this user may read the folder above it."""
+    with suppress(PermissionError):
+        sync_folder(path.parent)
+
+
+def make_folders(folder: Path) -> None:
+    """Create `folder` and its parents, durably. Raise OSError if that fails."""
+    missing = [path for path in (folder, *folder.parents) if not path.exists()]
+    folder.mkdir(parents=True, exist_ok=True)
+    for path in missing:
+        sync_name(path)
+
+
 def create_folder(folder: Path) -> None:
     """Create `folder` and its parents, durably."""
-    with disk_errors(folder):
-        missing = [folder, *folder.parents]
-        for path in reversed([path for path in missing if not path.exists()]):
-            path.mkdir(exist_ok=True)
-            sync_folder(path.parent)
+    if not folder.exists():
+        with disk_errors(folder):
+            make_folders(folder)
 
 
 def write_file(path: Path, content: bytes) -> None:

@@ -18,7 +18,7 @@ from cryptography.hazmat.primitives.serialization import (
 
 from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.base64_text import base64_bytes, base64_url
-from zmqim.gateway.secret_files import create_secret, secret_of
+from zmqim.gateway.secret_files import create_secret, has_secret, secret_of
 from zmqim.topology.notification_settings import NotificationSettings, ServiceSettings
 
 _SCALAR_SIZE = 32
@@ -101,7 +101,7 @@ def with_key(service: ServiceSettings, data: Path) -> ServiceSettings:
 
 def create_vapid_key(path: Path) -> bool:
     """Write a new key and return True, unless the file exists. Several workers may try at once."""
-    if os.path.exists(path):
+    if has_secret(path):
         return False
     scalar = ec.generate_private_key(ec.SECP256R1()).private_numbers().private_value
     return create_secret(path, base64_url(scalar.to_bytes(_SCALAR_SIZE)))
