@@ -95,23 +95,9 @@ def _run(context: ProcessContext) -> None:
         context.logger.warning("the last process ended by SIGBUS: checking every file for damage")
         for name in (JOURNAL_NAME, ROWS_NAME):
             check_readable(folder / name)
-    record = read_birth(folder)
-    if record is not None:
-        check_birth(folder, record, topology, ring)
-    # If the cluster was born long ago, this storage joins it and never founds one.
-    was_born = context.has_had_data or topology.layout is not None
-    birth = BirthCore(
-        identity.name,
-        identity.node_uuid,
-        topology.cluster_id,
-        ring,
-        topology.storages,
-        record,
-        was_set_aside=holds_quarantine(folder) or was_born,
-        log_version=LOG_VERSION,
-    )
+    birth = birth_of(context, ring)
     # Open existing data before any message is sent, so that damaged data joins no cluster.
-    opened = None if birth.phase is Phase.WAITING else _open(context, ring, birth)
+    opened = None if birth.phase is Phase.WAITING else open_storage(context, ring, birth)
     logged = [ms_of(one.log.hlc) for one in opened[1].multi_raft.cores.values()] if opened else []
     CLOCK.start(
         context.data / "run", context.logger.warning, saves=True, logged_ms=max(logged, default=0)
@@ -134,7 +120,7 @@ def _run(context: ProcessContext) -> None:
         if opened is None:
             if not begin(context, endpoint, storage_birth):
                 return
-            opened = _open(context, ring, birth)
+            opened = open_storage(context, ring, birth)
         stores, core = opened
         if warning := context.note_data():
             context.logger.warning(warning)
@@ -154,10 +140,33 @@ def _run(context: ProcessContext) -> None:
         endpoint.close()
 
 
-def _open(
+def birth_of(context: ProcessContext, ring: RingDocument) -> BirthCore:
+    """Return the birth of the cluster, as far as the storage's folder knows it."""
+    topology, identity, folder = context.topology, context.identity, context.folder
+    record = read_birth(folder)
+    if record is not None:
+        check_birth(folder, record, topology, ring)
+    # If the cluster was born long ago, this storage joins it and never founds one.
+    was_born = context.has_had_data or topology.layout is not None
+    return BirthCore(
+        identity.name,
+        identity.node_uuid,
+        topology.cluster_id,
+        ring,
+        topology.storages,
+        record,
+        was_set_aside=holds_quarantine(folder) or was_born,
+        log_version=LOG_VERSION,
+    )
+
+
+def open_storage(
     context: ProcessContext, ring: RingDocument, birth: BirthCore
 ) -> tuple[Stores, StorageCore]:
+    """Open the stores of a born storage, and return them with their core."""
     stores = open_stores(context.folder, context.topology)
+    for path in stores.torn_files:
+        context.logger.warning("cut off a write that a power cut left unfinished", file=str(path))
     try:
         return stores, _core_on(stores, context, ring, birth)
     except DamagedData:

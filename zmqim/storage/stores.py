@@ -11,6 +11,7 @@ from pathlib import Path
 from time import perf_counter_ns
 from typing import Final
 
+from zmqim.errors import DamagedData
 from zmqim.ids import NodeUuid
 from zmqim.meta.record import BirthRecord
 from zmqim.releases import release_of_log
@@ -60,6 +61,10 @@ class Stores:
         self.room = room
         self.segments = segments
         self.reserve: ReserveFile | None = None
+        self.torn_files: list[Path] = []
+        """The files whose torn end was cut off at the opening."""
+        self.lost_end: DamagedData | None = None
+        """The damage of a journal that lacks its last synced batches."""
         self.written = 0
         """Bytes of log entries and rows written since the last call of `disk_state`."""
         self.syncs = Durations()
@@ -70,8 +75,11 @@ class Stores:
         self._table_grew_at = 0
 
     def check(self, ends: dict[int, End], applied: dict[int, End]) -> None:
-        """Raise `DamagedData` if a log ends before the last entry that was synced or applied."""
+        """Raise `DamagedData` if a log ends before the last entry that was synced or applied,
+        or if the journal lacks a synced vote."""
         self.mark.check(ends, applied)
+        if self.lost_end is not None:
+            raise self.lost_end
 
     def write_journal(self, batch: JournalBatch) -> None:
         """Write and sync entries, then note the last entry of each log in the durable mark."""
@@ -197,4 +205,7 @@ def _open(folder: Path, topology: Topology, room: DiskRoom, *, create: bool) -> 
         rows = open_rows(folder / ROWS_NAME, create=create, write_buffer_bytes=buffer)
         segments = SegmentFiles(folder / SEGMENTS_NAME, folder / ROWS_NAME)
         opened.pop_all()
-    return Stores(journal, rows, mark, room, segments)
+    stores = Stores(journal, rows, mark, room, segments)
+    stores.torn_files = journal.torn_files() + rows.torn_files
+    stores.lost_end = journal.lost_end()
+    return stores

@@ -166,6 +166,18 @@ class LevelJournal:
         else:
             self._roll()
 
+    def torn_files(self) -> list[Path]:
+        """Return the files whose torn end was cut off at the opening."""
+        return [path for one in self._generations for path in one.folder.torn_files]
+
+    def lost_end(self) -> DamagedData | None:
+        """Return the damage if synced batches are missing. They may have had only votes, which
+        the durable mark does not show."""
+        newest = self._generations[-1].folder
+        return (
+            damaged(newest.path, "lacks batches that were synced") if newest.lacks_changes else None
+        )
+
     def load(self) -> dict[int, LoadedPartition]:
         return self._state.loaded()
 
@@ -472,7 +484,8 @@ def _set_unready_aside(generations: list[Generation], folder: Path, create: bool
         if ready == number_body(generation.number):
             continue
         is_newest = generation is generations[-1]
-        if ready is not None or not is_newest or not (create or len(generations) > 1):
+        was_ready = ready is not None or generation.folder.lacks_changes
+        if was_ready or not is_newest or not (create or len(generations) > 1):
             raise damaged(folder / _name(generation.number), "is not a READY generation")
         generation.folder.close()
         generations.remove(generation)

@@ -11,7 +11,6 @@ from pathlib import Path
 from typing import Final
 
 from zmqim.limits import KB, MB, WRITE_BUFFER_BYTES
-from zmqim.store.interface import RowStore
 from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder, is_created
 
 ROWS_CACHE_BYTES: Final = 32 * MB
@@ -24,7 +23,7 @@ assert ROWS_OPEN_FILES_MAX < KB
 
 def open_rows(
     folder: Path, *, create: bool = False, write_buffer_bytes: int = WRITE_BUFFER_BYTES
-) -> RowStore:
+) -> LevelFolder:
     """Open the rows. `create` makes a missing folder, so use it only
     before the birth record exists."""
     options = LevelOptions(

@@ -286,6 +286,7 @@ def test_a_generation_without_its_ready_row_is_set_aside(tmp_path: Path, open_ra
     shutil.copytree(tmp_path / "raft" / "g000001", tmp_path / "raft" / "g000002")
     for log in (tmp_path / "raft" / "g000002").glob("*.log"):
         cut(log, 0)
+    (tmp_path / "raft" / "g000002" / "SYNCED").unlink()
     assert open_raft().read(0, 1, 20, MB) == bodies(0, 1, 20)
     assert folders(tmp_path / "raft") == ["g000001", "g000002.aside1"]
 

@@ -61,6 +61,8 @@ def check_journal(place: Place, messages: Messages, progress: Progress) -> Itera
                 if (place.folder / MARK_NAME).exists():
                     shutil.copyfile(place.folder / MARK_NAME, mark)
                 _check_mark(mark, record.partitions + _META_LOGS, ends)
+                if (lost_end := journal.lost_end()) is not None:
+                    raise lost_end
             except DamagedData as fault:
                 yield _damage(place, twin.error(fault))
             yield from _check_applied(place, messages, loaded)

@@ -7,6 +7,7 @@ With their default settings, LevelDB and plyvel lose data without an error
   of LevelDB.
 - Ranges are read with `raw_iterator`, because `iterator` ends early at damage, without an error.
 - Opening never creates a folder.
+- Opening cuts off a record that a power cut has torn, but never a synced record.
 - Our own lock guards the folder.
 - After a failed write, a folder refuses reads and writes until it is opened again. LevelDB itself
   would append after the incomplete record and continue to acknowledge writes.
@@ -19,7 +20,7 @@ from __future__ import annotations
 import os
 import re
 import shutil
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from threading import Thread
@@ -29,7 +30,15 @@ from typing import Any, Final
 import plyvel
 from zlib_ng.zlib_ng import crc32
 
-from zmqim.errors import AlreadyRunning, DamagedData, DiskError, LaterData, UsageError, ZmqimError
+from zmqim.errors import (
+    AlreadyRunning,
+    DamagedData,
+    DiskError,
+    LaterData,
+    UnreadableFile,
+    UsageError,
+    ZmqimError,
+)
 from zmqim.releases import CURRENT, V0_1, V0_2
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import (
@@ -49,7 +58,10 @@ from zmqim.store.leveldb.damaged_file import (
     key_ranges,
 )
 from zmqim.store.leveldb.logs import check_logs
+from zmqim.store.leveldb.manifest import read_manifest
+from zmqim.store.leveldb.synced_end import SyncRecorder, read_synced_end
 from zmqim.store.leveldb.tables import damaged_table
+from zmqim.store.leveldb.torn_end import cut_torn_ends
 from zmqim.store.leveldb.write_back import WriteBack
 
 CLEAN_NAME: Final = "CLEAN"
@@ -215,17 +227,39 @@ class LevelFolder:
         """The reason why this store refuses reads and writes until the
         folder is opened again, if any."""
         self._pid = os.getpid()
-        self._lock = _lock(path)
-        try:
-            check_logs(path)
-            self._database = _open(path, options, create=False)
-        except ZmqimError:
-            self._lock.release()
-            raise
+        self.torn_files: list[Path] = []
+        """The files whose torn end was cut off at the opening."""
+        with ExitStack() as opened:
+            self._lock = _lock(path)
+            opened.callback(self._lock.release)
+            self._database = self._open_after_crash(options)
+            opened.callback(self._database.close)
+            # LevelDB has just written a new manifest, which has the last change of the logs.
+            with disk_errors(path):
+                manifest = read_manifest(path, 1)
+            opened.pop_all()
+        synced = read_synced_end(path).sequence
+        sequence = synced if manifest is None else manifest.last_sequence
+        self.lacks_changes = sequence < synced
+        """True if LevelDB has dropped synced batches at the end of its log, without an error."""
+        self._recorder = SyncRecorder(path, sequence)
         self._write_back = WriteBack(path)
         self._get = self._database.get
         self._snapshots: list[LevelSnapshot] = []
         self._compaction: Thread | None = None
+
+    def _open_after_crash(self, options: LevelOptions) -> Any:
+        try:
+            check_logs(self.path)
+            return _open(self.path, options, create=False)
+        except UnreadableFile:
+            raise  # Mapping such a file into memory would end the process with SIGBUS.
+        except DamagedData:
+            self.torn_files = cut_torn_ends(self.path)
+            if not self.torn_files:
+                raise
+        check_logs(self.path)
+        return _open(self.path, options, create=False)
 
     def get(self, key: bytes) -> bytes | None:
         if self._broken is not None:
@@ -315,7 +349,12 @@ class LevelFolder:
                 else:
                     framed = FRAME_HEADER + body
                     put(key, framed + checksum(key + framed).to_bytes(4, "little"))
+            self._recorder.prepare()
             batch.write()
+            self._recorder.record(len(rows), is_compacting=self.is_compacting)
+        except DiskError as error:
+            self._broken = error.what
+            raise
         except plyvel.Error as error:
             self._broken = _words(error)
             if _is_damage(error):
@@ -374,6 +413,7 @@ class LevelFolder:
         self._broken = self._broken or "it was closed"
         self._database.close()
         self._write_back.close()
+        self._recorder.close()
         self._lock.release()
 
     def _given_up(self) -> DiskError:

@@ -11,7 +11,6 @@ tables. But then the logs of these tables are gone too, so the next log begins t
 
 from __future__ import annotations
 
-from collections.abc import Mapping
 from itertools import pairwise
 from pathlib import Path
 from struct import Struct
@@ -21,7 +20,7 @@ from zmqim.errors import DamagedData
 from zmqim.store.folder.damage import damaged
 from zmqim.store.folder.files import disk_errors
 from zmqim.store.leveldb.log_records import HEADER, records_of
-from zmqim.store.leveldb.manifest import read_manifest
+from zmqim.store.leveldb.manifest import Manifest, read_manifest
 
 BATCH: Final = Struct("<QI")
 """Layout of the beginning of a batch: sequence number of its first change, and number of
@@ -42,28 +41,28 @@ class Span(NamedTuple):
 def check_logs(folder: Path) -> None:
     """Raise `DamagedData` if changes are missing before the newest log."""
     logs = {int(path.stem): path for path in folder.glob("*.log")}
-    _check_manifest(folder, logs)
-    if len(logs) < 2:
+    manifest = read_manifest(folder, MANIFEST_RECORDS_MAX)
+    # A power cut can bring back a log that LevelDB has removed, with a torn end.
+    oldest_log = 0 if manifest is None else manifest.oldest_log
+    needed = [log for number, log in sorted(logs.items()) if number >= oldest_log]
+    if manifest is not None and needed:
+        _check_manifest(manifest, needed[0])
+    if len(needed) < 2:
         return
-    spans = [(path, span_of(path)) for _, path in sorted(logs.items())]
+    spans = [(path, span_of(path)) for path in needed]
     for (older, span), (newer, later) in pairwise(spans):
         if later is not None and (span is None or span.behind != later.first):
             raise _gap(older, newer)
 
 
-def _check_manifest(folder: Path, logs: Mapping[int, Path]) -> None:
+def _check_manifest(manifest: Manifest, first_log: Path) -> None:
     """Raise `DamagedData` if the manifest lacks its last records. LevelDB finds all other damage in
     it."""
-    manifest = read_manifest(folder, MANIFEST_RECORDS_MAX)
-    if manifest is None:
-        return
-    oldest_log = manifest.oldest_log
-    needed = [log for number, log in sorted(logs.items()) if number >= oldest_log]
     # LevelDB removes a log only after the manifest names a later one. Until then, the record of a
     # compaction can have a sequence number of the later log.
-    is_removed = oldest_log > 0 and oldest_log not in logs
-    if needed and (is_removed or _first_sequence(needed[0]) > manifest.last_sequence + 1):
-        raise _gap(manifest.path, needed[0])
+    is_removed = manifest.oldest_log not in (0, int(first_log.stem))
+    if is_removed or _first_sequence(first_log) > manifest.last_sequence + 1:
+        raise _gap(manifest.path, first_log)
 
 
 def _first_sequence(log: Path) -> int:

@@ -33,19 +33,27 @@ class Manifest(NamedTuple):
     """Numbers of the tables in use. LevelDB adds a table only after it has finished the table."""
 
 
-def read_manifest(folder: Path, records_max: int | None = None) -> Manifest | None:
+def current_manifest(folder: Path) -> Path | None:
+    """Return the manifest that the file CURRENT names, or None if there is no such file."""
+    current = folder / "CURRENT"
+    name = current.read_bytes().strip().decode(errors="replace") if current.exists() else ""
+    return folder / name if name.startswith("MANIFEST-") and (folder / name).is_file() else None
+
+
+def read_manifest(
+    folder: Path, records_max: int | None = None, end: int | None = None
+) -> Manifest | None:
     """Return the manifest that the file CURRENT names, or None if the manifest is missing or its
     records make no sense. LevelDB checks the checksums of the records when it opens the folder.
 
-    With `records_max`, decode only the last records. Then `tables` is incomplete.
+    With `records_max`, decode only the last records. Then `tables` is incomplete. With `end`,
+    decode only the records before this offset.
     """
-    current = folder / "CURRENT"
-    name = current.read_bytes().strip().decode(errors="replace") if current.exists() else ""
-    path = folder / name
-    if not name.startswith("MANIFEST-") or not path.is_file():
+    path = current_manifest(folder)
+    if path is None:
         return None
     # Read to the end first: a compiled generator that is left early keeps its file open.
-    records = deque(records_of(path, RECORD_BYTES_MAX), records_max)
+    records = deque(records_of(path, RECORD_BYTES_MAX, end), records_max)
     oldest_log = last_sequence = 0
     tables: set[int] = set()
     try:

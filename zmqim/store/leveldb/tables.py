@@ -92,7 +92,7 @@ def bad_block(table: Path, key: bytes) -> tuple[bytes, Block] | None:
 def empty_block(size: int) -> bytes:
     """Return a valid block of `size` bytes that has no rows, with its trailer."""
     content = bytes(size + 1)
-    return content + _U32.pack(_masked(crc32c(content)))
+    return content + _U32.pack(masked(crc32c(content)))
 
 
 def _blocks(table: Path, low: bytes, high: bytes) -> list[Block]:
@@ -131,7 +131,7 @@ def _checked(file: BinaryIO, offset: int, size: int) -> bytes:
 
 def is_checksum(stored: bytes, crc: int) -> bool:
     """Return True if LevelDB stores the checksum `crc` as these four bytes."""
-    return _U32.pack(_masked(crc)) == stored
+    return _U32.pack(masked(crc)) == stored
 
 
 def entries_of(block: bytes) -> Iterator[tuple[bytes, bytes]]:
@@ -160,7 +160,8 @@ def varints(data: bytes, at: int) -> Iterator[tuple[int, int]]:
             value = shift = 0
 
 
-def _masked(crc: int) -> int:
+def masked(crc: int) -> int:
+    """Return the number that LevelDB stores for a checksum."""
     return (((crc >> 15) | (crc << 17)) + _MASK_DELTA) & 0xFFFFFFFF
 
 

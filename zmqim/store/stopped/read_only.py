@@ -98,7 +98,5 @@ def _link(folder: Path, path: Path) -> None:
             _link(entry, path / entry.name)
         elif entry.name not in _NOT_COPIED and entry.suffix not in _SUFFIXES_NOT_COPIED:
             shutil.copyfile(entry, path / entry.name)
-    # The copies come first. So a bad sector in the manifest is an error there, and does not end the
-    # process here, where the manifest is mapped into memory.
     for table in tables_in_use(folder):
         (path / table.name).symlink_to(table)
