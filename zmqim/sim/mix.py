@@ -254,6 +254,7 @@ FEATURES: Final = {
     "short_logs": Feature(0.15, _setting(short_logs=True)),
     "sliced_reads": Feature(0.15, _sizing(slice_work=8)),
     "host_faults": Feature(0.15, _striking(*HOST_FAULTS)),
+    "power_cuts": Feature(0.1, _striking("power_cut")),
     "narrow_link": Feature(0.4, _narrow_link),
     "refusals": Feature(0.1, _refusals),
     "clock_skew": Feature(0.15, _setting(skew_ms=2_000)),

@@ -34,7 +34,7 @@ HOST_FAULTS = ("kill_host", "cut_host", "cut_two_hosts")
 """Faults of clusters in which several processes share a host."""
 ZONE_FAULTS = ("kill_zone", "cut_zone")
 """Faults of clusters with zones."""
-ALL_FAULTS = (*FAULTS, *DISK_FAULTS, *HOST_FAULTS, *ZONE_FAULTS, "clock_leap")
+ALL_FAULTS = (*FAULTS, *DISK_FAULTS, *HOST_FAULTS, *ZONE_FAULTS, "clock_leap", "power_cut")
 LOST_DISKS = ("lose_disk", "lose_disk_and_rows", "lose_zone")
 SPLITS = ("cut_one_way", "cut_both_ways", "isolate", "cut_host", "cut_two_hosts", "reset", "pause")
 """Faults that take links down while the processes live on."""

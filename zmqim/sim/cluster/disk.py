@@ -14,6 +14,7 @@ import msgspec
 from zmqim.chat.machine.rows.keys import Keys
 from zmqim.errors import DamagedData
 from zmqim.segments.layout import SegmentInfo, segment_name
+from zmqim.sim.cluster.torn_write import Remains, tear
 from zmqim.sim.world import World
 from zmqim.store.interface import End, JournalBatch, Rows
 from zmqim.store.memory import MemoryJournal, MemoryMark, MemoryRowStore, MemorySegments
@@ -33,6 +34,9 @@ class Disk:
         self.rows = MemoryRowStore(write_buffer_bytes=WRITE_BUFFER_BYTES)
         self.segments = MemorySegments()
         self.is_full = False
+        self.torn_writes = 0
+        """Number of batches that a power cut has torn."""
+        self._looks_damaged = False
         self._world = world
         self._random: Random = world.fork()
         self._mark = MemoryMark()
@@ -80,8 +84,18 @@ class Disk:
         self.rows.crash(self._random)
         self._world.note("crash", self._random.random())
 
+    def survives_power_cut(self, bodies: Iterable[bytes | None]) -> bool:
+        """Cut the power during the sync of a batch. Return True if all of the batch is there."""
+        remains = tear(b"".join(filter(None, bodies)), self._random)
+        self.torn_writes += remains is Remains.TORN
+        self._looks_damaged |= remains is Remains.DAMAGED
+        return remains is Remains.WHOLE
+
     def check(self, ends: dict[int, End]) -> None:
-        """Raise `DamagedData` if a log in the journal ends before its last synced entry."""
+        """Raise `DamagedData` if a log in the journal ends before its last synced entry, or if a
+        start would take a torn batch for damage."""
+        if self._looks_damaged:
+            raise DamagedData("a torn batch is taken for damage", path="raft")
         for partition, end in self._mark.ends.items():
             if ends.get(partition, (0, 0)) < end:
                 raise DamagedData(

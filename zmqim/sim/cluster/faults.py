@@ -44,6 +44,7 @@ class Nemesis:
             "kill_storage": lambda: self._kill("storage"),
             "crash_in_turn": self._crash_in_turn,
             "kill_everyone": self._kill_everyone,
+            "power_cut": self._plan_power_cut,
             "cut_one_way": lambda: self._cut(both_ways=False),
             "cut_both_ways": lambda: self._cut(both_ways=True),
             "isolate": self._isolate,
@@ -198,6 +199,27 @@ class Nemesis:
             return
         for node in self._everyone:
             if node.is_alive:
+                node.kill()
+                node.boot()
+
+    def _plan_power_cut(self) -> None:
+        """Let all processes lose power together, just when one of the next writes has begun."""
+        writes_left = self._random.randint(1, 4)
+
+        def count() -> None:
+            nonlocal writes_left
+            writes_left -= 1
+            if not writes_left:
+                self.world.after(0, self._cut_power)
+
+        for node in self._storages:
+            node.on_write = count
+
+    def _cut_power(self) -> None:
+        for node in [] if self.is_stopped else self._everyone:
+            if node.is_alive:
+                if isinstance(node, StorageNode):
+                    node.lose_power()
                 node.kill()
                 node.boot()
 

@@ -462,6 +462,10 @@ class StorageNode(Node[StorageCore]):
         self.sizes = sizes
         self.crash_in = -1
         """Number of effects after which the process dies, or -1 if no crash is planned."""
+        self.on_write: Callable[[], None] | None = None
+        """Hears of each write when it begins."""
+        self._writing: StorageEffect | None = None
+        """The write whose sync has not ended."""
         self.must_cut_logs = False
         """True if the next turn begins with logs that are too large."""
         self.full_seal: FullSeal
@@ -481,6 +485,21 @@ class StorageNode(Node[StorageCore]):
         self.world.note("lose_disk", self.name)
         self.disk = Disk(self.world, self.disk.sync_us)
         self._uuid = NodeUuid(self._random.randbytes(16))
+
+    def lose_power(self) -> None:
+        """Kill the process. A batch whose sync has not ended is whole or torn."""
+        bodies: list[bytes | None]
+        match self._writing:
+            case WriteJournal(batch):
+                bodies = [body for entries in batch.entries.values() for body in entries]
+            case WriteState(rows):
+                bodies = [body for _, body in rows]
+            case _:
+                self.kill()
+                return
+        if self.disk.survives_power_cut(bodies):
+            self._write(self._writing)
+        self.kill()
 
     def ask_to_seal(self) -> None:
         """Send the request of `zmqim segment seal`. A storage that is dead does not get it."""
@@ -560,6 +579,7 @@ class StorageNode(Node[StorageCore]):
         self._mismatches += self.core.counters["digest_mismatches"]
         self._installs += self.core.counters["snapshots_installed"]
         self.crash_in = -1
+        self._writing = None
         self.disk.crash()
 
     def _turn(self, now: Milliseconds) -> None:
@@ -616,6 +636,9 @@ class StorageNode(Node[StorageCore]):
                 continue
             # The effects are performed in order: messages before a write are sent before it.
             self.endpoint.flush(now)
+            self._writing = effect
+            if self.on_write is not None:
+                self.on_write()
             delay = self.disk.sync_delay()
             self._busy_until = max(self._busy_until, self.world.now + delay + 1)
             self.world.after(delay, partial(self._synced, self.life, effects, place))
@@ -630,6 +653,7 @@ class StorageNode(Node[StorageCore]):
             self._busy_until = max(self._busy_until, self.world.now + MS + 1)
             self.world.after(MS, partial(self._synced, life, effects, place))
             return
+        self._writing = None
         self._write(effects[place])
         self._perform(self.now(), effects, place + 1)
 
