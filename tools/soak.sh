@@ -35,6 +35,8 @@ ZMQIM_HTTP_REQUESTS=${HTTP:-10000} python -m pytest tests/clients/http_api/test_
 ZMQIM_FUZZ_FRAMES=${FUZZ:-50000} python -m pytest tests/clients/wkproto/test_fuzz.py
 ZMQIM_DAMAGES=${DAMAGES:-1000} tests tests/unit/storage/audit/test_damages_everywhere.py
 ZMQIM_POWER_CUTS=${CUTS:-50} python -m pytest tests/processes/damage/test_power_cut.py
+ZMQIM_POWER_STATES=${POWER_STATES:-2500} ZMQIM_POWER_RECOVERIES=${RECOVERIES:-250} ZMQIM_POWER_SEED=$RANDOM \
+    python -m pytest tests/processes/damage/test_power_cut_states.py
 
 # Faults on real processes.
 python -m tools.chaos.healing

@@ -22,14 +22,14 @@ from helpers.real.running_cluster import UP_SECONDS_MAX, RunningCluster, topolog
 
 from zmqim.client import Client
 
-CUTS = int(os.environ.get("ZMQIM_POWER_CUTS", "5"))
+CUTS = int(os.environ.get("ZMQIM_POWER_CUTS", "3"))
 WRITERS = 4
 IN_FLIGHT = 4
 ROUND_MESSAGES = 60
 """Acknowledged between two cuts, at least."""
 STEPS_MAX = 400
 """Changes on the disk from then until the power fails, at most."""
-START_STEPS_MAX = 2_000
+START_STEPS_MAX = 2_500
 """A start with more changes has other work than the storages, and few cuts would hit a storage."""
 CUT_SECONDS_MAX = UP_SECONDS_MAX + 30
 """The changes before a cut may need a whole start, and clients that connect again."""

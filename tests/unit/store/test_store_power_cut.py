@@ -20,7 +20,7 @@ from typing import Any
 
 import plyvel
 import pytest
-from helpers.disks.power_cut import SECTOR_BYTES, PowerCutDisk
+from helpers.disks.power_cut import PowerCutDisk
 from helpers.disks.segment_content import records_of, written
 
 from zmqim.errors import DamagedData, DiskError, ZmqimError
@@ -73,74 +73,6 @@ def sync(path: Path) -> None:
 # ---- the disk ----------------------------------------------------------------------------------
 
 
-def test_only_its_own_fsync_makes_content_durable_and_a_prefix_may_survive(
-    disk: PowerCutDisk,
-) -> None:
-    file, other = disk.folder / "file", disk.folder / "other"
-    found = set()
-    for seed in range(40):
-        file.write_bytes(b"synced")
-        sync(file)
-        with file.open("ab") as appending:
-            appending.write(b" not synced")
-        other.write_bytes(b"other")
-        sync(other)
-        disk.cut(seed)
-        assert other.read_bytes() == b"other"
-        found.add(file.read_bytes())
-    assert {b"synced", b"synced not synced"} < found, found
-    assert all(b"synced not synced".startswith(content) for content in found)
-
-
-def test_names_change_in_order_and_become_durable_with_any_fsync(disk: PowerCutDisk) -> None:
-    found = set()
-    for seed in range(40):
-        folder = disk.folder / str(seed)
-        folder.mkdir()
-        (folder / "synced").write_bytes(b"content")
-        sync(folder / "synced")
-        (folder / "1").touch()
-        (folder / "2").mkdir()
-        (folder / "1").rename(folder / "2" / "3")
-        (folder / "synced").unlink()
-        disk.cut(seed)
-        found.add(tuple(sorted(str(path.relative_to(folder)) for path in folder.rglob("*"))))
-    assert found == {
-        ("synced",),
-        ("1", "synced"),
-        ("1", "2", "synced"),
-        ("2", "2/3", "synced"),
-        ("2", "2/3"),
-    }
-
-
-def test_a_file_that_is_renamed_without_a_sync_can_be_empty(disk: PowerCutDisk) -> None:
-    found = set()
-    for seed in range(20):
-        (disk.folder / "new").write_bytes(b"new")
-        (disk.folder / "new").rename(disk.folder / "file")
-        sync(disk.folder)
-        disk.cut(seed)
-        found.add((disk.folder / "file").read_bytes())
-    assert {b"", b"new"} <= found
-
-
-def test_older_bytes_are_torn_at_sectors_only(disk: PowerCutDisk) -> None:
-    file = disk.folder / "file"
-    found = set()
-    for seed in range(40):
-        file.write_bytes(b"a" * 4 * SECTOR_BYTES)
-        sync(file)
-        with file.open("r+b") as writing:
-            writing.write(b"b" * 4 * SECTOR_BYTES)
-        disk.cut(seed)
-        content = file.read_bytes()
-        found.add(content.count(b"b"))
-        assert content == content.replace(b"a", b"").ljust(len(content), b"a")
-    assert {0, 4 * SECTOR_BYTES} < found
-    assert all(count % SECTOR_BYTES == 0 for count in found)
-
-
 def test_when_the_power_fails_nothing_works_until_the_cut(disk: PowerCutDisk) -> None:
     disk.fail_after(2)
     (disk.folder / "1").touch()
@@ -185,15 +117,16 @@ def write_into_three_logs(path: str, test: Connection) -> None:
         log_of.append(max(name for name in os.listdir(path) if name.endswith(".log")))
     # A later row is synced before the rows of the older log are written to a table.
     database.put(b"%04d" % len(log_of), bytes(1_000), sync=True)
+    for folder in (Path(path), Path(path).parent):
+        sync(folder)
     test.send([*log_of, log_of[-1]])
     test.recv()
     database.close()
 
 
 def test_leveldb_loses_a_suffix_of_each_of_its_last_two_logs(disk: PowerCutDisk) -> None:
-    losses = 0
-    for seed in range(12):
-        path = disk.folder / str(seed)
+    for number in range(40):  # LevelDB's thread may have written the table before the cut.
+        path = disk.folder / str(number)
         # A process of its own, because LevelDB gets SIGBUS if it reads a table just now.
         ours, theirs = Pipe()
         writer = get_context("spawn").Process(
@@ -205,12 +138,13 @@ def test_leveldb_loses_a_suffix_of_each_of_its_last_two_logs(disk: PowerCutDisk)
         ours.send(None)
         writer.join()
         assert writer.exitcode in (0, -signal.SIGBUS)
-        disk.cut(seed)
+        disk.cut()
         database = plyvel.DB(str(path), create_if_missing=False, paranoid_checks=True)
         found = {int(key) for key, _ in database}
         database.close()
-        losses += lost_under_later_rows(found, log_of, len(log_of) - 1)
-    assert losses, "a synced row says nothing about rows in an older log"
+        if lost_under_later_rows(found, log_of, len(log_of) - 1):
+            return
+    pytest.fail("a synced row says nothing about rows in an older log")
 
 
 def test_the_memory_store_loses_as_leveldb_does() -> None:
