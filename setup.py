@@ -11,9 +11,11 @@ from __future__ import annotations
 import ast
 import os
 import platform
+import subprocess
 from pathlib import Path
 
 from setuptools import Extension, setup
+from setuptools.command.build_ext import build_ext
 from setuptools.command.build_py import build_py
 
 GROUPS = {
@@ -111,6 +113,26 @@ class BuildWithTopologies(build_py):
             self.copy_file(str(file), str(folder / file.name))
 
 
+class BuildWithOneHeader(build_ext):
+    """Compiles Python.h only once. mypyc writes a short C file for each of some hundred modules,
+    and GCC would spend three quarters of its time for these files on this header."""
+
+    def build_extensions(self) -> None:
+        """Precompile the header, and then build. If GCC cannot use the result, it ignores it."""
+        short = [one for one in self.extensions if "." in one.name and not one.optional]
+        if short:
+            source = Path(self.build_temp, "header", "source.h")
+            self.mkpath(str(source.parent))
+            source.write_text("#include <Python.h>\n")
+            options = [*short[0].extra_compile_args, *(f"-I{one}" for one in self.include_dirs)]
+            result = source.with_name("Python.h.gch")
+            compiler = self.compiler.compiler_so
+            subprocess.run([*compiler, *options, source, "-o", result], check=False)
+            for extension in short:
+                extension.include_dirs = [str(source.parent), *extension.include_dirs]
+        super().build_extensions()
+
+
 def compiled() -> list[Extension]:
     """Return the extension modules that setuptools must build."""
     try:
@@ -166,7 +188,7 @@ def _has_keywords(path: Path) -> bool:
 
 if __name__ == "__main__":
     setup(
-        cmdclass={"build_py": BuildWithTopologies},
+        cmdclass={"build_py": BuildWithTopologies, "build_ext": BuildWithOneHeader},
         ext_modules=compiled() if os.environ.get("ZMQIM_COMPILE") == "1" else [],
         options={"build_ext": {"parallel": os.cpu_count()}},
     )
