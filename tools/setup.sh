@@ -206,6 +206,17 @@ install_deploy_programs() {
     touch "$folder/.installed"
 }
 
+# Installs the packages of an extra of setup.cfg. `pip install -e` would also replace zmqim, which
+# other targets may be using.
+install_extra() {
+    .venv/bin/python -c 'import configparser, sys
+setup = configparser.ConfigParser()
+setup.read("setup.cfg", encoding="utf-8")
+print(setup["options.extras_require"][sys.argv[1]])' "$1" |
+        PYTHONWARNINGS=ignore .venv/bin/python -m pip install --quiet --no-compile \
+            --disable-pip-version-check --requirement /dev/stdin
+}
+
 # Makes Debian's plyvel visible in the virtual environment.
 link_plyvel() {
     local folder
@@ -256,11 +267,11 @@ case $wanted in
         ;;
     docs)
         echo "Installing Sphinx into .venv ..."
-        PYTHONWARNINGS=ignore .venv/bin/python -m pip install --quiet --no-compile -e '.[docs]'
+        install_extra docs
         ;;
     all)
         echo "Installing the schemas of Docker Compose and Kubernetes ..."
-        .venv/bin/python -m pip install --quiet --no-compile -e '.[schemas]'
+        install_extra schemas
         if command -v npm >/dev/null; then
             echo "Installing the JavaScript SDKs and tools of the tests ..."
             (cd tests/clients && npm install --silent --no-audit --no-fund)
