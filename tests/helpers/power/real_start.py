@@ -9,7 +9,16 @@ from helpers.clients.http_calls import Api
 from helpers.power.model import write_image
 from helpers.power.restart import adopt_storages
 from helpers.power.states import State
-from helpers.power.story import GROUP, GROUPS, SEARCH, WORD, FileContent, Message, Recording
+from helpers.power.story import (
+    GROUP,
+    GROUPS,
+    SEARCH,
+    WORD,
+    FileContent,
+    Message,
+    Recording,
+    witness_in,
+)
 from helpers.real.running_cluster import RunningCluster, wait_for
 
 
@@ -20,7 +29,8 @@ def check_real_start(recording: Recording, state: State, top: Path) -> None:
     adopt_storages(top / "data")
     facts = recording.facts_at(state.step)
     messages = [one for one in facts if isinstance(one, Message) and one.data == "data"]
-    with closing(RunningCluster(top, (top / "topology.toml").read_text())) as cluster:
+    text = (top / "topology.toml").read_text()
+    with witness_in(top), closing(RunningCluster(top, text)) as cluster:
         cluster.up(cwd=top)
         api = Api(cluster.http, cluster.api_key)
         for group in GROUPS:

@@ -17,6 +17,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from random import Random
 
+import pytest
 from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.power.model import Change
@@ -30,8 +31,10 @@ GROUP = 2
 WORD = "lighthouse"
 """Each short message has this word, so a search must find them all."""
 SEARCH = "/plugins/wk.plugin.search/usersearch"
+WITNESS = "witness/had-data"
 NEVER = 2**62
 SETTINGS = """
+defaults = "0.8"
 partitions = 2
 [limits]
 reserve_file_bytes = 4_096
@@ -87,6 +90,14 @@ class Recording:
         return [one for one in self.facts if one.since <= step < one.until]
 
 
+@contextmanager
+def witness_in(top: Path) -> Iterator[None]:
+    """Let new processes keep their witness on the disk of the story."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("ZMQIM_WITNESS", str(top / WITNESS))
+        yield
+
+
 def record_story(folder: Path, replicas: int, seed: int) -> Recording:
     """Play the story in the empty `folder`."""
     (folder / "disk").mkdir()
@@ -97,7 +108,8 @@ def record_story(folder: Path, replicas: int, seed: int) -> Recording:
     cluster.data, cluster.topology = disk.folder / "data", disk.folder / "topology.toml"
     story = _Story(disk, cluster, application, Random(seed))
     try:
-        story.play(replicas)
+        with witness_in(disk.folder):
+            story.play(replicas)
         return Recording(disk.changes(), story.facts)
     finally:
         cluster.kill_all()
@@ -149,7 +161,7 @@ class _Story:
         self._run("render", "systemd", "new.toml", "--out", "units")
         self._keep("units/*")
         self._cluster.up(cwd=self._disk.folder)
-        self._keep("data/secrets/api_key", "data/secrets/jwt_secret")
+        self._keep("data/secrets/api_key", "data/secrets/jwt_secret", WITNESS)
         self._api = Api(self._cluster.http, self._cluster.api_key)
         assert self._api.done("/notifications/services")["vapid_public_key"]
         self._keep("data/secrets/vapid_key")
@@ -247,7 +259,7 @@ class _Story:
         self.facts += [
             Message("restored", one.group, one.sequence, one.text, since=since) for one in stored
         ]
-        self._keep("restored/secrets/*", "restored/files/*/*/*")
+        self._keep("restored/secrets/*", "restored/*/ORIGIN", "restored/files/*/*/*")
 
     def _run(self, *words: str) -> str:
         done = zmqim(*words, cwd=self._disk.folder)

@@ -16,6 +16,7 @@ from zmqim.commands.parts.wukongim.liveness import alive_for_probes
 from zmqim.commands.parts.wukongim.volumes import has_data
 from zmqim.errors import UsageError
 from zmqim.node.folders import DataFolder, write_whole
+from zmqim.node.witness import Witness
 from zmqim.topology import Topology
 from zmqim.wukongim.data.nodes import check_version, find_node
 from zmqim.wukongim.settings.node import Node
@@ -78,6 +79,13 @@ def _import(node: Node, topology: Topology, data: DataFolder, ignored: Sequence[
     if not found.is_single:
         raise UsageError(
             f"{shown} has the data of one node of a cluster.", hint=f"{CLUSTER_HINT} {_START_EMPTY}"
+        )
+    if Witness(topology, data).exists():
+        # No refusal, because the manual tells operators to move the folder away for a new import.
+        print(
+            f"Warning: {data.path} has had data, and is empty now. This start imports WuKongIM's"
+            " data again, without all that zmqim has stored since. If a volume is not mounted or"
+            " the folder is lost, stop zmqim now, and see docs/operate/lost-data.md."
         )
     print(f"This first start imports WuKongIM's data from {shown}.", flush=True)
     _clear_refused_start(data)
