@@ -3,11 +3,13 @@
 A new Python needs one or two seconds of processor time for its imports, and the tests start
 thousands of processes. After `install`, `subprocess.Popen` gives a command such as
 `python -P -m zmqim.cli up` to the server. The result is a real child of the caller, with the
-descriptors, folder, environment and signals that exec would give it. `zmqim up` gets a server of
-its own, so the processes of a cluster are forks too.
+descriptors, folder, environment, namespaces and signals that exec would give it. The command may
+follow `ip netns exec NAME`. `zmqim up` gets a server of its own, so the processes of a cluster are
+forks too.
 
 Any other command starts as usual. So does a command whose start could differ from the server's,
-for example with another PYTHONPATH, locale, user or network namespace.
+for example with another PYTHONPATH, locale or user. But PYTHONPATH may begin with a folder that has
+only `sitecustomize.py`. A fork runs this file before its program, and after the server's imports.
 
 All forks of a server have the same hash seed and the same modules. The server never opens a socket
 of ZeroMQ or a store, because they do not survive a fork.
@@ -30,6 +32,7 @@ import subprocess
 import sys
 import threading
 from collections.abc import Mapping
+from contextlib import ExitStack
 from dataclasses import dataclass
 from importlib import import_module
 from importlib.metadata import entry_points
@@ -51,14 +54,18 @@ PROGRAMS = ("zmqim", "zmqim.cli", "zmqim.node.main", "zmqim.bench.", "tools.benc
 """The modules that start as forks. A name with a dot at its end stands for a package."""
 PARENTS = ("up", "wukongim", "bench")
 """The commands that start further programs of zmqim. The tools do so too."""
-LATE_VARIABLES = ("ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED")
+LATE_VARIABLES = (
+    "ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED", "NODE_", "IM_SECRET", "CHAT_JWT_SECRET",
+)  # fmt: skip
 """The variables that no import reads, so a fork may have other values than the server."""
 FLAGS = ("-P", "-B", "-u")
+IN_NETWORK = ["ip", "netns", "exec"]
+NAMESPACES = ("/proc/thread-self/ns/net", "/proc/thread-self/ns/mnt")
 REQUEST_BYTES_MAX = 1 << 17
 DESCRIPTORS_MAX = 64
 PR_SET_CHILD_SUBREAPER = 36
 
-_prctl = ctypes.CDLL(None).prctl
+_libc = ctypes.CDLL(None, use_errno=True)
 _execute_child = subprocess.Popen._execute_child  # type: ignore[attr-defined]
 _signature = inspect.signature(_execute_child)
 
@@ -72,6 +79,8 @@ class Start:
     environment: dict[str, str]
     descriptors: list[int]
     """The number that each passed descriptor has in the new process."""
+    namespaces: list[int]
+    """The descriptors of the caller's namespaces. The new process closes them."""
     has_own_session: bool
     umask: int
     files_max: tuple[int, int]
@@ -96,6 +105,7 @@ class Forks:
         self.is_on = True
         self._requests = requests
         self._client = os.getpid()
+        self._environment = dict(os.environ)
         self._conditions = _conditions(os.environ)
         self._lock = threading.Lock()
 
@@ -120,22 +130,34 @@ class Forks:
         specials = ("executable", "preexec_fn", "uid", "gid", "gids")
         if any(given[name] is not None for name in specials) or given["process_group"] != -1:
             return False
+        if not isinstance(given["args"], list | tuple):
+            return False
+        words, namespaces = _words_and_namespaces(given)
         return (
-            isinstance(given["args"], list | tuple)
-            and _is_program(list(map(os.fsdecode, given["args"])), Path(given["cwd"] or "."))
+            _is_program(words, Path(given["cwd"] or "."))
+            and all(map(os.path.exists, namespaces))
             and _conditions(_environment(given)) == self._conditions
         )
 
     def _fork(self, given: Mapping[str, Any]) -> int:
+        words, paths = _words_and_namespaces(given)
+        with ExitStack() as stack:
+            namespaces = [stack.enter_context(open(path, "rb")).fileno() for path in paths]
+            return self._fork_into(namespaces, words, given)
+
+    def _fork_into(self, namespaces: list[int], words: list[str], given: Mapping[str, Any]) -> int:
         streams = (given["p2cread"], given["c2pwrite"], given["errwrite"])
         passed = {number: number if fd == -1 else fd for number, fd in enumerate(streams)}
         passed |= {fd: fd for fd in given["pass_fds"]}
+        entered = dict(enumerate(namespaces, max(passed) + 1))
+        passed |= entered
         ignored = [one for one in signal.valid_signals() if signal.getsignal(one) is signal.SIG_IGN]
         start = Start(
-            words=list(map(os.fsdecode, given["args"])),
+            words=words,
             folder=os.path.abspath(given["cwd"] or "."),
             environment=dict(_environment(given)),
             descriptors=list(passed),
+            namespaces=list(entered),
             has_own_session=given["start_new_session"],
             umask=_umask() if given["umask"] < 0 else given["umask"],
             files_max=resource.getrlimit(resource.RLIMIT_NOFILE),
@@ -145,7 +167,7 @@ class Forks:
         with self._lock:
             requests = self._requests = self._requests or self._start_server()
             # The server forks twice. Linux gives the orphan to its nearest ancestor with this flag.
-            _prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+            _libc.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
             try:
                 socket.send_fds(requests, [pickle.dumps(vars(start))], list(passed.values()))
                 answer = requests.recv(8)
@@ -154,7 +176,7 @@ class Forks:
                 requests.close()
                 raise
             finally:
-                _prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
+                _libc.prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0)
         assert answer, "the server of forks has ended"
         return int.from_bytes(answer)
 
@@ -165,6 +187,7 @@ class Forks:
             self._server = subprocess.Popen(
                 [sys.executable, "-P", __file__, "zmqim", str(theirs.fileno())],
                 pass_fds=[theirs.fileno()],
+                env=self._environment,
                 stdin=subprocess.DEVNULL,
                 stdout=subprocess.DEVNULL,
             )
@@ -173,6 +196,22 @@ class Forks:
 
 def _environment(given: Mapping[str, Any]) -> Mapping[str, str]:
     return os.environ if given["env"] is None else given["env"]
+
+
+def _words_and_namespaces(given: Mapping[str, Any]) -> tuple[list[str], list[str]]:
+    """Return the command without `ip netns exec NAME`, and the paths of its namespaces."""
+    words = list(map(os.fsdecode, given["args"]))
+    if words[:3] == IN_NETWORK and words[4:]:
+        return words[4:], [f"/run/netns/{words[3]}", *NAMESPACES[1:]]
+    return words, list(NAMESPACES)
+
+
+def _planted_and_rest(environment: Mapping[str, str]) -> tuple[str, str]:
+    """Return the first folder of PYTHONPATH if it has only `sitecustomize.py`, and the others."""
+    path = environment.get("PYTHONPATH", "")
+    first, _, rest = path.partition(":")
+    names = set(os.listdir(first)) if os.path.isdir(first) else set()
+    return (first, rest) if names - {"__pycache__"} == {"sitecustomize.py"} else ("", path)
 
 
 def _is_program(words: list[str], folder: Path) -> bool:
@@ -190,9 +229,9 @@ def _is_program(words: list[str], folder: Path) -> bool:
 
 def _conditions(environment: Mapping[str, str]) -> list[object]:
     """Return all that a fork takes from the server, and not from its parent."""
+    early = {name: one for name, one in environment.items() if not name.startswith(LATE_VARIABLES)}
     return [
-        {name: one for name, one in environment.items() if not name.startswith(LATE_VARIABLES)},
-        [os.readlink(f"/proc/thread-self/ns/{kind}") for kind in ("net", "mnt")],
+        early | {"PYTHONPATH": _planted_and_rest(environment)[1]},
         (os.geteuid(), os.getegid(), os.nice(0), os.sched_getaffinity(0)),
         resource.getrlimit(resource.RLIMIT_FSIZE),
     ]
@@ -256,6 +295,10 @@ def _keep_only(descriptors: dict[int, int]) -> None:
 
 def _become(start: Start) -> None:
     """Give this fork the state of a new Python."""
+    for fd, own in zip(start.namespaces, NAMESPACES, strict=True):
+        if not os.path.samestat(os.fstat(fd), os.stat(own)):
+            assert _libc.setns(fd, 0) == 0, os.strerror(ctypes.get_errno())
+        os.close(fd)
     os.chdir(start.folder)
     os.umask(start.umask)
     for name in os.environ.keys() - start.environment.keys():
@@ -300,6 +343,10 @@ def _main() -> None:
     _import_all()
     gc.enable()
     start = _next_program(socket.socket(fileno=int(sys.argv[2])))
+    if planted := _planted_and_rest(os.environ)[0]:
+        sys.path.insert(0, planted)
+        sys.modules.pop("sitecustomize", None)  # Debian has its own.
+        import_module("sitecustomize")
     if "-P" not in start.flags:
         sys.path.insert(0, start.folder)
     signal.signal(signal.SIGINT, signal.default_int_handler)

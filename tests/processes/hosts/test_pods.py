@@ -6,21 +6,23 @@ Each pod is a network namespace. The pods ask a DNS server, with the search list
 
 from __future__ import annotations
 
+import ctypes
 import os
 import shutil
 import signal
 import subprocess
 import sys
 from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
 from functools import partial
 from pathlib import Path
+from typing import IO
 
 import pytest
 import yaml
 from helpers.machine.dns_server import DnsServer
 from helpers.real.running_cluster import wait_for
-from helpers.repository import ROOT
 
 from tools.chaos.network import CLIENTS_ADDRESS, Net
 from tools.chaos.network_namespace import namespace
@@ -37,6 +39,7 @@ TOPOLOGY = parse(
 NAME = cluster_name(TOPOLOGY)
 PODS = [f"{NAME}-{number}" for number in range(len(TOPOLOGY.hosts))]
 ONE_MORE = f"{NAME}-{len(PODS)}"
+CLONE_NEWNS = 0x20000
 NEW_ADDRESS = "10.77.0.99"
 DOMAIN = "default.svc.cluster.local"
 RESOLV_CONF = f"""\
@@ -46,23 +49,27 @@ options ndots:5
 """
 
 
+def use_resolver(folder: Path) -> None:
+    """Give this thread and its children their own mounts, with the folder's resolv.conf."""
+    assert ctypes.CDLL(None).unshare(CLONE_NEWNS) == 0
+    subprocess.run(["mount", "--make-rslave", "/"], check=True)
+    subprocess.run(["mount", "--bind", folder / "resolv.conf", "/etc/resolv.conf"], check=True)
+
+
 class Pods:
-    """The pods of a rendered StatefulSet, with a working `zmqim` on their PATH."""
+    """The pods of a rendered StatefulSet."""
 
     def __init__(self, net: Net, folder: Path) -> None:
         self.folder = folder
         self.topology = folder / "topology.toml"
         self._command: list[str] = []
         self.render(TOPOLOGY)
-        program = folder / "bin" / "zmqim"
-        program.parent.mkdir()
-        program.write_text(f'#!/bin/sh\nexec {sys.executable} -P -m zmqim.cli "$@"\n')
-        program.chmod(0o755)
         self._net = net
         (folder / "resolv.conf").write_text(RESOLV_CONF)
+        self._starter = ThreadPoolExecutor(1, initializer=use_resolver, initargs=[folder])
         with namespace(net.clients):
             self.dns = DnsServer(CLIENTS_ADDRESS)
-        self._running: dict[str, subprocess.Popen[bytes]] = {}
+        self._running: dict[str, subprocess.Popen[str]] = {}
         self.addresses = {pod: net.address(pod) for pod in (*PODS, ONE_MORE)}
         self.publish()
 
@@ -88,14 +95,10 @@ class Pods:
 
     def start(self, pod: str) -> None:
         (self.folder / pod).mkdir(exist_ok=True)
+        program, *words = (word.replace("$(POD)", pod) for word in self._command)
+        assert program == "zmqim"
         with (self.folder / f"{pod}.out").open("wb") as output:
-            self._running[pod] = subprocess.Popen(
-                self._inside(pod, *(word.replace("$(POD)", pod) for word in self._command)),
-                cwd=self.folder / pod,
-                env=self._environment(),
-                stdout=output,
-                stderr=output,
-            )
+            self._running[pod] = self._start(pod, words, output)
 
     def stop(self, pod: str) -> int:
         process = self._running.pop(pod)
@@ -106,20 +109,16 @@ class Pods:
         for pod in list(self._running):
             self.stop(pod)
         self.dns.close()
+        self._starter.shutdown()
 
     def output(self, pod: str) -> str:
         return (self.folder / f"{pod}.out").read_text()
 
     def run(self, pod: str, *words: str) -> subprocess.CompletedProcess[str]:
         """Run `zmqim` in a pod, as `kubectl exec` does."""
-        return subprocess.run(
-            self._inside(pod, "zmqim", *words),
-            cwd=self.folder / pod,
-            env=self._environment(),
-            capture_output=True,
-            text=True,
-            check=False,
-        )
+        with self._start(pod, words, subprocess.PIPE) as process:
+            printed = process.communicate()
+        return subprocess.CompletedProcess(words, process.returncode, *printed)
 
     def send(self, pod: str) -> None:
         """Send a message through the gateway of a pod."""
@@ -136,7 +135,7 @@ class Pods:
 
     def wait_ready(self, pods: Sequence[str]) -> None:
         for pod in pods:
-            # Each probe is a new Python, which would take the processor from the starting pods.
+            # Each probe is a new process, which would take the processor from the starting pods.
             output = partial(self.output, pod)
             wait_for(lambda output=output: "Serving" in output(), 90, output)
             wait_for(
@@ -145,18 +144,23 @@ class Pods:
                 output,
             )
 
-    def _inside(self, pod: str, *words: str) -> list[str]:
-        script = f'mount --bind {self.folder}/resolv.conf /etc/resolv.conf && exec "$@"'
-        return [*self._net.inside(pod), "sh", "-c", script, "sh", *words]
-
-    def _environment(self) -> dict[str, str]:
-        return {
-            **os.environ,
-            "PATH": f"{self.folder / 'bin'}:{os.environ['PATH']}",
-            "PYTHONPATH": str(ROOT),
+    def _start(
+        self, pod: str, words: Sequence[str], output: IO[bytes] | int
+    ) -> subprocess.Popen[str]:
+        """Start `zmqim` with the network, the resolver and the secrets of a pod."""
+        secrets = {
             "ZMQIM_API_KEY": "the-key-of-the-secret",
             "ZMQIM_BUS_KEY": "another-key-of-the-same-secret-object",
         }
+        return self._starter.submit(
+            subprocess.Popen,
+            [*self._net.inside(pod), sys.executable, "-P", "-m", "zmqim.cli", *words],
+            cwd=self.folder / pod,
+            env=os.environ | secrets,
+            stdout=output,
+            stderr=output,
+            text=True,
+        ).result()
 
 
 @pytest.fixture(scope="module")
