@@ -43,6 +43,15 @@ _PREFERENCES = {
     "fission.autostart": False,
     "dom.ipc.processCount": 1,
     "dom.ipc.processPrelaunch.enabled": False,
+    "browser.tabs.remote.separatePrivilegedContentProcess": False,
+    "extensions.webextensions.remote": False,
+    "network.process.enabled": False,
+    # Without a graphics card, each frame costs processor time. Optimized code would not pay off.
+    "layout.frame_rate": 10,
+    "ui.caretBlinkTime": 0,
+    "javascript.options.ion": False,
+    "browser.newtabpage.enabled": False,
+    "browser.newtab.preload": False,
 }
 _KEYS = {"Enter": "\ue007", "Escape": "\ue00c", "Tab": "\ue004"}
 _FIND = """
@@ -92,8 +101,10 @@ class Firefox:
         self._closing.close()
 
     def open(self, url: str) -> Tab:
-        """Open a tab, and wait until the page is loaded. Its own window keeps the tab visible."""
-        context = self.call("browsingContext.create", type="window")["context"]
+        """Open a tab, and wait until the page is loaded."""
+        # Only one tab of a window is visible, but a further window costs seconds.
+        kind = "window" if self._tabs else "tab"
+        context = self.call("browsingContext.create", type=kind)["context"]
         tab = self._tabs[context] = Tab(self, context)
         self.call("browsingContext.navigate", context=context, url=url, wait="complete")
         return tab
