@@ -8,8 +8,8 @@ follow `ip netns exec NAME`. `zmqim up` gets a server of its own, so the process
 forks too.
 
 Any other command starts as usual. So does a command whose start could differ from the server's,
-for example with another PYTHONPATH, locale or user. But PYTHONPATH may begin with a folder that has
-only `sitecustomize.py`. A fork runs this file before its program, and after the server's imports.
+for example with another PYTHONPATH, locale or user. But PYTHONPATH may have one more folder if that
+replaces no module. A fork runs a `sitecustomize.py` of this folder after the server's imports.
 
 All forks of a server have the same hash seed and the same modules. The server never opens a socket
 of ZeroMQ or a store, because they do not survive a fork.
@@ -35,6 +35,7 @@ from collections.abc import Mapping
 from contextlib import ExitStack
 from dataclasses import dataclass
 from importlib import import_module
+from importlib.machinery import PathFinder
 from importlib.metadata import entry_points
 from pathlib import Path
 from typing import Any
@@ -61,6 +62,7 @@ LATE_VARIABLES = (
 FLAGS = ("-P", "-B", "-u")
 IN_NETWORK = ["ip", "netns", "exec"]
 NAMESPACES = ("/proc/thread-self/ns/net", "/proc/thread-self/ns/mnt")
+OWN_PATH = os.environ.get("PYTHONPATH", "")
 REQUEST_BYTES_MAX = 1 << 17
 DESCRIPTORS_MAX = 64
 PR_SET_CHILD_SUBREAPER = 36
@@ -206,12 +208,23 @@ def _words_and_namespaces(given: Mapping[str, Any]) -> tuple[list[str], list[str
     return words, list(NAMESPACES)
 
 
-def _planted_and_rest(environment: Mapping[str, str]) -> tuple[str, str]:
-    """Return the first folder of PYTHONPATH if it has only `sitecustomize.py`, and the others."""
-    path = environment.get("PYTHONPATH", "")
-    first, _, rest = path.partition(":")
-    names = set(os.listdir(first)) if os.path.isdir(first) else set()
-    return (first, rest) if names - {"__pycache__"} == {"sitecustomize.py"} else ("", path)
+def _added_folder(environment: Mapping[str, str]) -> str:
+    """Return the folder that stands before our own PYTHONPATH, if it replaces none of our modules.
+    Otherwise return an empty string."""
+    first, _, rest = environment.get("PYTHONPATH", "").partition(":")
+    if rest != OWN_PATH or not os.path.isabs(first) or not os.path.isdir(first):
+        return ""
+    return "" if any(map(_replaces_a_module, Path(first).iterdir())) else first
+
+
+def _replaces_a_module(path: Path) -> bool:
+    name = path.name.partition(".")[0]
+    if name == "zmqim":
+        return not path.samefile(zmqim.__path__[0])
+    if not name.isidentifier() or name in ("sitecustomize", "__pycache__"):
+        return False
+    others = [one for one in sys.path if Path(one) != path.parent]
+    return PathFinder.find_spec(name, others) is not None
 
 
 def _is_program(words: list[str], folder: Path) -> bool:
@@ -230,8 +243,9 @@ def _is_program(words: list[str], folder: Path) -> bool:
 def _conditions(environment: Mapping[str, str]) -> list[object]:
     """Return all that a fork takes from the server, and not from its parent."""
     early = {name: one for name, one in environment.items() if not name.startswith(LATE_VARIABLES)}
+    path = OWN_PATH if _added_folder(environment) else environment.get("PYTHONPATH", "")
     return [
-        early | {"PYTHONPATH": _planted_and_rest(environment)[1]},
+        early | {"PYTHONPATH": path},
         (os.geteuid(), os.getegid(), os.nice(0), os.sched_getaffinity(0)),
         resource.getrlimit(resource.RLIMIT_FSIZE),
     ]
@@ -343,10 +357,11 @@ def _main() -> None:
     _import_all()
     gc.enable()
     start = _next_program(socket.socket(fileno=int(sys.argv[2])))
-    if planted := _planted_and_rest(os.environ)[0]:
-        sys.path.insert(0, planted)
-        sys.modules.pop("sitecustomize", None)  # Debian has its own.
-        import_module("sitecustomize")
+    if added := _added_folder(os.environ):
+        sys.path.insert(0, added)
+        if Path(added, "sitecustomize.py").exists():
+            sys.modules.pop("sitecustomize", None)  # Debian has its own.
+            import_module("sitecustomize")
     if "-P" not in start.flags:
         sys.path.insert(0, start.folder)
     signal.signal(signal.SIGINT, signal.default_int_handler)

@@ -134,6 +134,8 @@ class RunningCluster:
         self.process: subprocess.Popen[bytes] | None = None
         self.api_key_given = ""
         """ZMQIM_API_KEY for `up`."""
+        self.bus_key_given = ""
+        """ZMQIM_BUS_KEY for `up`."""
         self._output = folder / "up.out"
         self._first_pids: dict[str, int] = {}
         self._killed: dict[str, int] = {}
@@ -157,7 +159,7 @@ class RunningCluster:
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,
-                env=_environment(self.api_key_given),
+                env=_environment(self.api_key_given, self.bus_key_given),
                 cwd=cwd,
                 start_new_session=True,
             )  # fmt: skip
@@ -350,8 +352,7 @@ def _runs(pid: int) -> bool:
         return False
 
 
-def _environment(api_key: str = "") -> dict[str, str]:
-    environment = dict(os.environ)
-    environment.pop("ZMQIM_API_KEY", None)
-    environment.pop("ZMQIM_BUS_KEY", None)
-    return {**environment, "ZMQIM_API_KEY": api_key} if api_key else environment
+def _environment(api_key: str = "", bus_key: str = "") -> dict[str, str]:
+    keys = {"ZMQIM_API_KEY": api_key, "ZMQIM_BUS_KEY": bus_key}
+    others = {name: one for name, one in os.environ.items() if name not in keys}
+    return others | {name: one for name, one in keys.items() if one}

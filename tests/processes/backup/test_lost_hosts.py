@@ -29,10 +29,10 @@ def done(*words):
     return ended.stdout
 
 
-def start(hosts, cwd, setup=""):
+def start(hosts, cwd):
     before = [one.output().count("Serving") for one in hosts]
     for one in hosts:
-        one.up(wait=False, cwd=cwd, limits=setup)
+        one.up(wait=False, cwd=cwd)
     for one, count in zip(hosts, before, strict=True):
         wait_for(lambda one=one, count=count: one.output().count("Serving") > count, 90, one.output)
 
@@ -49,8 +49,8 @@ def test_old_keys_work_after_the_loss_of_three_hosts(new_cluster, tmp_path):
     (machine / "keys" / "jwt").write_text(JWT_SECRET)
     # The backups run without these variables and in another folder, as under cron.
     for one in hosts:
-        one.api_key_given = "k" * 32
-    start(hosts, machine, f"export ZMQIM_BUS_KEY={'b' * 32}")
+        one.api_key_given, one.bus_key_given = "k" * 32, "b" * 32
+    start(hosts, machine)
     left.topology.write_text(text + "[retention]\ndays = 90\n")
     ended = zmqim("apply", str(left.topology), "--yes", "--data", str(left.data), api_key="k" * 32)
     assert ended.returncode == 0, ended
@@ -83,7 +83,8 @@ def test_old_keys_work_after_the_loss_of_three_hosts(new_cluster, tmp_path):
             Path, re.findall(r"(?m)^  (.*): into the data folder of each", said.stdout)
         ):
             (shutil.copytree if path.is_dir() else shutil.copy)(path, one.data / path.name)
-        one.topology, one.api_key_given = one.data / "topology.toml", ""
+        one.topology = one.data / "topology.toml"
+        one.api_key_given = one.bus_key_given = ""
     assert "`zmqim up FOLDER/topology.toml --host HOST --data FOLDER`" in said.stdout
     start(hosts, machine)
     assert len(Api(front.http, shop).history("ann", "bob")) == 1

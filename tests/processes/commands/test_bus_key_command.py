@@ -72,7 +72,8 @@ def test_no_key_file_is_made_for_a_cluster_that_has_its_key_from_the_environment
     new_cluster: ClusterMaker,
 ) -> None:
     running = new_cluster(topology_text(extra="encrypt_bus = true"))
-    running.up(limits=f"export ZMQIM_BUS_KEY={'k' * 32}")
+    running.bus_key_given = "k" * 32
+    running.up()
     for word in ("new", "show"):
         refused = keys(running, word)
         assert "The running cluster has its bus key from ZMQIM_BUS_KEY" in refused.stderr
