@@ -23,7 +23,7 @@ from helpers.clients.sdk_user import NODE
 from helpers.machine.patience import stretched
 from helpers.real.drawings import landscape, portrait
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
-from helpers.real.two_builds import Installed, NoHistory, export
+from helpers.real.two_builds import Installed, shared_export
 from helpers.repository import ROOT, TESTS
 
 from tools.ports import free_port
@@ -276,12 +276,11 @@ def test_a_day_of_apps_runs_without_faults(server):
     assert (report["online"], report["actions"]["done"] > 0) == (36, True)
 
 
-def test_the_client_works_during_an_upgrade(project, new_cluster, tmp_path, monkeypatch):
+def test_the_client_works_during_an_upgrade(
+    project, new_cluster, tmp_path, tmp_path_factory, monkeypatch
+):
     installed = Installed(tmp_path / "installed")
-    try:
-        installed.install(export(PREVIOUS.name, tmp_path / "previous"))
-    except NoHistory as reason:
-        pytest.skip(str(reason))
+    installed.install(shared_export(PREVIOUS.name, tmp_path_factory))
     monkeypatch.setenv("PYTHONPATH", str(installed.folder))
     features = " ".join(one.topology_values.get("me.features", "") for one in RELEASES[:-1]).split()
     server = new_cluster(topology(tmp_path, features)).up()

@@ -13,6 +13,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
+import pytest
 from helpers.repository import ROOT
 
 RELEASES = {
@@ -48,6 +49,18 @@ def export(release: str, folder: Path) -> Path:
     subprocess.run(["tar", "-xf", archive, "-C", folder], check=True)
     archive.unlink()
     compileall.compile_dir(folder / PACKAGE, quiet=1)  # Or each of its processes compiles it all.
+    return folder
+
+
+def shared_export(release: str, folders: pytest.TempPathFactory) -> Path:
+    """Return the source of a release, which all tests of this worker share and none may change.
+    Skip the test if there is no history."""
+    folder = folders.getbasetemp() / f"release-{release}"
+    if not folder.exists():
+        try:
+            export(release, folders.mktemp("export") / "source").rename(folder)
+        except NoHistory as reason:
+            pytest.skip(str(reason))
     return folder
 
 

@@ -19,7 +19,7 @@ from helpers.real.running_cluster import (
     wait_for,
     zmqim,
 )
-from helpers.real.two_builds import NoHistory, export
+from helpers.real.two_builds import shared_export
 
 from tools.chaos.cluster import FAKETIME
 from zmqim.client.http import call
@@ -118,12 +118,9 @@ def test_a_jump_and_a_start_with_a_wrong_clock_leave_no_trace(new_cluster: Clust
     ],
 )
 def test_a_folder_that_a_wrong_clock_has_harmed_under_0_4_heals(
-    new_cluster: ClusterMaker, tmp_path: Path, year: int, replicas: int
+    new_cluster: ClusterMaker, tmp_path_factory: pytest.TempPathFactory, year: int, replicas: int
 ) -> None:
-    try:
-        old = export("0.4", tmp_path / "0.4")
-    except NoHistory as reason:
-        pytest.skip(str(reason))
+    old = shared_export("0.4", tmp_path_factory)
     cluster = new_cluster(topology_text(storages=replicas, replicas=replicas, extra=TOPOLOGY))
     set_year(cluster)
     with running(cluster, old):

@@ -5,7 +5,7 @@ import signal
 
 import pytest
 from helpers.real.running_cluster import on_hosts, topology_text, wait_for, zmqim
-from helpers.real.two_builds import Installed, NoHistory, export
+from helpers.real.two_builds import Installed, shared_export
 from helpers.repository import ROOT
 
 from zmqim.commands import apply
@@ -21,13 +21,10 @@ BEHIND = "has not taken the present topology"
 
 
 @pytest.fixture
-def installed(tmp_path, monkeypatch):
+def installed(tmp_path, tmp_path_factory, monkeypatch):
     """The previous release, for all commands that the test starts."""
     found = Installed(tmp_path / "installed")
-    try:
-        found.install(export(PREVIOUS.name, tmp_path / "previous"))
-    except NoHistory as reason:
-        pytest.skip(str(reason))
+    found.install(shared_export(PREVIOUS.name, tmp_path_factory))
     monkeypatch.setenv("PYTHONPATH", str(found.folder))
     return found
 

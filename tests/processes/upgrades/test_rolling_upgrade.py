@@ -18,12 +18,12 @@ from helpers.real.running_cluster import (
     wait_for,
     zmqim,
 )
-from helpers.real.two_builds import Installed, NoHistory, export
+from helpers.real.two_builds import Installed, shared_export
 from helpers.repository import ROOT
 
 from zmqim import __version__
 from zmqim.errors import EXIT_REFUSED
-from zmqim.releases import CURRENT, PREVIOUS, RELEASES, Release
+from zmqim.releases import CURRENT, PREVIOUS, RELEASES
 from zmqim.store.folder.names import ROWS_NAME
 from zmqim.store.leveldb.database import mark_of
 
@@ -35,11 +35,10 @@ def installed(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Installed:
     return found
 
 
-def source_of(release: Release, tmp_path: Path) -> Path:
-    try:
-        return export(release.name, tmp_path / release.name)
-    except NoHistory as reason:
-        pytest.skip(str(reason))
+@pytest.fixture
+def before(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The source of the previous release."""
+    return shared_export(PREVIOUS.name, tmp_path_factory)
 
 
 def attempt(cluster: RunningCluster, *words: str) -> CompletedProcess[str]:
@@ -80,9 +79,8 @@ def use_a_group(api: Api, name: str) -> None:
 @pytest.mark.promise("P6")
 @pytest.mark.needs_node
 def test_processes_change_to_this_version_and_back_while_people_chat(
-    new_cluster: ClusterMaker, installed: Installed, tmp_path: Path
+    new_cluster: ClusterMaker, installed: Installed, before: Path, tmp_path: Path
 ) -> None:
-    before = source_of(PREVIOUS, tmp_path)
     installed.install(before)
     old_key, new_key = (f'defaults = "{one.name}"' for one in (PREVIOUS, CURRENT))
     extra = f"{old_key}\npartitions = 16"
@@ -138,9 +136,9 @@ def test_processes_change_to_this_version_and_back_while_people_chat(
 
 @pytest.mark.slow
 def test_the_previous_release_makes_backups_only_until_the_upgrade_is_finished(
-    new_cluster: ClusterMaker, installed: Installed, tmp_path: Path
+    new_cluster: ClusterMaker, installed: Installed, before: Path, tmp_path: Path
 ) -> None:
-    before, backups = source_of(PREVIOUS, tmp_path), tmp_path / "backups"
+    backups = tmp_path / "backups"
     installed.install(before)
     cluster = new_cluster(topology_text(extra="partitions = 4")).up()
     keep = cluster.data / f"keep-{PREVIOUS.name}"
@@ -159,9 +157,9 @@ def test_the_previous_release_makes_backups_only_until_the_upgrade_is_finished(
 
 @pytest.mark.slow
 def test_an_earlier_release_is_refused_while_it_serves_and_upgrades_with_a_stop(
-    new_cluster: ClusterMaker, installed: Installed, tmp_path: Path
+    new_cluster: ClusterMaker, installed: Installed, tmp_path_factory: pytest.TempPathFactory
 ) -> None:
-    before = source_of(RELEASES[-3], tmp_path)
+    before = shared_export(RELEASES[-3].name, tmp_path_factory)
     advice = f"upgrade all hosts to {PREVIOUS.name} first, or stop all hosts"
     installed.install(before)
     cluster = new_cluster(topology_text(storages=3, replicas=3, extra="partitions = 4")).up()
