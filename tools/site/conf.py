@@ -6,6 +6,7 @@ tables in docs/README.md, so the manual has one index.
 
 from __future__ import annotations
 
+import gc
 import posixpath
 import re
 import shutil
@@ -35,6 +36,8 @@ html_copy_source = False
 html_show_copyright = False
 html_use_index = False
 html_search_scorer = str(Path(__file__).with_name("ranking.js"))
+
+gc.set_threshold(50_000, 10, 10)  # Sphinx keeps many objects, which each collection would visit.
 
 
 def setup(app: Sphinx) -> None:
