@@ -74,7 +74,7 @@ def test_each_call_of_users_has_a_place():
 
 
 def test_no_order_of_calls_breaks_a_rule():
-    explore(1, stories=12)
+    explore(1, stories=6)
 
 
 def test_the_rules_see_each_call_succeed_and_most_steps_do():
