@@ -13,6 +13,7 @@ JOBS ?= $(shell expr $$(nproc) \* $(JOBS_ON_TWO_CORES) / 2)
 JOBS_ON_TWO_CORES := 3
 # Tests with real processes mostly wait, so it takes more workers to keep the cores busy.
 test-all test-compiled test-plain test-released processes: JOBS_ON_TWO_CORES := 4
+test-pure: JOBS_ON_TWO_CORES := 2
 PYTEST = -m pytest -n $(JOBS) --dist loadfile --no-loadscope-reorder
 # With COVERAGE=1, `make test` also runs the other tests of the cores, and checks their coverage.
 COVERAGE ?=
@@ -26,7 +27,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain test-released test-deploy generated test-generated up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain test-pure test-released test-deploy generated test-generated up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -111,8 +112,11 @@ test-all: $(ALL) .venv/.compiler lint-client  ## Run the other tests. Some of th
 test-compiled: $(ALL) $(TESTED)/.installed  ## Test compiled packages. COMPILED=1 tests .compiled.
 	PYTHONPATH=$(CURDIR)/$(TESTED) ZMQIM_COMPILED=1 $(BIN)/python -P $(call suite,compiled)
 
-test-plain: $(ALL) .venv/.compiler  ## Run the tests that coverage and test-compiled leave out.
+test-plain: $(ALL) .venv/.compiler  ## Run what coverage, test-compiled and test-pure leave out.
 	$(BIN)/python $(call suite,plain)
+
+test-pure: $(ALL)  ## Run the simulations and properties that need the plain source.
+	$(BIN)/python $(call suite,pure)
 
 test-released: $(ALL)  ## Run the last release's tests against this source: RELEASED=--help.
 	$(BIN)/python -m tools.released_tests --jobs $(JOBS) $(RELEASED)

@@ -4,9 +4,10 @@
     slow      `make test-all`: all other tests
     coverage  `make coverage`: the quick tests, and those that count for the coverage
     compiled  `make test-compiled`: the tests for the compiled packages
-    plain     `make test-plain`: the tests that are neither in `coverage` nor in `compiled`
+    pure      `make test-pure`: the remaining tests without processes and real time
+    plain     `make test-plain`: the tests that are in none of the three suites above
 
-CI runs the last three, so it runs each test. Only a test in `coverage` can run twice: coverage
+CI runs the last four, so it runs each test. Only a test in `coverage` can run twice: coverage
 needs the plain source, and mypyc changes what some lines do. No suite has the tests marked `soak`.
 """
 
@@ -92,6 +93,8 @@ USING_COMPILED = (
     "tests/unit/wukongim/",
 )
 """The tests of modules that are compiled (setup.py) or that call compiled modules."""
+PURE = ("tests/property/", "tests/simulation/")
+"""The tests that only compute. CI gives them a low priority, so none may depend on real time."""
 
 
 def needs_plain_source(item: pytest.Item) -> bool:
@@ -116,6 +119,10 @@ def _is_for_compiled(item: pytest.Item) -> bool:
     return item.get_closest_marker("compiled") is not None or _is_cheap_in(item, USING_COMPILED)
 
 
+def _remains(item: pytest.Item) -> bool:
+    return not _is_for_coverage(item) and not _is_for_compiled(item)
+
+
 def _is_cheap_in(item: pytest.Item, places: tuple[str, ...]) -> bool:
     return item.nodeid.startswith(places) and item.get_closest_marker("slow") is None
 
@@ -125,13 +132,15 @@ SUITES: dict[str, Callable[[pytest.Item], bool]] = {
     "slow": lambda item: not _is_quick(item),
     "coverage": _is_for_coverage,
     "compiled": _is_for_compiled,
-    "plain": lambda item: not _is_for_coverage(item) and not _is_for_compiled(item),
+    "pure": lambda item: _remains(item) and item.nodeid.startswith(PURE),
+    "plain": lambda item: _remains(item) and not item.nodeid.startswith(PURE),
 }
 """For each suite, a function that returns True if a test belongs to it."""
 PLACES = {
     "quick": QUICK,
     "coverage": QUICK + MEASURED,
     "compiled": (*USING_COMPILED, "tests/simulation/"),
+    "pure": PURE,
 }
 """The suites that need only some files. Each worker imports every file that pytest collects."""
 
@@ -139,6 +148,8 @@ PLACES = {
 @cache
 def may_have(suite: str, path: str) -> bool:
     """Return True if a file or folder may have tests of the suite."""
+    if suite == "plain":
+        return not f"{path}/".startswith(PURE)
     places = PLACES.get(suite, ("",))
     if any(f"{path}/".startswith(place) or place.startswith(path) for place in places):
         return True
