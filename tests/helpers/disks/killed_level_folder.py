@@ -1,24 +1,23 @@
-"""Writes to a new LevelDB folder, and ends as by `kill -9` while the folder has two logs.
-
-    python tests/helpers/disks/killed_level_folder.py FOLDER
-
-The process prints the number of batches that it wrote.
-"""
+"""Makes the LevelDB folder that `kill -9` leaves between the change of a log and its table."""
 
 from __future__ import annotations
 
-import os
-import sys
+import shutil
 from collections.abc import Iterator
+from contextlib import closing
+from itertools import islice
 from pathlib import Path
 from random import Random
 
 from zmqim.limits import MB
 from zmqim.store.leveldb.database import LevelFolder, LevelOptions, create_level_folder
+from zmqim.store.leveldb.synced_end import SYNCED_NAME
 
 OPTIONS = LevelOptions(write_buffer_bytes=65_536, bloom_bits=10, cache_bytes=MB, open_files_max=100)
 KEYS = 4_000
 BATCH = 10
+OLDER_BATCHES = 35
+"""Number of batches in the older log. They nearly fill the write buffer."""
 
 
 def batches(seed: int = 0) -> Iterator[list[tuple[bytes, bytes | None]]]:
@@ -38,18 +37,23 @@ def key_of(number: int) -> bytes:
     return b"key-%05d" % number
 
 
-def write_until_killed(path: Path) -> None:
+def write_as_if_killed(path: Path) -> int:
+    """Make a folder that needs two logs, and return the number of its batches.
+
+    A real kill would race with LevelDB's thread. So the second log comes from a copy that goes on.
+    """
     create_level_folder(path, OPTIONS)
-    folder = LevelFolder(path, OPTIONS)
-    has_two_logs = False
-    for number, rows in enumerate(batches(), start=1):
-        folder.write(rows)
-        if has_two_logs:
-            print(number, flush=True)
-            os._exit(0)
-        logs = [name for name in os.listdir(path) if name.endswith(".log")]
-        has_two_logs = number > 1_000 and len(logs) > 1
-
-
-if __name__ == "__main__":
-    write_until_killed(Path(sys.argv[1]))
+    rows, count = batches(), 1_000
+    with closing(LevelFolder(path, OPTIONS)) as folder:
+        for batch in islice(rows, count - OLDER_BATCHES):
+            folder.write(batch)
+        folder.renew_log()
+        for batch in islice(rows, OLDER_BATCHES):
+            folder.write(batch)
+    later = shutil.copytree(path, path.with_name("later"))
+    with closing(LevelFolder(later, OPTIONS)) as folder:
+        for batch in islice(rows, 2):
+            folder.write(batch)
+    for file in (max(later.glob("*.log")), later / SYNCED_NAME):
+        shutil.copy(file, path)
+    return count + 2

@@ -75,10 +75,11 @@ def sync_name(path: Path) -> None:
 
 def make_folders(folder: Path) -> None:
     """Create `folder` and its parents, durably. Raise OSError if that fails."""
-    missing = [path for path in (folder, *folder.parents) if not path.exists()]
-    folder.mkdir(parents=True, exist_ok=True)
-    for path in missing:
-        sync_name(path)
+    if not folder.is_dir():
+        if not folder.parent.exists():
+            make_folders(folder.parent)
+        folder.mkdir(exist_ok=True)
+        sync_name(folder)
 
 
 def create_folder(folder: Path) -> None:

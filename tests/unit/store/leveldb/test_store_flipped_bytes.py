@@ -9,14 +9,11 @@ from __future__ import annotations
 
 import os
 import shutil
-import subprocess
-import sys
 from pathlib import Path
 from random import Random
 
 import pytest
-from helpers.disks import killed_level_folder
-from helpers.disks.killed_level_folder import OPTIONS, batches
+from helpers.disks.killed_level_folder import OPTIONS, batches, write_as_if_killed
 
 from zmqim.errors import DamagedData, UsageError
 from zmqim.store.leveldb.database import LevelFolder, create_level_folder
@@ -24,7 +21,6 @@ from zmqim.store.leveldb.log_records import FULL, HEADER
 from zmqim.store.leveldb.logs import check_logs, span_of
 
 CASES = 120
-TRIES = 30
 KINDS = ("*.ldb", "*.log", "MANIFEST-*", "CURRENT", "CLEAN", "LOG")
 
 
@@ -38,15 +34,10 @@ def rows_after(count: int) -> dict[bytes, bytes | None]:
 
 @pytest.fixture(scope="module")
 def killed(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, int]:
-    """Return a folder whose process was killed while it had two logs, and the
+    """Return a folder whose process was killed while it needed two logs, and the
     number of written batches."""
-    for _ in range(TRIES):
-        path = tmp_path_factory.mktemp("killed") / "db"
-        words = [sys.executable, killed_level_folder.__file__, str(path)]
-        done = subprocess.run(words, capture_output=True, text=True, timeout=100, check=True)
-        if len([log for log in path.glob("*.log") if log.stat().st_size]) == 2:
-            return path, int(done.stdout)
-    raise AssertionError("LevelDB was always quicker than the end of the process")
+    path = tmp_path_factory.mktemp("killed") / "db"
+    return path, write_as_if_killed(path)
 
 
 def flip(path: Path, random: Random) -> None:
