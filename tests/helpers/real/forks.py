@@ -31,9 +31,10 @@ import socket
 import subprocess
 import sys
 import threading
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import ExitStack
 from dataclasses import dataclass
+from functools import partial
 from importlib import import_module
 from importlib.machinery import PathFinder
 from importlib.metadata import entry_points
@@ -53,7 +54,7 @@ MODULES = (
 """The modules that the server imports besides the commands and the listeners."""
 PROGRAMS = ("zmqim", "zmqim.cli", "zmqim.node.main", "zmqim.bench.", "tools.bench.")
 """The modules that start as forks. A name with a dot at its end stands for a package."""
-PARENTS = ("up", "wukongim", "bench")
+PARENTS = ("up", "join", "wukongim", "bench")
 """The commands that start further programs of zmqim. The tools do so too."""
 LATE_VARIABLES = (
     "ZMQIM_", "WK_", "PYTEST_", "PYTHONUNBUFFERED", "NODE_", "IM_SECRET", "CHAT_JWT_SECRET",
@@ -349,14 +350,34 @@ def _next_program(requests: socket.socket) -> Start:
             return _next_program(theirs)
         theirs.close()
         Forks(ours).install()
+        os.execv = partial(_exec_with_server, ours, os.execv)
     return start
 
 
+def _exec_with_server(
+    requests: socket.socket, execv: Callable[..., Any], python: str, words: list[str]
+) -> Any:
+    """Let a new Python replace this process, and keep the server. `zmqim join` becomes `up` so."""
+    requests.set_inheritable(True)
+    execv(python, [python, "-P", __file__, "zmqim", str(requests.fileno()), *words])
+
+
+def _run_with_server(requests: socket.socket, words: list[str]) -> None:
+    requests.set_inheritable(False)
+    Forks(requests).install()
+    sys.orig_argv, sys.argv = words, words[words.index("-m") + 1 :]
+    runpy.run_module(sys.argv[0], run_name="__main__", alter_sys=True)
+
+
 def _main() -> None:
+    requests = socket.socket(fileno=int(sys.argv[2]))
+    if words := sys.argv[3:]:
+        _run_with_server(requests, words)
+        return
     gc.disable()
     _import_all()
     gc.enable()
-    start = _next_program(socket.socket(fileno=int(sys.argv[2])))
+    start = _next_program(requests)
     if added := _added_folder(os.environ):
         sys.path.insert(0, added)
         if Path(added, "sitecustomize.py").exists():
