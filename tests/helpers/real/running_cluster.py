@@ -44,7 +44,10 @@ DOWN_SECONDS_MAX = 40.0
 LOOK_SECONDS = 0.05
 """Shortest pause between two looks whether a condition holds."""
 LOOK_SECONDS_MAX = 0.3
-"""Longest pause. The pause grows with the time of a look, or a wait would keep a core busy."""
+"""Longest pause in a short or promised wait. The pause grows with the time of a look, or a wait
+would keep a core busy."""
+LATE_LOOK_SECONDS_MAX = 1.5
+"""Longest pause in a long wait."""
 SCHEMES = ("wkproto", "ws", "http")
 
 
@@ -66,7 +69,10 @@ def wait_for(
             raise AssertionError(
                 f"not within {now - start:.0f} s: {what if isinstance(what, str) else what()}"
             )
-        time.sleep(min(LOOK_SECONDS + 2 * (now - began), LOOK_SECONDS_MAX))
+        # Costly looks become rarer in a long wait. A cheap look stays frequent.
+        waited = 0 if is_promised else now - start
+        longest = min(max(LOOK_SECONDS_MAX, waited / 10), LATE_LOOK_SECONDS_MAX)
+        time.sleep(min(LOOK_SECONDS + (2 + waited) * (now - began), longest))
 
 
 def topology_text(
