@@ -53,9 +53,9 @@ def export(release: str, folder: Path) -> Path:
 
 
 def shared_export(release: str, folders: pytest.TempPathFactory) -> Path:
-    """Return the source of a release, which all tests of this worker share and none may change.
-    Skip the test if there is no history."""
-    folder = folders.getbasetemp() / f"release-{release}"
+    """Return the source of a release in a folder with its name. All tests of this worker share it,
+    so none may change its code. Skip the test if there is no history."""
+    folder = folders.getbasetemp() / release
     if not folder.exists():
         try:
             export(release, folders.mktemp("export") / "source").rename(folder)
