@@ -18,6 +18,7 @@ def exists(place: str) -> bool:
 
 def test_each_listed_place_exists() -> None:
     places = suites.QUICK + suites.NOT_QUICK + suites.USING_COMPILED + MEASURED
+    places += suites.WITH_SERVERS + suites.WITH_PLAIN_SERVERS + suites.PURE
     assert [place for place in places if not exists(place)] == []
 
 
@@ -28,7 +29,7 @@ def test_pytest_enters_each_folder_on_the_way_to_the_tests_of_a_suite(suite: str
     paths = {str(path) for file in wanted for path in (file, *file.parents[:-1])}
     assert paths
     assert [path for path in paths if not suites.may_have(suite, path)] == []
-    assert not suites.may_have(suite, "tests/processes/kinds/test_supervisor.py")
+    assert not suites.may_have(suite, "tests/processes/hosts/test_pods.py")
 
 
 def test_a_file_with_the_marker_compiled_is_collected_wherever_it_is() -> None:

@@ -93,6 +93,29 @@ USING_COMPILED = (
     "tests/unit/wukongim/",
 )
 """The tests of modules that are compiled (setup.py) or that call compiled modules."""
+WITH_SERVERS = (
+    "tests/clients/",
+    "tests/pages/",
+    "tests/processes/backup/",
+    "tests/processes/commands/",
+    "tests/processes/damage/",
+    "tests/processes/files/",
+    "tests/processes/kinds/",
+    "tests/processes/monitoring/",
+    "tests/processes/search/",
+)
+"""The places whose slow tests run on the compiled packages too, where servers need less time."""
+WITH_PLAIN_SERVERS = (
+    "tests/clients/apps/",
+    "tests/processes/backup/test_restic_recipe.py",
+    "tests/processes/commands/test_bench_command.py",
+    "tests/processes/commands/test_printed_fields.py",
+    "tests/processes/commands/test_up_down_status.py",
+    "tests/processes/damage/test_bugs.py",
+    "tests/processes/damage/test_wrong_clocks.py",
+    "tests/processes/kinds/test_supervisor.py",
+)
+"""The exceptions. They change or inspect the build, or they do what `make up` does."""
 PURE = ("tests/property/", "tests/simulation/")
 """The tests that only compute. CI gives them a low priority, so none may depend on real time."""
 
@@ -116,6 +139,8 @@ def _is_for_coverage(item: pytest.Item) -> bool:
 def _is_for_compiled(item: pytest.Item) -> bool:
     if needs_plain_source(item) or not may_have("compiled", item.nodeid.partition("::")[0]):
         return False
+    if item.nodeid.startswith(WITH_SERVERS) and not item.nodeid.startswith(WITH_PLAIN_SERVERS):
+        return True
     return item.get_closest_marker("compiled") is not None or _is_cheap_in(item, USING_COMPILED)
 
 
@@ -139,7 +164,7 @@ SUITES: dict[str, Callable[[pytest.Item], bool]] = {
 PLACES = {
     "quick": QUICK,
     "coverage": QUICK + MEASURED,
-    "compiled": (*USING_COMPILED, "tests/simulation/"),
+    "compiled": (*USING_COMPILED, *WITH_SERVERS, "tests/simulation/"),
     "pure": PURE,
 }
 """The suites that need only some files. Each worker imports every file that pytest collects."""
