@@ -39,7 +39,7 @@ from zmqim.commands.output.printer import Printer
 from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.cluster_contact import ask_cluster, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
-from zmqim.commands.parts.lost_data import ALLOW_EMPTY, check_lost_data
+from zmqim.commands.parts.lost_data import ALLOW_EMPTY, check_lost_data, check_lost_keys
 from zmqim.commands.parts.notification_checks import library_warnings
 from zmqim.commands.parts.start_checks import check_change, check_settings, check_stored_data
 from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
@@ -130,6 +130,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     data = DataFolder(arguments["--data"] or wanted.data_folder)
     check_paths(path, data.path)
     data.check_access()
+    check_lost_keys(wanted, data)
     if not data.api_key.exists():
         load(path)  # Several hosts need the same API key, so the first start cannot make one.
     data.check_restored()

@@ -3,19 +3,21 @@
 from __future__ import annotations
 
 import stat
+from dataclasses import replace
 
 import pytest
 import yaml
 from helpers.real.running_cluster import on_hosts, topology_text
 
 from zmqim.cli import main
-from zmqim.commands.parts.lost_data import check_lost_data
+from zmqim.commands.parts.lost_data import check_lost_data, check_lost_keys
 from zmqim.errors import EXIT_OK, EXIT_USAGE, DiskError, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.node.witness import VARIABLE, Witness
 from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.render.systemd import files_for_systemd
-from zmqim.topology import read_learned, shipped
+from zmqim.topology import API_KEY_VARIABLE, read_learned, shipped
+from zmqim.topology.secrets import BUS_KEY_VARIABLE
 
 QUICKSTART = shipped("quickstart.toml").read_text()
 NEW = read_learned(QUICKSTART)
@@ -69,6 +71,36 @@ def test_one_of_several_hosts_starts_but_founds_no_cluster(data):
     Witness(topology, data).create()
     assert "other hosts" in check(topology, data, "a")[0]
     assert Witness(topology, data).forbids_birth()
+
+
+@pytest.mark.parametrize("has_api_key", [False, True])
+def test_one_of_several_hosts_is_told_to_fetch_its_lost_keys(
+    has_api_key, data, monkeypatch, capsys
+):
+    monkeypatch.delenv(BUS_KEY_VARIABLE, raising=False)
+    monkeypatch.setenv(API_KEY_VARIABLE, "k" * 40 * has_api_key)
+    path = shipped("three-hosts.toml")
+    topology = read_learned(path.read_text())
+    check_lost_keys(topology, data)
+    Witness(topology, data).create()
+    with pytest.raises(UsageError, match="Its keys are missing"):
+        check_lost_keys(topology, data)
+    words = ["up", str(path), "--host", topology.hosts[0].name, "--data", str(data.path)]
+    assert main(words) == EXIT_USAGE
+    assert "Mount the volume, or copy secrets/" in capsys.readouterr().err
+    assert not data.path.exists()
+    data.secrets.mkdir(parents=True)
+    data.api_key.touch()
+    data.bus_key.touch()
+    check_lost_keys(topology, data)
+
+
+@pytest.mark.parametrize("allows_empty", [False, True])
+def test_an_old_layout_ends_an_empty_start_and_keeps_the_witness(allows_empty, data):
+    Witness(NEW, data).create()
+    with pytest.raises(UsageError, match=f"remove all in {data.path} except secrets/"):
+        check(replace(NEW, layout=object()), data, allows_empty=allows_empty)
+    assert Witness(NEW, data).exists()
 
 
 def test_older_defaults_only_warn(data):

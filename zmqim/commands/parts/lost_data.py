@@ -7,12 +7,31 @@ from collections.abc import Sequence
 from shlex import quote
 
 from zmqim.errors import UsageError
-from zmqim.node.folders import DataFolder
+from zmqim.node.bus_keys import given_bus_key
+from zmqim.node.folders import DataFolder, api_key_path
 from zmqim.node.witness import VARIABLE, Witness
 from zmqim.store.folder.names import BIRTH_NAME, JOURNAL_NAME, QUARANTINE_NAME
-from zmqim.topology import Process, Topology
+from zmqim.topology import Process, Storage, Topology
 
 ALLOW_EMPTY = "--allow-empty"
+
+
+def check_lost_keys(topology: Topology, data: DataFolder) -> None:
+    """Raise UsageError if one of several hosts has lost its keys together with its data. New keys
+    would cut this host off from the other hosts."""
+    if len(topology.hosts) == 1 or _has_data(data, topology.storages):
+        return
+    needs_bus_key = topology.needs_bus_key and not given_bus_key()
+    keys = api_key_path(topology, data), data.bus_key if needs_bus_key else None
+    is_lost = any(one and one.is_relative_to(data.path) and not os.path.exists(one) for one in keys)
+    if is_lost and Witness(topology, data).exists():
+        raise UsageError(
+            f"This host has no data in {str(data.path)!r}, but it has had data there. Its keys are"
+            " missing too, so it was not started.",
+            hint="Mount the volume, or copy secrets/ from the data folder of another host. Do not"
+            " create new keys.\n  If all hosts have lost their data, see"
+            " docs/operate/lost-data.md.",
+        )
 
 
 def check_lost_data(
@@ -27,28 +46,56 @@ def check_lost_data(
     lines for the operator. `command` is the command line that he has typed."""
     here = [one for one in topology.storages if one in processes]
     witness = Witness(topology, data)
-    # A storage judges a folder with only a part of its data itself.
-    parts = (BIRTH_NAME, JOURNAL_NAME, QUARANTINE_NAME)
-    has_data = any(os.path.exists(data.path / one.name / part) for one in here for part in parts)
-    if has_data or not here or not witness.exists():
+    if not here or _has_data(data, here):
+        return []
+    is_alone = len(here) == len(topology.storages)
+    # A host that joins has a layout too, but no witness.
+    is_refused = (
+        (is_alone or witness.exists()) if allows_empty else is_alone and witness.forbids_birth()
+    )
+    if topology.layout and is_refused:  # Storages never found a cluster on a layout.
+        raise UsageError(
+            f"The chat has no data in {str(data.path)!r}, but it has had data there. Its topology"
+            " has the layout of the old cluster, so no empty chat can start.",
+            hint=f"{_way_back(data)}\n  To start an empty chat, remove all in {data.path} except"
+            " secrets/, and any table [layout] in your topology file. Then"
+            f" {_way_on(witness, command, allows_empty=allows_empty)}",
+        )
+    if not witness.exists():
         return []
     if allows_empty:
         witness.remove()
         return []
-    if len(here) < len(topology.storages):
+    if not is_alone:
         return [f"{data.path} has lost its data. Its storages look for it on the other hosts."]
     if not witness.is_binding:
         return [
             f"Warning: {data.path} has had data, and the chat starts empty. With `defaults ="
             ' "0.8"`, zmqim refuses such a start.'
         ]
-    # A service must not get the option, because it would keep the option for ever.
-    is_service = VARIABLE in os.environ
-    way_on = f"remove {witness.path}" if is_service else f"run: {command} {ALLOW_EMPTY}"
     raise UsageError(
         f"The chat has no data in {str(data.path)!r}, but it has had data there. It was not"
         " started.",
-        hint=f"Mount the volume, or restore a backup: zmqim backup restore DIR --data"
-        f" {quote(str(data.path))} --at latest\n  See docs/operate/lost-data.md. To start an empty"
-        f" chat, {way_on}",
+        hint=f"{_way_back(data)}\n  See docs/operate/lost-data.md. To start an empty chat,"
+        f" {_way_on(witness, command, allows_empty=allows_empty)}",
     )
+
+
+def _has_data(data: DataFolder, storages: Sequence[Storage]) -> bool:
+    # A storage judges a folder with only a part of its data itself.
+    parts = (BIRTH_NAME, JOURNAL_NAME, QUARANTINE_NAME)
+    return any(os.path.exists(data.path / one.name / part) for one in storages for part in parts)
+
+
+def _way_back(data: DataFolder) -> str:
+    return (
+        "Mount the volume, or restore a backup: zmqim backup restore DIR --data"
+        f" {quote(str(data.path))} --at latest"
+    )
+
+
+def _way_on(witness: Witness, command: str, *, allows_empty: bool) -> str:
+    if allows_empty or not witness.exists():
+        return f"run: {command}"
+    # A service must not get the option, because it would keep the option for ever.
+    return f"remove {witness.path}" if VARIABLE in os.environ else f"run: {command} {ALLOW_EMPTY}"
