@@ -3,7 +3,8 @@
 A cluster gets a new birth when it starts empty, and with each restore, recovery or import. A birth
 *continues* a backup if it has had the data of that backup. Example: birth A makes the backups 1, 2
 and 3, and birth B is restored from backup 2. Then B continues 1 and 2, but not 3. A birth that
-began empty continues only its own backups.
+began empty continues only its own backups. A cluster that went back to an older copy of its data
+does not continue its own backups from after that copy (`zmqim.backup.forks`).
 
 A restore writes its `Origin` into the folder of each new storage, and each backup copies it to
 ``origins/``. Without a readable origin, a birth continues no other, so no backup is lost.
@@ -13,13 +14,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import cache
 from itertools import chain
 from pathlib import Path
 from typing import Final
 
 import msgspec
 
-from zmqim.backup.folder import ORIGINS, Manifest, Source, all_manifests
+from zmqim.backup.folder import ORIGINS, ROWS, Manifest, Source, all_manifests
+from zmqim.backup.forks import Fork, ends_before, ends_within, is_left_behind, read_forks
 from zmqim.backup.rows_file import read_rows
 from zmqim.backup.secrets.saved import SavedSecrets, births_of
 from zmqim.chat.features.changes.model import EPOCH
@@ -39,22 +42,36 @@ class Origin(msgspec.Struct, frozen=True):
     """The birth that had this data."""
     applied: dict[int, int]
     """By partition: the last entry of the parent's log that the data includes."""
+    forks: tuple[Fork, ...] = ()
+    """The forks of the parent up to this data."""
 
 
 class Births:
-    """The origins in some folders of backups."""
+    """The origins and forks in some folders of backups."""
 
-    def __init__(self, folders: Iterable[Path]) -> None:
+    def __init__(self, folders: Sequence[Path]) -> None:
         paths = [path for folder in folders for path in (folder / ORIGINS).glob("[!.]*.json")]
         self._origins = {one.birth: one for one in _read_origins(paths)}
+        self._forks_of = cache(lambda name: read_forks(one / ROWS / name for one in folders))
 
-    def continues(self, birth: str, backup: Manifest) -> bool:
-        """Return True if the cluster of `birth` has had all data of the backup."""
-        return birth == backup.birth or any(
-            origin.parent == backup.birth
-            and all(one.applied <= origin.applied.get(one.id, -1) for one in backup.partitions)
-            for origin in self._line_of(birth)
-        )
+    def continues(self, newer: Manifest, backup: Manifest) -> bool:
+        """Return True if the cluster that made the backup `newer` has had all data of `backup`."""
+        own = self._forks_of(backup.name)
+        if newer.birth != backup.birth:
+            return any(
+                origin.parent == backup.birth
+                and ends_within(backup, origin.applied)
+                and not is_left_behind(backup, own, origin.forks)
+                for origin in self._line_of(newer.birth)
+            )
+        is_same_host = newer.host == backup.host
+        if is_same_host and ends_before(newer, backup):
+            return False
+        # A host that joined after a fork has no note of it. A renamed host keeps its storages.
+        storages = {one.storage for one in newer.partitions}
+        if is_same_host or any(one.storage in storages for one in backup.partitions):
+            return not is_left_behind(backup, own, self._forks_of(newer.name))
+        return True
 
     def descends(self, birth: str, ancestor: str) -> bool:
         """Return True if `birth` began with data that comes from the birth `ancestor`."""
@@ -76,10 +93,13 @@ def short_name(birth: str) -> str:
 def note_origin(sources: Sequence[Source], storages: Iterable[Path]) -> None:
     """Write into the folders of new storages that they have begun with these partitions."""
     applied = {one.partition.id: one.partition.applied for one in sources}
+    # The folder of a source has backups in a restore, and is that of a storage in a recovery.
+    places = {one.folder / ROWS / one.manifest.name for one in sources}
+    forks = tuple(read_forks(sorted(places | {one.folder for one in sources})))
     for folder in storages:
         record = read_birth(folder)
         assert record is not None, "a restored storage is born"
-        origin = Origin(record.digest.hex(), sources[0].manifest.birth, applied)
+        origin = Origin(record.digest.hex(), sources[0].manifest.birth, applied, forks)
         write_file(folder / ORIGIN_NAME, msgspec.json.encode(origin))
 
 

@@ -44,6 +44,7 @@ from zmqim.backup.folder import (
     unfinished_backups,
     write_manifest,
 )
+from zmqim.backup.forks import save_forks
 from zmqim.backup.locks import Waiting, lock_files, lock_for_backup, lock_storages
 from zmqim.backup.owner import Owner, owner_of_backups
 from zmqim.backup.room import Room, rows_estimate, table_bytes
@@ -252,6 +253,7 @@ class _Backup:
                 self._owner.give(write_secrets(self._folder, saved))
             storages = [self._running.data / one for one in self._storages]
             self._owner.give(*save_origin(storages, self._folder, manifest))
+            self._owner.give(*save_forks(storages, self._folder, manifest))
             write_manifest(self._folder, manifest)
             self._owner.give(self._folder / (name + SUFFIX))
         except BaseException:

@@ -3,6 +3,7 @@
     <name>.backup.json                       manifest: what the backup holds
     <name>.secrets.json                      on request, the secrets (`zmqim.backup.secrets`)
     rows/<name>/0017.rows                    the rows of partition 17 (`zmqim.backup.rows_file`)
+    rows/<name>/FORKS                        where the cluster went back (`zmqim.backup.forks`)
     segments/0017/000012-9f86….segment       old messages, shared by all backups of the folder
     log/20261221-103000.log                  a part of the archived log (`zmqim.backup.log`)
     files/9f/9f86…                           uploaded files, also shared (`zmqim.backup.files`)
@@ -37,7 +38,7 @@ from zmqim.errors import DamagedData, DiskError, LaterData, UsageError
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.releases import CURRENT
 from zmqim.store.folder.files import disk_errors, write_file
-from zmqim.store.folder.names import TEMPORARY_SUFFIX
+from zmqim.store.folder.names import FORKS_NAME, TEMPORARY_SUFFIX
 
 FORMAT: Final = CURRENT.backup_format
 """The highest format. A backup gets the lowest format that its log versions allow."""
@@ -295,7 +296,10 @@ def unfinished_backups(folder: Path, host: str | None = None) -> list[str]:
         if (found := re.fullmatch(NAME, rows.name))
         and host in (None, found["host"] or "")
         and not (folder / (rows.name + SUFFIX)).exists()
-        and all(path.suffix == ".rows" or _LITTER.fullmatch(path.name) for path in rows.glob("*"))
+        and all(
+            path.suffix == ".rows" or path.stem == FORKS_NAME or _LITTER.fullmatch(path.name)
+            for path in rows.glob("*")
+        )
     ]
 
 

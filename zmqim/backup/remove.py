@@ -5,6 +5,7 @@ from __future__ import annotations
 import re
 from collections.abc import Collection, Sequence
 from contextlib import suppress
+from itertools import islice
 from pathlib import Path
 from shlex import quote
 from typing import Final, NamedTuple
@@ -65,8 +66,10 @@ def older_than(found: Sequence[Manifest], keep: int, births: Births) -> list[str
     """
     names: list[str] = []
     for place, one in enumerate(found):
-        newer = [other.birth for other in found[:place] if other.host == one.host]
-        if sum(newer.count(birth) for birth in set(newer) if births.continues(birth, one)) >= keep:
+        newer = (
+            new for new in found[:place] if new.host == one.host and births.continues(new, one)
+        )
+        if len(list(islice(newer, min(keep, place)))) == keep:
             names.append(one.name)
     return names
 
@@ -86,9 +89,11 @@ def last_copies(found: Sequence[Manifest], births: Births) -> dict[str, list[int
     """
     copies = {}
     missing: dict[str, set[int]] = {}
+    newest: list[Manifest] = []
     for one in found:
         if one.birth not in missing:
-            is_continued = any(births.continues(birth, one) for birth in missing)
+            is_continued = any(births.continues(top, one) for top in newest)
+            newest.append(one)
             missing[one.birth] = set() if is_continued else set(one.missing)
         elif held := missing[one.birth].difference(one.missing):
             copies[one.name] = sorted(held)
@@ -169,9 +174,7 @@ def remove_backups(
     if kept and (rival := rival_of(kept[0], kept)) and rival.birth != kept[0].birth:
         newest.append(rival)
         in_doubt = list(dict.fromkeys([*in_doubt, rival.name] if keep else ()))
-    others = [
-        one.name for one in kept if not any(births.continues(top.birth, one) for top in newest)
-    ]
+    others = [one.name for one in kept if not any(births.continues(top, one) for top in newest)]
     gone = [name for name in of_gone_hosts(kept) if name not in others]
     return Removed(chosen, size, left, gone, in_doubt, last, others)
 

@@ -25,7 +25,7 @@ Options:
   --every N      End a file of the archived log after N seconds [default: 60]. If all storages are
                  lost at once, the messages of this time may be lost too.
   --keep N       Remove all backups except the newest N of each host, and the newest backup of each
-                 partition. Backups of another birth count only if the cluster began with them.
+                 partition. A backup goes only for newer ones whose cluster has had its data.
   --data FOLDER  create, follow: the data folder of the cluster [default: zmqim-data].
                  restore: an empty folder, which becomes the data folder of the new cluster.
                  adopt: a copy of a whole data folder.
@@ -108,7 +108,8 @@ they wait for `remove`, for an hour at most. `remove` also removes the unfinishe
 `create`, `follow` or `remove` that was killed. --keep leaves the newest secrets of each host.
 
 `adopt` allows a cluster of one host to run on a plain copy of its data folder. Make the copy
-while the cluster is stopped, and never start the original again.
+while the cluster is stopped, and never start the original again. Backups with data that the copy
+lacks stay until you remove them by name, and `restore` warns of them.
 """
 
 from __future__ import annotations

@@ -26,6 +26,7 @@ from helpers.real.running_cluster import (
 
 from zmqim.backup import create
 from zmqim.backup.acknowledged import ask_ends
+from zmqim.backup.forks import read_forks
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.errors import ZmqimError
 from zmqim.limits import FAR_BEHIND_ENTRIES, SNAPSHOT_CHUNK_ROWS_MAX
@@ -296,6 +297,8 @@ def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(
     aside.rename(new.data / "storage-2")
     done = zmqim("backup", "adopt", "--data", str(new.data))
     assert done.returncode == 0, done.stderr
+    (fork,) = read_forks([new.data / "storage-2"])
+    assert max(fork.ends.values()) > 1
     api = Api(new.up().http, new.api_key)
     assert api.history("ann", "bob") == [(1, "before the move")]
     assert api.sent("ann", "bob", "after the move")["message_seq"] == 2

@@ -3,19 +3,23 @@
 from __future__ import annotations
 
 import json
+from contextlib import closing
 
 import msgspec
 import pytest
 
 from zmqim.backup.births import Origin, own_secrets
 from zmqim.backup.folder import FORMAT, Manifest, StoredPartition, backup_set, write_manifest
+from zmqim.backup.forks import note_fork, read_forks, save_forks
 from zmqim.backup.remove import remove_backups
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.backup.secrets.saved import SavedSecrets, read_secrets, values_for, write_secrets
 from zmqim.chat.features.changes.model import EPOCH
 from zmqim.cli import main
-from zmqim.commands.parts.backup.other_births import check_births
+from zmqim.commands.parts.backup.other_births import check_births, warn_of_births
 from zmqim.errors import EXIT_OK, EXIT_USAGE, UsageError
+from zmqim.store.folder.names import FORKS_NAME, MARK_NAME
+from zmqim.store.mark import DurableMark
 
 
 class Folder:
@@ -25,14 +29,24 @@ class Folder:
         self.path = path
         self._restored = set()
 
-    def add(self, *names, host="", number=0, count=1):
+    def add(self, *names, host="", number=0, count=1, end=None, cluster="", storage="storage-1"):
         for name in names:
             birth, day = name[0], int(name[-1])
             rows = RowsWriter(self.path, f"rows/{name}/0000.rows")
             rows.add([(EPOCH.tag, b"1")] if birth in self._restored else [])
-            held = [StoredPartition(number, "", day, day, 1, rows.finish(), [])]
-            head = (FORMAT, name, "", "", birth, host, "", _time_of(name), count)
+            held = [StoredPartition(number, storage, end or day, day, 1, rows.finish(), [])]
+            head = (FORMAT, name, cluster, "", birth, host, "", _time_of(name), count)
+            save_forks([self.path / f".{storage}"], self.path, Manifest(*head, held, ""))
             write_manifest(self.path, Manifest(*head, held, ""))
+
+    def adopt(self, end):
+        """Let storage-1 go on with a copy whose log ends with this entry."""
+        storage = self.path / ".storage-1"
+        storage.mkdir(exist_ok=True)
+        (storage / FORKS_NAME).unlink(missing_ok=True)
+        with closing(DurableMark(storage / MARK_NAME, 1, create=True)) as mark:
+            mark.note({0: (1, end)})
+        note_fork([storage], 1)
 
     def add_secrets(self, name, birth, host):
         contents = {host: name.encode()}
@@ -43,7 +57,8 @@ class Folder:
     def restore(self, name, birth, *, has_origin=True):
         self._restored.add(birth)
         (self.path / "origins").mkdir(exist_ok=True)
-        origin = msgspec.json.encode(Origin(birth, name[0], {0: int(name[-1])}))
+        forks = tuple(read_forks([self.path / "rows" / name]))
+        origin = msgspec.json.encode(Origin(birth, name[0], {0: int(name[-1])}, forks))
         (self.path / f"origins/{birth}.json").write_bytes(origin if has_origin else b"")
 
     def keep(self, count):
@@ -134,6 +149,58 @@ def test_a_restored_copy_does_not_make_its_original_doubtful(folder):
     folder.add("b-4", "a-5")
     assert folder.choose() == "a-5"
     assert folder.keep(1) == (["a-1", "a-2", "a-3"], ["b-4"])
+
+
+@pytest.mark.parametrize("options", [{}, {"at": "latest"}, {"birth": "a"}])
+def test_an_adopted_copy_keeps_and_names_the_backups_that_it_lacks(options, folder, capsys):
+    folder.adopt(2)
+    folder.add("a-4", "a-5")
+    assert folder.choose(**options) == "a-5"
+    assert "may lack data of a-3" in capsys.readouterr().err
+    assert folder.keep(1) == (["a-1", "a-2", "a-4"], ["a-3"])
+
+
+def test_an_adopted_copy_with_all_data_pushes_out_all_backups(folder):
+    folder.adopt(3)
+    folder.add("a-4")
+    assert folder.keep(1) == (["a-1", "a-2", "a-3"], [])
+
+
+def test_a_copy_that_is_adopted_twice_lacks_the_data_of_its_first_run(folder):
+    for name in ("a-4", "a-5"):
+        folder.adopt(3)
+        folder.add(name)
+    assert folder.keep(1) == (["a-1", "a-2", "a-3"], ["a-4"])
+
+
+def test_a_restore_of_an_adopted_copy_lacks_the_same_backups(folder):
+    folder.adopt(2)
+    folder.add("a-4")
+    folder.restore("a-4", "b")
+    folder.add("b-5")
+    assert folder.keep(1) == (["a-1", "a-2", "a-4"], ["a-3"])
+
+
+def test_a_host_that_joined_an_adopted_copy_is_not_left_behind(folder):
+    folder.adopt(3)
+    folder.add("a-4", host="joined", storage="storage-2")
+    folder.add("a-5")
+    assert folder.keep(1) == (["a-1", "a-2", "a-3"], [])
+
+
+def test_a_rollback_is_remembered_after_the_log_has_grown(folder):
+    folder.add("a-4", end=2)
+    assert folder.keep(1) == (["a-1", "a-2"], ["a-3"])
+    for before, name in (("a-4", "a-5"), ("a-5", "a-6")):
+        folder.add(name)
+        assert folder.keep(1) == ([before], ["a-3"])
+
+
+def test_later_backups_and_other_clusters_are_no_lost_data(folder, capsys):
+    warn_of_births([folder.path], backup_set([folder.path], "a-2").main)
+    folder.add("e-4", cluster="blog")
+    assert folder.choose() == "e-4"
+    assert capsys.readouterr().err == ""
 
 
 def secrets_for(folder, birth):

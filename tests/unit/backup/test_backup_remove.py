@@ -125,7 +125,8 @@ def test_the_newest_backup_stays_after_the_cluster_went_back_to_an_old_copy(tmp_
     make(tmp_path, "a-1", "a", applied=900, clock=1)
     make(tmp_path, "a-2", "a", applied=500, clock=2)
     assert backup_set([tmp_path]).main.name == "a-2"
-    assert remove_backups(tmp_path, [], 1).names == ["a-1"]
+    removed = remove_backups(tmp_path, [], 1)
+    assert (removed.names, removed.of_other_births) == ([], ["a-1"])
 
 
 def test_the_last_copy_of_a_partition_stays_and_its_age_causes_a_warning(

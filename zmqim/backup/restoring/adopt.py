@@ -10,7 +10,9 @@ import socket
 from collections.abc import Iterable
 from typing import Final
 
+from zmqim.backup.forks import note_fork
 from zmqim.backup.owner import give_storages
+from zmqim.backup.restoring.stopped import META_LOGS
 from zmqim.errors import AlreadyRunning, UsageError
 from zmqim.node.folders import DataFolder
 from zmqim.store.folder.identity import adopt_copy, disk_of, read_birth
@@ -63,6 +65,8 @@ def adopt(data: DataFolder, *, is_forced: bool = False) -> list[str]:
     if not is_forced:
         _check_original(data)
     copies = [folder for folder in folders if (disk := disk_of(folder)) and disk[1]]
+    if copies:  # The fork comes first, so that no storage starts without it after a power cut.
+        note_fork(folders, record.partitions + META_LOGS)
     for folder in copies or folders:  # Without a copy, `adopt_copy` raises the error.
         adopt_copy(folder)
     give_storages(data, names)

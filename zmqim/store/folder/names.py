@@ -10,6 +10,7 @@ RESTORED_NAME: Final = "RESTORED"
 ORIGINAL_FILES_NAME: Final = "ORIGINAL_FILES"
 FORMER_LAYOUTS_NAME: Final = "FORMER_LAYOUTS"
 ORIGIN_NAME: Final = "ORIGIN"
+FORKS_NAME: Final = "FORKS"
 BIRTH_NAME: Final = "BIRTH"
 LOCK_NAME: Final = "node.lock"
 JOURNAL_NAME: Final = "raft"
@@ -35,6 +36,7 @@ NOT_DATA: Final = frozenset(
         ORIGINAL_FILES_NAME,
         FORMER_LAYOUTS_NAME,
         ORIGIN_NAME,
+        FORKS_NAME,
         "lost+found",
     }
 )

@@ -1,4 +1,4 @@
-"""Tells the operator if a folder also has backups of another birth (`zmqim.backup.births`)."""
+"""Tells the operator of backups with data that the chosen one lacks (`zmqim.backup.births`)."""
 
 from __future__ import annotations
 
@@ -17,7 +17,10 @@ def check_births(arguments: Mapping[str, Any], main: Manifest, outcome: str) -> 
     """Raise `UsageError` if the operator has chosen no birth, and the backup `main` may be of an
     empty chat that took the place of the real one. Warn of other births in all other cases."""
     folders = folders_of(arguments)
-    if arguments["--name"] or chosen_birth(arguments):
+    if arguments["--name"]:
+        return
+    if birth := chosen_birth(arguments):
+        warn_of_births(folders, main, birth)
         return
     is_moment = (arguments.get("--at") or "latest").strip().lower() != "latest"
     if not is_moment and (others := hidden_by(folders, main)):
@@ -37,23 +40,33 @@ def check_births(arguments: Mapping[str, Any], main: Manifest, outcome: str) -> 
 def hidden_by(folders: Sequence[Path], main: Manifest) -> list[Manifest]:
     """Return the newest backup of each unrelated birth, if the cluster of `main` began empty."""
     births = Births(folders)
-    others = [one for one in _left_out(folders, main) if not births.descends(one.birth, main.birth)]
+    others = [
+        one
+        for one in _left_out(folders, main)
+        if one.birth != main.birth and not births.descends(one.birth, main.birth)
+    ]
     places = (folder for folder, one in all_manifests(folders)[0] if one == main)
     return others if others and any(began_empty(one, main) for one in places) else []
 
 
-def warn_of_births(folders: Sequence[Path], main: Manifest) -> None:
-    """Warn if backups of another birth have data that the cluster of `main` has never had."""
-    if others := _left_out(folders, main):
+def warn_of_births(folders: Sequence[Path], main: Manifest, birth: str = "") -> None:
+    """Warn if backups have data that the cluster of `main` has never had. With `birth`, look only
+    at the backups of this birth."""
+    if others := _left_out(folders, main, birth):
         print(f"Warning: {_sentence(main, others)}", file=sys.stderr)
 
 
-def _left_out(folders: Sequence[Path], main: Manifest) -> list[Manifest]:
-    """Return the newest backup of each birth that `main` does not continue, the newest first."""
+def _left_out(folders: Sequence[Path], main: Manifest, birth: str = "") -> list[Manifest]:
+    """Return for each birth of the cluster the newest backup that `main` does not continue, the
+    newest first. Backups of the same birth count only if they are older than `main`."""
     births = Births(folders)
     newest: dict[str, Manifest] = {}
-    for _, one in all_manifests(folders)[0]:
-        if not births.continues(main.birth, one):
+    is_older = False
+    for _, one in all_manifests(folders, birth)[0]:
+        # Only the name counts, because a lost server that is set up anew may get another id.
+        counts = is_older if one.birth == main.birth else one.cluster == main.cluster
+        is_older = is_older or one.name == main.name
+        if counts and not births.continues(main, one):
             newest.setdefault(one.birth, one)
     return list(newest.values())
 

@@ -50,7 +50,7 @@ def run_remove(arguments: Mapping[str, Any]) -> int:
             words = " ".join([quote(arguments["DIR"]), *removed.of_gone_hosts])
             print(f"When you no longer need them, run `zmqim backup remove {words}`.")
         if removed.of_other_births:
-            print("Backups of another birth stay, because the newest backup lacks their data.")
+            print("Some backups stay, because the newest backup lacks their data.")
             words = " ".join([quote(arguments["DIR"]), *removed.of_other_births])
             print(f"When you no longer need them, run `zmqim backup remove {words}`.")
         if removed.in_doubt:
