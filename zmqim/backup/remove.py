@@ -171,7 +171,8 @@ def remove_backups(
                 size += _remove_segments(folder, kept) + _remove_log(folder, kept)
                 size += remove_copies(folder, kept)
     newest = kept[:1]
-    if kept and (rival := rival_of(kept[0], kept)) and rival.birth != kept[0].birth:
+    rival = rival_of(kept[0], kept) if kept else None
+    if rival and (rival.birth != kept[0].birth or not births.continues(kept[0], rival)):
         newest.append(rival)
         in_doubt = list(dict.fromkeys([*in_doubt, rival.name] if keep else ()))
     others = [one.name for one in kept if not any(births.continues(top, one) for top in newest)]
