@@ -7,7 +7,7 @@ Usage:
   zmqim backup verify DIR [--name NAME] [--birth ID] [--also DIR]... [--json]
   zmqim backup restore DIR [TOPOLOGY] --data FOLDER [--name NAME | --at TIME] [--also DIR]...
                        [--as-it-was | [--reapply] [--bring-back UID]...] [--old-data OLD]...
-                       [--birth ID] [--force] [--reuse-files] [--json]
+                       [--try-old-data OLD]... [--birth ID] [--force] [--reuse-files] [--json]
   zmqim backup remove DIR (--keep N | NAME...) [--json]
   zmqim backup adopt --data FOLDER [--force]
 
@@ -40,6 +40,9 @@ Options:
   --old-data OLD
                  A data folder of the stopped old cluster, from which to read them. `restore`
                  finds FOLDER.old by itself.
+  --try-old-data OLD
+                 Treat this folder like FOLDER.old: go on if it is empty, damaged or of another
+                 cluster. For scripts. It does not imply --reapply.
   --bring-back UID
                  Leave out the erasure, ban and logouts of this user, because they were a mistake.
   --as-it-was    Apply none of them again, and only say what comes back.
@@ -64,8 +67,8 @@ Options:
                  restored, set_aside (bring a copy to its place), kept (not in the backup) or
                  missing.
                  restore also has "reapplied" and "brought_back", each {"erased": [uid], "banned":
-                 [uid], "logins": [uid], "links": [{"channel_id", "link_id"}], "devices"}, and
-                 "read_until", the time up to which it could read these changes.
+                 [uid], "logins": [uid], "links": [{"channel_id", "link_id"}], "devices", "keys":
+                 [name]}, and "read_until", the time up to which it could read these changes.
   -h --help      Show this.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from pathlib import Path
 from typing import NamedTuple
 
 from zmqim.backup.folder import BackupSet
@@ -19,6 +20,8 @@ class Onto(NamedTuple):
     """True if the new cluster takes over the files in the old cluster's bucket or folder."""
     finish: Callable[[], None] = lambda: None
     """Writes the secrets at the end, while `zmqim up` still refuses the folder."""
+    review: Callable[[Path], None] = lambda place: None
+    """Warns of the erasures and revocations that the backup lacks. It may write into `place`."""
 
 
 class Options(NamedTuple):

@@ -65,6 +65,8 @@ def import_history(
     with folder as place, disk_errors(Path(place)):
         scratch_path = Path(place, _WORK, "scratch.sqlite")
         scratch_path.parent.mkdir(mode=0o700)
+        if options.onto is not None:
+            options.onto.review(scratch_path.with_name("reviewed"))
         with open_scratch(scratch_path) as scratch:
             run = _Run(topology, Path(place), scratch, options, report)
             run.records.fill(records, topology, options.accepts_retention)

@@ -7,9 +7,10 @@ import json
 import os
 from collections.abc import Callable
 from pathlib import Path
-from shutil import copytree
+from shutil import copytree, rmtree
 from typing import Any
 
+import msgspec
 import pytest
 from helpers.disks.old_cluster import (
     ALL,
@@ -26,7 +27,8 @@ from msgspec.structs import replace
 
 from zmqim.background.erasure.eraser import Eraser
 from zmqim.background.erasure.run import JobRun, RunTools
-from zmqim.backup.folder import SUFFIX, read_manifest, write_manifest
+from zmqim.backup.births import Origin
+from zmqim.backup.folder import ORIGINS, SUFFIX, read_manifest, write_manifest
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.restoring.stopped import stopped_storage
 from zmqim.backup.secrets.old_data import with_later_keys
@@ -35,6 +37,7 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ListAction, ListName
 from zmqim.chat.encoding import Query, encode
+from zmqim.chat.features.changes.model import EPOCH
 from zmqim.chat.features.controls.model import MuteMembers
 from zmqim.chat.features.controls.rows import muted_until
 from zmqim.chat.features.devices.model import ClaimsQuery, ClaimToken, ReleaseToken
@@ -61,12 +64,14 @@ from zmqim.releases import CURRENT
 from zmqim.ring.partitions import partition_of
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import open_stores
+from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.names import JOURNAL_NAME, LOCK_NAME
 from zmqim.store.interface import END_OF_KEYS
 from zmqim.topology import load
 
 NEW_PARTITIONS = 2
 KEY = route_key_of_channel(GROUP, "g")
-NOTHING = {"erased": [], "banned": [], "logins": [], "links": [], "devices": 0}
+NOTHING = {"erased": [], "banned": [], "logins": [], "links": [], "devices": 0, "keys": []}
 
 
 class Site(OldCluster):
@@ -123,6 +128,19 @@ class Site(OldCluster):
         made = read_manifest(self.backups / (name + SUFFIX))
         time = text_of(self.now_ms // 1_000 * 1_000)
         write_manifest(self.backups, replace(made, time=time, birth=birth))
+
+    def note_origin(self, birth: str, backup: str) -> None:
+        """Note that `birth` was restored from a backup."""
+        made = read_manifest(self.backups / (backup + SUFFIX))
+        origin = Origin(birth, made.birth, {one.id: one.applied for one in made.partitions})
+        (self.backups / ORIGINS).mkdir(exist_ok=True)
+        (self.backups / ORIGINS / f"{birth}.json").write_bytes(msgspec.json.encode(origin))
+
+    def save_key(self, name: str, key: bytes, birth: str = "") -> None:
+        self.back_up(name, birth=birth)
+        time = read_manifest(self.backups / (name + SUFFIX)).time
+        saved = SavedSecrets(FORMAT, name, "", birth, "", time, True, {"api_key": key})
+        write_secrets(self.backups, saved)
 
     def words(self, defaults: str = "0.8") -> list[str]:
         new_topology(self.folder, NEW_PARTITIONS, 1)
@@ -325,6 +343,35 @@ def test_a_damaged_backup_yields_to_the_one_before_and_another_life_counts_for_n
     assert new.facts["reapplied"] == ended
     assert new.facts["read_until"] == read_manifest(site.backups / f"b{SUFFIX}").time
     assert "later erasures and revocations cannot be read" in new.warnings
+    assert "The later birth another was not read" in new.warnings
+
+
+def test_a_second_restore_reads_the_births_that_descend_from_the_backup(site: Site) -> None:
+    ended = end_bob_and_the_link(site)
+    site.note_origin("child", "a")
+    site.back_up("b", birth="child")
+    site.note_origin("grandchild", "b")
+    site.erase("cy")
+    site.back_up("c", birth="grandchild")
+    new = site.restore("--name", "a")
+    assert (new.facts["reapplied"], new.warnings) == ({**ended, "erased": ["bob", "cy"]}, "")
+    assert new.facts["read_until"] == read_manifest(site.backups / f"c{SUFFIX}").time
+    assert (new.deleted(), new.links(), new.has_member("cy")) == ([False, True], ["kept"], False)
+
+
+def test_a_birth_from_an_older_backup_gives_only_its_erasures(site: Site) -> None:
+    child = Site(site.folder, site.capsys)
+    site.back_up("a")
+    site.note_origin("child", "a")
+    site.write(CreateLink(GROUP, "g", "ann", "newer", b"newer"))
+    site.back_up("b")
+    child.clock = site.clock
+    child.erase("bob")
+    child.back_up("c", birth="child")
+    new = site.restore("--name", "b")
+    assert new.facts["reapplied"] == {**NOTHING, "erased": ["bob"]}
+    assert "birth child began with older data than this restore" in new.warnings
+    assert new.facts["read_until"] == read_manifest(site.backups / f"b{SUFFIX}").time
 
 
 def test_a_restore_without_later_data_says_what_can_come_back(site: Site) -> None:
@@ -336,14 +383,37 @@ def test_a_restore_without_later_data_says_what_can_come_back(site: Site) -> Non
     assert f"logins were revoked after {time}, they are back" in site.capsys.readouterr()[0]
 
 
+def test_a_tried_folder_that_is_empty_or_damaged_stops_nothing(site: Site) -> None:
+    site.back_up("a")
+    (site.folder / "damaged" / "storage-1").mkdir(parents=True)
+    (site.folder / "damaged" / "storage-1" / "BIRTH").touch()
+    tried = [f"--try-old-data={site.folder / name}" for name in ("empty", "damaged")]
+    assert main([*site.words(), *tried]) == 0
+    out, warnings = site.capsys.readouterr()
+    assert "BIRTH has a wrong checksum" in warnings
+    assert "--old-data" not in out
+
+
 @pytest.mark.parametrize(("defaults", "key"), [("0.7", "leaked"), ("0.8", "renewed")])
-def test_a_named_backup_brings_no_revoked_key_back(site: Site, defaults: str, key: str) -> None:
-    for name, value in (("a", b"leaked"), ("b", b"renewed")):
-        site.back_up(name)
-        time = read_manifest(site.backups / (name + SUFFIX)).time
-        saved = SavedSecrets(FORMAT, name, "", "", "", time, True, {"api_key": value})
-        write_secrets(site.backups, saved)
-    site.restore("--name", "a", defaults=defaults)
+def test_a_revoked_key_stays_revoked_or_is_named(site: Site, defaults: str, key: str) -> None:
+    site.save_key("a", b"leaked")
+    site.save_key("b", b"renewed")
+    new = site.restore("--name", "a", defaults=defaults)
+    assert (site.folder / "new" / "secrets" / "api_key").read_text() == key
+    assert new.facts["brought_back" if key == "leaked" else "reapplied"]["keys"] == ["api_key"]
+    assert ("takes back the change of the API key" in new.warnings) == (key == "leaked")
+
+
+@pytest.mark.parametrize(("later", "key"), [(b"leaked", "renewed"), (b"third", "third")])
+def test_only_the_own_keys_of_a_later_birth_win(site: Site, later: bytes, key: str) -> None:
+    site.save_key("a", b"leaked", "parent")
+    site.save_key("b", b"renewed", "parent")
+    site.note_origin("child", "a")
+    for state in site.states:  # as after each restore
+        state.view.put(state.keys.prefix + EPOCH.key_of(), b"\1")
+    site.save_key("c", later, "child")
+    assert main([*site.words(), "--name", "a"]) == 0
+    assert "Applied again: the change of the API key." in site.capsys.readouterr().out
     assert (site.folder / "new" / "secrets" / "api_key").read_text() == key
 
 
@@ -362,11 +432,9 @@ def test_a_key_in_the_old_data_folder_wins_if_it_is_later(
     assert with_later_keys(saved, topology, [site.folder])["api_key"][0].content == key
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", ["new.old", "elsewhere"])
-def test_the_old_data_folder_has_the_changes_after_the_last_backup(site: Site, name: str) -> None:
-    folder = site.folder / name / "storage-1"
-    world = DiskWorld(folder, Sizes(rows_wait_ms=1_000_000))
+def log_out_after_a_backup(site: Site, folder: Path, rows_wait_ms: int = 1_000_000) -> None:
+    """Make a storage's folder and its backup `a`. Only the folder has the logout of ann."""
+    world = DiskWorld(folder, Sizes(rows_wait_ms=rows_wait_ms))
     world.write(route_key_of_user("ann"), SetToken("ann", 0, 0, b"salt", b"leaked"))
     with stopped_storage(copytree(folder, site.folder / "copy")) as storage:
         assert storage is not None
@@ -376,9 +444,40 @@ def test_the_old_data_folder_has_the_changes_after_the_last_backup(site: Site, n
     made = read_manifest(site.backups / f"a{SUFFIX}")
     write_manifest(site.backups, replace(made, birth=birth, time=time, partition_count=len(saved)))
     world.write(route_key_of_user("ann"), LogOut("ann", 0))
-    world.kill()  # Only the log has the logout.
+    world.kill()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("name", ["new.old", "elsewhere"])
+def test_the_old_data_folder_has_the_changes_after_the_last_backup(site: Site, name: str) -> None:
+    folder = site.folder / name / "storage-1"
+    log_out_after_a_backup(site, folder)  # Only the log has the logout.
     before = {one: one.read_bytes() for one in folder.rglob("*") if one.is_file()}
     new = site.restore(*([] if name == "new.old" else ["--old-data", str(folder.parent)]))
     assert new.facts["reapplied"] == {**NOTHING, "logins": ["ann"]}
     assert new.read(UserQuery("ann", 0)).token_hash == b""
     assert {one: one.read_bytes() for one in folder.rglob("*") if one.is_file()} == before
+
+
+@pytest.mark.slow
+def test_an_old_folder_is_refused_while_it_runs_and_read_without_its_journal(site: Site) -> None:
+    folder = site.folder / "old" / "storage-1"
+    log_out_after_a_backup(site, folder, rows_wait_ms=0)
+    lock = FileLock(folder / LOCK_NAME, folder)
+    assert main([*site.words(), f"--old-data={folder.parent}"]) == EXIT_USAGE
+    lock.release()
+    assert "A cluster still runs on" in site.capsys.readouterr().err
+    rmtree(folder / JOURNAL_NAME)
+    new = site.restore(f"--old-data={folder.parent}")
+    assert new.facts["reapplied"] == {**NOTHING, "logins": ["ann"]}
+    assert "raft is missing" in new.warnings
+
+
+def test_an_import_onto_a_backup_says_what_comes_back(site: Site) -> None:
+    end_bob_and_the_link(site)
+    site.back_up("b")
+    (site.folder / "more.csv").write_text("channel,uid\nteam,ann\n")
+    _, _, backups, topology, data = site.words()
+    words = ["import", f"{site.folder}/more.csv", f"--topology={topology}", data]
+    assert main([*words, f"--onto={backups}", "--name=a"]) == 0
+    assert "takes back the erasure of 1 user ('bob') and the end" in site.capsys.readouterr().err

@@ -2,7 +2,8 @@
 
 Rows are compared, and not log entries, because a backup has no log. Besides, only the rows show
 whether a partition has accepted an entry. The memory holds the differences, and the links, logins
-and heads of one partition, as `zmqim.backup.restoring.distribution` holds its heads.
+and heads of one partition, as `zmqim.backup.restoring.distribution` holds its heads. For a later
+birth with another number of partitions, it holds those of all partitions.
 """
 
 from __future__ import annotations
@@ -17,6 +18,8 @@ import msgspec
 from zmqim.backup.folder import Source
 from zmqim.backup.rows_file import Row, read_rows
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.model import EPOCH
 from zmqim.chat.features.devices.model import CLAIM, Claim, ReleaseToken
 from zmqim.chat.features.erasure_jobs.model import LAST_PURGE, OPEN_JOB
 from zmqim.chat.features.erasure_jobs.rows import decode_job
@@ -29,7 +32,7 @@ from zmqim.chat.features.reports.model import REPORT, Report
 from zmqim.chat.features.users.model import ENDINGS, LOGOUT, TOKEN, USER, User
 from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.chat.schema.row_kinds import RowKind
-from zmqim.ids import is_over
+from zmqim.ids import is_over, ms_of
 
 _COMPARED: Final = (
     HEAD,
@@ -43,8 +46,11 @@ _COMPARED: Final = (
     OPEN_JOB,
     LAST_PURGE,
 )
+_ERASURES: Final = (OWNER, OPEN_JOB, LAST_PURGE)
 _TRACES: Final = (HEAD, MEMBER, ALLOWED, DENIED, FORMER_MEMBER, REPORT)
 """The rows that show how a user was erased. The heads come first in a file."""
+READ_KINDS: Final = (*dict.fromkeys((*_COMPARED, *_TRACES, EPOCH)),)
+"""All kinds of rows that this module reads, with the heads first."""
 _decode_claim: Final = msgspec.msgpack.Decoder(Claim).decode
 _decode_entrance: Final = msgspec.msgpack.Decoder(Entrance).decode
 _decode_report: Final = msgspec.msgpack.Decoder(Report).decode
@@ -73,6 +79,16 @@ class LoginRow(NamedTuple):
     body: bytes | None
 
 
+class LaterBirth(NamedTuple):
+    """The newest rows of a cluster that descends from the restored one."""
+
+    sources: list[Source]
+    partition_count: int
+    is_comparable: bool
+    """True if the birth began with all restored rows, and no partition is missing. Only then does
+    a missing link or token prove a revocation."""
+
+
 @dataclass
 class Revocations:
     """All that the old cluster has ended after the restored moment."""
@@ -85,6 +101,18 @@ class Revocations:
 
     def __bool__(self) -> bool:
         return any((self.erasures, self.bans, self.logins, self.links, self.devices))
+
+    def add(self, later: Revocations) -> None:
+        """Add the findings in a later birth. Where both have a row, the later one wins."""
+        for uid, erasure in later.erasures.items():
+            # The birth that has made an erasure shows its terms best.
+            if uid not in self.erasures or self.erasures[uid].owner != erasure.owner:
+                self.erasures[uid] = erasure
+        for uid, rows in later.logins.items():
+            self.logins[uid] = [*{one.key: one for one in self.logins.get(uid, []) + rows}.values()]
+        self.bans = [*dict.fromkeys(self.bans + later.bans)]
+        self.links = [*{encode(one): one for one in self.links + later.links}.values()]
+        self.devices = [*{one.key: one for one in self.devices + later.devices}.values()]
 
     def split(self, uids: Collection[str]) -> tuple[Revocations, Revocations]:
         """Return all except the erasures, bans and ended logins of these users, and then those."""
@@ -110,16 +138,10 @@ def revocations_between(
     for before, after in zip(restored, later, strict=True):
         if after is before:
             # The erasures still count, because other partitions can be older than this one.
-            old = new = _read(before, (USER, OWNER, LAST_PURGE))
+            old = new = _read([before], (USER, OWNER, LAST_PURGE))
         else:
-            old, new = _read(before, _COMPARED), _read(after, _COMPARED)
-        erasures = dict(_erasures(old, new, clocks))
-        found.erasures |= erasures
-        found.bans += _bans(old, new, erasures)
-        for row in _login_rows(old, new):
-            found.logins.setdefault(row.kind.uid_in(row.key), []).append(row)
-        found.links += _links(old, new, now_ms)
-        found.devices += _devices(old, new)
+            old, new = _read([before], _COMPARED), _read([after], _COMPARED)
+        _compare(found, old, new, clocks, now_ms)
         progress(0)
     for before, after in zip(restored, later, strict=True) if found.erasures else ():
         _learn_terms(found.erasures, before.partition.applied, after, len(later))
@@ -127,10 +149,61 @@ def revocations_between(
     return found
 
 
-def _read(source: Source, kinds: Sequence[RowKind]) -> _Rows:
+def revocations_in(
+    birth: LaterBirth, restored: Sequence[Source], now_ms: int, progress: Callable[[int], None]
+) -> Revocations:
+    """Return what has ended in a later birth, and not in the restored rows."""
+    found = Revocations()
+    is_alike = birth.partition_count == len(restored)
+    pairs: list[tuple[Sequence[Source], Sequence[Source]]] = [(restored, birth.sources)]
+    if is_alike:
+        pairs = [([restored[one.partition.id]], [one]) for one in birth.sources]
+    for before, after in pairs:
+        if birth.is_comparable:
+            _compare(found, _read(before, _COMPARED), _read(after, _COMPARED), (), now_ms)
+        else:
+            found.erasures |= _sure_erasures(
+                _read(before, _ERASURES), _read(after, (*_ERASURES, EPOCH))
+            )
+        progress(0)
+    highest = max(one.partition.applied for one in restored)
+    for one in birth.sources if found.erasures else ():
+        applied = restored[one.partition.id].partition.applied if is_alike else highest
+        _learn_terms(found.erasures, applied, one, birth.partition_count)
+        progress(0)
+    return found
+
+
+def _compare(
+    found: Revocations, old: _Rows, new: _Rows, clocks: Sequence[int], now_ms: int
+) -> None:
+    erasures = dict(_erasures(old, new, clocks))
+    found.erasures |= erasures
+    found.bans += _bans(old, new, erasures)
+    for row in _login_rows(old, new):
+        found.logins.setdefault(row.kind.uid_in(row.key), []).append(row)
+    found.links += _links(old, new, now_ms)
+    found.devices += _devices(old, new)
+
+
+def _sure_erasures(old: _Rows, new: _Rows) -> Iterator[tuple[str, Erasure]]:
+    """Yield the new erasures of a birth that may have begun with older rows than `old`.
+
+    If `old` has an erasure of the uid, an erasure from before the birth's first start can be the
+    same one. To repeat it would erase the uid's next owner.
+    """
+    began_ms = int.from_bytes(new[EPOCH].get(EPOCH.key_of(), b""), "big")
+    for uid, erasure in _erasures(old, new, ()):
+        erased_ms = ms_of(max(erasure.owner.stamps, default=0))
+        if OWNER.key_of(uid) not in old[OWNER] or erased_ms > began_ms:
+            yield uid, erasure
+
+
+def _read(sources: Sequence[Source], kinds: Sequence[RowKind]) -> _Rows:
     rows: _Rows = defaultdict(dict)
-    for kind, (key, body) in _rows_of(source, kinds):
-        rows[kind][key] = body
+    for source in sources:
+        for kind, (key, body) in _rows_of(source, kinds):
+            rows[kind][key] = body
     return rows
 
 

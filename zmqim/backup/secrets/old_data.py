@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
 
@@ -12,9 +12,11 @@ from zmqim.topology import Topology
 from zmqim.topology.secrets import secrets_in
 
 
-def with_later_keys(saved: SavedValues, topology: Topology, old: Sequence[Path]) -> SavedValues:
+def with_later_keys(
+    saved: SavedValues, topology: Topology, old: Sequence[Path], ignored: Collection[bytes] = ()
+) -> SavedValues:
     """Return `saved`, in which each key yields to a later file in one of the data folders `old`.
-    So a key stays revoked although no backup knows of that."""
+    So a key stays revoked although no backup knows of that. The `ignored` values never win."""
     found = dict(saved)
     for secret in secrets_in(topology):
         for data in old if secret.is_in_data and secret.name in saved else ():
@@ -25,6 +27,6 @@ def with_later_keys(saved: SavedValues, topology: Topology, old: Sequence[Path])
                 at = datetime.fromtimestamp(path.stat().st_mtime, UTC)
                 with path.open("rb") as file:
                     content = file.read(secret.kind.bytes_max)
-            if at > newest.at and content.strip() not in (b"", newest.content.strip()):
+            if at > newest.at and content.strip() not in (b"", newest.content.strip(), *ignored):
                 found[secret.name] = [SavedValue(newest.host, at, content)]
     return found

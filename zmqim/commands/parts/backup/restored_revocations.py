@@ -3,29 +3,41 @@ it tells the operator."""
 
 from __future__ import annotations
 
-import os
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from pathlib import Path
+from shutil import rmtree
 from time import time
 from typing import Any, Final
 
 from zmqim.backup.folder import BackupSet, Source
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.restoring.restore import Addition
-from zmqim.backup.revocations.comparison import Revocations, revocations_between
-from zmqim.backup.revocations.later_rows import is_data_of, later_rows
+from zmqim.backup.revocations.comparison import Revocations, revocations_between, revocations_in
+from zmqim.backup.revocations.keys import changed_keys, newest_keys
+from zmqim.backup.revocations.later_rows import later_rows
+from zmqim.backup.revocations.lineage import Lineage
 from zmqim.backup.revocations.reapplication import reapply
+from zmqim.backup.secrets.saved import SavedSecrets, SavedValues, values_for
 from zmqim.commands.parts.backup.choice import folders_of
-from zmqim.errors import UsageError, ZmqimError
+from zmqim.commands.parts.backup.old_data import OldData
+from zmqim.errors import UsageError
 from zmqim.formats.words import amount, listed
 from zmqim.node.folders import DataFolder
-from zmqim.system.paths import absolute_path
 from zmqim.topology import Topology
+from zmqim.topology.secrets import Secret
 
 UIDS_SHOWN_MAX: Final = 10
 """Maximum number of erased users that a sentence names. When reached: only --json has them all."""
+ONLY_WARN: Final = {
+    "--as-it-was": True,
+    "--reapply": False,
+    "--bring-back": [],
+    "--old-data": [],
+    "--try-old-data": [],
+}
+"""The arguments for a command that restores a backup, and has none of these options."""
 
 
 class RestoredRevocations:
@@ -39,31 +51,51 @@ class RestoredRevocations:
         data: DataFolder,
         progress: Callable[[int], None],
     ) -> None:
-        """Raise `UsageError` if --old-data names a folder that is not from this cluster."""
+        """Raise `UsageError` if --old-data names a folder that cannot be used."""
         self._spared: list[str] = arguments["--bring-back"]
         self._is_refused: bool = arguments["--as-it-was"]
         is_asked = arguments["--reapply"] or arguments["--old-data"] or self._spared
         self.reapplies = not self._is_refused and bool(
             is_asked or topology.behaviours.restore_keeps_revocations
         )
-        self._faults: list[str] = []
-        self.old_data = _named_old_data(arguments, found) or self._old_data_beside(data, found)
-        """The data folders of the cluster whose backup is restored."""
+        self._is_named = bool(arguments["--name"])
         self._backups = folders_of(arguments)
-        self._data = data
-        self._evidence_days = topology.me.evidence_days
+        self._main = found.main
+        self._lineage = Lineage(found.main, self._backups)
+        self._old = OldData(arguments, found.main, self._lineage, data)
+        self._faults = self._old.faults
+        self._topology = topology
         self._progress = progress
         self._until = ""
         self._applied = self._back = Revocations()
+        self._keys_applied: list[Secret] = []
+        self._keys_back: list[Secret] = []
+
+    def choose_keys(self, files: Sequence[SavedSecrets]) -> SavedValues:
+        """Return the secrets to restore. If revocations are applied again, the newest keys win,
+        also with --name, and also if only an old data folder has them."""
+        main, topology = self._main, self._topology
+        newest, faults = newest_keys(main, files, self._lineage, self._old.births, topology)
+        self._faults += faults
+        if self.reapplies:
+            then = values_for(main, files, is_named=True)
+            self._keys_applied = changed_keys(then, newest, topology)
+            return newest
+        chosen = values_for(main, files, is_named=self._is_named)
+        self._keys_back = changed_keys(chosen, newest, topology)
+        return chosen
 
     def review(self, restored: Sequence[Source], place: Path) -> Addition | None:
         """Find all that has ended after the `restored` rows. Return the function that ends it
         again, or None if the rows stay as they are."""
         now_ms, progress = int(time() * 1_000), self._progress
-        later = later_rows(restored, self._backups, self.old_data, place, progress)
+        later = later_rows(restored, self._backups, [*self._old.births], place, progress)
         self._until = text_of(later.until_ms)
         self._faults += later.faults
         found = revocations_between(restored, later.sources, now_ms, progress)
+        for birth in later.births:
+            found.add(revocations_in(birth, restored, now_ms, progress))
+        rmtree(place, ignore_errors=True)  # The new storages may need this room.
         if not self.reapplies:
             self._back = found
             return None
@@ -77,85 +109,53 @@ class RestoredRevocations:
                 )
         if not self._applied:
             return None
-        return partial(reapply, self._applied, self._evidence_days, now_ms, progress)
+        return partial(reapply, self._applied, self._topology.me.evidence_days, now_ms, progress)
 
     def warn(self) -> None:
         """Warn of sources that could not be read, and of all that is known to come back."""
-        for fault in self._faults:
+        for fault in dict.fromkeys(self._faults):
             print(
                 f"Warning: some later erasures and revocations cannot be read. {fault}",
                 file=sys.stderr,
             )
-        if not self._back:
-            return
-        advice = (
-            ""
-            if self._is_refused or self.reapplies
-            else f" To apply them again, empty {self._data.path}, and restore with --reapply. Do"
-            " this before the first start."
-        )
-        print(
-            f"Warning: this restore takes back {_words_for(self._back)}.{advice}", file=sys.stderr
-        )
+        if words := _words_for(self._back, self._keys_back):
+            is_chosen = self._is_refused or self.reapplies
+            advice = "" if is_chosen else " To apply them again, repeat the restore with --reapply."
+            print(f"Warning: this restore takes back {words}.{advice}", file=sys.stderr)
 
     def facts(self) -> dict[str, object]:
         """Return the outcome for --json."""
         return {
-            "reapplied": _facts_of(self._applied),
-            "brought_back": _facts_of(self._back),
+            "reapplied": _facts_of(self._applied, self._keys_applied),
+            "brought_back": _facts_of(self._back, self._keys_back),
             "read_until": self._until,
         }
 
     def print_outcome(self) -> None:
         """Print what was applied again, and what can come back unseen."""
-        if self._applied:
-            print(f"Applied again: {_words_for(self._applied)}.")
-        hint = "" if self.old_data else " If you still have the old data folder, add --old-data."
+        if words := _words_for(self._applied, self._keys_applied):
+            print(f"Applied again: {words}.")
+        hint = " If you still have the old data folder, add --old-data."
         moment = self._until if self.reapplies else "the restored moment"
         print(
             f"If users were erased, or links or logins were revoked after {moment}, they are"
-            f" back.{hint if self.reapplies else ''}"
+            f" back.{hint if self.reapplies and not self._old.has_looked else ''}"
         )
         print("All else that was removed after the restored moment is back too, such as members.")
 
-    def _old_data_beside(self, data: DataFolder, found: BackupSet) -> list[Path]:
-        """Return the folder to which the manual moves the old data, if it is from this cluster."""
-        old = data.path.parent / f"{data.path.name}.old"
-        try:
-            # In a folder such as /tmp, any user could put tokens and keys there.
-            owners = 0, os.geteuid(), old.parent.stat().st_uid
-            if old.stat().st_uid in owners and is_data_of(old, found.main.birth):
-                return [old]
-        except ZmqimError as error:
-            self._faults.append(error.what)
-        except OSError:
-            return []  # Most restores have no such folder.
-        return []
 
-
-def _named_old_data(arguments: Mapping[str, Any], found: BackupSet) -> list[Path]:
-    folders = [absolute_path(one) for one in arguments["--old-data"]]
-    for folder in folders:
-        if not is_data_of(folder, found.main.birth):
-            raise UsageError(
-                f"{folder} has no storage of the cluster that made backup {found.main.name}.",
-                hint="Name the data folder of that cluster with --old-data. A cluster counts as"
-                " another one after a restore or a recovery.",
-            )
-    return folders
-
-
-def _facts_of(found: Revocations) -> dict[str, object]:
+def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
     return {
         "erased": sorted(found.erasures),
         "banned": sorted(found.bans),
         "logins": sorted(_logged_out(found)),
         "links": [{"channel_id": one.channel_id, "link_id": one.link_id} for one in found.links],
         "devices": len(found.devices),
+        "keys": [one.name for one in keys],
     }
 
 
-def _words_for(found: Revocations) -> str:
+def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
     uids = sorted(found.erasures)
     shown = ", ".join(map(repr, uids[:UIDS_SHOWN_MAX]))
     more = ", ..." if uids[UIDS_SHOWN_MAX:] else ""
@@ -167,7 +167,9 @@ def _words_for(found: Revocations) -> str:
         (links, f"the end of {amount(links, 'invite link')}"),
         (devices, f"the end of notifications on {amount(devices, 'device')}"),
     ]
-    return listed([words for count, words in parts if count])
+    parts += [(1, f"the change of the {title}") for title in sorted({k.kind.title for k in keys})]
+    named = [words for count, words in parts if count]
+    return listed(named) if named else ""
 
 
 def _logged_out(found: Revocations) -> set[str]:

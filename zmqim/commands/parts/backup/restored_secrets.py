@@ -11,10 +11,10 @@ from typing import Any
 
 from zmqim.backup.births import own_secrets
 from zmqim.backup.folder import TIME_FORMAT, BackupSet, manifest_paths, secrets_paths
-from zmqim.backup.secrets.old_data import with_later_keys
 from zmqim.backup.secrets.restorer import RestoredSecret, SecretRestorer, SecretState
-from zmqim.backup.secrets.saved import read_secrets, values_for
+from zmqim.backup.secrets.saved import read_secrets
 from zmqim.commands.parts.backup.choice import folders_of
+from zmqim.commands.parts.backup.restored_revocations import RestoredRevocations
 from zmqim.node.folders import DataFolder
 from zmqim.topology import Topology
 from zmqim.topology.secrets import API_KEY, BUS_KEY
@@ -28,20 +28,14 @@ def secret_restorer(
     found: BackupSet,
     topology: Topology,
     data: DataFolder,
-    old_data: Sequence[Path] | None = None,
+    revocations: RestoredRevocations,
 ) -> SecretRestorer:
-    """Return the restorer for the secrets of the backup `found`. Warn of damaged secrets.
-
-    With `old_data`, even an empty one, no revoked key comes back. The newest keys win, also with
-    --name, and also if only these data folders have them.
-    """
+    """Return the restorer for the secrets of the backup `found`. Warn of damaged secrets."""
     folders = folders_of(arguments)
     files, damaged = read_secrets(folders)
     for error in damaged:
         print(f"Warning: {error.what} The restore goes on without it.", file=sys.stderr)
-    files = own_secrets(folders, found.main, files)
-    saved = values_for(found.main, files, is_named=bool(arguments["--name"]) and old_data is None)
-    saved = with_later_keys(saved, topology, old_data or ())
+    saved = revocations.choose_keys(own_secrets(folders, found.main, files))
     # The owner of a backup chooses the paths in its topology, and the bytes of its secrets.
     is_foreign = not arguments["TOPOLOGY"] and any(
         path.stat().st_uid not in (0, os.geteuid())

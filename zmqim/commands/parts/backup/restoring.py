@@ -83,8 +83,7 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
     if given is None or given.layout:
         file = str(data.restored_topology)
     revocations = RestoredRevocations(arguments, found, topology, data, line.add)
-    old_data = revocations.old_data if revocations.reapplies else None
-    secrets = secret_restorer(arguments, found, topology, data, old_data)
+    secrets = secret_restorer(arguments, found, topology, data, revocations)
 
     def finish() -> None:
         old = [described.text, *{one.manifest.topology for one in found.sources}]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
+from pathlib import Path
 from typing import Any
 
 from zmqim.backup.locks import lock_for_reading
@@ -17,6 +18,7 @@ from zmqim.commands.parts.backup.choice import (
     warn_of_outdated,
 )
 from zmqim.commands.parts.backup.other_births import check_births
+from zmqim.commands.parts.backup.restored_revocations import ONLY_WARN, RestoredRevocations
 from zmqim.commands.parts.backup.restored_secrets import (
     copies_for_hosts,
     print_secrets,
@@ -49,7 +51,12 @@ class ChosenBackup:
         self._given, self._topology, self._data = given, without_layout(given), data
         self._file = str(data.restored_topology) if given.layout else arguments["--topology"]
         self._reuses_files = arguments["--reuse-files"]
-        self._secrets = secret_restorer(as_restore, self._found, self._topology, data)
+        self._revocations = RestoredRevocations(
+            {**as_restore, **ONLY_WARN}, self._found, self._topology, data, lambda size: None
+        )
+        self._secrets = secret_restorer(
+            as_restore, self._found, self._topology, data, self._revocations
+        )
 
     @contextmanager
     def opened(self) -> Iterator[Onto]:
@@ -58,17 +65,22 @@ class ChosenBackup:
             lock_for_reading(self._folders, saying_once(WAITING)),
             self._secrets.topology_for_files() as for_files,
         ):
-            yield Onto(self._found, for_files, self._reuses_files, self._finish)
+            yield Onto(self._found, for_files, self._reuses_files, self._finish, self._review)
 
     def print_next_steps(self) -> None:
         """Print what became of the secrets, and how to start the new cluster."""
         results, data = self._secrets.results, self._data
         print(f"The cluster also has the data of the backup as of {self._found.main.time}.")
+        self._revocations.print_outcome()
         print_secrets(results, data)
         copies = copies_for_hosts(results, self._topology, data)
         if self._given.layout:
             copies.append((data.restored_topology, ()))
         print_first_start(self._topology, self._file, data.path, copies)
+
+    def _review(self, place: Path) -> None:
+        self._revocations.review(self._found.sources, place)
+        self._revocations.warn()
 
     def _finish(self) -> None:
         old = [self._given.text, *{one.manifest.topology for one in self._found.sources}]

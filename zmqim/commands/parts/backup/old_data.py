@@ -1,0 +1,100 @@
+"""The data folders of the old cluster, in which a restore looks for later revocations."""
+
+from __future__ import annotations
+
+import os
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from pathlib import Path
+from typing import Any
+
+from zmqim.backup.births import short_name
+from zmqim.backup.folder import Manifest
+from zmqim.backup.revocations.lineage import Lineage, storages_in
+from zmqim.errors import AlreadyRunning, DiskError, UsageError, ZmqimError
+from zmqim.node.folders import DataFolder
+from zmqim.store.folder.files import FileLock
+from zmqim.store.folder.names import LOCK_NAME
+from zmqim.system.paths import absolute_path
+
+
+class OldData:
+    """The folders that the command line names, and the one to which the manual moves old data."""
+
+    def __init__(
+        self, arguments: Mapping[str, Any], main: Manifest, lineage: Lineage, data: DataFolder
+    ) -> None:
+        """Raise `UsageError` if --old-data names a folder of another cluster, or one in use."""
+        self.births: dict[Path, set[str]] = {}
+        """The usable folders, with the births of their storages."""
+        self.faults: list[str] = []
+        self._lineage = lineage
+        named = [absolute_path(one) for one in arguments["--old-data"]]
+        for folder in named:
+            if not self._add(folder):
+                raise UsageError(
+                    f"{folder} has no storage of the cluster that made backup {main.name}.",
+                    hint="With --old-data, name the data folder of that cluster, or of a cluster"
+                    " that was restored from it.",
+                )
+            if any(map(_is_running, storages_in(folder))):
+                raise UsageError(
+                    f"A cluster still runs on {folder}. Nothing was restored.",
+                    hint="Stop that cluster with `zmqim down`, or leave out --old-data.",
+                )
+        tried = [absolute_path(one) for one in arguments["--try-old-data"]]
+        self.has_looked = bool(named or tried)
+        """True if the advice to name an old data folder would not help."""
+        for folder in tried if self.has_looked else _beside(data):
+            try:
+                self._try(folder, main)
+            except ZmqimError as error:
+                self.faults.append(error.what)
+
+    def _try(self, folder: Path, main: Manifest) -> None:
+        if self._add(folder):
+            self.has_looked = True
+            return
+        for birth in self._births_in(folder):
+            if not self._lineage.is_ancestor(birth):
+                self.has_looked = True
+                self.faults.append(
+                    f"{folder} was not read, because its birth {short_name(birth)} is not known"
+                    f" to descend from birth {short_name(main.birth)}."
+                )
+
+    def _add(self, folder: Path) -> bool:
+        if births := set(filter(self._lineage.includes, self._births_in(folder))):
+            self.births[folder] = births
+        return bool(births)
+
+    def _births_in(self, folder: Path) -> set[str]:
+        """Return the births of the storages. Raise the first error only if none can be read."""
+        births, errors = set(), []
+        for storage in storages_in(folder):
+            try:
+                births.add(self._lineage.birth_of(storage))
+            except ZmqimError as error:
+                errors.append(error)
+        if errors and not births:
+            raise errors[0]
+        return births - {""}
+
+
+def _beside(data: DataFolder) -> Sequence[Path]:
+    old = data.path.parent / f"{data.path.name}.old"
+    with suppress(OSError):  # Most restores have no such folder.
+        # In a folder such as /tmp, any user could put tokens and keys there.
+        if old.stat().st_uid in (0, os.geteuid(), old.parent.stat().st_uid):
+            return [old]
+    return []
+
+
+def _is_running(storage: Path) -> bool:
+    try:
+        FileLock(storage / LOCK_NAME, storage, create=False).release()
+    except AlreadyRunning:
+        return True
+    except DiskError:
+        return False  # The search for later rows names a folder that it cannot read.
+    return False
