@@ -26,7 +26,7 @@ from zmqim import __version__
 
 version, tcp, http, key = sys.argv[1:]
 assert __version__.startswith(version), __version__
-with ChattingPeople(tcp.split(), http.split(), key) as people:
+with ChattingPeople(tcp.split(), http.split(), key, count=8) as people:
     print("chatting", flush=True)
     sys.stdin.read()
 people.check()
