@@ -14,6 +14,7 @@ from collections.abc import Iterator
 from contextlib import closing
 
 import pytest
+from helpers.machine.patience import stretched
 from helpers.real.running_cluster import RunningCluster, zmqim
 
 pytestmark = pytest.mark.slow
@@ -40,7 +41,7 @@ class Terminal:
 
     def until(self, text: str) -> None:
         """Reads on until `text` was shown."""
-        deadline = time.monotonic() + SECONDS
+        deadline = time.monotonic() + stretched(SECONDS)
         while text not in self.shown:
             assert time.monotonic() < deadline, f"no {text!r} in {self.shown!r}"
             if select.select([self.ours], [], [], 0.1)[0]:

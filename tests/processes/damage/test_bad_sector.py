@@ -5,15 +5,18 @@ from __future__ import annotations
 
 import os
 import signal
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.disks.power_cut import PowerCutDisk
+from helpers.machine.patience import stretched
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 
 from zmqim.node.folders import is_paused
+from zmqim.storage.sizes import STATE_WRITE_MS
 
 GROUP = 2
 VICTIM = "storage-2"
@@ -86,7 +89,7 @@ def test_a_lone_storage_goes_on_when_the_auditor_cannot_read_a_table(
         for number in range(60):
             api.sent("ann", "g", f"{number} " + "x" * 3_000, channel_type=GROUP)
         state = cluster.data / "storage-1" / "state"
-        tables = wait_for(lambda: finished_tables(state), 30, "the rows lie in tables")
+        tables = wait_for(lambda: lasting_tables(state), 30, "the rows lie in tables")
         pid = cluster.pid("storage-1")
         disk.spoil(tables[0])
         found = f"{tables[0].name} cannot be read: the disk reports an I/O error"
@@ -120,6 +123,14 @@ def finished_tables(folder: Path) -> list[Path]:
     files = sorted(folder.iterdir())
     logs = [file for file in files if file.suffix == ".log"]
     return [file for file in files if file.suffix == ".ldb"] if len(logs) == 1 else []
+
+
+def lasting_tables(folder: Path) -> list[Path]:
+    """Return the finished tables if they outlast the next write of rows. That write may begin a
+    compaction, which would meet a spoiled table before the auditor does."""
+    before = finished_tables(folder)
+    time.sleep(stretched(5 * STATE_WRITE_MS / 1_000))
+    return before if finished_tables(folder) == before else []
 
 
 def is_whole(cluster: RunningCluster) -> bool:
