@@ -106,7 +106,7 @@ def pytest_collection_modifyitems(
     if suite := config.getoption("suite"):
         _keep(config, items, suites.SUITES[suite])
     yield  # pytest chooses the tests by their markers.
-    items.sort(key=dealing.is_dealt_late)
+    items.sort(key=dealing.rank_of)
 
 
 def _keep(

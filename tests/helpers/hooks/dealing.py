@@ -5,17 +5,27 @@ from __future__ import annotations
 import pytest
 from xdist.scheduler import LoadFileScheduling
 
-LONGEST = ("tests/processes/", "tests/clients/", "tests/pages/", "tests/tools/")
-"""The folders with the longest files. They come first, so that at the end no worker has a long file
-while the others have nothing to do."""
+LONGEST = (
+    "tests/processes/upgrades/test_rolling_upgrade.py",
+    "tests/processes/hosts/",
+    "tests/processes/damage/test_power_cut_states.py",
+    "tests/clients/sdks/test_js_client.py",
+    "tests/pages/",
+    "tests/processes/",
+    "tests/clients/",
+    "tests/tools/",
+)
+"""The places with the longest files. They come first and in this order, so that at the end no
+worker has a long file while the others have nothing to do."""
 ONE_BY_ONE = ("tests/simulation/", "tests/unit/storage/audit/test_damages_everywhere.py")
 """The tests in these places are distributed one by one. They share nothing, and a whole file would
 take one worker several minutes."""
 
 
-def is_dealt_late(item: pytest.Item) -> bool:
-    """Return True if a test runs after those in LONGEST."""
-    return not item.nodeid.startswith(LONGEST)
+def rank_of(item: pytest.Item) -> int:
+    """Return a number that is lower for a test that must start earlier."""
+    ranks = [rank for rank, place in enumerate(LONGEST) if item.nodeid.startswith(place)]
+    return min(ranks, default=len(LONGEST))
 
 
 class ByFile(LoadFileScheduling):

@@ -29,6 +29,8 @@ TEST_SETTINGS = (
 """The only variables of zmqim that stay. They are meant for the tests."""
 TERMINAL = ("COLUMNS", "LINES", "FORCE_COLOR", "NO_COLOR", "TTY_COMPATIBLE", "TTY_INTERACTIVE")
 SYSTEMD = ("NOTIFY_SOCKET",)
+NODE = ("NODE_EXTRA_CA_CERTS",)
+"""Reading these certificates doubles the time of each start of Node.js."""
 
 
 def reset() -> None:
@@ -36,7 +38,7 @@ def reset() -> None:
     os.umask(0o022)
     for name in list(os.environ):
         is_for_zmqim = name.startswith("ZMQIM_") and name not in TEST_SETTINGS
-        if is_for_zmqim or name.lower().endswith("_proxy") or name in (*TERMINAL, *SYSTEMD):
+        if is_for_zmqim or name.lower().endswith("_proxy") or name in (*TERMINAL, *SYSTEMD, *NODE):
             del os.environ[name]
     # The witnesses of this run must not stop a later run that gets the same data folders.
     os.environ["XDG_STATE_HOME"] = state = tempfile.mkdtemp(prefix="zmqim-state-")
