@@ -67,19 +67,21 @@ def test_each_state_after_a_power_cut_has_all_that_was_acknowledged(
     checker = Checker(recording, scratch)
     cut_again = set(random.sample(range(STATES), RECOVERIES))
     started = set(random.sample(range(STATES), max(1, STATES // STATES_PER_REAL_START)))
+    was_torn = False
     (tmp_path / "disk").mkdir()
     with closing(PowerCutDisk(tmp_path / "disk")) as disk:
         for number, state in enumerate(states_of(recording, STATES, random)):
-            was_never_torn = not checker.counts["torn ends"]
+            torn_before = checker.counts["torn ends"]
             checker.check(state)
-            is_first_torn = was_never_torn and checker.counts["torn ends"]
+            is_first_torn = not was_torn and checker.counts["torn ends"] > torn_before
+            was_torn |= is_first_torn
             if number in cut_again or is_first_torn:
                 checker.check_second_cuts(state, disk, CUTS_PER_RECOVERY, random)
             if number in started or is_first_torn:
                 check_real_start(recording, state, tmp_path / str(number))
                 checker.counts["real starts"] += 1
     print(dict(checker.counts))
-    assert checker.counts["torn ends"], "no state had a record that LevelDB takes for damage"
+    assert was_torn, "no state had a record that LevelDB takes for damage"
 
 
 @pytest.mark.promise("P8")
