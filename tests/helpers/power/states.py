@@ -71,15 +71,15 @@ def paths_of(changes: Sequence[Change]) -> Iterator[str]:
         yield _VARYING.sub("#", found)
 
 
-def without_syncs(recording: Recording, pattern: str) -> Recording:
-    """Return the recording of a zmqim that forgets to sync the paths that match."""
+def without(recording: Recording, kind: type[Sync | Write], pattern: str) -> Recording:
+    """Return the recording of a zmqim that forgets the syncs or writes of the paths that match."""
     changes, paths = recording.changes, paths_of(recording.changes)
-    unused = Create(0, 0)  # It takes the place of a sync, so that all other changes keep theirs.
+    unused = Create(0, 0)  # It takes the place of a change, so that all others keep theirs.
     left = [
-        unused if isinstance(change, Sync) and re.fullmatch(pattern, path) else change
+        unused if isinstance(change, kind) and re.fullmatch(pattern, path) else change
         for change, path in zip(changes, paths, strict=True)
     ]
-    assert left != changes, f"nothing syncs {pattern}"
+    assert left != changes, f"nothing changes {pattern}"
     return Recording(left, recording.facts)
 
 

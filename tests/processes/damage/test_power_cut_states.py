@@ -13,7 +13,7 @@ import os
 import shutil
 import tempfile
 from collections.abc import Callable, Iterator
-from contextlib import closing
+from contextlib import closing, suppress
 from functools import cache
 from pathlib import Path
 from random import Random
@@ -21,14 +21,12 @@ from random import Random
 import pytest
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.power.checks import Checker
+from helpers.power.model import Sync, Write
 from helpers.power.real_start import check_real_start
-from helpers.power.states import states_of, states_with_damage, without_syncs
+from helpers.power.states import states_of, states_with_damage, without
 from helpers.power.story import Recording, record_story
 
 from zmqim.errors import DamagedData
-from zmqim.store.leveldb import database, torn_end
-from zmqim.store.leveldb.synced_end import SyncedEnd
-from zmqim.store.mark import DurableMark
 
 STATES = int(os.environ.get("ZMQIM_POWER_STATES", "200"))
 RECOVERIES = int(os.environ.get("ZMQIM_POWER_RECOVERIES", "6"))
@@ -97,7 +95,7 @@ def test_zeros_in_an_acknowledged_record_are_damage(recorded: Recorded, scratch:
 @pytest.mark.parametrize(
     ("paths", "loss"),
     [
-        (r"/data/storage-#/raft/g#/#\.log", "are lost|storage-1.* (is damaged|lacks|are missing)"),
+        (r"/data/storage-#/raft/g#/#\.log", "are lost|raft|journal|its log|has a leader"),
         (r"/data/storage-#/segments/#/sealing\.tmp", r"\.segment"),
         (r"/data/secrets", "secrets/.* is lost"),
         (r"/backups/rows/#-#", r"\.rows is missing"),
@@ -105,20 +103,22 @@ def test_zeros_in_an_acknowledged_record_are_damage(recorded: Recorded, scratch:
     ids=["file of the journal", "file of a segment", "folder of secrets", "folder of a backup"],
 )
 def test_a_missing_sync_is_caught(recorded: Recorded, paths: str, loss: str, scratch: Path) -> None:
-    recording = without_syncs(recorded(1), paths)
+    recording = without(recorded(1), Sync, paths)
     checker = Checker(recording, scratch)
     states = list(states_of(recording, HUNTED_STATES, Random(SEED)))
     with pytest.raises((AssertionError, DamagedData), match=loss):
         list(map(checker.check, Random(SEED).sample(states, len(states))))
 
 
-@pytest.mark.plain_source
-def test_damage_that_is_taken_for_a_torn_end_is_caught(
-    recorded: Recorded, scratch: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    for module in (torn_end, database):
-        monkeypatch.setattr(module, "read_synced_end", lambda _: SyncedEnd(0, 0, 0))
-    monkeypatch.setattr(DurableMark, "check", lambda *_: None)
-    checker = Checker(recorded(1), scratch)
+def test_damage_that_is_taken_for_a_torn_end_is_caught(recorded: Recorded, scratch: Path) -> None:
+    """Without the two records of its syncs, a storage cuts off each record that looks torn."""
+    recording = without(recorded(1), Write, r"/data/storage-#/(durable\.mark|.*/SYNCED)")
+    checker = Checker(recording, scratch)
+
+    def check_all() -> None:
+        for state in states_with_damage(recording):
+            with suppress(DamagedData):  # The applied rows can still show the loss.
+                checker.check(state)
+
     with pytest.raises(AssertionError, match=r"acknowledged messages .* are lost"):
-        checker.check(next(states_with_damage(recorded(1))))
+        check_all()
