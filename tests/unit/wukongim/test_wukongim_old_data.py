@@ -10,6 +10,7 @@ from tools.ports import free_port
 from zmqim.commands.parts.wukongim.old_data import DIGEST_FILE, import_once, skip_import
 from zmqim.errors import UsageError, ZmqimError
 from zmqim.node.folders import DataFolder
+from zmqim.node.witness import Witness
 from zmqim.topology import load, shipped
 from zmqim.wukongim.settings.node import take_node
 from zmqim.wukongim.settings.source import Settings
@@ -104,3 +105,13 @@ def test_only_a_first_start_without_data_says_that_it_is_empty(place, capsys):
     place.storage.mkdir(parents=True)
     place.start()
     assert not capsys.readouterr().out
+
+
+def test_an_import_into_a_folder_that_has_had_data_warns(place, capsys):
+    NodeFolder().write(place.root)
+    place.start()
+    assert "has had data" not in capsys.readouterr().out
+    Witness(load(shipped("quickstart.toml")), place.data).create()
+    shutil.rmtree(place.data.path)
+    place.start()
+    assert "has had data" in capsys.readouterr().out
