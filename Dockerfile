@@ -1,7 +1,7 @@
 # The image of zmqim. `docker compose up` builds it and serves the quickstart: see
 # docs/start/quickstart.md. docs/operate/deploy.md says how to run it in production.
 # `--target wukongim` builds an image for WuKongIM's compose files: docs/start/move-from-wukongim.md.
-# `--target backup` adds restic and the script for nightly backups: docs/operate/backup.md.
+# `--target backup` adds the script zmqim-backup, for a topology without [backup].
 # `--build-arg ZMQIM_COMPILE=0` skips the compiler: the build is quicker, and the server slower.
 
 # PyPI has no wheel of plyvel for this Python. The libheif decodes HEIC without the encoder x265,
@@ -41,18 +41,16 @@ RUN ln -sfn ../topology /source/zmqim/topologies \
  && find /opt/zmqim -name '*.so*' -type f -newer /source/zmqim -exec strip --strip-unneeded {} + \
  && python3 -m compileall -q --invalidation-mode unchecked-hash /opt/zmqim/lib/*/site-packages/zmqim
 
-FROM libraries AS installed
-COPY --from=build /opt/zmqim /opt/zmqim
-
 # Like WuKongIM's image, this one runs as root in /home, so that relative paths mean the same. Health
 # checks of compose files call wget. The link lets `zmqim status` find the data without --data.
 # Keep the VOLUME line: without it, an upgrade drops the unnamed volume with a site's data.
-FROM installed AS wukongim
+FROM libraries AS wukongim
 RUN apt-get update -qq \
  && apt-get install -y -qq --no-install-recommends wget \
  && rm -rf /var/lib/apt/lists/* \
  && mkdir /root/wukongim \
  && ln -s /root/wukongim/zmqim-data /home/zmqim-data
+COPY --from=build /opt/zmqim /opt/zmqim
 ENV HOME=/root PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin ZMQIM_DATA_LINK=/home/zmqim-data
 WORKDIR /home
 VOLUME /root/wukongim
@@ -60,8 +58,13 @@ EXPOSE 5001 5100 5200 5300
 ENTRYPOINT ["zmqim", "wukongim", "up"]
 CMD []
 
+# `zmqim up` sends backups with restic, which needs ssh for a repository on sftp.
+FROM libraries AS server
+RUN apt-get update -qq \
+ && apt-get install -y -qq --no-install-recommends openssh-client restic \
+ && rm -rf /var/lib/apt/lists/*
+COPY --from=build /opt/zmqim /opt/zmqim
 # With `auto`, `docker run -p` reaches the quickstart. With `--network host` it stays on loopback.
-FROM installed AS server
 ENV PATH=/opt/zmqim/bin:/usr/local/bin:/usr/bin:/bin ZMQIM_PUBLISHED=auto
 ENV ZMQIM_WITNESS=/srv/zmqim-witness/had-data
 WORKDIR /srv
@@ -71,11 +74,7 @@ HEALTHCHECK --interval=15s --timeout=20s --start-period=60s CMD ["zmqim", "probe
 ENTRYPOINT ["zmqim"]
 CMD ["up"]
 
-FROM libraries AS restic
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends restic
-
 FROM server AS backup
-COPY --from=restic /usr/bin/restic /usr/local/bin/
 COPY deploy/backup/zmqim-backup /usr/local/bin/
 
 # The last stage is the default target.
