@@ -218,7 +218,14 @@ V0_7: Final = Release(
         ),
     ),
 )
-V0_8: Final = Release(name="0.8", log_version=8, feature_level=9, disk_mark=10, backup_format=6)
+V0_8: Final = Release(
+    name="0.8",
+    log_version=8,
+    feature_level=9,
+    disk_mark=10,
+    backup_format=6,
+    topology_keys={"": "backup", "backup": "folder at keep restic restic_days site_files"},
+)
 
 RELEASES: Final = (
     V0_1,

@@ -19,6 +19,7 @@ from zmqim.ids import ClusterId, NodeName, gateway_of
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.system.published import from_outside
 from zmqim.topology import http_settings, webhook_settings
+from zmqim.topology.backup_settings import BackupSettings
 from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.file_settings import FileSettings
 from zmqim.topology.notification_settings import NotificationSettings
@@ -266,6 +267,7 @@ class Topology:
     me: MeSettings = field(default_factory=MeSettings)
     jwt: JwtSettings | None = None
     notifications: NotificationSettings | None = None
+    backup: BackupSettings | None = None
     files: FileSettings | None = None
     public: PublicSettings | None = None
     search_fields: tuple[str, ...] = ()

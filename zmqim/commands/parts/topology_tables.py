@@ -24,6 +24,7 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
         "retention": _retention(topology) or None,
         "files": _files(topology.files) if topology.files else None,
         "public": _public(topology.public) if topology.public else None,
+        "backup": asdict(topology.backup) if topology.backup else None,
         "jwt": asdict(jwt) if jwt else None,
         "before_send": asdict(hook) if hook else None,
         "datasource": {"url": topology.datasource} if topology.datasource else None,

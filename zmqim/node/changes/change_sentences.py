@@ -177,6 +177,10 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
         if value != getattr(before.me, key):
             shown = list(value) if isinstance(value, tuple) else str(value).lower()
             yield f"[me] {key} becomes {shown}"
+    if after.backup and after.backup != before.backup:
+        yield f"each host makes a backup in {after.backup.folder} at {after.backup.at}"
+    elif before.backup and not after.backup:
+        yield "[backup] is removed: `zmqim up` makes no more backups"
     if after.jwt != before.jwt:
         yield "users log in with the JWTs of the new [jwt]" if after.jwt else "JWTs become invalid"
     if after.notifications and after.notifications != before.notifications:
