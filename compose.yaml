@@ -28,6 +28,10 @@ services:
       - witness:/srv/zmqim-witness
     # `zmqim up` stops its processes in order.
     stop_grace_period: 45s
+    # Docker keeps all output unless it is told otherwise.
+    logging:
+      driver: json-file
+      options: {max-size: 10m, max-file: "3"}
 
 volumes:
   data:

@@ -2,7 +2,7 @@
 
 Usage:
   zmqim init [FILE] [--hosts LIST]... [--domain NAME] [--origin URL]... [--cores N] [--memory SIZE]
-             [--force] [--json]
+             [--restic] [--force] [--json]
 
 Options:
   --hosts LIST   The addresses or names of the machines: 10.0.0.1,10.0.0.2,10.0.0.3
@@ -10,6 +10,7 @@ Options:
                  server behind Caddy: docs/start/one-server.md. With --hosts, the listeners get TLS,
                  with the files fullchain.pem and privkey.pem in /etc/zmqim.
   --origin URL   With --domain: a web site that shows the chat, such as https://www.example.com.
+  --restic       Also send each night's backup to restic: docs/operate/backup.md.
   --cores N      The cores of each machine. Without it: those of this machine or container.
   --memory SIZE  The memory of each machine, such as 16G. Without it: as for --cores.
   --force        Replace FILE. A cluster that has data cannot start with the new file.
@@ -64,9 +65,8 @@ def run(arguments: Mapping[str, Any]) -> int:
         )
     addresses = _addresses(arguments["--hosts"])
     domain = _domain(arguments["--domain"], addresses)
-    cluster = NewCluster(
-        machine_of(arguments), addresses, domain, _origins(arguments["--origin"], domain)
-    )
+    origins = _origins(arguments["--origin"], domain)
+    cluster = NewCluster(machine_of(arguments), addresses, domain, origins, arguments["--restic"])
     if (count := cluster.processes) > PROCESSES_MAX:
         raise UsageError(
             f"These hosts would get {count:,} processes, and a cluster can have {PROCESSES_MAX:,}.",
@@ -185,10 +185,12 @@ def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str
     if option:
         print(f"{DATA_FOLDER_DEFAULT} belongs to another cluster. If it runs, stop it first.")
         print(f"The new cluster starts empty in {data}. Give other commands{option}.")
+    if cluster.restic:
+        print("`zmqim up` needs RESTIC_REPOSITORY and RESTIC_PASSWORD in its environment.")
     if cluster.is_behind_caddy:
         if not cluster.origins:
             print("No web page may show the chat yet. Add its origin to cors_origins in the file.")
-        print(f"`zmqim render compose {file}` or `render systemd` adds Caddy and a nightly backup.")
+        print(f"`zmqim render compose {file}` or `render systemd` adds Caddy.")
         return
     if not cluster.addresses:
         print(f"Start the cluster with `zmqim up {file}`.")

@@ -3,7 +3,7 @@
 Usage:
   zmqim render (systemd | compose | kubernetes) TOPOLOGY [--out FOLDER] [--image IMAGE]
                [--load-balancer] [--volume-gb N] [--storage-class NAME] [--backup-gb N]
-               [--memory-gb N] [--backup-folder DIR] [--backup-keep N]
+               [--memory-gb N] [--restic-folder DIR] [--backup-folder DIR] [--backup-keep N]
 
 Options:
   --out FOLDER          Write the files into this folder. The default is the name of the target.
@@ -11,11 +11,13 @@ Options:
   --load-balancer       kubernetes: open the Service *-public to the internet.
   --volume-gb N         kubernetes: the size of each pod's volume. The default is 20.
   --storage-class NAME  kubernetes: the class of these volumes.
-  --backup-gb N         kubernetes: give each pod a volume of N GB for its backups, at /backup.
+  --backup-gb N         kubernetes: the size of each pod's volume for the folder of [backup]. The
+                        default is twice --volume-gb. Without that table: a volume at /backup.
   --memory-gb N         systemd, compose: the limit of memory for each host.
-  --backup-folder DIR   systemd, compose: make a backup with secrets into DIR every night. If the
+  --restic-folder DIR   systemd, compose: let restic write to a repository in the folder DIR.
+  --backup-folder DIR   systemd, compose, without [backup]: back up into DIR every night. If the
                         topology has `domain`, the default is /var/backups/zmqim.
-  --backup-keep N       systemd, compose: keep N of these backups. The default is 7.
+  --backup-keep N       systemd, compose, without [backup]: keep N backups. The default is 7.
   -h --help             Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The files have no secrets. Each
@@ -32,6 +34,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
+from shlex import quote
 from typing import Any
 
 from zmqim.errors import EXIT_OK, UsageError
@@ -40,9 +43,10 @@ from zmqim.render.caddy import SITE_FILES
 from zmqim.render.choices import FROM_0_6, Choices, Values, as_words, choices_of, given_values
 from zmqim.render.compose import files_for_compose, witness_folders
 from zmqim.render.exposure import firewall_advice, is_keyless, outer_listeners
+from zmqim.render.former_schedule import former_container, former_units, without_former_options
 from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kubernetes, kustomization
 from zmqim.render.kubernetes_edits import with_edits
-from zmqim.render.needs import backup_folder, upload_folders, variables_of
+from zmqim.render.needs import backup_folders, nightly_folder, upload_folders, variables_of
 from zmqim.render.output import RECORD, OutputFolder, Rendered
 from zmqim.render.systemd import files_for_systemd
 from zmqim.ring.guarantee import guarantee, warnings
@@ -59,8 +63,8 @@ def run(arguments: Mapping[str, Any]) -> int:
     output = OutputFolder(folder, target)
     values, notes = _values(output, given_values(target, arguments), topology)
     choices = choices_of(values)
-    backups = "" if target == "kubernetes" else backup_folder(topology, choices.backup_folder)
-    if arguments["--backup-keep"] and not backups:
+    nightly = nightly_folder(topology, choices.backup_folder)
+    if arguments["--backup-keep"] and not (nightly or topology.backup):
         raise UsageError("--backup-keep needs --backup-folder, which adds the nightly backup.")
     rendered = _rendered(target, topology, choices, output)
     notes += [*rendered.notes, *output.write(rendered, values)]
@@ -88,9 +92,12 @@ def run(arguments: Mapping[str, Any]) -> int:
     for uploads in upload_folders(topology):
         what = "the claim *-uploads for " if target == "kubernetes" else ""
         print(f"Create {what}the folder {uploads}. The user of zmqim must be able to write there.")
-    if backups:
+    if target != "kubernetes":
         owner = "zmqim" if target == "systemd" else "10001"
-        print(f"The nightly backup needs its folder: install -d -m 700 -o {owner} {backups}")
+        for one in filter(None, [nightly, *backup_folders(topology, choices.restic_folder)]):
+            print(f"The nightly backup needs its folder: install -d -m 700 -o {owner} {quote(one)}")
+    if topology.backup and topology.backup.restic:
+        print("restic needs RESTIC_REPOSITORY and RESTIC_PASSWORD among the secrets.")
     if variables := variables_of(topology):
         print(f"The cluster needs these secrets: {', '.join(variables)}.")
     page = "kubernetes" if target == "kubernetes" else "deploy"
@@ -100,25 +107,27 @@ def run(arguments: Mapping[str, Any]) -> int:
 
 def _values(output: OutputFolder, given: Values, topology: Topology) -> tuple[Values, list[str]]:
     """Return the options of this run, with those of earlier runs, and notes on the latter."""
-    earlier = {name: value for name, value in output.remembered.items() if name not in given}
+    values, notes = without_former_options(topology, output.remembered | given, given)
+    earlier = {name: value for name, value in values.items() if name not in given}
     forgets = () if topology.behaviours.render_remembers_all else FROM_0_6
     dropped = {name: earlier.pop(name) for name in forgets if name in earlier}
-    notes = []
     if words := as_words(earlier):
         notes.append(f"{output.path / RECORD} adds {words}.")
     if words := as_words(dropped):
         notes.append(f'this run lacks {words}. With `defaults = "0.7"`, `render` remembers that.')
-    return earlier | given, notes
+    return {name: value for name, value in values.items() if name not in dropped}, notes
 
 
 def _rendered(target: str, topology: Topology, choices: Choices, output: OutputFolder) -> Rendered:
     site_files = SITE_FILES if topology.domain else {}
     match target:
         case "systemd":
-            return Rendered(files_for_systemd(topology, choices), site_files)
+            units, notes = former_units(topology, output)
+            return Rendered(files_for_systemd(topology, choices), site_files, notes, needless=units)
         case "compose":
             files = files_for_compose(topology, choices.image, choices)
-            return Rendered(files, site_files, open_folders=witness_folders(topology))
+            notes = former_container(topology, output)
+            return Rendered(files, site_files, notes, open_folders=witness_folders(topology))
         case _:
             return _for_kubernetes(topology, choices, output)
 
@@ -126,5 +135,7 @@ def _rendered(target: str, topology: Topology, choices: Choices, output: OutputF
 def _for_kubernetes(topology: Topology, choices: Choices, output: OutputFolder) -> Rendered:
     files = files_for_kubernetes(topology, choices.image, choices)
     files[MANIFESTS], notes = with_edits(files[MANIFESTS], output.text_of(MANIFESTS), choices)
+    if topology.backup and not topology.backup.restic:
+        notes.append("each new pod loses its backups. Write `restic = true` in [backup].")
     own = next(filter(output.text_of, KUSTOMIZATIONS), KUSTOMIZATIONS[0])
     return Rendered(files, {own: kustomization(topology)}, notes)

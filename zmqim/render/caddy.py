@@ -14,6 +14,17 @@ from zmqim.topology.http_settings import idle_ms_of
 
 FOLDER: Final = "caddy"
 CADDYFILE: Final = f"{FOLDER}/Caddyfile"
+DROP_IN: Final = "caddy.service.d/zmqim.conf"
+DROP_IN_TEXT: Final = """\
+# `zmqim render systemd` wrote this file. Debian's unit leaves Caddy stopped after a crash.
+
+[Unit]
+StartLimitIntervalSec=0
+
+[Service]
+Restart=on-failure
+RestartSec=5
+"""
 
 SITE_FILES: Final = {
     f"{FOLDER}/options.caddy": """\

@@ -54,6 +54,7 @@ class Choices:
     memory_gb: int = _option(0, _GIGABYTES, "systemd", "compose")
     backup_folder: str = _option("", _FOLDER, "systemd", "compose")
     backup_keep: int = _option(7, _COUNT, "systemd", "compose")
+    restic_folder: str = _option("", _FOLDER, "systemd", "compose")
 
 
 _OPTIONS = {one.name.replace("_", "-"): one for one in fields(Choices)}

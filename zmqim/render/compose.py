@@ -13,26 +13,28 @@ from collections.abc import Sequence
 from zmqim.node import witness
 from zmqim.render.caddy import CADDYFILE, FOLDER, caddyfile
 from zmqim.render.choices import Choices
+from zmqim.render.mounts import DATA, TOPOLOGY, binds_of
 from zmqim.render.needs import (
     BACKUP_HOUR,
     STOP_SECONDS,
     WITNESS_FOLDER,
     WITNESS_NAME,
     HostNeeds,
-    backup_folder,
-    file_folders,
     needs_of,
-    upload_folders,
+    nightly_folder,
 )
 from zmqim.topology import Topology
 
-DATA = "/srv/zmqim-data"
-"""The data folder in the image. The image starts in /srv, so commands need no --data."""
-TOPOLOGY = "/etc/zmqim-topology"
-"""A folder and not a file: Docker would not show a replaced file to a running container."""
 WITNESS = "witness"
 """The folder of the witness, beside compose.yaml. `down --volumes` would delete a volume."""
 CADDY_IMAGE = "docker.io/library/caddy:2"
+BACKUP_SERVICE = "  backup:\n"
+# Docker keeps all output unless it is told otherwise. Podman lacks Docker's driver `local`.
+_LOGGING = """\
+    logging:
+      driver: json-file
+      options: {max-size: 10m, max-file: "3"}
+"""
 _NO_CHOICES = Choices()
 
 
@@ -41,8 +43,7 @@ def files_for_compose(
 ) -> dict[str, str]:
     """Return the files of each host. With several hosts, each one has a folder."""
     found = {}
-    binds = [f"{one}:{one}:ro" for one in file_folders(topology)]
-    binds += [f"{one}:{one}" for one in upload_folders(topology)]
+    binds = binds_of(topology, choices.restic_folder)
     common = _common(image, binds)
     of_server = _common(image, [f"./{WITNESS}:{WITNESS_FOLDER}", *binds])
     for host in topology.hosts:
@@ -52,7 +53,7 @@ def files_for_compose(
         words += [] if is_alone else ["--host", host.name]
         needs = needs_of(topology, "" if is_alone else host.name, choices.memory_gb)
         services, volumes = [_zmqim(words, needs) + of_server], ["data"]
-        if backups := backup_folder(topology, choices.backup_folder):
+        if backups := nightly_folder(topology, choices.backup_folder):
             services.append(_backup(choices.backup_keep) + common + _backup_mount(backups))
         if topology.domain:
             found[CADDYFILE] = caddyfile(topology, can_reload=False)
@@ -112,6 +113,7 @@ def _common(image: str, binds: Sequence[str]) -> str:
     image: {image}
     network_mode: host
     restart: unless-stopped
+{_LOGGING}\
     # Keys and other secrets, as lines VARIABLE=value.
     env_file:
       - path: secrets.env
@@ -131,7 +133,7 @@ def _backup(keep: int) -> str:
     # A backup at each start would save an empty cluster after a lost volume, as the newest backup.
     return f"""\
   # Makes a backup with secrets at {BACKUP_HOUR:02}:00 UTC.
-  backup:
+{BACKUP_SERVICE}\
     entrypoint: [sh, -c]
     command:
       - |
@@ -140,8 +142,10 @@ def _backup(keep: int) -> str:
           sleep $$((86400 - ($$(date +%s) - {BACKUP_HOUR} * 3600) % 86400)) & wait
           zmqim backup create /backup --with-secrets && zmqim backup remove /backup --keep {keep}
         done
+    # The image's check is for the chat. Compose 2.26 refuses `up --wait` beside a disabled check.
     healthcheck:
-      disable: true
+      test: [CMD, "true"]
+      interval: 15s
 """
 
 
@@ -163,6 +167,7 @@ def _caddy(configuration: str) -> str:
     command: [caddy, run, --config, /etc/caddy/Caddyfile]
     network_mode: host
     restart: unless-stopped
+{_LOGGING}\
     # With another label, `up` restarts Caddy, which then reads a changed Caddyfile.
     labels:
       zmqim.caddyfile: "{zlib.crc32(configuration.encode()):08x}"

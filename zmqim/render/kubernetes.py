@@ -17,6 +17,7 @@ from zmqim.node import witness
 from zmqim.node.supervising.ports import PRIVILEGED_PORTS
 from zmqim.render.choices import Choices
 from zmqim.render.exposure import is_keyless, outer_listeners
+from zmqim.render.mounts import DATA, TOPOLOGY, check_mountable
 from zmqim.render.needs import (
     STOP_SECONDS,
     WITNESS_FOLDER,
@@ -30,9 +31,8 @@ from zmqim.render.pods import cluster_name, pod_topology
 from zmqim.render.rollout import rollout_script
 from zmqim.topology import Listener, Topology
 
-DATA = "/srv/zmqim-data"
 BACKUP = "/backup"
-TOPOLOGY = "/etc/zmqim-topology"
+"""The place of the volume of `--backup-gb`, unless `[backup]` names a folder."""
 USER = 10_001
 """The user of the image."""
 REQUESTED_SHARE = 4
@@ -87,6 +87,8 @@ def files_for_kubernetes(
     choices = choices or Choices()
     topology = pod_topology(given)
     name = cluster_name(given)
+    if topology.backup:
+        check_mountable(topology.backup.folder)
     if choices.load_balancer and not any(map(_PUBLIC.has, outer_listeners(topology))):
         raise UsageError(
             "--load-balancer has nothing to open: the topology has no listener for users only.",
@@ -222,7 +224,9 @@ spec:
 
 
 def _stateful_set(name: str, topology: Topology, image: str, choices: Choices) -> str:
-    backup_gb = choices.backup_gb
+    volume_gb = choices.volume_gb or VOLUME_GB
+    # The folder of [backup] holds a backup, and beside it the drill's restore.
+    backup_gb = choices.backup_gb or (2 * volume_gb if topology.backup else 0)
     needs = [needs_of(topology, host.name) for host in topology.hosts]
     memory_mb = max(one.memory_mb for one in needs)
     low_ports = any(one.has_low_ports for one in needs)
@@ -296,7 +300,7 @@ spec:
             - {{name: witness, mountPath: {WITNESS_FOLDER}}}
             # `zmqim segment` reads a stopped storage through temporary copies.
             - {{name: tmp, mountPath: /tmp}}
-{_backup_mount() if backup_gb else ""}\
+{_backup_mount(topology) if backup_gb else ""}\
 {_file_mounts(topology)}\
 {_upload_mount(topology)}\
       volumes:
@@ -317,7 +321,7 @@ spec:
 {_storage_class(choices.storage_class)}\
         accessModes: [ReadWriteOnce]
         resources:
-          requests: {{storage: {choices.volume_gb or VOLUME_GB}Gi}}
+          requests: {{storage: {volume_gb}Gi}}
 """
 
 
@@ -363,8 +367,9 @@ def _readiness(topology: Topology) -> str:
 """
 
 
-def _backup_mount() -> str:
-    return f"            - {{name: backup, mountPath: {BACKUP}}}\n"
+def _backup_mount(topology: Topology) -> str:
+    path = json.dumps(topology.backup.folder, ensure_ascii=False) if topology.backup else BACKUP
+    return f"            - {{name: backup, mountPath: {path}}}\n"
 
 
 def _backup_volume(gigabytes: int) -> str:

@@ -17,6 +17,9 @@ from zmqim.topology.secrets import secrets_in
 MEMORY_MB = {Role.GATEWAY: 1_536, Role.ROUTER: 1_024, Role.STORAGE: 1_536}
 """Maximum memory for a process of each kind. When a host reaches the sum: the kernel kills a
 process, and `zmqim up` starts it again."""
+BACKUP_MEMORY_MB = 1_536
+"""Further memory for a host with `[backup]`. restic or the drill's restore runs beside the chat,
+and restic's temporary files count as memory in a container."""
 STOP_SPARE_S = 15
 """Time between the last SIGKILL of `zmqim up` and that of the service manager."""
 STOP_SECONDS = len(STOP_ORDER) * limits.DRAIN_MS_MAX // 1_000 + STOP_SPARE_S
@@ -48,16 +51,32 @@ def needs_of(topology: Topology, host: str, memory_gb: int = 0) -> HostNeeds:
         for listener in gateway.listeners
         if host in ("", gateway.host) and not listener.connects
     ]
+    memory_mb = sum(MEMORY_MB[process.role] for process in processes)
+    memory_mb += BACKUP_MEMORY_MB if topology.backup else 0
     return HostNeeds(
         files=files_for(topology.limits.sessions_max),
-        memory_mb=memory_gb * 1_024 or sum(MEMORY_MB[process.role] for process in processes),
+        memory_mb=memory_gb * 1_024 or memory_mb,
         has_low_ports=any(port < PRIVILEGED_PORTS for port in ports),
     )
 
 
-def backup_folder(topology: Topology, chosen: str) -> str:
-    """Return the folder of the nightly backup, or an empty string if the files make none."""
+def nightly_folder(topology: Topology, chosen: str) -> str:
+    """Return the folder into which a timer or a container of its own backs up, or an empty string
+    if the files have neither. With `[backup]`, `zmqim up` makes the backups."""
+    if topology.backup:
+        return ""
     return chosen or (BACKUP_FOLDER if topology.domain else "")
+
+
+def backup_folders(topology: Topology, restic_folder: str = "") -> list[str]:
+    """Return the folders into which `zmqim up` writes backups."""
+    folders = [topology.backup.folder if topology.backup else "", restic_folder]
+    return list(dict.fromkeys(str(PurePosixPath(one)) for one in folders if one))
+
+
+def site_paths(topology: Topology) -> tuple[str, ...]:
+    """Return the site's own files and folders, which each backup reads."""
+    return topology.backup.site_files if topology.backup else ()
 
 
 def variables_of(topology: Topology) -> list[str]:

@@ -39,6 +39,8 @@ class Rendered(NamedTuple):
     notes: Sequence[str] = ()
     open_folders: Sequence[str] = ()
     """Folders in which the user of a container creates files."""
+    needless: Sequence[str] = ()
+    """Files of an earlier run that must no longer be installed."""
 
 
 class OutputFolder:
@@ -80,6 +82,12 @@ class OutputFolder:
                 notes.append(f"{name} {edits}. Before you go on: diff {copy} {self.path / name}")
             self._write(name, text)
             checksums[name] = _checksum(text)
+        for name in rendered.needless:
+            present = self.text_of(name)
+            if _checksum(present) != checksums.pop(name, None):
+                copy = self._save_copy(name, present)
+                notes.append(f"{name} may have had your edits. Its copy is {copy}.")
+            self._remove(name)
         for name, text in rendered.site_files.items():
             if not (self.path / name).exists():
                 self._write(name, text)
@@ -104,6 +112,12 @@ class OutputFolder:
         copy = f"{COPIES}/{name}.{_checksum(text)[:8]}"
         self._write(copy, text)
         return self.path / copy
+
+    def _remove(self, name: str) -> None:
+        try:
+            (self.path / name).unlink()
+        except OSError as error:
+            raise write_error(self.path / name, error) from None
 
     def _write(self, name: str, text: str) -> None:
         path = self.path / name

@@ -55,6 +55,7 @@ def pod_topology(topology: Topology) -> Topology:
     tables = tomllib.loads(given)
     tables.pop("data", None)
     tables.pop("domain", None)  # An Ingress takes the place of Caddy.
+    tables.get("backup", {}).pop("site_files", None)  # A pod has no files of a machine.
     tables["host"] = [{"name": pod, "address": f"{pod}.{name}"} for pod in pods.values()]
     for kind in PROCESSES:
         for table in tables[kind]:

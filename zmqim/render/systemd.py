@@ -1,4 +1,7 @@
-"""Units for systemd: the service of a host, a check every minute, and a nightly backup.
+"""Units for systemd: the service of a host, and a check every minute.
+
+The check stays also with `[alerts]`, because `zmqim up` cannot tell that it has stopped. Only a
+topology without `[backup]` can get a timer for its nightly backup.
 
 A site's own settings go into drop-ins, which `systemctl edit` writes outside of these files.
 """
@@ -6,20 +9,23 @@ A site's own settings go into drop-ins, which `systemctl edit` writes outside of
 from __future__ import annotations
 
 import json
+from collections.abc import Sequence
 from pathlib import PurePosixPath
 
 from zmqim.errors import UsageError
 from zmqim.node import witness
-from zmqim.render.caddy import CADDYFILE, caddyfile
+from zmqim.render.caddy import CADDYFILE, DROP_IN, DROP_IN_TEXT, caddyfile
 from zmqim.render.choices import Choices
 from zmqim.render.needs import (
     BACKUP_HOUR,
     STOP_SECONDS,
     WITNESS_NAME,
     HostNeeds,
-    backup_folder,
+    backup_folders,
     file_folders,
     needs_of,
+    nightly_folder,
+    site_paths,
     upload_folders,
 )
 from zmqim.topology import Topology
@@ -27,29 +33,35 @@ from zmqim.topology import Topology
 PROGRAM = "/opt/zmqim/bin/zmqim"
 SETTINGS = "/etc/zmqim"
 DATA = "/var/lib/zmqim"
-HIDDEN = ("/home", "/root", "/run/user", "/tmp", "/var/tmp")
+HOMES = ("/home", "/root", "/run/user")
+TEMPORARY = ("/tmp", "/var/tmp")
+HIDDEN = (*HOMES, *TEMPORARY)
 """Folders that the service does not see, because of ProtectHome and PrivateTmp."""
+NIGHTLY_UNITS = ("zmqim-nightly.service", "zmqim-nightly.timer")
 _NO_CHOICES = Choices()
 
 
 def files_for_systemd(topology: Topology, choices: Choices = _NO_CHOICES) -> dict[str, str]:
     """Return the files of each host. With several hosts, each one has a folder."""
     _check_files(topology)
+    paths = _paths(topology, backup_folders(topology, choices.restic_folder))
     found = {}
     for host in topology.hosts:
         is_alone = len(topology.hosts) == 1
         folder = "" if is_alone else f"{host.name}/"
         words = f"{SETTINGS}/topology.toml" + ("" if is_alone else f" --host {host.name}")
         needs = needs_of(topology, "" if is_alone else host.name, choices.memory_gb)
-        found[f"{folder}zmqim.service"] = _service(topology, words, needs)
+        found[f"{folder}zmqim.service"] = _service(topology, words, needs, paths)
         found[f"{folder}zmqim-check.service"] = CHECK_SERVICE
         found[f"{folder}zmqim-check.timer"] = CHECK_TIMER
-        if backups := backup_folder(topology, choices.backup_folder):
-            found[f"{folder}zmqim-nightly.service"] = _nightly(backups, choices.backup_keep)
-            found[f"{folder}zmqim-nightly.timer"] = NIGHTLY_TIMER
+        if backups := nightly_folder(topology, choices.backup_folder):
+            service, timer = NIGHTLY_UNITS
+            found[folder + service] = _nightly(backups, choices.backup_keep)
+            found[folder + timer] = NIGHTLY_TIMER
         found[f"{folder}topology.toml"] = topology.text
     if topology.domain:
         found[CADDYFILE] = caddyfile(topology, can_reload=True)
+        found[DROP_IN] = DROP_IN_TEXT
     return found
 
 
@@ -70,12 +82,34 @@ def _check_files(topology: Topology) -> None:
             )
 
 
-def _service(topology: Topology, words: str, needs: HostNeeds) -> str:
+def _paths(topology: Topology, backups: Sequence[str]) -> str:
+    """Return the lines that say where the service writes, and what it sees of home folders."""
+    site = site_paths(topology)
+    for path in (*backups, *site):
+        for hidden in filter(PurePosixPath(path).is_relative_to, TEMPORARY):
+            raise UsageError(
+                f"The unit hides {hidden} from the service, whose backup would not find {path!r}.",
+                hint=f"Use another folder, such as /var/backups/zmqim or {SETTINGS}.",
+            )
+    settings = [("ReadWritePaths", one) for one in (*upload_folders(topology), *backups)]
+    in_homes = [("BindPaths", one) for one in backups if _is_in_home(one)]
+    in_homes += [("BindReadOnlyPaths", one) for one in site if _is_in_home(one)]
+    # With the dash, the chat starts also while a folder is missing.
+    lines = [
+        f"{key}={json.dumps(f'-{path}', ensure_ascii=False)}\n".replace("%", "%%")
+        for key, path in (*settings, *in_homes)
+    ]
+    # `tmpfs` hides the home folders too, but lets single paths in.
+    return "".join(lines) + f"ProtectHome={'tmpfs' if in_homes else 'yes'}\n"
+
+
+def _is_in_home(path: str) -> bool:
+    return any(map(PurePosixPath(path).is_relative_to, HOMES))
+
+
+def _service(topology: Topology, words: str, needs: HostNeeds, paths: str) -> str:
     capability = "CAP_NET_BIND_SERVICE" if needs.has_low_ports else ""
-    # With the dash, the chat starts also while the folder is missing.
-    paths = [json.dumps(f"-{one}", ensure_ascii=False) for one in upload_folders(topology)]
-    writable = "".join(f"ReadWritePaths={path}\n" for path in paths).replace("%", "%%")
-    mounts = " remote-fs.target" if paths else ""
+    mounts = " remote-fs.target" if upload_folders(topology) or topology.backup else ""
     return f"""\
 # `zmqim render systemd` wrote this file, and will replace it. Put your own settings into a drop-in,
 # with `systemctl edit zmqim`. docs/operate/deploy.md says how to install it.
@@ -116,8 +150,7 @@ LimitNOFILE={needs.files}
 MemoryMax={needs.memory_mb}M
 
 ProtectSystem=strict
-{writable}\
-ProtectHome=yes
+{paths}\
 PrivateTmp=yes
 PrivateDevices=yes
 ProtectClock=yes

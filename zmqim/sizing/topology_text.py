@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Iterator, Sequence
+from textwrap import indent
 from typing import Final, NamedTuple
 
 from zmqim.sizing.machine import Machine
@@ -53,6 +54,16 @@ features = ["profiles", "groups", "members", "settings", "blocks", "joining", "r
 # zmqim keeps all messages. To delete old messages, uncomment these two lines.
 # [retention]
 # days = 365
+{care}"""
+
+_BACKUP: Final = """\
+[backup]                   # every night, with the secrets: docs/operate/backup.md
+folder = "/var/backups/zmqim"
+at = "04:00"
+keep = 7
+"""
+_RESTIC: Final = """\
+restic = true              # RESTIC_REPOSITORY and RESTIC_PASSWORD name the repository
 """
 
 _TEAMS: Final = """\
@@ -167,6 +178,8 @@ class NewCluster(NamedTuple):
     """The name under which clients reach all hosts with TLS. Empty for listeners without TLS."""
     origins: Sequence[str] = ()
     """The origins of the web pages that show the chat."""
+    restic: bool = False
+    """True if the backups go to a repository of restic."""
 
     @property
     def is_behind_caddy(self) -> bool:
@@ -217,6 +230,7 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
         files=_SHARED_FILES if len(cluster.addresses) > 1 else _LOCAL_FILES,
         partitions=cluster.partitions,
         replicas=cluster.replicas,
+        care="".join(f"\n{table}" for table in _care(cluster)),
         teams=_TEAMS if cluster.replicas > 1 else "",
         behind_caddy=_BEHIND_CADDY.format(domain=cluster.domain) if cluster.is_behind_caddy else "",
     )
@@ -229,6 +243,20 @@ def topology_text(cluster: NewCluster, cluster_id: str, data_folder: str = "zmqi
         *_processes(cluster, "storage", cluster.shape.storages, range(cluster.hosts)),
     ]
     return "\n".join(parts)
+
+
+def _care(cluster: NewCluster) -> Iterator[str]:
+    """Yield `[backup]` and `[alerts]`. A cluster with a domain gets a comment for an unused one."""
+    if cluster.restic:
+        yield _BACKUP + _RESTIC
+    elif cluster.is_behind_caddy:
+        yield _BACKUP + _commented(_RESTIC)
+    elif cluster.domain:
+        yield _commented(_BACKUP + _RESTIC)
+
+
+def _commented(lines: str) -> str:
+    return indent(lines, "# ")
 
 
 def _hosts_and_gateways(cluster: NewCluster) -> Iterator[str]:

@@ -1,6 +1,7 @@
 """A topology with `domain` gets Caddy and a nightly backup, and a site's choices stay."""
 
 import os
+import re
 import subprocess
 from pathlib import Path
 
@@ -14,7 +15,9 @@ from zmqim.sizing.machine import Machine
 from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import parse
 
-TEXT = topology_text(NewCluster(Machine(2, 4 << 30), [], "chat.example.com"), "id")
+NEW = topology_text(NewCluster(Machine(2, 4 << 30), [], "chat.example.com"), "id")
+TEXT = re.sub(r"(?ms)^\[backup\].*?\n\n", "", NEW)
+"""A public server as 0.7 wrote it, without [backup]."""
 TWO_HOSTS = """
 [[host]]
 name = "a"

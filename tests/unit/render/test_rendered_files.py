@@ -16,6 +16,7 @@ import yaml
 
 from zmqim.cli import main
 from zmqim.errors import EXIT_OK, UsageError
+from zmqim.render.choices import Choices
 from zmqim.render.compose import files_for_compose
 from zmqim.render.exposure import firewall_advice
 from zmqim.render.kubernetes import files_for_kubernetes
@@ -270,8 +271,10 @@ def test_systemd_finds_no_fault_in_the_units(tmp_path: Path) -> None:
         program.touch(mode=0o755)
     units = tmp_path / "etc/systemd/system"
     units.mkdir(parents=True)
-    files = files_for_systemd(PUBLIC)
-    files |= files_for_systemd(with_listeners(TLS % ("/etc/im/a", "/etc/im/b")))
+    files = files_for_systemd(with_listeners(HOOK), Choices(backup_folder="/mnt/nightly"))
+    table = '[backup]\nfolder = "/home/a b/c"\nsite_files = ["/root/d"]\n'
+    with_tls = with_listeners(TLS % ("/etc/im/a", "/etc/im/b"))
+    files |= files_for_systemd(parse(with_tls.text + table, "t.toml", api_key_given=True))
     names = [name for name in files if name.startswith("zmqim")]
     for name in names:
         (units / name).write_text(files[name])
