@@ -224,7 +224,11 @@ V0_8: Final = Release(
     feature_level=9,
     disk_mark=10,
     backup_format=6,
-    topology_keys={"": "backup", "backup": "folder at keep restic restic_days site_files"},
+    topology_keys={
+        "": "backup alerts",
+        "alerts": "format url_env secret_env heartbeat_env public_url minute_ms",
+        "backup": "folder at keep restic restic_days site_files",
+    },
 )
 
 RELEASES: Final = (

@@ -46,6 +46,11 @@ secret_file = "keys/jwt"
 bucket = "chat"
 endpoint = "http://127.0.0.1:8333"
 secret_file = "keys/s3"
+[alerts]
+format = "dingtalk"
+url_env = "ALERT_URL"
+secret_env = "ALERT_SECRET"
+heartbeat_env = "HEARTBEAT_URL"
 [notifications]
 gateways = ["gateway-1"]
 webpush = { contact = "mailto:ops@example.com", secret_file = "keys/vapid" }

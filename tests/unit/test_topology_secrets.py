@@ -75,6 +75,9 @@ def test_a_topology_with_everything_has_each_kind_with_its_place_and_hosts():
         ("tls_cert:keys/cert", "keys/cert", "", both),
         ("tls_key:keys/key", "keys/key", "", both),
         ("words", "keys/words", "", both),
+        ("alert_url", "", "ALERT_URL", everyone),
+        ("alert_secret", "", "ALERT_SECRET", everyone),
+        ("heartbeat_url", "", "HEARTBEAT_URL", everyone),
     ]
     text = EVERY_SECRET.replace('secret_file = "keys/jwt"', 'public_key_files = ["a", "b"]')
     public = secrets_in(parse(text.replace("HS256", "RS256"), "t.toml"))
@@ -91,6 +94,9 @@ def test_a_host_without_a_gateway_needs_only_the_keys_of_the_cluster():
         "api_key": True,
         "named_keys": False,
         "bus_key": True,
+        "alert_url": False,
+        "alert_secret": False,
+        "heartbeat_url": False,
     }
 
 

@@ -47,6 +47,9 @@ class Behaviours:
     lost_data_stops_start: bool = _since(
         V0_8, "a server that has lost its data does not start as an empty chat"
     )
+    dangers_are_problems: bool = _since(
+        V0_8, "`zmqim status --check` also fails for backups, all disks and the public certificate"
+    )
 
 
 def behaviours_of(release: Release) -> dict[str, str]:

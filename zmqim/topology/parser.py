@@ -27,6 +27,7 @@ from zmqim.formats.toml_tables import Document, Table, did_you_mean
 from zmqim.ids import NodeName, worker_name
 from zmqim.layout import TABLE, Layout, read_layout
 from zmqim.topology import webhook_settings
+from zmqim.topology.alert_settings import read_alerts
 from zmqim.topology.backup_settings import read_backup
 from zmqim.topology.defaults import read_defaults
 from zmqim.topology.domain import faults_of_domain
@@ -77,7 +78,7 @@ _TOP_KEYS = (
 )  # fmt: skip
 _TABLES = (
     "data", "host", "gateway", "router", "storage", "limits", "retention", "before_send", "chat",
-    "backup",
+    "backup", "alerts",
     TABLE, "datasource", "search", "me", "jwt", "files", "notifications", "public",
 )  # fmt: skip
 
@@ -147,6 +148,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         trusted_proxies=_trusted_proxies(root),
         domain=root.text("domain", "") if "domain" in root else "",
         layout=layout,
+        alerts=read_alerts(root.table("alerts")) if "alerts" in root else None,
         backup=read_backup(root.table("backup")) if "backup" in root else None,
         replace_after=root.integer("replace_after", 0, 0, _MINUTES_MAX),
         storage_teams=root.flag("storage_teams", False),

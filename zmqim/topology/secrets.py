@@ -146,11 +146,24 @@ WORDS: Final = SecretKind(
     bytes_max=WORDS_FILE_BYTES_MAX,
     may_be_blank=True,
 )
+ALERT_ADDRESS: Final = SecretKind(
+    "alert_url", "address for alerts", ("alerts.url_env",), False, "nobody hears of a problem"
+)
+ALERT_SECRET: Final = SecretKind(
+    "alert_secret", "secret for alerts", ("alerts.secret_env",), False, "alerts are refused"
+)
+HEARTBEAT_ADDRESS: Final = SecretKind(
+    "heartbeat_url",
+    "address for the heartbeat",
+    ("alerts.heartbeat_env",),
+    False,
+    "no monitor notices a dead server",
+)
 
 KINDS: Final = (
     API_KEY, NAMED_KEYS, BUS_KEY, JWT_SECRET, JWT_PUBLIC_KEY, WEB_PUSH_KEY, APNS_KEY, FCM_KEY,
     VENDOR_SECRET, WEBHOOK_SECRET, BEFORE_SEND_SECRET, BUCKET_KEYS, WUKONGIM_KEY, TLS_CERTIFICATE,
-    TLS_KEY, WORDS,
+    TLS_KEY, WORDS, ALERT_ADDRESS, ALERT_SECRET, HEARTBEAT_ADDRESS,
 )  # fmt: skip
 _OF_SERVICES: Final = {
     "webpush": WEB_PUSH_KEY,
@@ -245,6 +258,14 @@ def _of_cluster(topology: Topology) -> Iterator[Secret]:
     yield Secret(NAMED_KEYS, hosts, is_required=False)
     needs_bus_key = has_peers and topology.needs_bus_key
     yield Secret(BUS_KEY, hosts, "", BUS_KEY_VARIABLE, is_required=needs_bus_key)
+    if alerts := topology.alerts:
+        for kind, variable in (
+            (ALERT_ADDRESS, alerts.url_env),
+            (ALERT_SECRET, alerts.secret_env),
+            (HEARTBEAT_ADDRESS, alerts.heartbeat_env),
+        ):
+            if variable:  # The chat must also serve while nobody hears of its problems.
+                yield Secret(kind, hosts, variable=variable, is_required=False)
     for gateway in topology.gateways:
         yield from _of_gateway(topology, gateway)
         for listener in gateway.listeners:

@@ -19,6 +19,7 @@ from zmqim.ids import ClusterId, NodeName, gateway_of
 from zmqim.layout import FIRST_VERSION, Layout
 from zmqim.system.published import from_outside
 from zmqim.topology import http_settings, webhook_settings
+from zmqim.topology.alert_settings import AlertSettings
 from zmqim.topology.backup_settings import BackupSettings
 from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.file_settings import FileSettings
@@ -267,6 +268,7 @@ class Topology:
     me: MeSettings = field(default_factory=MeSettings)
     jwt: JwtSettings | None = None
     notifications: NotificationSettings | None = None
+    alerts: AlertSettings | None = None
     backup: BackupSettings | None = None
     files: FileSettings | None = None
     public: PublicSettings | None = None

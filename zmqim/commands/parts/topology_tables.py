@@ -25,6 +25,7 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
         "files": _files(topology.files) if topology.files else None,
         "public": _public(topology.public) if topology.public else None,
         "backup": asdict(topology.backup) if topology.backup else None,
+        "alerts": asdict(topology.alerts) if topology.alerts else None,
         "jwt": asdict(jwt) if jwt else None,
         "before_send": asdict(hook) if hook else None,
         "datasource": {"url": topology.datasource} if topology.datasource else None,

@@ -177,6 +177,10 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
         if value != getattr(before.me, key):
             shown = list(value) if isinstance(value, tuple) else str(value).lower()
             yield f"[me] {key} becomes {shown}"
+    if after.alerts and after.alerts != before.alerts:
+        yield "alerts follow the new [alerts], with the variables that `zmqim up` had at its start"
+    elif before.alerts and not after.alerts:
+        yield "[alerts] is removed: nobody hears of a problem, and the heartbeat stops"
     if after.backup and after.backup != before.backup:
         yield f"each host makes a backup in {after.backup.folder} at {after.backup.at}"
     elif before.backup and not after.backup:

@@ -109,6 +109,7 @@ def merged(
         "recent_deaths": recent_deaths(supervisor),
         "storages": [asdict(share) for share in shares_of(partitions, storages, homes)],
         "partitions": [partition.to_json() for partition in partitions],
+        "alerts": [],
         "problems": problems,
         "notes": [
             *deaths,

@@ -1,0 +1,293 @@
+"""The one list of problems. It feeds `zmqim status`, the metric `zmqim_alert`, and the alerts.
+
+To add a problem, add one `Kind` here, and its name to docs/operate/monitor.md. Then either give it
+`begins`, if a process reports the problem, or return a `Problem` of this kind in `merged` or
+`ask_all`. Never change a released name.
+"""
+
+from __future__ import annotations
+
+import re
+from typing import Final
+
+from zmqim.node.status.problem import Kind, always, never
+
+_STATUS: Final = "Run `zmqim status` on that host, and see docs/operate/troubleshooting.md."
+_BACKUP: Final = "`zmqim status` says why. Remove the cause, then run `zmqim backup run`."
+_ROOM: Final = "Make room on that disk: docs/operate/damage.md#a-full-disk"
+
+DISK_FULL: Final = Kind(
+    "disk_full",
+    "The disk of the data is full, so this host refuses messages or uploads.",
+    _ROOM,
+    begins="the disk is nearly full",
+)
+DISK_FILLING: Final = Kind(
+    "disk_filling",
+    "The disk of the data is filling up.",
+    _ROOM,
+    minutes=2,
+    causes=(DISK_FULL,),
+    begins="the disk is filling up",
+)
+BACKUP_DISK_FILLING: Final = Kind(
+    "backup_disk_filling",
+    "The disk of the backups is filling up.",
+    "Make room on that disk, or lower `keep` in [backup].",
+    causes=(DISK_FULL,),
+)
+DISK_SLOW: Final = Kind(
+    "disk_slow",
+    "A disk is slow, and messages wait for it.",
+    "Find out what keeps the disk busy: docs/operate/damage.md#a-slow-disk",
+    minutes=3,
+    causes=(DISK_FULL,),
+    fails_check=always,
+)
+
+# `zmqim status` cannot show the next three, because they concern a time in which no cluster runs.
+DATA_LOST: Final = Kind(
+    "data_lost",
+    "The data folder has lost its data, so the chat was not started.",
+    "Mount the volume, or restore a backup: docs/operate/lost-data.md",
+    minutes=0,
+)
+START_FAILED: Final = Kind(
+    "start_failed",
+    "`zmqim up` has ended with an error, so this host does not serve.",
+    "Read the output of `zmqim up` in the log of its service or container.",
+    minutes=0,
+)
+UNCLEAN_STOP: Final = Kind(
+    "unclean_stop",
+    "The server was down after a power cut, a crash or a kill, and is back.",
+    "If you did not expect this, read the log of the machine.",
+)
+
+CUT_OFF: Final = Kind(
+    "cut_off",
+    "This host does not reach most of the other hosts. Either it is cut off, or they are down.",
+    "Check the network of this host, then run `zmqim status` on the others.",
+    minutes=2,
+    causes=(DISK_FULL,),
+    fails_check=always,
+)
+HOST_DOWN: Final = Kind(
+    "host_down",
+    "A host does not answer: it is down, stopped or cut off.",
+    "Check that machine and its network, and start zmqim there.",
+    minutes=2,
+    is_of_cluster=True,
+    causes=(DISK_FULL, DATA_LOST, START_FAILED),
+    fails_check=always,
+)
+PROCESS_DOWN: Final = Kind(
+    "process_down",
+    "A process does not serve.",
+    "`zmqim status` on its host says why. Remove the cause, then run `zmqim restart NAME`.",
+    minutes=2,
+    is_of_cluster=True,
+    causes=(DISK_FULL, DISK_SLOW, HOST_DOWN),
+    fails_check=always,
+)
+PROCESS_DYING: Final = Kind(
+    "process_dying",
+    "A process dies again and again.",
+    "`zmqim status` says how it ended. After SIGKILL, check the memory.",
+    causes=(DISK_FULL, PROCESS_DOWN),
+    fails_check=lambda behaviours: behaviours.deaths_are_problems,
+)
+SUPERVISOR_PROBLEM: Final = Kind(
+    "supervisor_problem",
+    "`zmqim up` does not answer, or cannot read its files.",
+    _STATUS,
+    causes=(DISK_FULL,),
+    fails_check=always,
+)
+OVERLOADED: Final = Kind(
+    "overloaded",
+    "A process is overloaded.",
+    "Look at `zmqim top`, and at the other programs of this machine.",
+    minutes=3,
+    causes=(DISK_SLOW,),
+    fails_check=always,
+)
+MEMORY_HIGH: Final = Kind(
+    "memory_high",
+    "A process takes far more memory than it should.",
+    "If `zmqim top` shows no backlog, run `zmqim restart NAME`.",
+    minutes=3,
+    fails_check=always,
+)
+_OUTAGES: Final = (DISK_FULL, HOST_DOWN, PROCESS_DOWN, PROCESS_DYING)
+UNREACHABLE: Final = Kind(
+    "unreachable",
+    "Some processes do not reach each other.",
+    "`zmqim status` on each host names them. Check the network and the firewalls.",
+    minutes=2,
+    is_of_cluster=True,
+    causes=(*_OUTAGES, DISK_SLOW, OVERLOADED),
+    fails_check=always,
+)
+
+DATA_DAMAGED: Final = Kind(
+    "data_damaged",
+    "A storage has damaged data that it cannot repair.",
+    "`zmqim status` names the file. See docs/operate/damage.md#a-damaged-disk",
+    fails_check=always,
+    begins=r"Partition \d+ refuses all requests|.* It holds ",
+)
+PARTITION_STOPPED: Final = Kind(
+    "partition_stopped",
+    "A partition cannot apply a log entry.",
+    "`zmqim status` names the entry. See docs/operate/damage.md#a-stopped-partition",
+    is_of_cluster=True,
+    fails_check=always,
+)
+NO_LEADER: Final = Kind(
+    "no_leader",
+    "Partitions do not serve, so some chats can be neither read nor written.",
+    "Start the storages that are down, and check the network between the hosts.",
+    minutes=2,
+    is_of_cluster=True,
+    causes=(*_OUTAGES, UNREACHABLE, PARTITION_STOPPED, DISK_SLOW),
+    fails_check=always,
+    begins=r"no router is linked|\d+ partitions have no leader|the system uids have not"
+    r"|Partitions [-\d, ]+ refuse messages with reason 15",
+)
+_FAILURES: Final = (*NO_LEADER.causes, NO_LEADER)
+REPLICA_MISSING: Final = Kind(
+    "replica_missing",
+    "Partitions lack a complete copy. No message is lost, but another failure may stop them.",
+    "`zmqim status` names the storage that is missing or behind.",
+    minutes=4,
+    is_of_cluster=True,
+    causes=(*_FAILURES, DATA_DAMAGED),
+    fails_check=always,
+)
+
+TOPOLOGY_DIFFERS: Final = Kind(
+    "topology_differs",
+    "A host has not taken the present topology.",
+    _STATUS,
+    minutes=3,
+    is_of_cluster=True,
+    causes=_OUTAGES,
+    fails_check=always,
+)
+SECRETS_DIFFER: Final = Kind(
+    "secrets_differ",
+    "The hosts do not agree on a secret.",
+    "`zmqim status` names the secret. Copy it from the host with the right value.",
+    minutes=3,
+    is_of_cluster=True,
+    fails_check=always,
+)
+CLOCK_WRONG: Final = Kind(
+    "clock_wrong",
+    "A clock is wrong.",
+    "Correct the clock: docs/operate/troubleshooting.md#wrong-clocks",
+    minutes=3,
+    is_of_cluster=True,
+    fails_check=always,
+    begins="The clock of |The time of partitions ",
+)
+
+CERTIFICATE_EXPIRING: Final = Kind(
+    "certificate_expiring",
+    "The certificate of a listener expires soon, or clients refuse it.",
+    "`zmqim status` names it. Renew it: docs/operate/secure.md#certificates",
+    fails_check=always,
+    begins="the certificate of ",
+)
+PUBLIC_CERTIFICATE_EXPIRING: Final = Kind(
+    "public_certificate_expiring",
+    "The certificate at the public address expires soon, because nothing has renewed it.",
+    "See why in the log of Caddy or certbot.",
+    causes=(CERTIFICATE_EXPIRING,),
+    is_of_cluster=True,
+)
+PUBLIC_ADDRESS_DOWN: Final = Kind(
+    "public_address_down",
+    "The chat does not work through its public address.",
+    "`zmqim doctor` says which part fails: the name, the certificate or the proxy.",
+    minutes=2,
+    is_of_cluster=True,
+    causes=_FAILURES,
+    fails_check=never,  # A script that waits for `status --check` may start the proxy after it.
+)
+CLIENTS_TURNED_AWAY: Final = Kind(
+    "clients_turned_away",
+    "A gateway turns clients away.",
+    "`zmqim status` names the limit. Raise it, or add a gateway.",
+    minutes=2,
+    causes=(*_FAILURES, OVERLOADED),
+    fails_check=always,
+    begins=r"all \S+ client connections|(new clients|HTTP callers) were turned|messages or calls",
+)
+WEBHOOK_FAILING: Final = Kind(
+    "webhook_failing",
+    "A webhook or [before_send] fails.",
+    "`zmqim status` has the answer of the application. Check the application.",
+    minutes=3,
+    is_of_cluster=True,
+    causes=_FAILURES,
+    fails_check=always,
+    begins="webhook |before_send: ",
+)
+NOTIFICATIONS_FAILING: Final = Kind(
+    "notifications_failing",
+    "Push notifications fail.",
+    "`zmqim status` has the answer of the service. See docs/operate/notifications.md",
+    minutes=3,
+    causes=_FAILURES,
+    fails_check=always,
+    begins="notifications over ",
+)
+OTHER_PROBLEM: Final = Kind(
+    "other_problem",
+    "A process reports a problem.",
+    _STATUS,
+    minutes=3,
+    causes=_FAILURES,
+    fails_check=always,
+)
+
+BACKUP_FAILED: Final = Kind(
+    "backup_failed",
+    "The last backup has failed.",
+    _BACKUP,
+    causes=(*_FAILURES, BACKUP_DISK_FILLING),
+)
+BACKUP_OLD: Final = Kind(
+    "backup_old",
+    "This host has made or sent no whole backup for more than a night.",
+    _BACKUP,
+    causes=(*BACKUP_FAILED.causes, BACKUP_FAILED),
+)
+BACKUP_MISSING: Final = Kind(
+    "backup_missing",
+    "This host has never made a backup.",
+    "Add [backup] to the topology: docs/operate/backup.md",
+    causes=BACKUP_OLD.causes,
+)
+BACKUP_ON_DATA_DISK: Final = Kind(
+    "backup_on_data_disk",
+    "The backups are on the disk of the data, so one broken disk loses both.",
+    "Use another disk, or restic: docs/operate/backup.md",
+    minutes=4,
+    causes=BACKUP_OLD.causes,
+    fails_check=never,
+)
+
+KINDS: Final = {one.name: one for one in list(globals().values()) if isinstance(one, Kind)}
+"""All kinds by name."""
+
+
+def kind_of_report(sentence: str) -> Kind:
+    """Return the kind of a problem that a process reports. Processes send only sentences, also
+    those of an earlier release."""
+    # A pattern with ".*" could match a part that an application has written, so it comes last.
+    kinds = sorted(KINDS.values(), key=lambda kind: ".*" in kind.begins)
+    found = (kind for kind in kinds if kind.begins and re.match(kind.begins, sentence))
+    return next(found, OTHER_PROBLEM)
