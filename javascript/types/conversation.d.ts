@@ -166,6 +166,15 @@ export class Conversation {
     /** True if the group has left the user's list, for example after a removal. */
     get isGone(): boolean;
     loadMoreMembers(): Promise<void>;
+    /**
+     * Find members by the start of a word in their name, or of their uid, also beyond `members`.
+     * @param {string} text
+     * @param {{limit?: number, signal?: AbortSignal}} [options] `limit` is at most 100.
+     */
+    findMembers(text: string, { limit, signal }?: {
+        limit?: number;
+        signal?: AbortSignal;
+    }): Promise<import("./state/members.js").Member[]>;
     /** @param {string[]} uids */
     add(uids: string[]): Promise<void>;
     /**

@@ -167,6 +167,8 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
     for uid, name in names.items():
         backend.set_profile(uid, name=name)
     group = backend.start_group("demo-ann", "Café <i>", ["demo-ben", *list(names)[1:]])
+    # The first page of members ends before the last two of `names`.
+    backend.add_members(group, [f"demo-m{number}" for number in range(120)])
     backend.send("demo-ann", group, text_payload("two\nlines <b>"), 2)
     backend.send("demo-ann", "demo-ben", text_payload("hello"))
     link = f"{cluster.http}/chat/#key={cluster.api_key}&as=demo-ben"
@@ -177,11 +179,11 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         page.write("#search", "cafe")
         wait_value(page, f"{one('#hits .named')}?.lastChild.textContent", "Café <i>")
         tap(page, "#hits .named")
-        page.wait_text("张三", "#talk-about")
+        page.wait_text("Ann Lee", "#talk-about")
 
         # The keyboard.
         page.write("#text", "a@b @an")
-        wait_value(page, OFFERS, ["Ann", "Ann Lee", "张三"])  # The last is demo-zhang.
+        wait_value(page, OFFERS, ["Ann", "Ann Lee"])
         faults = serious_faults_of(page)
         for key in ("ArrowDown", "Enter"):
             page.press(key)
@@ -191,12 +193,12 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         wait_value(page, OFFERS, [])
         # An input method keeps its Enter, and a tap ends its word.
         page.call("Input.insertText", text=" 你好\uff20")
-        page.call("Input.imeSetComposition", text="zh", selectionStart=2, selectionEnd=2)
+        page.call("Input.imeSetComposition", text="三", selectionStart=1, selectionEnd=1)
         wait_value(page, OFFERS, ["张三"])
         page.call(
             "Input.dispatchKeyEvent", type="rawKeyDown", key="Enter", windowsVirtualKeyCode=229
         )
-        assert page.run(FIELD).endswith("zh")
+        assert page.run(FIELD).endswith("三")
         tap(page, "#offers li")
         caption = "a@b @Ann Lee @zoe 你好@张三"
         wait_value(page, f"[{FIELD}, deep.activeElement.id]", [f"{caption} ", "text"])

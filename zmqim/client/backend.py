@@ -550,6 +550,7 @@ class BlockingBackend:
     join_requests = _blocking(Backend.join_requests)
     decide_requests = _blocking(Backend.decide_requests)
     members = _blocking(Backend.members)
+    find_members = _blocking(Backend.find_members)
     set_conversation = _blocking(Backend.set_conversation)
     overview = _blocking(Backend.overview)
     send_file = _blocking(Backend.send_file)

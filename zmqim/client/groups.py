@@ -278,6 +278,20 @@ class GroupCalls(ABC):
         rows = await self._all_pages("/channel/members", body, "members")
         return [tuple_from(Member, row) for row in rows]
 
+    async def find_members(
+        self, uid: str, channel_id: str, text: str, channel_type: int = 2, limit: int = 20
+    ) -> list[Member]:
+        """Return up to `limit` members, at most 100, in whose name or uid `text` begins a word."""
+        body = {"login_uid": uid, "channel_id": channel_id, "channel_type": channel_type}
+        found: list[Member] = []
+        cursor = ""
+        while True:
+            asked = {**body, "text": text, "cursor": cursor, "limit": limit - len(found)}
+            page = await self.call("/channel/member_search", asked)
+            found += [tuple_from(Member, row) for row in page["members"]]
+            if not (cursor := page["next_cursor"]) or len(found) == limit:
+                return found
+
     async def set_conversation(
         self,
         uid: str,

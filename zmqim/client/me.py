@@ -171,6 +171,7 @@ class Me:
     join_requests = _own(Backend.join_requests)
     decide_requests = _own(Backend.decide_requests)
     members = _own(Backend.members)
+    find_members = _own(Backend.find_members)
     set_conversation = _own(Backend.set_conversation)
     overview = _own(Backend.overview)
     export_data = _own(Backend.export_data)

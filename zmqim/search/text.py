@@ -108,6 +108,11 @@ def phrases_of(searched: str) -> list[Phrase]:
     return list(dict.fromkeys(phrases))
 
 
+def beginnings_of(searched: str) -> list[Phrase]:
+    """Return the phrases of a text that somebody is typing. Even one letter may begin a word."""
+    return [Phrase(tokens, not tokens[-1].isdigit()) for tokens, _ in phrases_of(searched)]
+
+
 def matches(text: str, phrases: list[Phrase]) -> bool:
     """Return True if there are phrases, and `text` has all of them."""
     tokens = f" {' '.join(tokenized(text).split())} "

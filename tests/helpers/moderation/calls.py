@@ -274,6 +274,7 @@ USER_CALLS = {
         /conversation/overview /conversations/activate /conversations/clearUnread
         /conversations/setUnread /conversations/delete /conversations/settings""",
     ),
+    "/channel/member_search": Place(1, "talker", lambda scene: {"text": "a"}),
     **_each(
         Place(1, "sender"),
         "/messages /message /message/byclientmsgno /message/eventsync /message/receipts",

@@ -7,6 +7,8 @@ from typing import Final
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.profiles.model import (
     ConsentQuery,
+    Profile,
+    ProfileRow,
     Profiles,
     ProfilesQuery,
     Unwilling,
@@ -20,7 +22,10 @@ _PERSON: Final = int(ChannelType.PERSON)
 
 
 def _profiles(state: Tables, query: ProfilesQuery, hlc: int) -> Profiles:
-    return Profiles([profile_row_of(state, uid) for uid in query.uids])
+    rows = [profile_row_of(state, uid) for uid in query.uids]
+    if query.names_only:
+        rows = [ProfileRow(Profile(row.profile.name)) for row in rows]
+    return Profiles(rows)
 
 
 def _is_willing(state: Tables, query: ConsentQuery, uid: str) -> bool:

@@ -21,7 +21,7 @@ from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, about
 from zmqim.http_api.conversations.ticks import first_look, read_by_others
-from zmqim.http_api.groups.handlers import channel_members
+from zmqim.http_api.groups.members import channel_members
 from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
 from zmqim.http_api.messages.changes.feed import changes_query, pins, start_feed, updates_in
 from zmqim.http_api.messages.changes.shapes import PinsRequest, UpdatesAnswer, UpdatesRequest

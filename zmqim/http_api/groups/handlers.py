@@ -7,7 +7,7 @@ import hashlib
 import secrets
 from contextlib import suppress
 from functools import partial
-from typing import Final, cast
+from typing import Final
 
 import msgspec
 from msgspec import Struct
@@ -15,8 +15,6 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import (
     SYSTEM_UID,
-    members_channel,
-    named_in,
 )
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.controls.model import (
@@ -33,15 +31,12 @@ from zmqim.chat.features.groups.model import (
     KEY_BYTES,
     ChangeGroup,
     ReserveGroup,
-    RolesQuery,
 )
-from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.profiles.model import (
     NAMED_UIDS_MAX,
-    NO_PROFILE,
     ConsentQuery,
 )
-from zmqim.chat.roles import GROUP_TYPE, MEMBER
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.partitions.bans import banned_heirs
 from zmqim.gateway.partitions.refusals import Decided, problem_of
@@ -55,17 +50,13 @@ from zmqim.http_api.calls.shapes import (
 )
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.groups.shapes import (
-    ChannelMembers,
-    ChannelMembersRequest,
     CreateGroupRequest,
     GroupInfo,
     GroupRequest,
     GroupUsersRequest,
     MutedUser,
     MuteRequest,
-    NamedMember,
     RemoveMembersRequest,
-    Role,
     RoleRequest,
     UpdateGroupRequest,
 )
@@ -73,9 +64,8 @@ from zmqim.http_api.partitions.additions import count_additions, count_first_mem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import ask_application, check_bans, check_feature
 from zmqim.http_api.partitions.known_uids import check_known
-from zmqim.http_api.partitions.names import channel_read_by, check_group, check_uid, check_uids
+from zmqim.http_api.partitions.names import check_group, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
-from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import patch_of
@@ -291,45 +281,6 @@ async def leave_group(data: GroupRequest, caller: GivenCaller) -> Ok:
 async def disband_group(data: GroupRequest, caller: GivenCaller) -> Ok:
     """Close a group, as an owner. Its members can still read it, and leave it."""
     return await _make(caller, _change_of(data, "disband"), data)
-
-
-@post(
-    "/channel/members",
-    name="list_members",
-    scope=Scope.READ,
-    for_users=Right.MEMBER,
-    feature=UserFeature.MEMBERS,
-    channels=ONE_CHANNEL,
-    tag="groups",
-    task="List members with names and roles",
-    example=Example(
-        {**TEAM, "limit": 100},
-        {
-            "members": [{"uid": "demo-alice", "name": "Alice", "avatar": "", "role": "owner"}],
-            "member_count": 1,
-            "next_cursor": "",
-        },
-        "A page of the members.",
-    ),
-)
-async def channel_members(data: ChannelMembersRequest, caller: GivenCaller) -> ChannelMembers:
-    """Return a page of a channel's members, with names and roles. `login_uid` must be a member."""
-    channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
-    page = await caller.members(MembersQuery(*members_channel(*channel), data.cursor, data.limit))
-    found = await caller.read(RolesQuery(*channel, data.login_uid))
-    if data.login_uid and not found.is_member:
-        raise problem_of("channel_not_accessible", "the user is not a member of the channel")
-    # A user is a member of a person channel with any uid.
-    profiles = await profiles_of(caller, page.uids, met=set(page.uids) - set(named_in(*channel)))
-    if not caller.has(UserFeature.PROFILES):
-        profiles |= dict.fromkeys(named_in(*channel), NO_PROFILE)
-    members = [
-        NamedMember(
-            uid, profiles[uid].name, profiles[uid].avatar, cast(Role, found.roles.get(uid, MEMBER))
-        )
-        for uid in page.uids
-    ]
-    return ChannelMembers(members, page.count, page.next_after)
 
 
 def _change_of(data: GroupRequest, kind: str) -> ChangeGroup:

@@ -8,6 +8,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from zmqim.chat.features.controls.model import MUTE_SECONDS_MAX, SLOW_SECONDS_MAX
+from zmqim.chat.features.profiles.model import TITLE_CHARACTERS_MAX
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.shapes import (
     ChannelId,
@@ -133,6 +134,20 @@ class ChannelMembersRequest(JsonObject):
     limit: Annotated[int, Meta(ge=1, le=500, description="Maximum number of members.")] = 100
 
 
+class MemberSearchRequest(JsonObject):
+    """Body of /channel/member_search."""
+
+    channel_id: ChannelId
+    text: Annotated[
+        str,
+        Meta(max_length=TITLE_CHARACTERS_MAX, description="The typed letters. Empty finds all."),
+    ]
+    channel_type: TypeOfChannel = 2
+    login_uid: ActingUid = ""
+    cursor: Annotated[OptionalText, about("`next_cursor` of the answer before.")] = ""
+    limit: Annotated[int, Meta(ge=1, le=100, description="Maximum number of members.")] = 20
+
+
 class NamedMember(Struct):
     """One member of a channel."""
 
@@ -148,3 +163,12 @@ class ChannelMembers(Struct):
     members: Annotated[list[NamedMember], about("Members in the order of their uids.")]
     member_count: Annotated[int, about("Number of all members.")]
     next_cursor: Annotated[str, about("The `cursor` of the next page. Empty on the last page.")]
+
+
+class FoundMembers(Struct):
+    """The members that a search has found."""
+
+    members: Annotated[list[NamedMember], about("Members in the order of their uids.")]
+    next_cursor: Annotated[
+        str, about("The `cursor` that searches the remaining members. Empty if none remain.")
+    ]

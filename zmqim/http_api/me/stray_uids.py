@@ -32,7 +32,7 @@ _TARGET_FIELDS: Final = ("uids", "target_uid", "report_id", "link_id", "message_
 _CALLS_ABOUT_A_GROUP: Final = frozenset(
     f"/group/{name}"
     for name in ("update", "avatar", "disband", "info", "link_create", "links", "requests")
-) | {"/channel/members", "/channel/pins"}
+) | {"/channel/members", "/channel/member_search", "/channel/pins"}
 """Their target is the group itself, and not the caller's place in it."""
 _REACT: Final = "/message/react"
 """Names a message, but sets or removes the caller's own reaction."""

@@ -47,6 +47,13 @@ async def stored_profiles(caller: Caller, uids: Iterable[str]) -> dict[str, Prof
     return profiles_in(queries, pages)
 
 
+async def stored_names(caller: Caller, uids: Iterable[str]) -> dict[str, str]:
+    """Return the name of each uid, as `stored_profiles` does, with less traffic."""
+    queries = [ProfilesQuery(one.uids, names_only=True) for one in profile_queries(caller, uids)]
+    profiles = profiles_in(queries, await caller.read_all(queries))
+    return {uid: profile.name for uid, profile in profiles.items()}
+
+
 async def as_shown(caller: Caller, profiles: dict[str, Profile]) -> dict[str, Profile]:
     """Return all profiles as the caller may see them, or raise `Problem`."""
     shown = await shown_profiles(caller, profiles)

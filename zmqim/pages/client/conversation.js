@@ -509,6 +509,15 @@ export class Conversation {
     return members.catchUp();
   }
 
+  /**
+   * Find members by the start of a word in their name, or of their uid, also beyond `members`.
+   * @param {string} text
+   * @param {{limit?: number, signal?: AbortSignal}} [options] `limit` is at most 100.
+   */
+  findMembers(text, { limit = 20, signal } = {}) {
+    return this.#room.members.find(text, limit, signal);
+  }
+
   /** @param {string[]} uids */
   add(uids) {
     return this.#manage("/group/add", { uids });

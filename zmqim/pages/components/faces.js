@@ -12,7 +12,11 @@ const brokenAvatars = new Map();
 /** Return the name of a conversation, or of a person with `type` and `id`. */
 export const nameOf = (ui, channel) => (channel.type === PERSON ? ui.personName(channel.id) : channel.title);
 
-export const folded = (text) => text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase();
+/** Letters that Unicode does not take apart. The server's search folds them in the same way. */
+const PLAIN = { ø: "o", ł: "l", đ: "d", ı: "i", æ: "ae", œ: "oe", ħ: "h", ð: "d", ß: "ss", ς: "σ" };
+
+export const folded = (text) =>
+  text.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase().replace(/[^ -~]/g, (letter) => PLAIN[letter] ?? letter);
 
 /** True if a name has the typed words, in any case and with any accents. */
 export const fits = (name, words) => folded(name).includes(folded(words));

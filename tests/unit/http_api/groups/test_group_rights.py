@@ -42,6 +42,7 @@ CASES = {
     "/group/disband": ({}, OWNERS),
     "/group/leave": ({}, ("last_owner", OK, OK, OUT, OK, OK, OK, OK, BAN)),
     "/channel/members": ({}, MEMBERS),
+    "/channel/member_search": ({"text": "a"}, MEMBERS),
     "/conversations/settings": ({"pinned": True}, (OK, OK, OK, OUT, OK, OK, OK, OK, BAN)),
     "/user/profile_set": ({"name": "N"}, EVERYBODY),
     "/user/profiles": ({"uids": ["owner"]}, EVERYBODY),
@@ -52,7 +53,14 @@ CASES = {
     "/conversation/overview": ({}, EVERYBODY),
     "/message/recall": ({}, (OK, OK, OWN, OUT, OUT, OK, OWN, OWN, BAN)),
 }
-READS = ("/channel/members", "/group/info", "/group/links", "/group/requests", "/group/preview")
+READS = (
+    "/channel/members",
+    "/channel/member_search",
+    "/group/info",
+    "/group/links",
+    "/group/requests",
+    "/group/preview",
+)
 SWITCHED = [one for one in ROUTES if one.feature and one.path in CASES]
 
 

@@ -84,6 +84,7 @@ def test_a_user_cannot_make_up_a_shared_channel(channel):
         ("/report/create", {"target_uid": "ada", "reason": "spam", **channel}),
         ("/report/list", {}),
         ("/channel/members", channel),
+        ("/channel/member_search", {**channel, "text": "ada"}),
         ("/conversation/overview", {}),
         ("/conversation/overview", {"channels": [channel]}),
         ("/user/profiles", {"uids": ["ada"]}),
@@ -93,6 +94,18 @@ def test_a_user_cannot_make_up_a_shared_channel(channel):
         assert (answer.status_code, "Secret" in answer.text) == (200, False), (path, answer.text)
     assert site.call(site.eve, "/online", channels=[channel]).json()[0]["uids"] == []
     assert site.done("/report/list")["reports"][0]["profile"]["name"] == "Secret"
+
+
+def test_a_search_cannot_guess_a_hidden_name():
+    site = Site()
+
+    def found():
+        page = site.call(site.eve, "/channel/member_search", **ADA, text="sec").json()
+        return [one["uid"] for one in page["members"]]
+
+    assert found() == []
+    assert site.eve_sends() == 200
+    assert found() == ["ada"]
 
 
 @pytest.mark.parametrize("header", [{"no_persist": 1}, {"sync_once": 1}])

@@ -33,6 +33,7 @@ ONLY_MEMBERS = {
     "/conversations/activate", "/message/update", "/message/recall", "/message/react",
     "/message/pin", "/message/receipts", "/channel/messageupdates",
     "/channel/members",
+    "/channel/member_search",
     "/message/event",
     *(one.path for one in CALLS
       if one.path not in PATHS_OF_0_4 and one.for_users not in ("own", "history")),
@@ -50,7 +51,7 @@ deleted_to_seq
 as_client event_id event_type headers occurred_at visibility
 comment note outcome reason report_id status target_uid
 accept code for_good hide_history link_id needs_approval recall rights seconds slow_seconds uses_max
-app auth device_flag device_id is_fid language p256dh sandbox service threads token
+app auth device_flag device_id is_fid language p256dh sandbox service text threads token
 """
 SHOW_HISTORY = {
     "/channel/messagesync", "/channel/messagesyncbatch", "/messages", "/message",

@@ -92,9 +92,11 @@ UNCHANGED: Final = Decision("", "unchanged")
 
 
 class ProfilesQuery(Query["Profiles"], tag=103, frozen=True):
-    """Read the profiles of users of one partition."""
+    """Read the profiles of users of one partition. With `names_only`, the leader may leave out the
+    other fields."""
 
     uids: list[str]
+    names_only: bool = False
 
 
 class Profiles(Result, tag=103, frozen=True):

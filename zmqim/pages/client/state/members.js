@@ -68,6 +68,25 @@ export class Members {
     };
   }
 
+  /**
+   * @param {string} text
+   * @param {number} limit
+   * @param {AbortSignal} [signal]
+   * @returns {Promise<Member[]>}
+   */
+  async find(text, limit, signal) {
+    const { api, people } = this.#session;
+    /** @type {Member[]} */
+    const found = [];
+    const body = { ...fieldsOf(this.#channel), text, limit };
+    for await (const page of api.pages("/channel/member_search", body)) {
+      if (signal?.aborted) throw signal.reason;
+      if (found.push(...page.members) >= limit) break;
+    }
+    for (const { uid, name, avatar } of found) people.put({ uid, name, avatar });
+    return found.slice(0, limit);
+  }
+
   /** @param {import("./people.js").Profile} profile */
   rename({ uid, name, avatar }) {
     this.list = this.list.map((one) => (one.uid === uid ? { ...one, name, avatar } : one));

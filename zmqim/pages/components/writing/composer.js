@@ -31,7 +31,7 @@ export class Composer {
     this.#ui = ui;
     this.#field = ui.part("text");
     this.#drafts = new Drafts(ui.chat);
-    this.#offers = new MemberOffers(ui, this.#field, ui.part("offers"));
+    this.#offers = new MemberOffers(ui, this.#field, ui.part("offers"), (uids) => this.#drafts.setMentioned(this.#place, uids));
     this.#tray = new Tray(ui, ui.part("tray"), () => this.#focus());
     this.#recorder = new Recorder(ui, () => this.draw());
     this.#sent = sent;
@@ -60,7 +60,7 @@ export class Composer {
     const place = thread ?? conversation;
     this.#conversation = conversation;
     this.#place = place;
-    this.#offers.open(conversation);
+    this.#offers.open(conversation, this.#drafts.mentioned(place));
     this.#tray.open(place);
     this.#recorder.open(place);
     this.#show(null);
@@ -151,9 +151,11 @@ export class Composer {
     const files = this.#tray.take();
     if (!content && !files.length) return;
     const replyTo = this.#subject?.message;
-    const mention = mentionsIn(this.#ui, content, this.#conversation.members);
+    const mention = mentionsIn(this.#ui, content, this.#offers.members);
     const isCaption = files.some(isPicture);
     this.#drafts.set(place, "");
+    this.#drafts.setMentioned(place, []);
+    this.#offers.open(this.#conversation, []);
     this.#show(null);
     if (content && !isCaption) place.send(content, { replyTo, mention });
     this.#sendFiles(files, replyTo, isCaption ? captionFields(content, mention) : {}).catch(this.#ui.tell);

@@ -14,12 +14,27 @@ export class Drafts {
   }
 
   get(place) {
-    const key = this.#keyOf(place);
-    return this.#unstored.get(key) ?? tabStorage()?.getItem(key) ?? "";
+    return this.#read(this.#keyOf(place));
   }
 
   set(place, text) {
-    const key = this.#keyOf(place);
+    this.#write(this.#keyOf(place), text);
+  }
+
+  /** Return the uids that the person has taken from the list after an @. */
+  mentioned(place) {
+    return JSON.parse(this.#read(this.#keyOf(place, "@")) || "[]");
+  }
+
+  setMentioned(place, uids) {
+    this.#write(this.#keyOf(place, "@"), uids.length ? JSON.stringify(uids) : "");
+  }
+
+  #read(key) {
+    return this.#unstored.get(key) ?? tabStorage()?.getItem(key) ?? "";
+  }
+
+  #write(key, text) {
     try {
       if (text) sessionStorage.setItem(key, text);
       else sessionStorage.removeItem(key);
@@ -29,9 +44,9 @@ export class Drafts {
     }
   }
 
-  #keyOf(place) {
+  #keyOf(place, kind = "") {
     const { type, id } = place.conversation ?? place;
-    return `${prefixOf(this.#chat)}${place.sequence ?? 0} ${type} ${id}`;
+    return `${prefixOf(this.#chat)}${kind}${place.sequence ?? 0} ${type} ${id}`;
   }
 }
 

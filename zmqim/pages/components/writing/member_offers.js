@@ -5,11 +5,10 @@ import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
 import { face, fits } from "../faces.js";
 import { isComposing } from "./keys.js";
+import { MemberFinder } from "./member_finder.js";
 import { AT, mentionName } from "./mentions.js";
 
 const OFFERS_MAX = 8;
-/** The list reads further pages of a large group only up to so many members. */
-const MEMBERS_MAX = 1_000;
 /** The null stands for all members. */
 const EVERYBODY = null;
 
@@ -25,9 +24,14 @@ export class MemberOffers {
   /** The text up to the @ whose list the person has closed. */
   #dismissed = null;
   #isComposing = false;
-  #isLoading = false;
+  #finder = null;
+  /** The uids that the person has taken for this draft. They may be beyond the loaded members. */
+  #taken = [];
+  #keep;
 
-  constructor(ui, field, list) {
+  /** `keep(uids)` stores the taken uids with the draft. */
+  constructor(ui, field, list, keep) {
+    this.#keep = keep;
     this.#ui = ui;
     this.#field = field;
     this.#list = list;
@@ -37,9 +41,20 @@ export class MemberOffers {
     list.addEventListener("mousedown", (event) => event.preventDefault()); // A tap causes this event too.
   }
 
-  open(conversation) {
+  open(conversation, taken) {
     this.#conversation = conversation;
     this.#dismissed = null;
+    this.#finder?.stop();
+    this.#finder = new MemberFinder(conversation, () => this.draw());
+    this.#taken = taken;
+    for (const uid of taken) this.#ui.personName(uid); // This reads the name, which a send needs.
+  }
+
+  /** The members whom the text can mention, each as { uid }. */
+  get members() {
+    const loaded = (this.#conversation?.members ?? []).map(({ uid }) => uid);
+    const uids = loaded.length ? new Set([...loaded, ...this.#finder.uids, ...this.#taken]) : [];
+    return [...uids].map((uid) => ({ uid }));
   }
 
   /** Return true if the key was meant for the list. */
@@ -76,24 +91,23 @@ export class MemberOffers {
   }
 
   #offersFor(words) {
-    const members = this.#conversation?.members ?? [];
+    const { members } = this;
     // After a space the name may be complete, and then Enter must send.
     if (!members.length || /^\s|\s$|\n/.test(words)) return [];
     const uids = members.map(({ uid }) => uid);
     const isNamed = (uid) => fits(this.#ui.personName(uid), words) || fits(this.#ui.handleOf(uid), words);
-    const offers = uids.filter((uid) => uid !== this.#ui.chat.uid && isNamed(uid));
-    if (offers.length < OFFERS_MAX) this.#loadMore();
+    const isFound = (uid) => this.#finder.words === words && this.#finder.uids.includes(uid);
+    const offers = uids.filter((uid) => uid !== this.#ui.chat.uid && (isNamed(uid) || isFound(uid)));
+    if (offers.length < OFFERS_MAX) this.#findMore(words);
     const isEverybody = [this.#ui.say("atAll"), "all"].some((name) => name.startsWith(words.toLowerCase()));
     return [...offers.slice(0, OFFERS_MAX), ...(isEverybody ? [EVERYBODY] : [])];
   }
 
-  async #loadMore() {
-    const group = this.#conversation;
-    const count = group.members.length;
-    if (this.#isLoading || this.#ui.chat.state !== "online" || !group.hasMoreMembers || count >= MEMBERS_MAX) return;
-    this.#isLoading = true;
-    await group.loadMoreMembers().catch(this.#ui.tell).finally(() => (this.#isLoading = false));
-    if (group.members.length > count) this.draw();
+  #findMore(words) {
+    if (this.#ui.chat.state !== "online" || !this.#conversation.hasMoreMembers) return;
+    // The words after a taken name are the message.
+    const isTaken = (uid) => words.startsWith(`${mentionName(this.#ui, uid, this.members)} `);
+    if (!this.#taken.some(isTaken)) this.#finder.want(words);
   }
 
   #optionOf(uid, index) {
@@ -124,7 +138,11 @@ export class MemberOffers {
     field.focus();
     const typed = this.#typed();
     if (!typed) return;
-    const name = uid === EVERYBODY ? this.#ui.say("atAll") : mentionName(this.#ui, uid, this.#conversation.members);
+    const name = uid === EVERYBODY ? this.#ui.say("atAll") : mentionName(this.#ui, uid, this.members);
+    if (uid !== EVERYBODY) {
+      this.#taken = [...new Set([...this.#taken, uid])];
+      this.#keep(this.#taken);
+    }
     field.setRangeText(`@${name} `, typed.before.length, field.selectionEnd, "end");
     field.dispatchEvent(new Event("input"));
   }
