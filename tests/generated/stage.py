@@ -6,9 +6,9 @@ import subprocess
 import threading
 import time
 
-import jwt
 from helpers.real import webhook_application
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.topology.user_settings import UserFeature
 
@@ -45,7 +45,7 @@ secret_file = "{folder}/webhook.secret"
 def jwt_of(uid, seconds=3600):
     now = int(time.time())
     claims = {"iss": "app", "aud": "chat", "sub": uid, "iat": now, "exp": now + seconds}
-    return jwt.encode(claims, SECRET)
+    return signed_jwt(claims, SECRET)
 
 
 class Program:

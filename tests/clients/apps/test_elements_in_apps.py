@@ -16,12 +16,12 @@ from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from urllib.parse import parse_qs, urlsplit
 
-import jwt
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.real.firefox import Firefox
 from helpers.real.running_cluster import RunningCluster, topology_text
 from helpers.repository import ROOT, TESTS
+from helpers.signed_jwts import signed_jwt
 
 from tools.ports import free_port
 from zmqim import __version__
@@ -56,7 +56,7 @@ class Site(SimpleHTTPRequestHandler):
         if url.path == "/token":
             [uid] = parse_qs(url.query)["uid"]
             claims = {"iss": "app", "aud": "chat", "sub": uid, "iat": now, "exp": now + 3600}
-            self.answer("text/plain", jwt.encode(claims, SECRET))
+            self.answer("text/plain", signed_jwt(claims, SECRET))
         elif url.path in ("/watch.js", "/favicon.ico"):
             self.answer("text/javascript", WATCH)
         elif url.path.endswith("/"):

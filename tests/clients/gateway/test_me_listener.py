@@ -5,11 +5,11 @@ import time
 from contextlib import closing
 
 import httpx
-import jwt
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import RawClient
 from helpers.real.running_cluster import RunningCluster, topology_text
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.chat.codes import Reason
 from zmqim.wkproto.packets import Disconnect
@@ -22,7 +22,7 @@ ORIGIN = "https://app.example"
 
 def signed(uid):
     claims = {"sub": uid, "iss": "app", "aud": "chat", "iat": time.time(), "exp": time.time() + 600}
-    return jwt.encode(claims, SECRET, algorithm="HS256")
+    return signed_jwt(claims, SECRET, algorithm="HS256")
 
 
 def test_users_chat_with_jwts_until_they_log_out(tmp_path):

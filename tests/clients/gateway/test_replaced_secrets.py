@@ -4,7 +4,6 @@ import re
 import time
 from contextlib import closing
 
-import jwt
 import pytest
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
@@ -12,6 +11,7 @@ from helpers.clients.http_calls import Api
 from helpers.clients.raw_client import RawClient
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.webhook_application import SECRET, Application, hooked
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.chat.codes import Reason
 from zmqim.releases import RELEASES
@@ -47,10 +47,10 @@ def issuer_key(algorithm, secret):
     claims = {"sub": "ann", "iss": "app", "aud": "chat", "iat": 1, "exp": time.time() + 600}
     claims["roles"] = "r" * 9_000
     if algorithm == "HS256":
-        return secret, jwt.encode(claims, secret, algorithm)
+        return secret, signed_jwt(claims, secret, algorithm)
     key = Ed25519PrivateKey.generate()
     pem = key.public_key().public_bytes(Encoding.PEM, PublicFormat.SubjectPublicKeyInfo)
-    return pem.decode(), jwt.encode(claims, key, algorithm)
+    return pem.decode(), signed_jwt(claims, key, algorithm)
 
 
 @pytest.mark.slow

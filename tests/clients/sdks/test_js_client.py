@@ -14,7 +14,6 @@ from contextlib import ExitStack
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
-import jwt
 import pytest
 from helpers.clients.app_trace import shapes_of, steps_of_the_benchmark
 from helpers.clients.changing_calls import changing_calls
@@ -25,6 +24,7 @@ from helpers.real.drawings import landscape, portrait
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.two_builds import Installed, shared_export
 from helpers.repository import ROOT, TESTS
+from helpers.signed_jwts import signed_jwt
 
 from tools.ports import free_port
 from zmqim import __version__
@@ -316,7 +316,7 @@ def test_vite_builds_a_working_app_with_strict_types(project, server, chromium):
     with ThreadingHTTPServer(("127.0.0.1", 0), files) as site:
         threading.Thread(target=site.serve_forever).start()
         try:
-            given = f"address={server.http}&token={jwt.encode(claims, SECRET)}"
+            given = f"address={server.http}&token={signed_jwt(claims, SECRET)}"
             page = chromium.open(f"http://127.0.0.1:{site.server_port}/#{given}")
             page.wait_text("Team owner hello sent unavailable from another origin")
             page.close()
@@ -354,7 +354,7 @@ def react_project(project, tmp_path):
 def jwt_of(uid, name):
     now = int(time.time())
     claims = {"iss": "app", "aud": "chat", "sub": uid, "name": name, "iat": now, "exp": now + 600}
-    return jwt.encode(claims, SECRET)
+    return signed_jwt(claims, SECRET)
 
 
 class ReactSite(SimpleHTTPRequestHandler):

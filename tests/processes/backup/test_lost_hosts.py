@@ -6,10 +6,10 @@ import shutil
 import time
 from pathlib import Path
 
-import jwt
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import on_hosts, topology_text, wait_for, zmqim
+from helpers.signed_jwts import signed_jwt
 
 JWT_SECRET = "j" * 32
 TABLES = """
@@ -90,5 +90,5 @@ def test_old_keys_work_after_the_loss_of_three_hosts(new_cluster, tmp_path):
     assert len(Api(front.http, shop).history("ann", "bob")) == 1
     assert api.done("/notifications/services")["vapid_public_key"] == vapid
     claims = {"sub": "ann", "iss": "app", "aud": "chat", "iat": 1, "exp": time.time() + 600}
-    assert api.done("/me/login", uid="ann", token=jwt.encode(claims, JWT_SECRET))["uid"] == "ann"
+    assert api.done("/me/login", uid="ann", token=signed_jwt(claims, JWT_SECRET))["uid"] == "ann"
     api.sent("ann", "bob", "after the restore")

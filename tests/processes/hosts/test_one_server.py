@@ -11,10 +11,10 @@ import time
 from contextlib import ExitStack, closing
 from http.client import HTTPSConnection
 
-import jwt
 import pytest
 from helpers.machine.servers import Site
 from helpers.repository import ROOT
+from helpers.signed_jwts import signed_jwt
 
 PAGE = (ROOT / "docs/start/one-server.md").read_text()
 DOMAIN, ORIGIN = "chat.example.com", "https://www.example.com"
@@ -135,7 +135,7 @@ def test_the_server_is_public_and_returns_from_its_backup(tmp_path):
 
         api_key = site.run(f"zmqim keys show {DATA}").strip()
         claims = {"iss": "app", "aud": "chat", "sub": "ann", "iat": int(time.time())}
-        token = jwt.encode(claims | {"exp": int(time.time()) + 3_600}, secret)
+        token = signed_jwt(claims | {"exp": int(time.time()) + 3_600}, secret)
         visitor = Visitor(site, "host-1")
         login = visitor.log_in(token)
         assert login["wss_addr"] == f"wss://{DOMAIN}/im"

@@ -15,7 +15,6 @@ import time
 from contextlib import ExitStack, closing
 from pathlib import Path
 
-import jwt
 import pytest
 import yaml
 from helpers.machine.certificates import Authority
@@ -24,6 +23,7 @@ from helpers.notifications.receivers import PushService, web_push_testing
 from helpers.real.running_cluster import wait_for
 from helpers.real.seaweedfs import KEY, KEY_ID
 from helpers.repository import ROOT
+from helpers.signed_jwts import signed_jwt
 
 PAGE = ROOT / "docs/start/three-servers.md"
 PUSH = f"http://{OUTSIDE}:8090"
@@ -155,7 +155,7 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
             api_key = site.run("zmqim keys show --data /var/lib/zmqim").strip()
             claims = {"iss": "https://app.example.com", "aud": "chat", "sub": "bob"}
             claims |= {"iat": int(time.time()), "exp": int(time.time()) + 3_600}
-            token = jwt.encode(claims, site.run("cat /etc/zmqim/jwt.secret").strip())
+            token = signed_jwt(claims, site.run("cat /etc/zmqim/jwt.secret").strip())
             caller = Caller(internet, site, "10.0.0.2")
             upload = "/file/upload?from_uid=ann&channel_id=bob&channel_type=1&client_msg_no=before"
             address = caller.done(upload, api_key, CONTENT)["url"]

@@ -1,12 +1,12 @@
 """A gateway that has learned a change, and has not restarted yet, works or says "try again"."""
 
-import jwt
 import pytest
 from helpers.clients.file_rig import FileRig
 from helpers.clients.me_rig import ALL_FEATURES, NOTIFICATIONS, MeRig, outcome
 from helpers.cores.gateway_rig import connect_packet, to_client
 from helpers.cores.http_rig import TOPOLOGY
 from helpers.real.file_stores import FilePlace
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.background.clean_up.job import remove_file
 from zmqim.chat.features.users.model import UserRow
@@ -93,7 +93,7 @@ def test_a_token_that_other_gateways_may_accept_is_not_refused_for_good():
 
 def test_an_access_token_from_a_restarted_gateway_does_not_end_its_login(monkeypatch):
     monkeypatch.setenv("UNUSED", "s" * 32)
-    signed = jwt.encode({"sub": "ann", "iss": "a", "aud": "b", "iat": 1, "exp": 2**33}, "s" * 32)
+    signed = signed_jwt({"sub": "ann", "iss": "a", "aud": "b", "iat": 1, "exp": 2**33}, "s" * 32)
     token, old = MeRig(JWT).try_login("ann", signed).json()["access_token"], MeRig()
     assert outcome(old.call(token)) == (401, "no_access_token")
     learn(old, JWT)

@@ -13,6 +13,7 @@ from typing import Any, Final, NamedTuple, Protocol
 import jwt
 
 from zmqim.chat.results import UserRow
+from zmqim.formats.jwt_keys import jwk_of
 from zmqim.gateway.jwts.claims import Accepted, Claims, WrongClaim, check_claims, shown
 from zmqim.gateway.jwts.keys import Key
 from zmqim.topology.user_settings import JwtSettings
@@ -75,7 +76,7 @@ class JwtChecker:
         """`lag_ms` returns how far the gateway's time may be behind after a jump of its clock."""
         self.settings = settings
         self._lag_ms = lag_ms
-        self.keys = keys
+        self.take_keys(keys)
         self.fetches = Fetches()
         self.unlogged: dict[str, Refusals] = {}
         """The refusals that the log does not have yet, by the wrong part of the JWT."""
@@ -83,6 +84,7 @@ class JwtChecker:
     def take_keys(self, keys: list[Key]) -> None:
         """Replace all keys."""
         self.keys = keys
+        self._jwks = [(key, jwk_of(key.material, name)) for key in keys for name in key.algorithms]
 
     def check(
         self, token: str, row: UserRow, device_flag: int, wall_ms: int, *, has_waited: bool
@@ -96,7 +98,7 @@ class JwtChecker:
         if algorithm not in self.settings.algorithms:
             self._note("alg", row, f"the JWT's alg is {shown(algorithm)}, which [jwt] lacks")
             return Refused()
-        claims = self._signed_claims(token, kid)
+        claims = self._signed_claims(token, algorithm, kid)
         if claims is None:
             # This holds for a known `kid` too: a provider can give an old name to a new key.
             if self.settings.jwks_url and not has_waited:
@@ -110,11 +112,11 @@ class JwtChecker:
             self._note(wrong.name, row, str(wrong))
             return Refused(str(wrong))
 
-    def _signed_claims(self, token: str, kid: str | None) -> Claims | None:
-        for key in self.keys:
-            if kid is None or key.kid in (None, kid):
+    def _signed_claims(self, token: str, algorithm: str, kid: str | None) -> Claims | None:
+        for key, jwk in self._jwks:
+            if jwk.algorithm_name == algorithm and (kid is None or key.kid in (None, kid)):
                 with suppress(*_UNREADABLE):
-                    return jwt.decode(token, key.material, key.algorithms, _SIGNATURE_ONLY)
+                    return jwt.decode(token, jwk, [algorithm], _SIGNATURE_ONLY)
         return None
 
     def _note(self, part: str, row: UserRow, why: str) -> None:

@@ -21,6 +21,7 @@ from zmqim.chat.channels import SYSTEM_UID, is_valid_uid
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.formats.json_reader import JsonObject
+from zmqim.formats.jwt_keys import jwk_of
 from zmqim.gateway.jwts.checker import FETCH_LOOK_MS, Fetches, NeedsKeys, PortWithJwts, Refused
 from zmqim.gateway.jwts.login_writes import writes_of_login
 from zmqim.gateway.plugin import GatewayPort
@@ -107,6 +108,10 @@ class AccessTokens:
         salt = b"access tokens" + self._context.topology.cluster_id
         return signing_key(self._context.api_key, salt)
 
+    @cached_property
+    def _jwk(self) -> jwt.PyJWK:
+        return jwk_of(self._key, _ALGORITHM)
+
     async def log_in(self, data: LoginRequest, wall_ms: int) -> LoginAnswer:
         """Return a new access token. Raise `Problem` for a wrong token or a banned user."""
         if not is_valid_uid(data.uid) or data.uid == SYSTEM_UID:
@@ -122,7 +127,7 @@ class AccessTokens:
         if by_jwt and UserFeature.PROFILES in settings.features:
             await fill_profile(self._caller, data.uid, data.token)
         claims = Claims(data.uid, data.device_flag, expiry, by_jwt, self._login_hash(row, by_jwt))
-        token = jwt.encode(msgspec.structs.asdict(claims), self._key, algorithm=_ALGORITHM)
+        token = jwt.encode(msgspec.structs.asdict(claims), self._jwk, algorithm=_ALGORITHM)
         self.recent[claims.login] = User(data.uid, data.device_flag, row.send_ban, row.endings)
         seconds = (expiry - wall_ms) // 1_000
         streams: StreamMode = "none"
@@ -167,7 +172,7 @@ class AccessTokens:
         """Return the content of the header's access token. Raise `Problem` if it is not valid."""
         scheme, _, token = authorization.partition(b" ")
         try:
-            claims = msgspec.convert(jwt.decode(token, self._key, algorithms=[_ALGORITHM]), Claims)
+            claims = msgspec.convert(jwt.decode(token, self._jwk, algorithms=[_ALGORITHM]), Claims)
         except (jwt.PyJWTError, ValueError, TypeError, RecursionError):
             raise _no_access("is missing or wrong") from None
         if scheme.lower() != b"bearer":

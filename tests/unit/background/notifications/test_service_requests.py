@@ -33,6 +33,7 @@ from zmqim.background.notifications.services.keys import public_text, public_vap
 from zmqim.background.notifications.services.protocols import google_login
 from zmqim.background.notifications.services.protocols.fcm_rations import BadgeRations
 from zmqim.background.notifications.services.values import Answer, BadgeUpdate, Done, Outcome
+from zmqim.formats.jwt_keys import jwk_of
 
 SENT, DEAD, RETRY, REFUSED = Outcome
 
@@ -222,7 +223,7 @@ def test_fcm_logs_in_once_and_only_for_the_first_device(tmp_path):
     form = parse_qs(login.body.decode())
     assert form["grant_type"] == ["urn:ietf:params:oauth:grant-type:jwt-bearer"]
     audience = "https://oauth2.googleapis.com/token"
-    key = google_key().public_key()
+    key = jwk_of(google_key().public_key(), "RS256")
     claims = jwt.decode(form["assertion"][0], key, ["RS256"], audience=audience)
     assert claims["iss"] == "zmqim@chat-1.example"
     assert {one.headers["Authorization"] for one in rig.requests} == {"Bearer granted"}

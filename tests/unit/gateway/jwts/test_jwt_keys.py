@@ -16,6 +16,7 @@ from cryptography.hazmat.primitives.asymmetric import ec, rsa
 from cryptography.hazmat.primitives.hashes import SHA256
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from helpers.machine.certificates import Authority
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.chat.results import UserRow
 from zmqim.errors import UsageError
@@ -100,7 +101,7 @@ class Provider:
 
     def check(self, name, has_waited=False, **header):
         claims = {"sub": "ann", "iss": "app", "aud": "chat", "iat": 1, "exp": 9}
-        token = jwt.encode(claims, KEYS[name], "ES256", {"kid": name} | header)
+        token = signed_jwt(claims, KEYS[name], "ES256", {"kid": name} | header)
         return self.checker.check(token, UserRow("ann", True), 0, 2_000, has_waited=has_waited)
 
 

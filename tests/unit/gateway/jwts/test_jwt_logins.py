@@ -4,12 +4,12 @@ import time
 import tomllib
 from types import SimpleNamespace
 
-import jwt
 import pytest
 import structlog
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
 from helpers.clients.me_rig import MeRig, outcome
 from helpers.cores.gateway_rig import connect_packet, to_client
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.partition.model import RaiseVersion
@@ -45,7 +45,7 @@ def new_rig(setting="", keys=KEYS, audience='["chat", "ios"]', url="http://127.0
 
 def signed(**changes):
     claims = {"sub": "ann", "iss": "app", "aud": "chat", "iat": 1, "exp": 2**33} | changes
-    return jwt.encode({name: one for name, one in claims.items() if one is not None}, KEY, "EdDSA")
+    return signed_jwt({name: one for name, one in claims.items() if one is not None}, KEY, "EdDSA")
 
 
 def connect(gateway, token):

@@ -3,10 +3,10 @@
 import json
 import time
 
-import jwt
 import pytest
 from helpers.clients.group_rig import GroupRig
 from helpers.clients.me_rig import ALL_FEATURES
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.encoding import encode
@@ -133,7 +133,7 @@ def test_a_jwt_fills_the_profile_until_the_user_sets_it(monkeypatch):
 
     def after_login(**claims):
         claims |= {"iss": "i", "aud": "a", "sub": "ann", "iat": now, "exp": now + 600}
-        assert "profiles" in rig.try_login("ann", jwt.encode(claims, "s" * 32)).json()["features"]
+        assert "profiles" in rig.try_login("ann", signed_jwt(claims, "s" * 32)).json()["features"]
         (row,) = rig.done("/user/profiles", uids=["ann"])
         return row["name"], row["avatar"]
 

@@ -2,12 +2,12 @@
 
 import time
 
-import jwt
 import pytest
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519, rsa
 from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat
 from helpers.clients.me_rig import MeRig, outcome
 from helpers.cores.gateway_rig import Rig, connect_packet, operation_in, to_client
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.users.model import NoteJwt
@@ -29,7 +29,7 @@ def secret(monkeypatch):
 def signed(key=SECRET, algorithm="HS256", **changes):
     claims = {"sub": "ann", "iss": "shop", "aud": "chat", "iat": 1, "exp": time.time() + 600}
     claims = {name: value for name, value in (claims | changes).items() if value is not None}
-    return jwt.encode(claims, key, algorithm=algorithm)
+    return signed_jwt(claims, key, algorithm=algorithm)
 
 
 def test_only_a_jwt_with_all_claims_right_logs_in():

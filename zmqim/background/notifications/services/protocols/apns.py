@@ -28,6 +28,7 @@ from zmqim.background.notifications.services.values import (
     Notification,
     Outcome,
 )
+from zmqim.formats.jwt_keys import jwk_of
 from zmqim.topology.notification_settings import ApnsSettings
 
 PRODUCTION: Final = "https://api.push.apple.com"
@@ -60,7 +61,7 @@ class Apns:
         self.use_key(secret)
 
     def use_key(self, secret: bytes) -> None:
-        self._key = signing_key(secret)
+        self._key = jwk_of(signing_key(secret), "ES256")
         self._jwt, self._issued = "", 0
         self._disconnect()  # Apple ties a connection to its first key.
 

@@ -13,6 +13,7 @@ import msgspec
 from zmqim.background.notifications.services.connections.http1 import Http1Client
 from zmqim.background.notifications.services.keys import service_account
 from zmqim.background.notifications.services.values import Answer, Outcome
+from zmqim.formats.jwt_keys import jwk_of
 
 SCOPE: Final = "https://www.googleapis.com/auth/firebase.messaging"
 
@@ -34,7 +35,8 @@ class GoogleLogin:
     """The access token of one service account. All requests share one login."""
 
     def __init__(self, secret: bytes, http: Http1Client) -> None:
-        self._account, self._key = service_account(secret)
+        self._account, key = service_account(secret)
+        self._key = jwk_of(key, "RS256")
         self.project = self._account.project_id
         self._http = http
         self._lock = asyncio.Lock()

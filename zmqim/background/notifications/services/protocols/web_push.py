@@ -29,6 +29,7 @@ from zmqim.background.notifications.services.values import (
     Outcome,
 )
 from zmqim.formats.base64_text import base64_bytes
+from zmqim.formats.jwt_keys import jwk_of
 from zmqim.topology.notification_settings import WebPushSettings
 
 _LOGIN_SECONDS: Final = 6 * 3_600
@@ -93,4 +94,5 @@ def _judged(reply: Reply) -> Answer:
 
 def _login(key: ec.EllipticCurvePrivateKey, contact: str, origin: str, period: int) -> str:
     claims = {"aud": origin, "sub": contact, "exp": (period + 2) * _LOGIN_SECONDS}
-    return f"vapid t={jwt.encode(claims, key, algorithm='ES256')}, k={public_text(key)}"
+    token = jwt.encode(claims, jwk_of(key, "ES256"), "ES256")
+    return f"vapid t={token}, k={public_text(key)}"
