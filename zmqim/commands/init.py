@@ -2,7 +2,7 @@
 
 Usage:
   zmqim init [FILE] [--hosts LIST]... [--domain NAME] [--origin URL]... [--cores N] [--memory SIZE]
-             [--restic] [--force] [--json]
+             [--restic] [--alerts FORMAT] [--force] [--json]
 
 Options:
   --hosts LIST   The addresses or names of the machines: 10.0.0.1,10.0.0.2,10.0.0.3
@@ -11,6 +11,8 @@ Options:
                  with the files fullchain.pem and privkey.pem in /etc/zmqim.
   --origin URL   With --domain: a web site that shows the chat, such as https://www.example.com.
   --restic       Also send each night's backup to restic: docs/operate/backup.md.
+  --alerts FORMAT  Tell a person of problems: slack, discord, telegram, ntfy, feishu, dingtalk or
+                 json. The variables ALERT_URL and HEARTBEAT_URL hold the addresses.
   --cores N      The cores of each machine. Without it: those of this machine or container.
   --memory SIZE  The memory of each machine, such as 16G. Without it: as for --cores.
   --force        Replace FILE. A cluster that has data cannot start with the new file.
@@ -45,6 +47,7 @@ from zmqim.ring.guarantee import guarantee
 from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.store.folder.files import sync_written
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, read
+from zmqim.topology.alert_settings import FORMATS
 from zmqim.topology.domain import is_domain
 from zmqim.topology.http_settings import as_origin
 from zmqim.topology.values import is_any_address, is_loopback
@@ -66,7 +69,10 @@ def run(arguments: Mapping[str, Any]) -> int:
     addresses = _addresses(arguments["--hosts"])
     domain = _domain(arguments["--domain"], addresses)
     origins = _origins(arguments["--origin"], domain)
-    cluster = NewCluster(machine_of(arguments), addresses, domain, origins, arguments["--restic"])
+    alerts = _alert_format(arguments["--alerts"])
+    cluster = NewCluster(
+        machine_of(arguments), addresses, domain, origins, arguments["--restic"], alerts
+    )
     if (count := cluster.processes) > PROCESSES_MAX:
         raise UsageError(
             f"These hosts would get {count:,} processes, and a cluster can have {PROCESSES_MAX:,}.",
@@ -142,6 +148,14 @@ def _origins(words: Sequence[str], domain: str) -> list[str]:
     return list(dict.fromkeys(map(as_origin, words)))
 
 
+def _alert_format(word: str | None) -> str:
+    if word is not None and word not in FORMATS:
+        raise UsageError(
+            f"--alerts {word!r} is not a format.", hint=f"Choose from {', '.join(FORMATS)}."
+        )
+    return word or ""
+
+
 def _ip_address_in(word: str) -> str:
     """Return the usual spelling of an IP address, or an empty string for another word."""
     try:
@@ -187,6 +201,8 @@ def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str
         print(f"The new cluster starts empty in {data}. Give other commands{option}.")
     if cluster.restic:
         print("`zmqim up` needs RESTIC_REPOSITORY and RESTIC_PASSWORD in its environment.")
+    if cluster.alerts:
+        print("`zmqim up` needs ALERT_URL in its environment, and HEARTBEAT_URL for a heartbeat.")
     if cluster.is_behind_caddy:
         if not cluster.origins:
             print("No web page may show the chat yet. Add its origin to cors_origins in the file.")

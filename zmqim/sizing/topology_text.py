@@ -65,6 +65,12 @@ keep = 7
 _RESTIC: Final = """\
 restic = true              # RESTIC_REPOSITORY and RESTIC_PASSWORD name the repository
 """
+_ALERTS: Final = """\
+[alerts]                   # tells a person of problems: docs/operate/monitor.md
+format = "{format}"
+url_env = "ALERT_URL"
+heartbeat_env = "HEARTBEAT_URL"
+"""
 
 _TEAMS: Final = """\
 # Each storage shares its partitions with only a few others: docs/operate/resize.md
@@ -180,6 +186,8 @@ class NewCluster(NamedTuple):
     """The origins of the web pages that show the chat."""
     restic: bool = False
     """True if the backups go to a repository of restic."""
+    alerts: str = ""
+    """The format of alerts. Empty for none."""
 
     @property
     def is_behind_caddy(self) -> bool:
@@ -253,6 +261,10 @@ def _care(cluster: NewCluster) -> Iterator[str]:
         yield _BACKUP + _commented(_RESTIC)
     elif cluster.domain:
         yield _commented(_BACKUP + _RESTIC)
+    if cluster.alerts:
+        yield _ALERTS.format(format=cluster.alerts)
+    elif cluster.domain:
+        yield _commented(_ALERTS.format(format="slack"))
 
 
 def _commented(lines: str) -> str:

@@ -13,6 +13,7 @@ from zmqim.errors import EXIT_OK, EXIT_USAGE
 from zmqim.sizing.machine import Machine
 from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.topology import load
+from zmqim.topology.alert_settings import AlertSettings
 
 NEW = topology_text(NewCluster(Machine(2, 4 << 30), [], "chat.example.com"), "id")
 WITHOUT_TABLE = re.sub(r"(?ms)^\[backup\].*?\n\n", "", NEW)
@@ -56,6 +57,14 @@ def test_init_gives_the_table_to_a_public_server_and_on_request(options, expecte
     assert main(["init", "new.toml", *options.split()]) == EXIT_OK
     backup = load(Path("new.toml"), key_needed=False).backup
     assert (backup and (backup.folder, backup.restic)) == expected
+
+
+def test_init_writes_alerts_in_a_known_format(render, capsys):
+    assert main(["init", "new.toml", "--alerts", 'sl"ack']) == EXIT_USAGE
+    assert "Choose from slack" in capsys.readouterr().err
+    assert main(["init", "new.toml", "--alerts", "ntfy"]) == EXIT_OK
+    alerts = load(Path("new.toml"), key_needed=False).alerts
+    assert alerts == AlertSettings("ntfy", "ALERT_URL", heartbeat_env="HEARTBEAT_URL")
 
 
 def test_the_container_writes_backups_and_reads_the_files_of_the_site(render):
