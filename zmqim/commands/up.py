@@ -55,6 +55,7 @@ from zmqim.node.bus_keys import (
     read_bus_keys,
     write_bus_keys,
 )
+from zmqim.node.changes.change_sentences import changed_settings
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import SUPERVISOR
 from zmqim.node.folders import (
@@ -155,6 +156,7 @@ def run(arguments: Mapping[str, str | None]) -> int:
     check_ports(processes, metrics=topology.metrics)
     _free_reserves(topology, data, processes)
     moved = _moved_ports(topology, data)
+    remarks += changes_since_last_start(topology, data, path)
     write_whole(data.topology, topology.text.encode())
     shutil.rmtree(data.addresses, ignore_errors=True)  # The addresses may be months old.
     RESOLVER.share_in(data.addresses)
@@ -328,6 +330,18 @@ def has_changed(present: Topology, wanted: Topology) -> bool:
     """Return True if the file `wanted` describes another cluster than `present`. Comments do not
     count."""
     return without_layout(present) != without_layout(wanted)
+
+
+def changes_since_last_start(topology: Topology, data: DataFolder, path: Path) -> list[str]:
+    """Return the lines that say which settings this start changes. The operator may not know of
+    them, because `git pull` also changes a file, such as that of an example."""
+    try:
+        last = load(data.topology, key_needed=False)
+    except ZmqimError:
+        return []
+    changes = changed_settings(last, topology) if last.cluster_id == topology.cluster_id else []
+    head = f"Note: {_shown(path)} has changed since the last start on this data:"
+    return [head, *(f"  {one}" for one in changes)] if changes else []
 
 
 def _moved_ports(topology: Topology, data: DataFolder) -> list[str]:

@@ -8,7 +8,7 @@ import pytest
 
 from tools.released_topologies import RECORDS
 from zmqim.cli import main
-from zmqim.commands.up import has_changed, present_topology
+from zmqim.commands.up import changes_since_last_start, has_changed, present_topology
 from zmqim.errors import UsageError
 from zmqim.meta.next_layout import next_topology
 from zmqim.node.folders import DataFolder
@@ -102,6 +102,17 @@ def test_the_quickstart_ends_the_other_settings_of_a_former_own_file(tmp_path):
     old = released("0.6", "quickstart.toml")
     own = read_learned("check_tokens = false\n" + old.text.replace(":5100", ":6100"))
     assert started(tmp_path, own, QUICKSTART) == old
+
+
+def test_a_start_names_the_defaults_and_rights_that_a_changed_file_brings(tmp_path):
+    data, file = DataFolder(tmp_path), Path("/examples/t.toml")
+    new = read_learned(f'defaults = "0.8"\n{ONE_HOST}[me]\nfeatures = ["groups"]\n[public]\n')
+    assert changes_since_last_start(new, data, file) == []
+    started(tmp_path, read_learned(ONE_HOST), ONE_HOST)
+    assert changes_since_last_start(read_learned(f"# New.\n{ONE_HOST}"), data, file) == []
+    said = "\n".join(changes_since_last_start(new, data, file))
+    assert said.startswith("Note: /examples/t.toml has changed")
+    assert [one for one in ('defaults becomes "0.8"', "[public]", "[me]") if one not in said] == []
 
 
 def test_only_a_real_change_of_the_file_is_named(tmp_path: Path) -> None:

@@ -43,14 +43,18 @@ def plan_of(before: Topology, after: Topology, replica_bytes: int) -> list[str]:
     """
     plan = [
         *_storage_changes(before, after, replica_bytes),
-        *_defaults_changes(before, after),
-        *_other_changes(before, after),
+        *changed_settings(before, after),
         *_process_changes(before, after),
         *_lost_webhooks(before, after),
         *_lost_notifier(before, after),
     ]
     # An unchanged file is no change, even if an earlier version has placed the meta group.
     return [*plan, *_meta_moves(before, after)] if plan else []
+
+
+def changed_settings(before: Topology, after: Topology) -> list[str]:
+    """Return the changes of the settings that hold for all processes, a sentence each."""
+    return [*_defaults_changes(before, after), *_other_changes(before, after)]
 
 
 def _storage_changes(before: Topology, after: Topology, replica_bytes: int) -> Iterator[str]:
@@ -160,7 +164,7 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
     if after.metrics != before.metrics:
         yield f"metrics are served at {after.metrics}" if after.metrics else "no metrics are served"
     if after.domain != before.domain:
-        yield "domain changes: Caddy follows only after `zmqim render` and a restart of Caddy"
+        yield f"domain becomes {after.domain}" if after.domain else "domain is removed"
     if after.data_folder != before.data_folder:
         yield (
             "the data does not move to the new [data] folder: move it yourself between `zmqim down`"
