@@ -26,7 +26,7 @@ The work is done by the cluster: it goes on if you interrupt the command, and af
 any process. If a new host must join first, the command says how, and ends. If the change makes a
 process fail, no further process restarts until the cause is gone. The command then names the host
 and the cause, and ends with exit code 1. With an unchanged file it shows the rest of the last
-change.
+change. If Caddy or the service needs new files from `zmqim render`, it prints the commands.
 """
 
 from __future__ import annotations
@@ -63,6 +63,7 @@ from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.changes.process_changes import topology_before
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.folders import CHANGED_API_KEY
+from zmqim.render.next_render import next_render, target_of
 from zmqim.render.pods import has_pods
 from zmqim.ring.document import ring_of
 from zmqim.store.folder.names import ROWS_NAME, SEGMENTS_NAME
@@ -97,7 +98,9 @@ def run(arguments: Mapping[str, Any]) -> int:
         warnings += check_all_hosts(running, present, wanted)
     if arguments["--undo"] and plan and not (wanted.layout and wanted.layout.is_undo):
         _explain_undo(running)
+    rendering = _next_render(running, present, wanted, arguments["TOPOLOGY"]) if plan else ""
     if is_json:
+        warnings += [rendering] if rendering else []
         shown = {"version": present.version, "changes": plan, "warnings": warnings}
         print(json.dumps(shown), flush=True)
     else:
@@ -109,6 +112,8 @@ def run(arguments: Mapping[str, Any]) -> int:
             print(f"The moves of replicas would {'pause' if arguments['--pause'] else 'go on'}.")
         for warning in warnings:
             print(f"Warning: {warning}.")
+        if rendering:
+            print(rendering, flush=True)
     if arguments["--dry-run"]:
         return EXIT_OK
     if not is_changed:
@@ -126,7 +131,15 @@ def run(arguments: Mapping[str, Any]) -> int:
             _show_next_step(wanted, new, is_quiet=is_json)
         elif not (arguments["--no-wait"] or arguments["--pause"]):
             ChangeProgress(running, bus, wanted.version, is_quiet=is_json).watch()
+            if rendering and not is_json:
+                print(rendering)  # The progress has pushed these commands out of sight.
     return EXIT_OK
+
+
+def _next_render(running: Running, present: Topology, wanted: Topology, file: str | None) -> str:
+    """Return what the operator must run so that Caddy and the service follow the change."""
+    target = target_of(present, running.data.resolve())
+    return next_render(present, wanted, target, str(find(file).absolute()) if file else "")
 
 
 def _old_api_keys(running: Running) -> list[str]:
