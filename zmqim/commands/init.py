@@ -44,6 +44,7 @@ from zmqim.errors import EXIT_OK, UsageError
 from zmqim.limits import MB, PROCESSES_MAX
 from zmqim.node.folders import DataFolder, write_error
 from zmqim.ring.guarantee import guarantee
+from zmqim.sizing.shape import sockets_behind_caddy
 from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.store.folder.files import sync_written
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, read
@@ -204,6 +205,8 @@ def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str
     if cluster.alerts:
         print("`zmqim up` needs ALERT_URL in its environment, and HEARTBEAT_URL for a heartbeat.")
     if cluster.is_behind_caddy:
+        if sockets := sockets_behind_caddy(cluster.shape, cluster.machine):
+            print(f"With Caddy, the machine has room for about {sockets:,} users online.")
         if not cluster.origins:
             print("No web page may show the chat yet. Add its origin to cors_origins in the file.")
         print(f"`zmqim render compose {file}` or `render systemd` adds Caddy.")

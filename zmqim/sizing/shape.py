@@ -8,7 +8,7 @@ from __future__ import annotations
 from math import ceil
 from typing import Final, NamedTuple
 
-from zmqim.limits import MB
+from zmqim.limits import KB, MB
 from zmqim.ring.guarantee import counted
 from zmqim.sizing.machine import Machine
 
@@ -28,6 +28,13 @@ _WORKER_BYTES: Final = 150 * MB
 _ROUTER_BYTES: Final = 100 * MB
 _STORAGE_BYTES: Final = 600 * MB
 """Memory of a busy storage with its indexer."""
+_CADDY_BYTES: Final = 40 * MB
+_CADDY_SOCKET_BYTES: Final = 210 * KB
+"""`tools.bench.proxy` measured up to 119 KB after the login, and 203 KB after a large message."""
+_USER_BYTES: Final = 60 * KB
+"""Memory of the gateway and the router for a user of the JavaScript client."""
+_LOOPBACK_PORTS: Final = 28_000
+"""Linux's default range of ports. Caddy takes a port for each socket."""
 
 
 class Shape(NamedTuple):
@@ -62,6 +69,13 @@ def shape_for(machine: Machine, replicas: int) -> Shape:
 def shape_for_wukongim(machine: Machine, replicas: int) -> Shape:
     """Return the processes for a machine that takes the place of a node of WuKongIM."""
     return _fitted(machine, _SHARES_OF_ONE_REPLICA if replicas == 1 else _SHARES_OF_WUKONGIM_NODES)
+
+
+def sockets_behind_caddy(shape: Shape, machine: Machine) -> int:
+    """Return the number of sockets that fit beside the busy processes of a public server."""
+    free = machine.memory_bytes - shape.memory_bytes - _CADDY_BYTES
+    sockets = max(free, 0) // (_CADDY_SOCKET_BYTES + _USER_BYTES)
+    return min(sockets // 100 * 100, _LOOPBACK_PORTS)
 
 
 def router_hosts(shape: Shape, hosts: int) -> list[int]:

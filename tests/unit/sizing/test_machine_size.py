@@ -1,11 +1,12 @@
 """The limits of a container decide how many processes it gets."""
 
 import pytest
+from helpers.repository import ROOT
 
 from zmqim.commands.parts.wukongim.shape import kept_shape
 from zmqim.node.folders import DataFolder
 from zmqim.sizing.machine import Machine, within_limits
-from zmqim.sizing.shape import Shape, shape_for, shape_for_wukongim
+from zmqim.sizing.shape import Shape, shape_for, shape_for_wukongim, sockets_behind_caddy
 
 GB = 1 << 30
 HOST = Machine(64, 256 * GB)
@@ -46,6 +47,14 @@ def test_little_memory_gives_fewer_processes():
     assert shape_for(Machine(16, 32 * GB), 1) == Shape(6, 2, 6)
     assert shape_for(Machine(16, 4 * GB), 1) == Shape(2, 1, 2)
     assert shape_for(Machine(16, GB), 1) == shape_for(Machine(2, 32 * GB), 1) == Shape(1, 1, 1)
+
+
+def test_the_manual_gives_the_sockets_that_fit_behind_caddy():
+    page = (ROOT / "docs/operate/sizing.md").read_text()
+    for gigabytes in (1, 2, 4, 8):
+        sockets = sockets_behind_caddy(Shape(), Machine(2, gigabytes * GB))
+        assert f"| {gigabytes} GB | {sockets:,} |" in page
+    assert sockets_behind_caddy(Shape(), Machine(2, GB // 2)) == 0
 
 
 def test_the_nodes_of_wukongim_keep_their_processes_in_each_release():
