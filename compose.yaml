@@ -14,7 +14,8 @@ services:
         ZMQIM_COMPILE: ${ZMQIM_COMPILE:-0}
     # Otherwise the old image would run after `git pull`.
     pull_policy: build
-    # Only this machine reaches these ports.
+    # These ports are for this machine. Before Docker 28, its neighbours in the network can reach
+    # them too: docs/operate/secure.md says how to close them.
     ports:
       - 127.0.0.1:${ZMQIM_HTTP_PORT:-5001}:5001
       - 127.0.0.1:${ZMQIM_TCP_PORT:-5100}:5100
