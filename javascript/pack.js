@@ -2,15 +2,13 @@
 
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 
-const PAGES = "../zmqim/pages";
-
 rmSync("dist", { recursive: true, force: true });
-cpSync(`${PAGES}/client`, "dist", { recursive: true });
+cpSync("src/client", "dist", { recursive: true });
 cpSync("types", "dist", { recursive: true });
-cpSync(`${PAGES}/components`, "dist/components", { recursive: true });
+cpSync("src/components", "dist/components", { recursive: true });
 cpSync("../LICENSE", "dist/LICENSE");
 for (const name of ["elements.js", "highlights.js", "icons.js"]) {
-  cpSync(`${PAGES}/${name}`, `dist/${name}`);
+  cpSync(`src/${name}`, `dist/${name}`);
 }
 
 // The client has no folder of its own here, because apps name files such as dist/worker.js.

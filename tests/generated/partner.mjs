@@ -2,8 +2,8 @@
 import { openAsBlob } from "node:fs";
 import { createInterface } from "node:readline";
 import WebSocket from "../clients/node_modules/ws/wrapper.mjs";
-import { Chat } from "../../zmqim/pages/client/index.js";
-import { threads } from "../../zmqim/pages/client/threads.js";
+import { Chat } from "../../javascript/src/client/index.js";
+import { threads } from "../../javascript/src/client/threads.js";
 
 const [address, socketAddress, token, other] = process.argv.slice(2);
 // The cluster advertises the relay, whose cuts must hit only the Kotlin example.

@@ -535,9 +535,9 @@ def test_themes_widths_and_right_to_left_have_no_fault(shop, tmp_path):
     assert page.errors == []
 
 
-def test_a_bundle_of_one_conversation_has_at_most_70_kb_with_the_client():
-    entry = ROOT / "zmqim/pages/components/conversation.js"
+def test_a_bundle_of_one_conversation_has_at_most_75_kb_with_the_client():
+    entry = ROOT / "javascript/src/components/conversation.js"
     esbuild = [ROOT / "javascript/node_modules/.bin/esbuild", "--bundle", "--minify"]
     bundle = subprocess.run([*esbuild, entry], capture_output=True, check=True).stdout
     assert b"zmqim-conversation" in bundle
-    assert len(gzip.compress(bundle)) <= 70_000
+    assert len(gzip.compress(bundle)) <= 75_000

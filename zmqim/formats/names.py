@@ -1,4 +1,4 @@
-"""Cleans the names that users choose. zmqim/pages/client/names.js has the same rules."""
+"""Cleans the names that users choose. javascript/src/client/names.js has the same rules."""
 
 from __future__ import annotations
 

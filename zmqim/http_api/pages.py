@@ -7,6 +7,8 @@ they show comes from calls with a key.
 
 from __future__ import annotations
 
+import gzip
+import re
 from typing import Final
 
 import orjson
@@ -22,8 +24,13 @@ from zmqim.http_api.wire.exchange import (
 
 HOME: Final = "/home/"
 _CHAT_FOLDERS: Final = ("/chat/", "/client/", "/components/")
-_MODULES: Final = ("client/", "components/", "elements.js", "highlights.js", "icons.js")
-"""The beginnings of the paths that apps import: the client, the elements, and their helpers."""
+_MODULES: Final = ("client/", "components/")
+"""The folders that apps import from. javascript/build.js writes them."""
+_PARTS: Final = "client/parts/"
+"""The name of each file here has the hash of its content, so a browser never asks for it again."""
+_PLAIN_BYTES_MAX: Final = 1_000
+"""A file of this size fits into one packet anyway."""
+_TAKES_GZIP: Final = re.compile(rb"\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))", re.IGNORECASE)
 _TYPES: Final = {
     "html": b"text/html; charset=utf-8",
     "css": b"text/css; charset=utf-8",
@@ -45,15 +52,14 @@ def read_pages() -> dict[str, Response]:
     """Return the pages by URL path, for example ``/chat/``."""
     pages = {}
     for file, content in page_files().items():
-        ending = file.rpartition(".")[2]
         folder, _, name = f"/{file}".rpartition("/")
         if name == "index.html":
-            pages[f"{folder}/"] = _page(content, ending)
+            pages[f"{folder}/"] = _page(file, content)
             # The files of a page have relative addresses, which need the slash.
             location = folder.rpartition("/")[2].encode() + b"/"
             pages[folder] = Response(308, ((b"location", location),))
-        elif ending in _TYPES:
-            pages[f"/{file}"] = _page(content, ending)
+        elif file.rpartition(".")[2] in _TYPES:
+            pages[f"/{file}"] = _page(file, content)
     pages["/chat/kept_files.js"] = _kept_files(pages)
     pages["/"] = pages.pop(HOME)
     return pages
@@ -68,7 +74,8 @@ def _kept_files(pages: dict[str, Response]) -> Response:
         if page.status == 200 and (path.startswith(_CHAT_FOLDERS) or path.count("/") == 1)
     }
     build = xxhash.xxh3_64_hexdigest(orjson.dumps(etags))
-    return _page(b"self.KEPT_FILES = %s;\n" % orjson.dumps({"build": build, "etags": etags}), "js")
+    script = b"self.KEPT_FILES = %s;\n" % orjson.dumps({"build": build, "etags": etags})
+    return _page("chat/kept_files.js", script)
 
 
 def read_client(*, is_public: bool = False) -> dict[str, Response]:
@@ -79,21 +86,24 @@ def read_client(*, is_public: bool = False) -> dict[str, Response]:
     its developer that `cors_origins` lacks the page."""
     more = ((b"access-control-allow-origin", b"*"),) if is_public else ()
     modules = {
-        f"/me/{file}": _page(body, "js")
+        f"/me/{file}": _page(file, body)
         for file, body in page_files().items()
         if file.startswith(_MODULES) and file.endswith(".js")
     }
     return {path: page._replace(headers=(*page.headers, *more)) for path, page in modules.items()}
 
 
-def _page(body: bytes, ending: str) -> Response:
+def _page(file: str, body: bytes) -> Response:
+    # With no-cache, the browser asks each time whether the ETag has changed.
+    caching = b"public, max-age=31536000, immutable" if file.startswith(_PARTS) else b"no-cache"
     etag = b'"%s"' % xxhash.xxh3_64_hexdigest(body).encode()
     headers = (
-        (b"content-type", _TYPES[ending]),
+        (b"content-type", _TYPES[file.rpartition(".")[2]]),
         (b"content-security-policy", CONTENT_POLICY.encode()),
         (b"x-content-type-options", b"nosniff"),
         (b"referrer-policy", b"no-referrer"),
-        (b"cache-control", b"no-cache"),  # The browser asks each time whether the ETag changed.
+        (b"cache-control", caching),
+        (b"vary", b"accept-encoding"),
         (b"etag", etag),
     )
     return Response(200, headers, body)
@@ -105,6 +115,8 @@ class WithPages:
     def __init__(self, app: Application, pages: dict[str, Response]) -> None:
         self._app = app
         self._pages = pages
+        self._compressed: dict[str, bytes] = {}
+        """Filled at a page's first request, because most gateways never serve most pages."""
 
     async def __call__(self, request: Request) -> Response:
         """Serve one request."""
@@ -113,4 +125,19 @@ class WithPages:
             return await self._app(request)
         etag = header(page.headers, b"etag")
         is_known = etag and etag in header(request.headers, b"if-none-match")
-        return Response(304, page.headers) if is_known else page
+        if not _is_worth_gzip(page, request):
+            return Response(304, page.headers) if is_known else page
+        # Other bytes need another ETag, or a weak one.
+        headers = [(name, b"W/" + etag if name == b"etag" else one) for name, one in page.headers]
+        if is_known:
+            return Response(304, headers)
+        if request.path not in self._compressed:
+            self._compressed[request.path] = gzip.compress(page.body, mtime=0)
+        headers.append((b"content-encoding", b"gzip"))
+        return Response(200, headers, self._compressed[request.path])
+
+
+def _is_worth_gzip(page: Response, request: Request) -> bool:
+    if len(page.body) <= _PLAIN_BYTES_MAX or request.path.endswith(".png"):
+        return False
+    return _TAKES_GZIP.search(header(request.headers, b"accept-encoding")) is not None

@@ -1,49 +1,7 @@
-// Builds elements of a page. Texts become text nodes, never HTML, so the texts of users are safe.
-
-import { ICONS } from "./icons.js";
-
-/** Return a new element. `properties` are attributes; functions such as `onclick` are listeners.
- * Attributes that are null, undefined or false are left out, and so are such children. */
-export function element(tag, properties = {}, ...children) {
-  const made = document.createElement(tag);
-  for (const [name, value] of Object.entries(properties)) {
-    if (typeof value === "function") made.addEventListener(name.slice(2), value);
-    else if (value === true) made.setAttribute(name, "");
-    else if (value !== null && value !== undefined && value !== false) {
-      made.setAttribute(name, value);
-    }
-  }
-  made.append(...children.flat().filter((one) => one !== null && one !== undefined && one !== false));
-  return made;
-}
-
-/** Return the parts of a text. Words between backticks become code. */
-export const prose = (text) =>
-  text.split("`").map((part, index) => (index % 2 ? element("code", {}, part) : part));
-
-/** Return an icon of icons.js. Screen readers skip it, so its button needs an aria-label. */
-export function icon(name) {
-  const namespace = "http://www.w3.org/2000/svg";
-  const drawing = document.createElementNS(namespace, "svg");
-  const attributes = {
-    viewBox: "0 0 24 24", fill: "none", stroke: "currentColor", "stroke-width": "1.8",
-    "stroke-linecap": "round", "stroke-linejoin": "round", "aria-hidden": "true",
-  };
-  for (const [key, value] of Object.entries(attributes)) drawing.setAttribute(key, value);
-  const path = document.createElementNS(namespace, "path");
-  path.setAttribute("d", ICONS[name]);
-  drawing.append(path);
-  return drawing;
-}
-
-/** Show a sentence for a few seconds. `kind` "bad" is for errors. Screen readers read it aloud. */
-export function toast(text, kind = "") {
-  let place = document.querySelector(".toasts");
-  if (!place) {
-    place = element("div", { class: "toasts", role: "status" });
-    document.body.append(place);
-  }
-  const shown = element("div", { class: `toast ${kind}` }, text);
-  place.append(shown);
-  setTimeout(() => shown.remove(), 3000 + 60 * text.length);
-}
+// Built from javascript/src. Do not edit.
+var s={mark:"M4 7a3 3 0 0 1 3-3h10a3 3 0 0 1 3 3v7a3 3 0 0 1-3 3h-5l-4.5 4v-4H7a3 3 0 0 1-3-3z M8.5 8.5h7l-7 4.5h7",chat:"M4 6.5A2.5 2.5 0 0 1 6.5 4h11A2.5 2.5 0 0 1 20 6.5v7a2.5 2.5 0 0 1-2.5 2.5H12l-4.5 4v-4h-1A2.5 2.5 0 0 1 4 13.5z",pulse:"M3 12h4l2.5-7 5 14 2.5-7h4",book:"M5 4.5h9a3 3 0 0 1 3 3V20a2.5 2.5 0 0 0-2.5-2H5z M17 7.5V20 M17 18h2.5V6H17",sun:"M12 8a4 4 0 1 0 0 8 4 4 0 0 0 0-8z M12 2.5v2 M12 19.5v2 M2.5 12h2 M19.5 12h2 M5.3 5.3l1.400 1.400 M17.3 17.3l1.400 1.400 M18.700 5.3l-1.400 1\
+.400 M6.700 17.3l-1.400 1.400",moon:"M20 14.5A8.5 8.5 0 0 1 9.5 4a8.5 8.5 0 1 0 10.5 10.5z",close:"M6 6l12 12 M18 6L6 18",plus:"M12 5v14 M5 12h14",back:"M15 5l-7 7 7 7",people:"M9 11.5a3.5 3.5 0 1 0 0-7 3.5 3.5 0 0 0 0 7z M3 19.5a6 6 0 0 1 12 0 M18 8v6 M15 11h6",code:"M8 7l-5 5 5 5 M16 7l5 5-5 5",clip:"M19 11.5l-7 7a4.6 4.6 0 0 1-6.5-6.5l7.300-7.300a3.1 3.1 0 0 1 4.4 4.4L10 16.3a1.600 1.600 0 0 1-2.300-2.300l6.500-6.500",picture:"M4 5h16v14H4z M4 16l5-5 4 4 2.5-2.5L20 17 M15.5 9h.01",microphone:"\
+M9 6.5a3 3 0 0 1 6 0v5a3 3 0 0 1-6 0z M5.5 11.5a6.5 6.5 0 0 0 13 0 M12 18v3",file:"M6 3.5h8L18.5 8v12.5H6z M13.5 3.5v5h5",download:"M12 4v11 M7.5 10.5L12 15l4.5-4.5 M5 19.5h14",link:"M10 5.5H5.5v13h13V14 M14 4.5h5.5V10 M19.5 4.5L11 13",copy:"M9 9h10.5v10.5H9z M15 5.5v-1H4.5V15h1",forward:"M14.5 6L20 11l-5.5 5 M20 11h-9a7 7 0 0 0-7 7",send:"M12 19V5 M6 11l6-6 6 6",clock:"M12 4a8 8 0 1 0 0 16 8 8 0 0 0 0-16z M12 8v4.5l3 1.5",person:"M12 11.5a4 4 0 1 0 0-8 4 4 0 0 0 0 8z M4.5 20a7.5 7.5 0 0 1 15 0",
+search:"M10.5 4a6.500 6.500 0 1 0 0 13 6.500 6.500 0 0 0 0-13z M15.5 15.5L20 20",disk:"M5 7c0-3.300 14-3.300 14 0v10c0 3.300-14 3.300-14 0z M5 7c0 3.300 14 3.300 14 0 M5 12c0 3.300 14 3.300 14 0",tick:"M5 12.5l4.5 4.5L19 7.5",ticks:"M1.5 12.5L6 17l9.5-9.5 M12 16l1 1 9.5-9.5",more:"M5 11.3a.7.7 0 1 0 .01 0z M12 11.3a.7.7 0 1 0 .01 0z M19 11.3a.7.7 0 1 0 .01 0z",reply:"M9.5 6L4 11l5.5 5 M4 11h9a7 7 0 0 1 7 7",pin:"M8 4h8 M9.5 4v6L6.5 14.5h11L14.5 10V4 M12 14.5V21",edit:"M4.5 19.5l1-4.5L16 4.5 19.5\
+ 8 9 18.5z M13.5 7l3.5 3.5",recall:"M4.5 7h15 M9.5 7V4.5h5V7 M6.5 7l1 12.5h9l1-12.5",mute:"M6.5 10v4L5 17h9 M9 5.3a5.5 5.5 0 0 1 8.5 4.7v3 M10.5 20h3 M4 4l16 16",warning:"M12 4a8 8 0 1 0 0 16 8 8 0 0 0 0-16z M12 8v4.5 M12 16h.01"};function n(a,l={},...e){let t=document.createElement(a);for(let[M,o]of Object.entries(l))typeof o=="function"?t.addEventListener(M.slice(2),o):o===!0?t.setAttribute(M,""):o!=null&&o!==!1&&t.setAttribute(M,o);return t.append(...e.flat().filter(M=>M!=null&&M!==!1)),t}var h=a=>a.split("`").map((l,e)=>e%2?n("code",{},l):l);function u(a){let l="http://www.w3.org/2000/svg",e=document.createElementNS(l,"svg"),t={viewBox:"0 0 24 24",fill:"none",stroke:"currentColor","stroke-width":"1.8","stroke-linecap":"\
+round","stroke-linejoin":"round","aria-hidden":"true"};for(let[o,r]of Object.entries(t))e.setAttribute(o,r);let M=document.createElementNS(l,"path");return M.setAttribute("d",s[a]),e.append(M),e}function d(a,l=""){let e=document.querySelector(".toasts");e||(e=n("div",{class:"toasts",role:"status"}),document.body.append(e));let t=n("div",{class:`toast ${l}`},a);e.append(t),setTimeout(()=>t.remove(),3e3+60*a.length)}export{n as element,u as icon,h as prose,d as toast};

@@ -1,15 +1,2 @@
-// The highlights of a search. The server sends them as HTML, but the browser never parses it.
-
-import { element } from "./elements.js";
-
-/** So many characters stay in front of the first highlight. */
-const LEAD_LENGTH = 24;
-const ESCAPES = { "&amp;": "&", "&lt;": "<", "&gt;": ">", "&quot;": '"', "&#x27;": "'" };
-
-/** Return texts and <mark> elements for a highlighted field. */
-export function highlighted(html, leadLength = LEAD_LENGTH) {
-  const parts = html.split(/<\/?mark>/).map((part) => part.replace(/&#?\w+;/g, (one) => ESCAPES[one] ?? one));
-  const lead = [...parts[0]];
-  if (parts.length > 1 && lead.length > leadLength) parts[0] = `…${lead.slice(-leadLength).join("")}`;
-  return parts.map((part, index) => (index % 2 ? element("mark", {}, part) : part));
-}
+// Built from javascript/src. Do not edit.
+function a(n,o={},...l){let M=document.createElement(n);for(let[e,t]of Object.entries(o))typeof t=="function"?M.addEventListener(e.slice(2),t):t===!0?M.setAttribute(e,""):t!=null&&t!==!1&&M.setAttribute(e,t);return M.append(...l.flat().filter(e=>e!=null&&e!==!1)),M}var r=24,s={"&amp;":"&","&lt;":"<","&gt;":">","&quot;":'"',"&#x27;":"'"};function d(n,o=r){let l=n.split(/<\/?mark>/).map(e=>e.replace(/&#?\w+;/g,t=>s[t]??t)),M=[...l[0]];return l.length>1&&M.length>o&&(l[0]=`…${M.slice(-o).join("")}`),l.map((e,t)=>t%2?a("mark",{},e):e)}export{d as highlighted};

@@ -98,8 +98,8 @@ def project(tmp_path_factory):
     source, folder = map(tmp_path_factory.mktemp, ("source", "project"))
     for name in ("package.json", ".gitignore"):
         shutil.copy(ROOT / name, source)
-    for name in ("javascript", "zmqim/pages"):
-        shutil.copytree(ROOT / name, source / name, ignore=shutil.ignore_patterns("node_modules"))
+    ignored = shutil.ignore_patterns("node_modules")
+    shutil.copytree(ROOT / "javascript", source / "javascript", ignore=ignored)
     run(source, "git", "init")
     run(source, "git", "add", ".")
     run(source, "git", "-c", "user.name=a", "-c", "user.email=a@localhost", "commit", "-m", "All")

@@ -60,7 +60,7 @@ def test_both_clients_say_when_to_try_again_and_a_new_list_of_words_applies(tmp_
         api = Api(cluster.up().http, cluster.api_key)
         api.done("/user/token", uid="ann", token="secret", device_flag=0)
         api.done("/user/token", uid="joe", token="secret", device_flag=1)
-        client, modules = ROOT / "zmqim/pages/client/index.js", TESTS / "clients/package.json"
+        client, modules = ROOT / "javascript/src/client/index.js", TESTS / "clients/package.json"
         command = ["node", "--input-type=module", "-e", SCRIPT, client, modules, cluster.http]
         found = json.loads(subprocess.check_output(command, timeout=120))
         found.append(asyncio.run(third_message(cluster)))

@@ -1,8 +1,8 @@
 // Prints what a newly started client shows in each channel of the standard input. The clients have
 // no socket. test_js_client.py compares clients that get events with newly started ones.
 import { text } from "node:stream/consumers";
-import { Chat } from "../../../zmqim/pages/client/index.js";
-import { threads } from "../../../zmqim/pages/client/threads.js";
+import { Chat } from "../../../javascript/src/client/index.js";
+import { threads } from "../../../javascript/src/client/threads.js";
 
 function WebSocket() {
   throw new Error("this server has no socket");

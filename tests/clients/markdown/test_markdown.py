@@ -27,9 +27,9 @@ HARD_TEXTS = [
 @pytest.fixture(scope="module")
 def page(tmp_path_factory, browsers):
     folder = tmp_path_factory.mktemp("markdown")
-    shutil.copytree(ROOT / "zmqim/pages/components/markdown", folder / "components/markdown")
+    shutil.copytree(ROOT / "javascript/src/components/markdown", folder / "components/markdown")
     for name in ("elements.js", "icons.js"):
-        shutil.copy(ROOT / "zmqim/pages" / name, folder)
+        shutil.copy(ROOT / "javascript/src" / name, folder)
     (folder / "index.html").write_text('<script type="module" src="checks.js"></script>')
     bundler = ROOT / "javascript/node_modules/.bin/esbuild"
     options = ("--bundle", "--format=esm", "--external:/components/*", f"--outdir={folder}")

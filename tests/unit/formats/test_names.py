@@ -37,8 +37,9 @@ def test_no_name_and_no_reaction_turns_the_text_around_it():
 
 @pytest.mark.needs_node
 def test_the_javascript_client_shows_the_same_names():
+    module = ROOT / "javascript/src/client/files/shapes.js"
     script = f"""
-        import {{ attachmentIn }} from "{(ROOT / "zmqim/pages/client/files/shapes.js").as_uri()}";
+        import {{ attachmentIn }} from "{module.as_uri()}";
         const names = {json.dumps(list(CLEANED))}.map((name) => attachmentIn({{ type: 8, name }}));
         console.log(JSON.stringify(names.map((one) => one.name)));
     """

@@ -36,9 +36,27 @@ def test_pages_need_no_key_and_may_load_only_files_of_the_gateway(
 
 def test_a_browser_loads_a_file_again_only_if_it_changed(client: Client) -> None:
     etag = client.get("/look.css").headers["etag"]
-    again = client.get("/look.css", headers={"if-none-match": f"W/{etag}"})
+    again = client.get("/look.css", headers={"if-none-match": etag})
     assert (again.status_code, again.content) == (304, b"")
     assert client.get("/look.css", headers={"if-none-match": '"old"'}).status_code == 200
+
+
+@pytest.mark.parametrize(
+    ("accepted", "encoding"),
+    [("gzip, br", "gzip"), ("br;q=1, GZIP;q=0.5", "gzip"), ("gzip;q=0, br", None), ("", None)],
+)
+def test_a_file_is_compressed_for_a_browser_that_takes_it(client, accepted, encoding) -> None:
+    answer = client.get("/look.css", headers={"accept-encoding": accepted})
+    assert answer.headers.get("content-encoding") == encoding
+    assert answer.content == (FOLDER / "look.css").read_bytes()
+
+
+def test_a_second_visit_asks_only_for_the_entry_point_of_the_elements(client: Client) -> None:
+    entry = client.get("/components/index.js")
+    assert entry.headers["cache-control"] == "no-cache"
+    parts = set(re.findall(r'(?:from|import)\s*"\.\.(/.+?)"', entry.text))
+    assert len(parts) == 2
+    assert all("immutable" in client.get(part).headers["cache-control"] for part in parts)
 
 
 def test_all_other_requests_reach_the_api(client: Client) -> None:
@@ -60,10 +78,10 @@ def test_the_chat_keeps_each_file_that_it_loads(client: Client) -> None:
     etags = json.loads(script[script.index("{") : script.rindex(";")])["etags"]
     kept = {urljoin("/chat/", path): etag for path, etag in etags.items()}
     assert {"/chat/", "/chat/manifest.webmanifest"} <= kept.keys()
-    address = re.compile(r'(?:^import |^[^/ ].* from |<link .*href=|<script .*src=)"(.+?)"', re.M)
+    address = re.compile(r'(?:\bimport[ (]?|\bfrom ?|<link .*href=|<script .*src=)"(\S+?)"')
     for path, etag in kept.items():
         answer = client.get(path)
-        assert answer.headers["etag"] == f'"{etag}"'
+        assert answer.headers["etag"].removeprefix("W/") == f'"{etag}"'
         loaded = {urljoin(path, one) for one in address.findall(answer.text) if "." in one}
         assert loaded <= kept.keys(), path
 

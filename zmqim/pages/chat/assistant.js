@@ -2,8 +2,7 @@
 // A backend with a real model makes the same calls (docs/build/streams.md).
 
 import { API } from "../calls.js";
-import { PERSON, randomDigits } from "../client/message.js";
-import { sleep } from "../client/tasks.js";
+import { PERSON, randomDigits, sleep } from "../client/internal.js";
 import { language } from "../words.js";
 import { ASSISTANT } from "./login/person.js";
 import { addEvent, sendAs, untilServed } from "./server.js";

@@ -2,9 +2,9 @@
 // browser's history, the title and notifications. It also plays the backend and an assistant.
 
 import { callEvents, currentKey, forgetKey } from "../calls.js";
-import { PERSON, randomDigits } from "../client/message.js";
+import { PERSON, randomDigits } from "../client/internal.js";
 import "../components/index.js";
-import { isComposing } from "../components/writing/keys.js";
+import { isComposing } from "../components/internal.js";
 import { element, icon, toast } from "../elements.js";
 import "../frame.js";
 import "../login.js";

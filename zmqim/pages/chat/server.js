@@ -1,7 +1,7 @@
 // The calls that need the API key. In a real app the backend makes them.
 
 import { call, isAway } from "../calls.js";
-import { encoded } from "../client/payloads.js";
+import { encoded } from "../client/internal.js";
 
 export const WEB = 1;
 const TOO_MANY_CALLS = 429;

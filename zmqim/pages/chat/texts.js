@@ -1,7 +1,6 @@
 // The texts of the page around the chat, in English and Chinese.
 
-import { TEXTS } from "../components/texts/chat.js";
-import { INBOX_TEXTS } from "../components/texts/inbox.js";
+import { INBOX_TEXTS, TEXTS } from "../components/internal.js";
 import { language, textsOf } from "../words.js";
 
 /** Developers use this page, so it tells them more than <zmqim-chat> tells the users of a product. */

@@ -5,8 +5,7 @@
 
 import { API, call, callOnce, currentKey, record, Refusal } from "../calls.js";
 import { Chat, ChatError } from "../client/index.js";
-import { jsonOf } from "../client/network/api.js";
-import { postFile } from "../client/network/transfer.js";
+import { jsonOf, postFile } from "../client/internal.js";
 import { offlineCopy } from "../client/offline.js";
 import { pageLifecycle } from "../client/phone.js";
 import { threads } from "../client/threads.js";

@@ -1,20 +1,2 @@
-// The client of zmqim, for browsers, Node.js and React Native. See docs/build/javascript.md.
-
-export { Chat } from "./chat.js";
-export { Conversation } from "./conversation.js";
-export { ChatError } from "./errors.js";
-export { GROUP, Message, PERSON, SYSTEM_UID } from "./message.js";
-
-/** @typedef {import("./chat.js").Options} Options */
-/** @typedef {import("./community/shapes.js").Link} Link */
-/** @typedef {import("./community/shapes.js").Report} Report */
-/** @typedef {import("./community/shapes.js").Rules} Rules */
-/** @typedef {import("./files/shapes.js").Attachment} Attachment */
-/** @typedef {import("./network/transfer.js").Source} Source */
-/** @typedef {import("./message.js").Channel} Channel */
-/** @typedef {import("./message.js").Lane} Lane */
-/** @typedef {import("./message.js").Stream} Stream */
-/** @typedef {import("./message.js").Payload} Payload */
-/** @typedef {import("./state/members.js").Member} Member */
-/** @typedef {import("./state/members.js").Role} Role */
-/** @typedef {import("./state/people.js").Profile} Profile */
+// Built from javascript/src. Do not edit.
+import{F as i,G as e,g as o,h as r,i as m,j as p,q as t}from"./parts/chunk-F523U4QI.js";export{e as Chat,t as ChatError,i as Conversation,r as GROUP,p as Message,o as PERSON,m as SYSTEM_UID};

@@ -1,8 +1,2 @@
-// Registers only <zmqim-badge>, for a smaller bundle.
-
-import { BadgeElement } from "./elements/badge_element.js";
-import { define } from "./elements/client_element.js";
-
-export { BadgeElement };
-
-define("zmqim-badge", BadgeElement);
+// Built from javascript/src. Do not edit.
+import{e as m,f as o}from"../client/parts/chunk-5SJLAQZI.js";import"../client/parts/chunk-F523U4QI.js";m("zmqim-badge",o);export{o as BadgeElement};

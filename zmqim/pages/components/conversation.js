@@ -1,8 +1,2 @@
-// Registers only <zmqim-conversation>, for a smaller bundle.
-
-import { define } from "./elements/client_element.js";
-import { ConversationElement } from "./elements/conversation_element.js";
-
-export { ConversationElement };
-
-define("zmqim-conversation", ConversationElement);
+// Built from javascript/src. Do not edit.
+import{U as r,e as o}from"../client/parts/chunk-5SJLAQZI.js";import"../client/parts/chunk-F523U4QI.js";o("zmqim-conversation",r);export{r as ConversationElement};

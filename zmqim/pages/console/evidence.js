@@ -2,8 +2,7 @@
 // console loads only files of its own gateway, so that no sender learns who reads a report.
 
 import { API } from "../calls.js";
-import { attachmentIn, fileIdIn } from "../client/files/shapes.js";
-import { decoded } from "../client/payloads.js";
+import { attachmentIn, decoded, fileIdIn } from "../client/internal.js";
 import { element } from "../elements.js";
 import { say } from "./texts.js";
 import { bytes } from "./tools.js";

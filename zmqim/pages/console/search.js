@@ -3,7 +3,7 @@
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { highlighted } from "../highlights.js";
-import { decoded } from "../client/payloads.js";
+import { decoded } from "../client/internal.js";
 import { deleteButton } from "./measures.js";
 import { say } from "./texts.js";
 import { editMark, wayLink } from "./texts_of_messages.js";

@@ -1,8 +1,7 @@
 // Stored messages as texts, and the button that sends one as the system.
 
 import { element, toast } from "../elements.js";
-import { attachmentIn, stringOf } from "../client/files/shapes.js";
-import { bytesOf, decoded, encoded } from "../client/payloads.js";
+import { attachmentIn, bytesOf, decoded, encoded, stringOf } from "../client/internal.js";
 import { say } from "./texts.js";
 import { action, attempt } from "./tools.js";
 

@@ -1,6 +1,6 @@
 // The page's own dialogs: who chats in this tab, and the end of an account.
 
-import { ask, field } from "../../components/dialogs/dialogs.js";
+import { ask, field } from "../../components/internal.js";
 import { element } from "../../elements.js";
 import { say } from "../texts.js";
 import { demoUid, isName } from "./person.js";

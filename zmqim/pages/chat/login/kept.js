@@ -2,7 +2,7 @@
 // network. It keeps a person's own token and a copy of their messages, and never the key.
 
 import { currentKey } from "../../calls.js";
-import { randomDigits } from "../../client/message.js";
+import { randomDigits } from "../../client/internal.js";
 import { indexedDbStore } from "../../client/offline.js";
 
 const LAST = "last person";

@@ -1,8 +1,7 @@
 // Ends a login, and removes what the browser keeps of it.
 
 import { clearCopy } from "../../client/offline.js";
-import { UserStore } from "../../client/offline/user_store.js";
-import { within } from "../../client/tasks.js";
+import { UserStore, within } from "../../client/internal.js";
 import { chat, hasLoggedIn } from "../user_calls.js";
 import { forgetLogin, forgetToken, onLostToken, storeOf } from "./kept.js";
 import { become } from "./person.js";

@@ -1,0 +1,209 @@
+// Hooks for React and React Native. Their manual is docs/build/react.md.
+"use client";
+
+import {
+  createContext,
+  createElement,
+  useContext,
+  useEffect,
+  useMemo,
+  useState,
+  useSyncExternalStore,
+} from "react";
+import { Holder, retain } from "./holder.js";
+import {
+  chatSnapshot,
+  conversationSnapshot,
+  lineSnapshot,
+  NO_CHAT,
+  stable,
+  threadSnapshot,
+} from "./snapshots.js";
+
+/** @typedef {import("../index.js").Chat} Chat */
+/** @typedef {import("../index.js").ChatError} ChatError */
+/** @typedef {import("../index.js").Conversation} Conversation */
+/** @typedef {import("../index.js").Options} Options */
+/** @typedef {import("./snapshots.js").ChatSnapshot} ChatSnapshot */
+/** @typedef {import("./snapshots.js").LineSnapshot} LineSnapshot */
+/** @typedef {import("./snapshots.js").MessageSnapshot} MessageSnapshot */
+/**
+ * @typedef {import("./snapshots.js").HistorySnapshot & {readonly problem: ChatError | null}} ConversationSnapshot
+ */
+/**
+ * @typedef {import("./snapshots.js").RepliesSnapshot & {readonly problem: ChatError | null}} ThreadSnapshot
+ */
+/** @typedef {Conversation | import("../threads.js").Thread} Place */
+
+/** The value stays the same while the chat starts. A new value would disturb a hydration. */
+const Context = createContext(/** @type {Holder | null} */ (null));
+
+/**
+ * Give a chat to the hooks below this component. With options, the provider starts the chat after
+ * the first drawing, and closes it at the end. With `chat`, the app does both.
+ * @param {(Options | {chat: Chat}) & {children?: import("react").ReactNode}} props
+ * @returns {import("react").ReactElement}
+ */
+export function ChatProvider({ children, ...source }) {
+  const login =
+    "chat" in source
+      ? [source.chat, "", "", ""]
+      : [null, source.address, source.uid, source.deviceFlag];
+  const holder = useMemo(() => new Holder(source), login);
+  useEffect(() => {
+    holder.source = source;
+  });
+  useEffect(() => {
+    holder.start();
+    return retain(holder);
+  }, [holder]);
+  return createElement(Context.Provider, { value: holder }, children);
+}
+
+/**
+ * Return the user and the state of the connection.
+ * @returns {ChatSnapshot}
+ */
+export function useChat() {
+  return useChatValue(chatSnapshot, NO_CHAT);
+}
+
+/**
+ * Return the list: pinned conversations first, then the newest.
+ * @returns {readonly LineSnapshot[]}
+ */
+export function useConversations() {
+  return useChatValue(listSnapshot, []);
+}
+
+/** @param {Chat} chat */
+const listSnapshot = (chat) => chat.conversations.map(lineSnapshot);
+
+/**
+ * Keep a conversation open while the component shows it. Return null until the chat is ready.
+ * @param {import("../index.js").Channel | null | undefined} channel
+ * @param {{markRead?: boolean}} [options] `markRead` marks messages while the user can see them.
+ * @returns {ConversationSnapshot | null}
+ */
+export function useConversation(channel, { markRead = false } = {}) {
+  const holder = useHolder();
+  const { type = 0, id = "" } = channel ?? {};
+  const select = useMemo(
+    () => (/** @type {Chat} */ chat) =>
+      id && holder.isReady ? conversationSnapshot(chat, chat.conversation({ type, id })) : null,
+    [holder, type, id],
+  );
+  return useShown(useChatValue(select, null), markRead);
+}
+
+/**
+ * Keep a thread and its conversation open while the component shows the thread.
+ * @param {import("../index.js").Channel | null | undefined} channel
+ * @param {number | null | undefined} root The sequence of the root.
+ * @param {{markRead?: boolean}} [options] `markRead` marks replies while the user can see them.
+ * @returns {ThreadSnapshot | null}
+ */
+export function useThread(channel, root, { markRead = false } = {}) {
+  const holder = useHolder();
+  const { type = 0, id = "" } = channel ?? {};
+  const select = useMemo(
+    () => (/** @type {Chat} */ chat) =>
+      id && root && holder.isReady
+        ? threadSnapshot(chat, chat.conversation({ type, id }).thread(root))
+        : null,
+    [holder, type, id, root],
+  );
+  const shown = useChatValue(select, null);
+  useOpening(shown?.live.conversation);
+  return useShown(shown, markRead);
+}
+
+/**
+ * Open a conversation or a thread, and return its snapshot with `problem`.
+ * @template {import("./snapshots.js").HistorySnapshot | import("./snapshots.js").RepliesSnapshot} Shown
+ * @param {Shown | null} shown
+ * @param {boolean} markRead
+ */
+function useShown(shown, markRead) {
+  const failure = useOpening(shown?.live);
+  const problem = shown?.isLoaded ? null : failure;
+  const isDrawn = shown && !problem && (shown.isLoaded || shown.messages.length > 0);
+  useReadMarks(markRead && isDrawn && !shown.hasNewer ? shown : null);
+  return useMemo(() => shown && { ...shown, problem }, [shown, problem]);
+}
+
+/**
+ * Return a safe address for a file: "" while it is not known yet, and null if there is none.
+ * @param {string | undefined} url The `url` or `cover` of `message.file`.
+ * @param {import("../files/addresses.js").Variant} [variant]
+ * @returns {string | null}
+ */
+export function useFileAddress(url, variant) {
+  return useChatValue((chat) => (url ? chat.fileAddress(url, variant) : ""), "");
+}
+
+/**
+ * Return a copy of any value of the chat. The component draws again only if the value differs.
+ * @template Value
+ * @param {(chat: Chat) => Value} select Returns plain values, arrays and objects.
+ * @param {Value} fallback The value on a server, and until the chat has started.
+ * @returns {Value}
+ */
+export function useChatValue(select, fallback) {
+  const holder = useHolder();
+  const [last] = useState(() => ({ value: fallback }));
+  const read = useMemo(() => {
+    let version = -1;
+    let { value } = last;
+    return () => {
+      if (version !== holder.version) {
+        last.value = value = stable(value, holder.chat ? select(holder.chat) : fallback);
+        version = holder.version;
+      }
+      return value;
+    };
+  }, [holder, select]);
+  const [onServer] = useState(() => last.value);
+  return useSyncExternalStore(holder.subscribe, read, () => onServer);
+}
+
+function useHolder() {
+  const holder = useContext(Context);
+  if (!holder) throw new Error("the hooks of zmqim/react need a <ChatProvider> above them");
+  return holder;
+}
+
+/**
+ * Open a conversation or a thread. Return the error if that fails.
+ * @param {Place | undefined} live
+ */
+function useOpening(live) {
+  const [failed, setFailed] = useState(
+    /** @type {{live: Place, error: ChatError} | null} */ (null),
+  );
+  useEffect(() => {
+    if (!live) return;
+    let isShown = true;
+    live.open().catch((error) => isShown && error.code !== "ended" && setFailed({ live, error }));
+    const release = retain(live);
+    return () => {
+      isShown = false;
+      setFailed(null);
+      release();
+    };
+  }, [live]);
+  return failed && failed.live === live ? failed.error : null;
+}
+
+/** @param {{live: Place} | null} shown A place whose newest messages are drawn. */
+function useReadMarks(shown) {
+  const isAsleep = useChatValue((chat) => chat.state === "asleep", false);
+  useEffect(() => {
+    if (!shown || isAsleep) return;
+    const page = globalThis.document;
+    const mark = () => page?.hidden || shown.live.markRead();
+    mark();
+    page?.addEventListener("visibilitychange", mark);
+    return () => page?.removeEventListener("visibilitychange", mark);
+  }, [shown, isAsleep]);
+}

@@ -1,0 +1,42 @@
+// Starts a chat or a group, and adds people to a group.
+
+import { askPeople } from "../dialogs/dialogs.js";
+
+const GROUP_CREATED = 1001;
+const PEOPLE_ADDED = 1002;
+
+export async function startConversation(ui, talk) {
+  const asked = await askPeople(ui, { title: ui.say("who"), button: ui.say("start") });
+  const people = asked?.people.filter((uid) => uid !== ui.chat.uid) ?? [];
+  if (people.length === 1) await talk.choose(ui.chat.person(people[0]));
+  if (people.length < 2) return;
+  const before = talk.choices;
+  const group = await ui.chat.createGroup({ name: asked.name, members: people });
+  if (talk.choices === before) talk.choose(group).catch(ui.tell);
+  tellAdded(ui, group, people, GROUP_CREATED);
+}
+
+export async function addMembers(ui, group) {
+  const asked = await askPeople(ui, {
+    title: ui.say("addMembers"),
+    button: ui.say("add"),
+    members: group.members,
+  });
+  if (!asked) return;
+  await group.add(asked.people);
+  tellAdded(ui, group, asked.people, PEOPLE_ADDED);
+}
+
+/** The server writes no notice about new members into the history, so the element does. */
+function tellAdded(ui, conversation, uids, type) {
+  const me = ui.chat.uid;
+  const content = `${me} added ${uids.join(", ")}`; // For apps that do not know the type.
+  const notice = {
+    type,
+    from_uid: me,
+    from_name: me,
+    content,
+    extra: uids.map((uid) => ({ uid, name: uid })),
+  };
+  if (ui.emit("added", { conversation, uids, notice }, true)) conversation.send(notice);
+}

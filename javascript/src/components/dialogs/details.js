@@ -1,0 +1,170 @@
+// The dialog with the settings of a conversation, and with the members of a group.
+
+import { GROUP, PERSON } from "../../client/message.js";
+import { element, icon } from "../../elements.js";
+import { askReport } from "../community/reports.js";
+import { avatarOf, face, nameOf } from "../faces.js";
+import { askYes } from "./dialogs.js";
+import { button, buttons, choice, fillerOf, setting } from "./panel.js";
+
+/** True if the dialog would show more than a name. */
+export const hasDetails = (ui, { type }) =>
+  (type === PERSON ? ["settings", "blocks", "reports"] : ["settings", "members", "reports"]).some(
+    ui.allows,
+  );
+
+/** Show the dialog. It follows the changes of other people and devices. The `inbox` of <zmqim-chat>
+ * adds the buttons that delete a chat and manage a group. */
+export function showDetails(ui, conversation, inbox) {
+  const content = element("div", { class: "stack" });
+  const problem = element("p", { class: "hint bad", role: "alert" });
+  const dialog = element(
+    "dialog",
+    { class: "dialog details", "aria-labelledby": "details-title" },
+    content,
+    problem,
+  );
+  const fill = fillerOf(content);
+  let drawn = "";
+
+  /** Return a listener that runs `work` with its control, and shows a refusal. */
+  const act =
+    (work) =>
+    async ({ target }) => {
+      problem.textContent = "";
+      try {
+        await work(target);
+      } catch (error) {
+        problem.textContent = error.code === "last_owner" ? ui.say("lastOwner") : error.message;
+        drawn = ""; // The control goes back to its real value.
+        draw();
+      }
+    };
+
+  async function removeIfSure() {
+    if (!(await askYes(ui, ui.say("deleteChatSure"), ui.say("deleteChat")))) return;
+    dialog.close();
+    await inbox.deleteOpen();
+  }
+
+  function draw() {
+    const { title, notify, isPinned, role, members, isDisbanded, isGone, type } = conversation;
+    if (isGone) dialog.close();
+    const people =
+      type === PERSON
+        ? ui.chat.blocked
+        : members.map(({ uid }) => [ui.personName(uid), ui.chat.profile(uid).avatar]);
+    const { onlineUids } = conversation;
+    const dots = type === PERSON ? onlineUids : members.map(({ uid }) => onlineUids.includes(uid));
+    const shows = JSON.stringify([
+      title,
+      avatarOf(ui, conversation),
+      notify,
+      isPinned,
+      role,
+      members,
+      isDisbanded,
+      people,
+      dots,
+    ]);
+    if (shows === drawn) return;
+    drawn = shows;
+    const removal = inbox && button(ui, "deleteChat", ui.guarded(removeIfSure), "danger");
+    const rows = [
+      headOf(ui, conversation, () => dialog.close()),
+      ...settingsOf(ui, conversation, act),
+      ...(type === PERSON
+        ? [blockOf(ui, conversation, act), buttons(reportButton(ui, conversation, act), removal)]
+        : groupOf(ui, conversation, act, inbox, removal)),
+    ];
+    fill(rows.filter(Boolean));
+  }
+
+  const stop = ui.on("change", draw);
+  dialog.addEventListener("close", () => {
+    stop();
+    dialog.remove();
+  });
+  draw();
+  ui.showDialog(dialog);
+}
+
+const headOf = (ui, conversation, onclick) =>
+  element(
+    "div",
+    { class: "line" },
+    face(ui, conversation),
+    element("h2", { id: "details-title", class: "truncate grows" }, nameOf(ui, conversation)),
+    element(
+      "button",
+      { id: "close-details", class: "icon-button", "aria-label": ui.say("close"), onclick },
+      icon("close"),
+    ),
+  );
+
+const checkbox = (id, checked, onchange) =>
+  element("input", { id, type: "checkbox", checked, onchange });
+
+function settingsOf(ui, conversation, act) {
+  if (!ui.allows("settings")) return [];
+  const onchange = act(({ value }) => conversation.configure({ notify: value }));
+  const pin = act(({ checked }) => conversation.configure({ pinned: checked }));
+  return [
+    setting(
+      ui,
+      "notify",
+      choice("notify", ["all", "mentions", "none"], conversation.notify, ui.say, onchange),
+    ),
+    setting(ui, "keepOnTop", checkbox("keep-on-top", conversation.isPinned, pin)),
+  ];
+}
+
+function blockOf(ui, { id }, act) {
+  if (!ui.allows("blocks")) return null;
+  const block = act(({ checked }) => ui.chat.block([id], checked));
+  return setting(ui, "block", checkbox("block", ui.chat.blocked.includes(id), block));
+}
+
+const reportButton = (ui, conversation, act) =>
+  ui.allows("reports") &&
+  button(
+    ui,
+    "report",
+    act(() => askReport(ui, conversation)),
+  );
+
+function groupOf(ui, group, act, inbox, removal) {
+  const members = group.members.map((member) =>
+    memberOf(ui, group, member, inbox?.memberControls(group, member, act)),
+  );
+  const [first, last] = inbox?.groupButtons(group, act) ?? [[], []];
+  const more =
+    group.hasMoreMembers &&
+    button(
+      ui,
+      "moreMembers",
+      act(() => group.loadMoreMembers()),
+    );
+  return [
+    members.length > 0 &&
+      element("ul", { class: "members", "aria-label": ui.say("people") }, members),
+    buttons(
+      more && Object.assign(more, { id: "moreMembers" }),
+      ...(first.length ? first : [group.type === GROUP && reportButton(ui, group, act)]),
+      removal,
+      ...last,
+    ),
+  ];
+}
+
+/** `controls` has the choice of the role, and further buttons. */
+function memberOf(ui, group, { uid, role }, controls) {
+  return element(
+    "li",
+    { class: "line" },
+    face(ui, { type: PERSON, id: uid, isOnline: group.onlineUids.includes(uid) }),
+    element("span", { class: "truncate grows", title: uid }, ui.personName(uid)),
+    controls?.role || (role !== "member" && element("span", { class: "badge" }, ui.say(role))),
+    controls?.buttons,
+  );
+}

@@ -1,0 +1,38 @@
+// The buttons that change the avatar of the person or of a group.
+
+import { element } from "../../elements.js";
+import { face } from "../faces.js";
+import { problemOf } from "../texts/formats.js";
+
+/** Return a row for a dialog, or null if the server stores no files. A change applies at once. */
+export function avatarRow(ui, channel, { set, remove }) {
+  if (!ui.chat.files) return null;
+  const shown = element("span");
+  const problem = element("p", { class: "hint bad", role: "alert" });
+  const accept = "image/*";
+  const onchange = () => field.files.length && change(set(field.files[0]));
+  const field = element("input", { id: "avatar", type: "file", accept, hidden: true, onchange });
+  const button = (id, kind, onclick) =>
+    element("button", { id, type: "button", class: `button small ${kind}`, onclick }, ui.say(id));
+  const choice = button("chooseAvatar", "", () => field.click());
+  const removal = button("removeAvatar", "quiet", () => change(remove()));
+
+  async function change(work) {
+    choice.textContent = ui.say("uploading");
+    problem.textContent = await work.then(
+      () => "",
+      (error) => ui.say("avatarRefused", { problem: problemOf(ui, error) }),
+    );
+    choice.textContent = ui.say("chooseAvatar");
+    field.value = "";
+    draw();
+  }
+
+  function draw() {
+    shown.replaceChildren(face(ui, channel));
+    removal.hidden = !shown.querySelector("img");
+  }
+
+  draw();
+  return element("div", { class: "row avatar-row" }, shown, choice, removal, field, problem);
+}

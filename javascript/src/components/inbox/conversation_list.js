@@ -1,0 +1,133 @@
+// Draws the list of conversations.
+
+import { element, icon } from "../../elements.js";
+import { arrange, mark } from "../drawing.js";
+import { avatarOf, face, nameOf } from "../faces.js";
+import { previewOf, typingIn } from "../messages/summaries.js";
+import { shortTime } from "../texts/formats.js";
+
+export class ConversationList {
+  #ui;
+  #list;
+  #choose;
+  #rows = new Map();
+  #open = null;
+  /** The buttons that have been on the screen. A look at `isOnline` subscribes, so only they look. */
+  #seen = new WeakSet();
+  #observer = new IntersectionObserver((entries) => {
+    for (const { target } of entries.filter((one) => one.isIntersecting)) {
+      this.#observer.unobserve(target);
+      this.#seen.add(target);
+      this.#fill(target);
+    }
+  });
+
+  /** `choose` is called with the conversation that the user clicks. */
+  constructor(ui, list, choose) {
+    this.#ui = ui;
+    this.#list = list;
+    this.#choose = choose;
+    ui.atEnd(() => this.#observer.disconnect());
+  }
+
+  draw(conversations, open) {
+    this.#open = open;
+    arrange(
+      this.#list,
+      conversations.map((one) => this.#rowOf(one)),
+    );
+  }
+
+  focus(conversation) {
+    this.#rows.get(conversation)?.firstChild.focus();
+  }
+
+  #rowOf(conversation) {
+    if (!this.#rows.has(conversation)) {
+      const button = element("button", {
+        class: "conversation",
+        part: "row",
+        onclick: () => this.#choose(conversation),
+      });
+      this.#rows.set(conversation, element("li", {}, Object.assign(button, { conversation })));
+      this.#observer.observe(button);
+    }
+    const row = this.#rows.get(conversation);
+    this.#fill(row.firstChild);
+    return row;
+  }
+
+  #fill(button) {
+    const { conversation } = button;
+    fill(this.#ui, button, conversation, {
+      isOpen: conversation === this.#open,
+      isSeen: this.#seen.has(button),
+    });
+  }
+}
+
+function fill(ui, button, conversation, { isOpen, isSeen }) {
+  const { time, unread, typers, isPinned, isMentioned, isQuiet, notify } = conversation;
+  const isOnline = isSeen && conversation.isOnline;
+  const name = nameOf(ui, conversation);
+  const threads = threadBadgeOf(conversation);
+  const preview = typingIn(ui, conversation) || previewOf(ui, conversation, ui.chat.uid);
+  const drawn = JSON.stringify([
+    name,
+    avatarOf(ui, conversation),
+    preview,
+    time,
+    unread,
+    isOpen,
+    isOnline,
+    isPinned,
+    isMentioned,
+    notify,
+    threads,
+  ]);
+  if (button.dataset.drawn === drawn) return;
+  button.dataset.drawn = drawn;
+  if (isOpen) button.setAttribute("aria-current", "true");
+  else button.removeAttribute("aria-current");
+  button.replaceChildren(
+    face(ui, conversation, isOnline),
+    element(
+      "span",
+      { class: "conversation-name" },
+      element("span", { class: "truncate", dir: "auto" }, name),
+      notify !== "all" && mark(ui, "mute", "muted"),
+      isPinned && mark(ui, "pin", "pinned"),
+    ),
+    element("time", { class: "muted", dir: "auto" }, time ? shortTime(ui, time) : ""),
+    element(
+      "span",
+      { class: `preview truncate muted ${typers.length ? "is-typing" : ""}`, dir: "auto" },
+      preview,
+    ),
+    element(
+      "span",
+      { class: "badges" },
+      threads.count > 0 && badge(ui, threads, "unreadThreads", icon("chat")),
+      unread > 0 &&
+        badge(ui, { count: unread, isQuiet, isMentioned }, isMentioned ? "mentioned" : "unread"),
+    ),
+  );
+}
+
+function threadBadgeOf({ threads }) {
+  const unread = threads?.unread ?? [];
+  return {
+    count: unread.length,
+    isQuiet: threads?.badge === 0,
+    isMentioned: unread.some((one) => one.isMentioned),
+  };
+}
+
+const badge = (ui, { count, isQuiet, isMentioned }, label, drawing = null) =>
+  element(
+    "span",
+    { class: `unread ${isQuiet ? "quiet" : ""}` },
+    drawing,
+    element("span", { "aria-hidden": "true" }, isMentioned && "@ ", count > 99 ? "99+" : count),
+    element("span", { class: "visually-hidden" }, ui.say(label, { count })),
+  );

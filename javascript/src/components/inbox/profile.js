@@ -1,0 +1,77 @@
+// The dialog about the own account: name and avatar, last seen, reports, export, erasure and logout.
+
+import { PERSON } from "../../client/message.js";
+import { element } from "../../elements.js";
+import { showOwnReports } from "../community/reports.js";
+import { askName, askYes } from "../dialogs/dialogs.js";
+import { button, showPanel } from "../dialogs/panel.js";
+import { avatarRow } from "../files/avatar_row.js";
+import { problemOf } from "../texts/formats.js";
+import { forgetDrafts } from "../writing/drafts.js";
+import { lastSeenRow } from "./last_seen.js";
+
+const DOWNLOAD_MS = 60_000;
+
+/** True if the dialog would offer anything. */
+export const hasProfile = (ui) =>
+  Boolean(ui.host.logOut) || ["profiles", "last_seen", "reports", "account"].some(ui.allows);
+
+export async function showProfile(ui) {
+  const { chat } = ui;
+  const rows = [lastSeenRow(ui), accountRow(ui)];
+  if (!ui.allows("profiles")) return showPanel(ui, ui.say("changeName"), () => rows);
+  const changes = {
+    set: (file) => chat.setAvatar(file),
+    remove: () => chat.setProfile({ avatar: "" }),
+  };
+  const avatar = avatarRow(ui, { type: PERSON, id: chat.uid }, changes);
+  const name = await askName(ui, "changeName", "shownName", chat.profile(chat.uid).name, [
+    avatar,
+    ...rows,
+  ]);
+  if (name !== null) await chat.setProfile({ name });
+}
+
+function accountRow(ui) {
+  const problem = element("p", { class: "hint bad", role: "alert" });
+  const action = (name, work, kind) => {
+    const onclick = () =>
+      work(ui, problem.closest("dialog")).catch(
+        (error) => (problem.textContent = problemOf(ui, error)),
+      );
+    return button(ui, name, onclick, kind);
+  };
+  const row = element(
+    "div",
+    { class: "row" },
+    Boolean(ui.host.logOut) && action("logOut", logOut),
+    ui.allows("reports") && button(ui, "myReports", () => showOwnReports(ui)),
+    ui.allows("account") && [
+      action("exportData", download),
+      action("eraseAccount", erase, "danger"),
+    ],
+  );
+  return element("div", {}, row, problem);
+}
+
+async function logOut(ui, dialog) {
+  if (!(await askYes(ui, ui.say("logOutSure"), ui.say("logOut")))) return;
+  dialog.close();
+  forgetDrafts(ui.chat);
+  await ui.guarded(ui.host.logOut)();
+}
+
+async function download(ui) {
+  const href = URL.createObjectURL(await (await ui.chat.exportData()).blob());
+  element("a", { href, download: "export.zip" }).click();
+  ui.later(() => URL.revokeObjectURL(href), DOWNLOAD_MS);
+  ui.atEnd(() => URL.revokeObjectURL(href));
+}
+
+async function erase(ui, dialog) {
+  if (!(await askYes(ui, ui.say("eraseSure"), ui.say("eraseAccount")))) return;
+  await ui.chat.eraseAccount();
+  dialog.close();
+  forgetDrafts(ui.chat);
+  if (ui.emit("erased", {}, true)) ui.toast(ui.say("erased"));
+}

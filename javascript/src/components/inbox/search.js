@@ -1,0 +1,100 @@
+// Searches the names of the person's conversations, and their messages. The hits stand in place of
+// the conversations.
+
+import { PERSON } from "../../client/message.js";
+import { element } from "../../elements.js";
+import { highlighted } from "../../highlights.js";
+import { face, fits, nameOf } from "../faces.js";
+import { shortTime } from "../texts/formats.js";
+
+const PAUSE_MS = 250;
+const NAMED_MAX = 20;
+
+/** Search for the words in `field`, and show the hits in `place`. A click on a hit calls
+ * `show(conversation, sequence)`, without a sequence for a name. Return a function that repeats the
+ * search. */
+export function connectSearch(ui, field, place, show) {
+  let cancel = () => {};
+  let searches = 0;
+  const named = element("div");
+  const messages = element("div");
+  place.append(named, messages);
+  const note = (text) => element("p", { class: "hits-note muted small", role: "status" }, text);
+
+  /** The client has the names, so this needs neither a network nor [search]. */
+  function drawNamed() {
+    const words = field.value.trim();
+    const isNamed = (one) =>
+      fits(nameOf(ui, one), words) || (one.type === PERSON && fits(ui.handleOf(one.id), words));
+    const found = words ? ui.chat.conversations.filter(isNamed).slice(0, NAMED_MAX) : [];
+    const rows = found.map((conversation) =>
+      element(
+        "button",
+        { class: "conversation named", onclick: () => show(conversation) },
+        face(ui, conversation),
+        element("span", { class: "conversation-name truncate" }, nameOf(ui, conversation)),
+      ),
+    );
+    named.replaceChildren(...rows);
+    place.hidden = !words;
+  }
+
+  function hitOf({ conversation, message: { text, file, sequence, time } }) {
+    return element(
+      "button",
+      { class: "conversation hit", onclick: () => show(conversation, sequence) },
+      face(ui, conversation),
+      element("span", { class: "conversation-name truncate" }, nameOf(ui, conversation)),
+      element("time", { class: "muted", dir: "auto" }, shortTime(ui, time)),
+      element(
+        "span",
+        { class: "hit-text muted" },
+        file && `${ui.say(file.kind)} · `,
+        highlighted(file?.caption ?? text),
+      ),
+    );
+  }
+
+  async function contentOf(page, earlier) {
+    const found = await ui.chat.search(field.value.trim(), {
+      page,
+      highlight: true,
+      captions: true,
+    });
+    const hits = [...earlier, ...found.hits.map(hitOf)];
+    const onclick = () => search(page + 1, hits);
+    return [
+      note(found.total ? ui.say("hits", { count: found.total }) : ui.say("noHits")),
+      found.isIncomplete && note(ui.say("incomplete")),
+      ...hits,
+      found.hasMore &&
+        element("button", { class: "button quiet small", onclick }, ui.say("moreHits")),
+    ].filter(Boolean);
+  }
+
+  async function search(page = 1, earlier = []) {
+    const number = ++searches;
+    const problem = (error) => [
+      note(
+        error.status === 404
+          ? ui.say("noSearch")
+          : error.status === 0
+            ? ui.say("searchOffline")
+            : error.message,
+      ),
+    ];
+    const content = field.value.trim() ? await contentOf(page, earlier).catch(problem) : [];
+    if (number !== searches) return; // A later search has begun.
+    messages.replaceChildren(...content);
+  }
+
+  function searchSoon() {
+    cancel();
+    cancel = ui.later(() => search(), field.value ? PAUSE_MS : 0);
+  }
+
+  field.addEventListener("input", drawNamed);
+  field.addEventListener("input", searchSoon);
+  field.addEventListener("keydown", (event) => event.key === "Enter" && searchSoon());
+  return searchSoon;
+}

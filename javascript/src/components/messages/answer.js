@@ -1,0 +1,68 @@
+// The parts of a streamed answer beside its text: status, sources, end and Stop button.
+
+import { stringOf } from "../../client/files/shapes.js";
+import { PERSON } from "../../client/message.js";
+import { element } from "../../elements.js";
+
+/** Maximum number of sources that an answer shows. When reached: the others are left out. */
+const SOURCES_MAX = 10;
+const LABEL_LENGTH_MAX = 200;
+
+const labelOf = (value) => stringOf(value).slice(0, LABEL_LENGTH_MAX);
+
+export const mayStop = ({ stream, sender, payload }, { type, role }, me) =>
+  Boolean(stream?.isOpen) &&
+  (type === PERSON || [sender, payload.asker].includes(me) || ["owner", "admin"].includes(role));
+
+/** The button stays in its `row` while the answer grows, because a browser drops a click on a part that is gone. */
+export function stopRow(ui, row, message, { stop }) {
+  const button = () =>
+    element(
+      "button",
+      { class: "button small", onclick: () => stop(message) },
+      ui.say("stopAnswer"),
+    );
+  return (row.stop ??= element("div", { class: "stop-answer" }, button()));
+}
+
+export function statusOf({ stream }) {
+  const lane = stream?.isOpen ? stream.lanes.status : null;
+  const text = lane?.status === "open" && labelOf(lane.snapshot?.text);
+  return text ? element("p", { class: "answer-status small muted", dir: "auto" }, text) : null;
+}
+
+export function sourcesOf(ui, { stream }) {
+  const items = stream?.lanes.sources?.snapshot?.items;
+  const shown = Array.isArray(items)
+    ? items.slice(0, SOURCES_MAX).map(sourceOf).filter(Boolean)
+    : [];
+  return shown.length
+    ? element("ol", { class: "sources small", "aria-label": ui.say("sources") }, shown)
+    : null;
+}
+
+const WEB_ADDRESS = /^https?:\/\//i;
+
+/** Only a web address becomes a link. Its host shows, because the title can claim anything. */
+function sourceOf(item) {
+  const [href, title] = [stringOf(item?.url), labelOf(item?.title)];
+  if (!WEB_ADDRESS.test(href) || !URL.canParse(href)) return title && element("li", {}, title);
+  const { host } = new URL(href);
+  const link = element(
+    "a",
+    { href, target: "_blank", rel: "noopener noreferrer", dir: "auto" },
+    title || host,
+  );
+  return element("li", {}, link, title && element("span", { class: "muted" }, ` ${host}`));
+}
+
+/** Return the line that says why an answer is incomplete, or null. */
+export function endOf(ui, { stream, sender }, me) {
+  if (!stream || ["open", "closed"].includes(stream.status)) return null;
+  const uid = stream.stoppedBy;
+  const isByReader = !["", "____system", sender].includes(uid);
+  const text = isByReader
+    ? ui.say(uid === me ? "stoppedBySelf" : "stoppedBy", { name: ui.personName(uid) })
+    : ui.say("interrupted");
+  return element("p", { class: "answer-end small muted" }, text);
+}

@@ -1,0 +1,120 @@
+// The content of a message: a node of the app, a file, Markdown or plain text. Each node stays as
+// long as it can, so that a reaction neither stops a video nor ends a selection.
+
+import { element } from "../../elements.js";
+import { arrange } from "../drawing.js";
+import { Attachment } from "../files/attachment.js";
+import { Markdown } from "../markdown/index.js";
+import { copyText } from "./clipboard.js";
+import { withLinks } from "./links.js";
+import { describe, isNotice, usesMarkdown } from "./summaries.js";
+
+const ONLY_EMOJI =
+  /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(?:\u{200D}\p{Extended_Pictographic}\u{FE0F}?)*){1,3}$/u;
+let slotCount = 0;
+
+export class Content {
+  #ui;
+  #message;
+  #actions;
+  #shows = "";
+  #node = null;
+  #attachment = null;
+  #markdown = null;
+  /** A node of the app lies outside of the shadow root, where the app's styles apply: { holder, slot }. */
+  #slotted = null;
+
+  constructor(ui, message, actions) {
+    this.#ui = ui;
+    this.#message = message;
+    this.#actions = actions;
+  }
+
+  /** Return the element for the present state of the message. */
+  draw(conversation) {
+    const { host, chat } = this.#ui;
+    const message = this.#message;
+    const { payload, stream, version, isDeleted } = message;
+    const renderer = Number.isInteger(payload.type) && host.renderers?.[payload.type];
+    const isMarkdown = usesMarkdown(this.#ui, message);
+    const text =
+      message.text || (stream || message.file ? "" : describe(this.#ui, message, chat.uid));
+    const hooks = [Boolean(renderer), isMarkdown, Boolean(host.markdown)];
+    const shows = JSON.stringify([text, version, stream?.isOpen, isDeleted, message.id, hooks]);
+    if (shows !== this.#shows) {
+      this.#shows = shows;
+      const own =
+        (renderer && this.#ask(() => renderer(message, { chat, conversation }))) ||
+        (isMarkdown && host.markdown && this.#ask(() => host.markdown(text, message)));
+      if (!own) this.end();
+      this.#node = own
+        ? this.#slot(own)
+        : message.file
+          ? null
+          : isMarkdown
+            ? this.#rich(text)
+            : this.#plain(text);
+    }
+    return (
+      this.#node ?? (this.#attachment ??= new Attachment(this.#ui, message, this.#actions)).draw()
+    );
+  }
+
+  /** Take the app's node off the page. */
+  end() {
+    this.#slotted?.holder.remove();
+    this.#slotted = null;
+  }
+
+  /** Any user may have written the payload, so one failing renderer must not stop the others. */
+  #ask(render) {
+    try {
+      return render();
+    } catch (error) {
+      console.error(error);
+      this.#ui.emit("error", {
+        error,
+        code: "renderer_failed",
+        hint: "Any member can send any payload.",
+      });
+      return null;
+    }
+  }
+
+  #slot(node) {
+    if (!this.#slotted) {
+      const name = `zmqim-content-${++slotCount}`;
+      const holder = this.#ui.host.appendChild(element("div", { slot: name }));
+      this.#slotted = { holder, slot: element("slot", { name, class: "own-content" }) };
+    }
+    const { holder, slot } = this.#slotted;
+    if (holder.firstChild !== node) holder.replaceChildren(node);
+    return slot;
+  }
+
+  #rich(text) {
+    const ui = this.#ui;
+    const isStreaming = Boolean(this.#message.stream?.isOpen);
+    this.#markdown ??= new Markdown({
+      copyLabel: ui.say("copyText"),
+      copy: (code) => copyText(ui, code),
+    });
+    const node = this.#markdown.show(text, { isStreaming });
+    const around = node.parentNode ?? element("div", { class: "text rich" });
+    arrange(around, [node, this.#caret()].filter(Boolean));
+    return around;
+  }
+
+  #plain(text) {
+    if (isNotice(this.#message)) return element("span", {}, text);
+    const kind = `text ${ONLY_EMOJI.test(text) ? "emoji" : ""}`;
+    return element("div", { class: kind, dir: "auto" }, withLinks(text), this.#caret());
+  }
+
+  #caret() {
+    return (
+      this.#message.stream?.isOpen &&
+      element("span", { class: "caret", role: "img", "aria-label": this.#ui.say("writing") })
+    );
+  }
+}

@@ -1,0 +1,152 @@
+// Draws the messages of the open conversation or thread.
+
+import { PERSON } from "../../client/message.js";
+import { element } from "../../elements.js";
+import { arrange, showIfChanged } from "../drawing.js";
+import { linkOf, repliesText } from "../threads/links.js";
+import { mayStop } from "./answer.js";
+import { Content } from "./content.js";
+import { fillRow, menuButton } from "./message_row.js";
+import { describe, isNotice, nameFor } from "./summaries.js";
+
+const QUOTE_LENGTH_MAX = 200;
+const TOGETHER_MS = 5 * 60_000;
+const DAY_MS = 86_400_000;
+const DAY_OF_YEAR = { weekday: "long", day: "numeric", month: "long" };
+const FULL_DAY = { dateStyle: "long" };
+
+/** Return the messages to show. The root of a thread stands above its oldest reply. */
+export function messagesOf(conversation, thread) {
+  if (!thread) return conversation.messages;
+  return thread.root && !thread.hasOlder ? [thread.root, ...thread.messages] : thread.messages;
+}
+
+export class MessageList {
+  #ui;
+  #list;
+  #actions;
+  /** The row of each drawn message: { item, more, bubble, content, link, stop, dayLine, shows }. */
+  #rows = new Map();
+  #repliesLine = element("li", { class: "replies-line" });
+  #noRootLine;
+  #emptyLine;
+
+  /** `actions` has retry, discard, menu, react, stop, jump and thread. */
+  constructor(ui, list, actions) {
+    this.#ui = ui;
+    this.#list = list;
+    this.#actions = actions;
+    this.#noRootLine = element("li", { class: "notice" }, ui.say("noRoot"));
+    this.#emptyLine = element(
+      "li",
+      { class: "empty" },
+      element("slot", { name: "empty" }, ui.say("noMessages")),
+    );
+    ui.atEnd(() => this.clear());
+  }
+
+  /** Draw `messages` from the index `start` to before `end`. */
+  draw(conversation, thread, messages, start, end) {
+    const ui = this.#ui;
+    const me = ui.chat.uid;
+    const showsStart = thread && !thread.hasOlder && start === 0;
+    const root = showsStart ? thread.root : null;
+    const unsent = conversation.threads?.unsent;
+    const items = showsStart && !root && thread.isLoaded ? [this.#noRootLine] : [];
+    this.#keepOnly(new Set(messages.slice(start, end)));
+    for (let index = start; index < end; index++) {
+      const [before, message, next] = [messages[index - 1], messages[index], messages[index + 1]];
+      if (!before || dayOf(before) !== dayOf(message)) items.push(this.#dayLine(message));
+      const row = this.#rowOf(message);
+      fillRow(ui, row, message, {
+        me,
+        conversation,
+        actions: this.#actions,
+        quote: quoteOf(ui, message, conversation, me),
+        link: thread || !unsent ? null : linkOf(ui, message, conversation, unsent),
+        // The read mark of the conversation says nothing about a reply.
+        isRead:
+          message.sender === me &&
+          !message.threadRoot &&
+          message.sequence <= conversation.readSequence,
+        mayStop: ui.allows("stop") && mayStop(message, conversation, me),
+        inGroup: conversation.type !== PERSON,
+        isFirst: before === root || !areTogether(before, message),
+        isLast: message === root || !areTogether(message, next),
+      });
+      items.push(row.item);
+      if (message !== root) continue;
+      const count = root.thread?.count ?? 0;
+      showIfChanged(
+        this.#repliesLine,
+        element("span", {}, next && !count ? ui.say("repliesTitle") : repliesText(ui, count)),
+      );
+      items.push(this.#repliesLine);
+    }
+    if (!items.length && !thread && conversation.isLoaded) items.push(this.#emptyLine);
+    arrange(this.#list, items);
+  }
+
+  /** Mark the message to which the user has jumped. */
+  highlight(message) {
+    this.#list.querySelector("[aria-current]")?.removeAttribute("aria-current");
+    this.#rows.get(message)?.item.setAttribute("aria-current", "true");
+  }
+
+  clear() {
+    this.#keepOnly(new Set());
+    this.#list.replaceChildren();
+  }
+
+  #keepOnly(messages) {
+    for (const [message, { content }] of this.#rows) {
+      if (messages.has(message)) continue;
+      content.end();
+      this.#rows.delete(message);
+    }
+  }
+
+  /** These parts stay when the message changes, because a browser drops a click on a part that is gone. */
+  #rowOf(message) {
+    if (!this.#rows.has(message)) {
+      this.#rows.set(message, {
+        item: Object.assign(element("li"), { message }),
+        more: menuButton(this.#ui, message, this.#actions),
+        bubble: element("div", { class: "bubble" }),
+        content: new Content(this.#ui, message, this.#actions),
+      });
+    }
+    return this.#rows.get(message);
+  }
+
+  #dayLine(message) {
+    const row = this.#rowOf(message);
+    row.dayLine ??= element("li", { class: "day" });
+    showIfChanged(row.dayLine, element("span", {}, dayText(this.#ui, dayOf(message))));
+    return row.dayLine;
+  }
+}
+
+const dayOf = ({ time }) => new Date(time).setHours(0, 0, 0, 0);
+
+function areTogether(one, other) {
+  if (!one || !other || isNotice(one) || isNotice(other)) return false;
+  const isSoon = other.time - one.time < TOGETHER_MS;
+  return one.sender === other.sender && isSoon && dayOf(one) === dayOf(other);
+}
+
+function dayText(ui, time) {
+  const ago = Math.round((new Date().setHours(0, 0, 0, 0) - time) / DAY_MS);
+  const name = ["today", "yesterday"][ago];
+  return name ? ui.say(name) : ui.formatTime(ago < 300 ? DAY_OF_YEAR : FULL_DAY, time);
+}
+
+/** Return the present state of the message that a reply quotes, or null if this is no reply. */
+function quoteOf(ui, message, conversation, me) {
+  const sequence = message.replyTo;
+  if (!sequence) return null;
+  const quoted = conversation.find(sequence);
+  if (!quoted) return { sequence, name: ui.say("reply"), text: ui.say("earlier") };
+  const name = quoted.isDeleted ? ui.say("reply") : nameFor(ui, quoted.sender, me);
+  return { sequence, name, text: describe(ui, quoted, me).slice(0, QUOTE_LENGTH_MAX) };
+}
