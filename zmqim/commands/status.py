@@ -19,7 +19,8 @@ Options:
                 "learners", "replicas_wanted", "serving", "fully_replicated", "known_by",
                 "stopped": [{"name", "entry", "operation", "error"}]}],
                 "storages": [{"name", "leads", "leads_away", "follows", "learns", "lag_max"}],
-                "problems": ["…"], "notes": ["…"], "details": {process: its own report}}.
+                "problems": ["…"], "notes": ["…"], "alerts": [{"name", "subjects", "text"}],
+                "details": {process: its own report}}.
   -h --help     Show this.
 
 A process is starting, alive, suspect, down, left or failed. For a process of this host, the

@@ -23,6 +23,8 @@ from zmqim.node.changes.board import Post, View, board_routers, view_in
 from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
 from zmqim.node.status.backup_notes import backup_notes
+from zmqim.node.status.disk_problems import disk_problems
+from zmqim.node.status.problem import add_named
 from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import merged, seen_alive
 from zmqim.node.supervising.supervision import Condition
@@ -238,6 +240,8 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     topology = cluster.topology()  # Read last, so that the supervisor has had time to follow.
     found = merged(topology, cluster.host, supervisor, answers, silent, elsewhere, board)
     found["notes"] += backup_notes(cluster.backups(topology))
+    key = "problems" if topology.behaviours.dangers_are_problems else "notes"
+    add_named(found, key, disk_problems(topology, cluster.data, found))
     details = {name: with_reach_problems(name, answer) for name, answer in answers.items()}
     return {**found, "details": details}
 

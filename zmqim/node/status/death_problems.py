@@ -8,6 +8,8 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
+from zmqim.node.status.kinds import PROCESS_DYING
+from zmqim.node.status.problem import Problem
 from zmqim.node.supervising.supervision import DEATHS_MS, Condition
 
 DEATHS_TO_TELL: Final = 3
@@ -22,12 +24,16 @@ def recent_deaths(supervisor: Mapping[str, Any]) -> dict[str, int]:
     return {name: one.get("recent_deaths", 0) for name, one in supervisor["processes"].items()}
 
 
-def death_sentences(supervisor: Mapping[str, Any]) -> list[str]:
-    """Return a sentence for each such process that runs now. The others have a problem anyway."""
+def death_problems(supervisor: Mapping[str, Any]) -> list[Problem]:
+    """Return a problem for each such process that runs now. The others have a problem anyway."""
     children = supervisor["processes"]
     return [
-        f"{name} {DIES_OFTEN}, {count} times in the last {DEATHS_MS // 60_000} minutes:"
-        f" {children[name]['last_end']}"
+        Problem(
+            PROCESS_DYING,
+            f"{name} {DIES_OFTEN}, {count} times in the last {DEATHS_MS // 60_000} minutes:"
+            f" {children[name]['last_end']}",
+            (name,),
+        )
         for name, count in recent_deaths(supervisor).items()
         if count >= DEATHS_TO_TELL and children[name]["condition"] == Condition.READY
     ]

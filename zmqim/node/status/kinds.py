@@ -1,8 +1,8 @@
 """The one list of problems. It feeds `zmqim status`, the metric `zmqim_alert`, and the alerts.
 
-To add a problem, add one `Kind` here, and its name to docs/operate/monitor.md. Then either give it
-`begins`, if a process reports the problem, or return a `Problem` of this kind in `merged` or
-`ask_all`. Never change a released name.
+To add a problem, add one `Kind` here, and its name to docs/operate/monitor.md. If a process reports
+the problem or note, give the kind `begins`. Otherwise return a `Problem` of this kind in `merged`
+or `ask_all`. Never change a released name.
 """
 
 from __future__ import annotations
@@ -20,6 +20,7 @@ DISK_FULL: Final = Kind(
     "disk_full",
     "The disk of the data is full, so this host refuses messages or uploads.",
     _ROOM,
+    fails_check=always,
     begins="the disk is nearly full",
 )
 DISK_FILLING: Final = Kind(
@@ -28,6 +29,7 @@ DISK_FILLING: Final = Kind(
     _ROOM,
     minutes=2,
     causes=(DISK_FULL,),
+    fails_check=always,
     begins="the disk is filling up",
 )
 BACKUP_DISK_FILLING: Final = Kind(
@@ -42,7 +44,47 @@ DISK_SLOW: Final = Kind(
     "Find out what keeps the disk busy: docs/operate/damage.md#a-slow-disk",
     minutes=3,
     causes=(DISK_FULL,),
+    is_partial=True,
     fails_check=always,
+)
+
+CUT_OFF: Final = Kind(
+    "cut_off",
+    "This host sees no majority of the hosts: it is cut off, its processes are down, or they are.",
+    "Run `zmqim status` on this host and on the others, and check the network.",
+    minutes=2,
+    causes=(DISK_FULL,),
+    fails_check=always,
+)
+HOST_DOWN: Final = Kind(
+    "host_down",
+    "A host does not answer: it is down, stopped or cut off.",
+    "Check that machine and its network, and start zmqim there.",
+    minutes=2,
+    is_of_cluster=True,
+    causes=(DISK_FULL,),
+    is_partial=True,
+    tells_each=True,
+    fails_check=always,
+)
+PROCESS_DOWN: Final = Kind(
+    "process_down",
+    "A process does not serve.",
+    "`zmqim status` on its host says why. Remove the cause, then run `zmqim restart NAME`.",
+    minutes=2,
+    is_of_cluster=True,
+    causes=(DISK_FULL, DISK_SLOW, HOST_DOWN),
+    is_partial=True,
+    tells_each=True,
+    fails_check=always,
+)
+PROCESS_DYING: Final = Kind(
+    "process_dying",
+    "A process dies again and again.",
+    "`zmqim status` says how it ended. After SIGKILL, check the memory.",
+    causes=(DISK_FULL, PROCESS_DOWN),
+    is_partial=True,
+    fails_check=lambda behaviours: behaviours.deaths_are_problems,
 )
 
 # `zmqim status` cannot show the next three, because they concern a time in which no cluster runs.
@@ -54,49 +96,18 @@ DATA_LOST: Final = Kind(
 )
 START_FAILED: Final = Kind(
     "start_failed",
-    "`zmqim up` has ended with an error, so this host does not serve.",
+    "`zmqim up` has ended with an error, so the chat does not serve.",
     "Read the output of `zmqim up` in the log of its service or container.",
     minutes=0,
+    causes=(DISK_FULL, DATA_LOST, PROCESS_DOWN),
 )
 UNCLEAN_STOP: Final = Kind(
     "unclean_stop",
     "The server was down after a power cut, a crash or a kill, and is back.",
     "If you did not expect this, read the log of the machine.",
+    causes=(DATA_LOST, START_FAILED),
 )
 
-CUT_OFF: Final = Kind(
-    "cut_off",
-    "This host does not reach most of the other hosts. Either it is cut off, or they are down.",
-    "Check the network of this host, then run `zmqim status` on the others.",
-    minutes=2,
-    causes=(DISK_FULL,),
-    fails_check=always,
-)
-HOST_DOWN: Final = Kind(
-    "host_down",
-    "A host does not answer: it is down, stopped or cut off.",
-    "Check that machine and its network, and start zmqim there.",
-    minutes=2,
-    is_of_cluster=True,
-    causes=(DISK_FULL, DATA_LOST, START_FAILED),
-    fails_check=always,
-)
-PROCESS_DOWN: Final = Kind(
-    "process_down",
-    "A process does not serve.",
-    "`zmqim status` on its host says why. Remove the cause, then run `zmqim restart NAME`.",
-    minutes=2,
-    is_of_cluster=True,
-    causes=(DISK_FULL, DISK_SLOW, HOST_DOWN),
-    fails_check=always,
-)
-PROCESS_DYING: Final = Kind(
-    "process_dying",
-    "A process dies again and again.",
-    "`zmqim status` says how it ended. After SIGKILL, check the memory.",
-    causes=(DISK_FULL, PROCESS_DOWN),
-    fails_check=lambda behaviours: behaviours.deaths_are_problems,
-)
 SUPERVISOR_PROBLEM: Final = Kind(
     "supervisor_problem",
     "`zmqim up` does not answer, or cannot read its files.",
@@ -110,6 +121,7 @@ OVERLOADED: Final = Kind(
     "Look at `zmqim top`, and at the other programs of this machine.",
     minutes=3,
     causes=(DISK_SLOW,),
+    is_partial=True,
     fails_check=always,
 )
 MEMORY_HIGH: Final = Kind(
@@ -127,6 +139,7 @@ UNREACHABLE: Final = Kind(
     minutes=2,
     is_of_cluster=True,
     causes=(*_OUTAGES, DISK_SLOW, OVERLOADED),
+    is_partial=True,
     fails_check=always,
 )
 
@@ -134,6 +147,8 @@ DATA_DAMAGED: Final = Kind(
     "data_damaged",
     "A storage has damaged data that it cannot repair.",
     "`zmqim status` names the file. See docs/operate/damage.md#a-damaged-disk",
+    is_partial=True,
+    tells_each=True,
     fails_check=always,
     begins=r"Partition \d+ refuses all requests|.* It holds ",
 )
@@ -142,6 +157,7 @@ PARTITION_STOPPED: Final = Kind(
     "A partition cannot apply a log entry.",
     "`zmqim status` names the entry. See docs/operate/damage.md#a-stopped-partition",
     is_of_cluster=True,
+    is_partial=True,
     fails_check=always,
 )
 NO_LEADER: Final = Kind(
@@ -200,13 +216,6 @@ CERTIFICATE_EXPIRING: Final = Kind(
     fails_check=always,
     begins="the certificate of ",
 )
-PUBLIC_CERTIFICATE_EXPIRING: Final = Kind(
-    "public_certificate_expiring",
-    "The certificate at the public address expires soon, because nothing has renewed it.",
-    "See why in the log of Caddy or certbot.",
-    causes=(CERTIFICATE_EXPIRING,),
-    is_of_cluster=True,
-)
 PUBLIC_ADDRESS_DOWN: Final = Kind(
     "public_address_down",
     "The chat does not work through its public address.",
@@ -215,6 +224,13 @@ PUBLIC_ADDRESS_DOWN: Final = Kind(
     is_of_cluster=True,
     causes=_FAILURES,
     fails_check=never,  # A script that waits for `status --check` may start the proxy after it.
+)
+PUBLIC_CERTIFICATE_EXPIRING: Final = Kind(
+    "public_certificate_expiring",
+    "The certificate at the public address expires soon, because nothing has renewed it.",
+    "See why in the log of Caddy or certbot.",
+    causes=(CERTIFICATE_EXPIRING, PUBLIC_ADDRESS_DOWN),
+    is_of_cluster=True,
 )
 CLIENTS_TURNED_AWAY: Final = Kind(
     "clients_turned_away",

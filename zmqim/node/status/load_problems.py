@@ -10,6 +10,8 @@ from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
 from zmqim.limits import MB
+from zmqim.node.status.kinds import DISK_FULL, DISK_SLOW, OVERLOADED
+from zmqim.node.status.problem import Problem
 
 Loads = dict[str, dict[str, Any]]
 """The load of each process, by name. The fields are those of `zmqim.bus.messages.Load`."""
@@ -37,8 +39,8 @@ def loads_of(answers: Mapping[str, Mapping[str, Any]]) -> Loads:
 
 def load_problems(
     rows: Iterable[Mapping[str, Any]], loads: Loads, here: str, disk_free_min_bytes: int
-) -> dict[str, str]:
-    """Return a sentence for each process in `rows` that is too slow or has no room, by name.
+) -> dict[str, Problem]:
+    """Return a problem for each process in `rows` that is too slow or has no room, by name.
 
     `here` is the name of this host, or empty in a cluster of one host. The load of a process that
     has ended says why it may have ended.
@@ -48,30 +50,34 @@ def load_problems(
         load = loads.get(row["name"], {})
         if row["state"] not in ("left", "failed") and load.get("uptime_ms"):
             there = f" on host {row['host']}" if here and row["host"] != here else ""
-            sentence = _sentence(row, load, there, disk_free_min_bytes // MB)
-            if sentence:
-                found[row["name"]] = sentence
+            if problem := _problem(row, load, there, disk_free_min_bytes // MB):
+                found[row["name"]] = problem._replace(subjects=(row["name"],))
     return found
 
 
-def _sentence(row: Mapping[str, Any], load: Mapping[str, Any], there: str, free_mb_min: int) -> str:
+def _problem(
+    row: Mapping[str, Any], load: Mapping[str, Any], there: str, free_mb_min: int
+) -> Problem | None:
     name, role = row["name"], row["role"]
     sync_ms = load.get("fsync_p50_us", 0) // 1_000
     if role == "storage" and row["state"] == "down" and load["disk_free_mb"] < free_mb_min:
-        return (
+        return Problem(
+            DISK_FULL,
             f"The disk of {name} was full before it ended: {load['disk_free_mb']:,} MB were free."
-            f" Make room{there}."
+            f" Make room{there}.",
         )
     if sync_ms >= SYNC_MS_SLOW:
-        return (
+        return Problem(
+            DISK_SLOW,
             f"The disk of {name} is slow: half of its last writes took {sync_ms:,} ms or more, and"
             f" messages wait for them. Find out what keeps this disk busy{there}, or replace it;"
-            " `zmqim doctor` measures it."
+            " `zmqim doctor` measures it.",
         )
     lag_ms = load.get("loop_lag_p50_ms", 0)
     if lag_ms >= LAG_MS_SLOW:
-        return (
+        return Problem(
+            OVERLOADED,
             f"{name} is overloaded: it usually reacts {lag_ms:,} ms late. Look which programs need"
-            f" the processors{there}, or add a {role}."
+            f" the processors{there}, or add a {role}.",
         )
-    return ""
+    return None

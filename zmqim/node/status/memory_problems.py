@@ -6,7 +6,9 @@ from collections.abc import Mapping
 from typing import Any, Final
 
 from zmqim.limits import KB, MB
+from zmqim.node.status.kinds import MEMORY_HIGH
 from zmqim.node.status.load_problems import loads_of
+from zmqim.node.status.problem import Problem
 
 HIGH_BYTES: Final = {"gateway": 600 * MB, "router": 600 * MB, "storage": 1_200 * MB}
 """Memory from which a process without sessions has a problem, by role. This is several times its
@@ -15,8 +17,8 @@ SESSION_BYTES: Final = {"gateway": 64 * KB, "router": 2 * KB, "storage": 0}
 """Further memory that a process may take for each of its sessions, also with TLS."""
 
 
-def memory_problems(answers: Mapping[str, Mapping[str, Any]]) -> list[str]:
-    """Return a sentence for each process whose answer shows too much memory."""
+def memory_problems(answers: Mapping[str, Mapping[str, Any]]) -> list[Problem]:
+    """Return a problem for each process whose answer shows too much memory."""
     loads = loads_of(answers)
     found = []
     for name, answer in answers.items():
@@ -25,9 +27,10 @@ def memory_problems(answers: Mapping[str, Mapping[str, Any]]) -> list[str]:
             continue
         high = HIGH_BYTES[role] + SESSION_BYTES[role] * loads.get(name, {}).get("sessions", 0)
         if taken > high:
-            found.append(
+            sentence = (
                 f"{name} takes {taken // MB:,} MB of memory, and should stay far below"
                 f" {high // MB:,} MB. If `zmqim top` shows no backlog, `zmqim restart {name}` frees"
                 " the memory."
             )
+            found.append(Problem(MEMORY_HIGH, sentence, (name,)))
     return found

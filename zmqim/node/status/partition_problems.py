@@ -14,7 +14,9 @@ from math import ceil
 
 from zmqim.formats.words import listed
 from zmqim.limits import KB, MB
+from zmqim.node.status.kinds import NO_LEADER, PARTITION_STOPPED, REPLICA_MISSING
 from zmqim.node.status.partitions import META, Partition, Replica, Source
+from zmqim.node.status.problem import Problem, of_kind
 
 NAMED_MAX = 5
 """Maximum number of partitions that a sentence names. When there are more, the sentence only says
@@ -46,20 +48,20 @@ class Surroundings:
         return f"{name} {'has' if state in ('left', 'failed') else 'is'} {state}"
 
 
-def problems(partitions: Sequence[Partition], around: Surroundings) -> list[str]:
-    """Return a sentence for each problem of the partitions."""
+def problems(partitions: Sequence[Partition], around: Surroundings) -> list[Problem]:
+    """Return the problems of the partitions."""
     return [
-        *_stopped(partitions),
-        *_without_leader(partitions, around),
-        *_silent_leaders(partitions, around),
-        *_not_serving(partitions),
+        *of_kind(PARTITION_STOPPED, _stopped(partitions)),
+        *of_kind(NO_LEADER, _without_leader(partitions, around)),
+        *of_kind(NO_LEADER, _silent_leaders(partitions, around)),
+        *of_kind(NO_LEADER, _not_serving(partitions)),
         *_short(partitions, around),
-        *_damaged(partitions),
-        *_lacking_segments(partitions),
-        *_behind(partitions),
-        *_joining(partitions),
-        *_unsure(partitions),
-        *(_unknown(partitions) if around.is_complete else ()),
+        *of_kind(REPLICA_MISSING, _damaged(partitions)),
+        *of_kind(REPLICA_MISSING, _lacking_segments(partitions)),
+        *of_kind(REPLICA_MISSING, _behind(partitions)),
+        *of_kind(REPLICA_MISSING, _joining(partitions)),
+        *of_kind(REPLICA_MISSING, _unsure(partitions)),
+        *of_kind(NO_LEADER, _unknown(partitions) if around.is_complete else ()),
     ]
 
 
@@ -136,7 +138,7 @@ def _not_serving(partitions: Sequence[Partition]) -> list[str]:
     ]
 
 
-def _short(partitions: Sequence[Partition], around: Surroundings) -> list[str]:
+def _short(partitions: Sequence[Partition], around: Surroundings) -> list[Problem]:
     groups: dict[tuple[int, int, bool, tuple[str, ...]], list[int | str]] = {}
     for one in partitions:
         if one.source is not Source.LEADER:
@@ -152,9 +154,12 @@ def _short(partitions: Sequence[Partition], around: Surroundings) -> list[str]:
         has_majority = have > len(one.voters) // 2
         groups.setdefault((have, of, has_majority, tuple(reasons)), []).append(one.id)
     return [
-        f"{named(ids)} {'has' if len(ids) == 1 else 'have'} {have} of {of} voters: "
-        f"{listed(reasons)}."
-        + ("" if has_majority else " Without a majority nothing is acknowledged there.")
+        Problem(
+            REPLICA_MISSING if has_majority else NO_LEADER,
+            f"{named(ids)} {'has' if len(ids) == 1 else 'have'} {have} of {of} voters: "
+            f"{listed(reasons)}."
+            + ("" if has_majority else " Without a majority nothing is acknowledged there."),
+        )
         for (have, of, has_majority, reasons), ids in groups.items()
     ]
 

@@ -46,6 +46,11 @@ class Kind:
     """True if several hosts see the problem, and only one of them must tell it."""
     causes: tuple[Kind, ...] = ()
     """The kinds that can cause this one. While one of them lasts, this one sends no message."""
+    is_partial: bool = False
+    """True if the chat may serve for days beside this problem. Then it counts only as the cause of
+    problems that begin at about the same time."""
+    tells_each: bool = False
+    """True if a further process or host with this problem is worth a further message."""
     fails_check: Callable[[Behaviours], bool] = with_new_defaults
     """Tells whether `status` shows a problem or only a note. Both send alerts."""
     begins: str = ""
@@ -63,7 +68,18 @@ class Problem(NamedTuple):
 
 
 def add_problems(found: dict[str, Any], behaviours: Behaviours, more: Iterable[Problem]) -> None:
-    """Add problems to the content of `zmqim status --json`."""
+    """Add problems to the content of `zmqim status --json`, each as its kind says."""
+    for problem in more:
+        add_named(found, "problems" if problem.kind.fails_check(behaviours) else "notes", [problem])
+
+
+def add_named(found: dict[str, Any], key: str, more: Iterable[Problem]) -> None:
+    """Add the sentences under `key`, "problems" or "notes", and the names under "alerts"."""
     for kind, sentence, subjects in more:
-        found["problems" if kind.fails_check(behaviours) else "notes"].append(sentence)
+        found[key].append(sentence)
         found["alerts"].append({"name": kind.name, "subjects": list(subjects), "text": sentence})
+
+
+def of_kind(kind: Kind, sentences: Iterable[str]) -> list[Problem]:
+    """Return a problem for each sentence."""
+    return [Problem(kind, sentence) for sentence in sentences]

@@ -11,6 +11,8 @@ from collections.abc import Set as AbstractSet
 from typing import Any
 
 from zmqim.formats.words import listed
+from zmqim.node.status.kinds import HOST_DOWN
+from zmqim.node.status.problem import Problem
 
 _GONE = frozenset({"down", "left", "suspect"})
 
@@ -34,29 +36,34 @@ def silent_hosts(rows: Iterable[Mapping[str, Any]], here: str) -> dict[str, list
 
 def host_problems(
     silent: Mapping[str, Sequence[str]], rows: Sequence[Mapping[str, Any]], here: str
-) -> list[str]:
-    """Return sentences about the hosts in `silent`, each with the likely cause."""
+) -> list[Problem]:
+    """Return problems about the hosts in `silent`, each with the likely cause."""
     if not silent:
         return []
     states = {row["name"]: row["state"] for row in rows}
     stopped = [
         host for host, names in silent.items() if all(states[name] == "left" for name in names)
     ]
-    found = [f"zmqim was stopped on host {host}: start it there." for host in stopped]
+    found = [
+        Problem(HOST_DOWN, f"zmqim was stopped on host {host}: start it there.", (host,))
+        for host in stopped
+    ]
     lost = [host for host in silent if host not in stopped]
+    if not lost:
+        return found
     others = {row["host"] for row in rows} - {here}
-    if lost and others == set(lost):
-        found.append(
+    if others == set(lost):
+        sentence = (
             f"This host ({here}) reaches no other host ({listed(lost)}). Either this host is cut "
             "off, or the others are down: check the network of this host first, then `zmqim "
             "status` there."
         )
-    elif lost:
-        found.append(
+    else:
+        sentence = (
             f"No process of {listed([f'host {host}' for host in lost])} answers: the host is down "
             "or cut off. Look at `zmqim status` there."
         )
-    return found
+    return [*found, Problem(HOST_DOWN, sentence, tuple(lost))]
 
 
 def reach_problems(

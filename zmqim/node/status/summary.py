@@ -14,12 +14,13 @@ from typing import Any
 
 from zmqim.formats.words import listed
 from zmqim.node.changes.board import View
-from zmqim.node.status import partition_problems
-from zmqim.node.status.death_problems import death_sentences, recent_deaths
+from zmqim.node.status import kinds, partition_problems
+from zmqim.node.status.death_problems import death_problems, recent_deaths
 from zmqim.node.status.load_problems import load_problems, loads_of
 from zmqim.node.status.memory_problems import memory_problems
 from zmqim.node.status.partition_problems import Surroundings
 from zmqim.node.status.partitions import partitions_of, shares_of
+from zmqim.node.status.problem import Problem, add_named, add_problems, of_kind
 from zmqim.node.status.reach_problems import host_problems, reach_problems, silent_hosts
 from zmqim.node.status.secret_problems import secret_problems
 from zmqim.node.status.topology_problems import topology_problems
@@ -68,15 +69,16 @@ def merged(
     hosts = silent_hosts(rows, host) if answers and not refused and not explained else {}
     lost = {one: names for one, names in hosts.items() if late.isdisjoint(names)}
     explained.update(late, silent, *lost.values())
-    problems = [*slow.values(), *host_problems(lost, rows, host), *refused]
+    problems = [*slow.values(), *host_problems(lost, rows, host)]
+    problems += of_kind(kinds.UNREACHABLE, refused)
     if "problem" in supervisor:
-        problems.append(supervisor["problem"])
-    problems += supervisor.get("key_problems", ())
-    problems += supervisor.get("rollout_problems", ())
-    problems += topology_problems(topology, host, answers, board)
+        problems.append(Problem(kinds.SUPERVISOR_PROBLEM, supervisor["problem"]))
+    problems += of_kind(kinds.SUPERVISOR_PROBLEM, supervisor.get("key_problems", ()))
+    problems += of_kind(kinds.TOPOLOGY_DIFFERS, supervisor.get("rollout_problems", ()))
+    problems += of_kind(kinds.TOPOLOGY_DIFFERS, topology_problems(topology, host, answers, board))
     problems += _process_problems(rows, supervisor, answers.keys(), views, explained, host)
-    problems.sort(key=lambda sentence: " failed: " not in sentence)
-    problems += silent.values()
+    problems.sort(key=lambda problem: " failed: " not in problem.sentence)
+    problems += [Problem(kinds.PROCESS_DOWN, text, (name,)) for name, text in silent.items()]
     storages = [storage.name for storage in topology.storages]
     everywhere = {**elsewhere, **answers}
     partitions = partitions_of(topology.partitions, storages, everywhere, _ended(supervisor))
@@ -91,17 +93,15 @@ def merged(
     )
     problems += partition_problems.problems(partitions, around)
     explained |= {row["name"] for row in rows if row["state"] not in ("alive", "suspect")}
-    problems += reach_problems(answers, "unreached", explained)
+    problems += of_kind(kinds.UNREACHABLE, reach_problems(answers, "unreached", explained))
     problems += memory_problems(everywhere)
-    deaths = death_sentences(supervisor)
-    if topology.behaviours.deaths_are_problems:
-        problems, deaths = problems + deaths, []
-    problems += secret_problems(topology, everywhere)
-    problems += _told(everywhere, "problems")
+    problems += death_problems(supervisor)
+    problems += of_kind(kinds.SECRETS_DIFFER, secret_problems(topology, everywhere))
+    told = _told(everywhere, "problems")
     if host and not answers and all(row["host"] != host for row in rows):
-        problems = [HOST_HAS_LEFT]
+        problems, told = [Problem(kinds.OTHER_PROBLEM, HOST_HAS_LEFT)], []
     homes = [owners[0] for owners in ring_of(topology).placement]
-    return {
+    found: dict[str, Any] = {
         "cluster": topology.cluster,
         "host": host,
         "feature_level": max((one.get("feature_level", 0) for one in answers.values()), default=0),
@@ -109,15 +109,19 @@ def merged(
         "recent_deaths": recent_deaths(supervisor),
         "storages": [asdict(share) for share in shares_of(partitions, storages, homes)],
         "partitions": [partition.to_json() for partition in partitions],
+        "problems": [],
+        "notes": [],
         "alerts": [],
-        "problems": problems,
-        "notes": [
-            *deaths,
-            *partition_problems.notes(partitions, around),
-            *version_notes(rows),
-            *_told(everywhere, "notes"),
-        ],
     }
+    add_problems(found, topology.behaviours, problems)
+    add_named(found, "problems", told)
+    found["notes"] += [*partition_problems.notes(partitions, around), *version_notes(rows)]
+    for note in _told(everywhere, "notes"):
+        if note.kind is kinds.OTHER_PROBLEM:
+            found["notes"].append(note.sentence)  # A note without a name sends no alert.
+        else:
+            add_named(found, "notes", [note])
+    return found
 
 
 def reservation(found: Mapping[str, Any]) -> str:
@@ -171,8 +175,8 @@ def _process_problems(
     views: Mapping[str, Mapping[str, str]],
     explained: AbstractSet[str],
     here: str,
-) -> list[str]:
-    """Return sentences about the problems of processes, except the processes in `explained`."""
+) -> list[Problem]:
+    """Return the problems of processes, except the processes in `explained`."""
     found = []
     for row in rows:
         name, state = row["name"], row["state"]
@@ -180,7 +184,7 @@ def _process_problems(
             continue
         seen = views.get(name, {})
         if len(set(seen.values())) > 1 and state in ("alive", "suspect"):
-            found.append(f"{name} {SEEN_DIFFERENTLY}: {_said(seen)}.")
+            found.append(Problem(kinds.UNREACHABLE, f"{name} {SEEN_DIFFERENTLY}: {_said(seen)}."))
         if state != "alive":
             child = supervisor["processes"].get(name, {})
             why = str(child.get("error" if state == "failed" else "end", ""))
@@ -188,7 +192,7 @@ def _process_problems(
                 why = f"`zmqim status` on host {row['host']} says why."
             if state == "starting" and row["role"] == "storage" and name not in answering:
                 why = why or _READS_ITS_DISK
-            found.append(_sentence(name, state, why))
+            found.append(Problem(kinds.PROCESS_DOWN, _sentence(name, state, why), (name,)))
     return found
 
 
@@ -200,14 +204,17 @@ def _said(seen: Mapping[str, str]) -> str:
     return "; ".join(f"{state} by {listed(names)}" for state, names in sorted(viewers.items()))
 
 
-def _told(answers: Mapping[str, Mapping[str, Any]], what: str) -> list[str]:
+def _told(answers: Mapping[str, Mapping[str, Any]], what: str) -> list[Problem]:
     """Return the sentences that the processes report under the key `what`, with the names
     of these processes."""
     tellers: dict[str, list[str]] = {}
     for name, answer in answers.items():
         for text in answer.get(what, ()):
             tellers.setdefault(text, []).append(name)
-    return [f"{', '.join(names)}: {text}" for text, names in tellers.items()]
+    return [
+        Problem(kinds.kind_of_report(text), f"{', '.join(names)}: {text}", tuple(names))
+        for text, names in tellers.items()
+    ]
 
 
 def _ended(supervisor: Mapping[str, Any]) -> frozenset[str]:

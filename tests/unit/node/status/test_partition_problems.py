@@ -31,7 +31,7 @@ def said(told: Answers, where: Surroundings | None = None, count: int = 0) -> li
     """Return the problems. Only the partitions in the answers count."""
     ids = {entry["id"] for answer in told.values() for entry in answer["partitions"]}
     found = partitions_of(count or len(ids - {"meta"}), NAMES, told, frozenset())
-    return partition_problems.problems(found, where or around())
+    return [one.sentence for one in partition_problems.problems(found, where or around())]
 
 
 def led(*voters: dict[str, Any], ids: tuple[int | str, ...] = (0,), **changes: Any) -> Answers:
