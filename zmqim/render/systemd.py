@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import json
 from collections.abc import Sequence
+from itertools import filterfalse
 from pathlib import PurePosixPath
 
 from zmqim.errors import UsageError
@@ -33,10 +34,10 @@ from zmqim.topology import Topology
 PROGRAM = "/opt/zmqim/bin/zmqim"
 SETTINGS = "/etc/zmqim"
 DATA = "/var/lib/zmqim"
-HOMES = ("/home", "/root", "/run/user")
-TEMPORARY = ("/tmp", "/var/tmp")
-HIDDEN = (*HOMES, *TEMPORARY)
-"""Folders that the service does not see, because of ProtectHome and PrivateTmp."""
+HOMES = "/home"
+HIDDEN = (HOMES, "/root", "/run/user", "/tmp", "/var/tmp")
+"""Folders that the service does not see, because of ProtectHome and PrivateTmp. The unit can let in
+the paths of backups below `HOMES`."""
 NIGHTLY_UNITS = ("zmqim-nightly.service", "zmqim-nightly.timer")
 _NO_CHOICES = Choices()
 
@@ -85,8 +86,8 @@ def _check_files(topology: Topology) -> None:
 def _paths(topology: Topology, backups: Sequence[str]) -> str:
     """Return the lines that say where the service writes, and what it sees of home folders."""
     site = site_paths(topology)
-    for path in (*backups, *site):
-        for hidden in filter(PurePosixPath(path).is_relative_to, TEMPORARY):
+    for path in filterfalse(_is_in_home, (*backups, *site)):
+        for hidden in filter(PurePosixPath(path).is_relative_to, HIDDEN):
             raise UsageError(
                 f"The unit hides {hidden} from the service, whose backup would not find {path!r}.",
                 hint=f"Use another folder, such as /var/backups/zmqim or {SETTINGS}.",
@@ -104,7 +105,7 @@ def _paths(topology: Topology, backups: Sequence[str]) -> str:
 
 
 def _is_in_home(path: str) -> bool:
-    return any(map(PurePosixPath(path).is_relative_to, HOMES))
+    return PurePosixPath(path).is_relative_to(HOMES)
 
 
 def _service(topology: Topology, words: str, needs: HostNeeds, paths: str) -> str:

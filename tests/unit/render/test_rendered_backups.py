@@ -91,10 +91,10 @@ def test_the_unit_writes_backups_and_starts_without_their_folder(render):
 
 
 def test_the_unit_sees_only_the_named_paths_of_home_folders(render):
-    render("systemd", folder="/home/a/100%", site_files=["/root/site"])
+    render("systemd", folder="/home/a/100%", site_files=["/home/b/site"])
     assert unit_lines("Bind", "ProtectHome") == [
         'BindPaths="-/home/a/100%%"',
-        'BindReadOnlyPaths="-/root/site"',
+        'BindReadOnlyPaths="-/home/b/site"',
         "ProtectHome=tmpfs",
     ]
 
@@ -117,6 +117,7 @@ def test_a_pod_gets_a_volume_at_the_folder_and_no_files_of_a_machine(render):
         ("compose", {"site_files": ["/etc"]}, "its own /etc/zmqim-topology"),
         ("kubernetes", {"folder": "/srv/zmqim-data/b"}, "its own /srv/zmqim-data"),
         ("systemd", {"folder": "/var/tmp/b"}, "hides /var/tmp"),
+        ("systemd", {"site_files": ["/root/site"]}, "hides /root"),
     ],
 )
 def test_a_path_that_the_service_cannot_have_is_refused(target, keys, cause, render):

@@ -272,7 +272,7 @@ def test_systemd_finds_no_fault_in_the_units(tmp_path: Path) -> None:
     units = tmp_path / "etc/systemd/system"
     units.mkdir(parents=True)
     files = files_for_systemd(with_listeners(HOOK), Choices(backup_folder="/mnt/nightly"))
-    table = '[backup]\nfolder = "/home/a b/c"\nsite_files = ["/root/d"]\n'
+    table = '[backup]\nfolder = "/home/a b/c"\nsite_files = ["/home/d"]\n'
     with_tls = with_listeners(TLS % ("/etc/im/a", "/etc/im/b"))
     files |= files_for_systemd(parse(with_tls.text + table, "t.toml", api_key_given=True))
     names = [name for name in files if name.startswith("zmqim")]
