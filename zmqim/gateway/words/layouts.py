@@ -10,9 +10,8 @@ import json
 import re
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import suppress
 from typing import Final, NamedTuple
-from unicodedata import category, east_asian_width
+from unicodedata import category, east_asian_width, normalize
 
 from zmqim.gateway.words.decoration import list_marks, undecorated, without_bullet
 from zmqim.gateway.words.folding import STOP, spelled
@@ -23,6 +22,11 @@ from zmqim.gateway.words.word_list import ALLOW, REFUSE, REPORT, Entry
 Warn = Callable[[str], None]
 
 _PREFIXES: Final = {"allow": ALLOW, "report": REPORT}
+_PREFIX: Final = re.compile(r"\s*(\w+)\s*[:\uff1a\ufe55\u2236]")
+_MISSED_PREFIX: Final = re.compile(
+    r"(?i)\W*(allow(?:ed)?|report)(?:\s*[:=\uff1a]|\s+[-\u2013]\s|[\]\u3011]$)"
+)
+"""An entry that begins like this was probably meant as a prefix."""
 _SEPARATORS: Final = ",;\t\uff0c\uff1b\u3001\u060c"
 _SEPARATOR: Final = re.compile(f"[{_SEPARATORS}]")
 _QUOTED: Final = re.compile(r""""(?:[^"]|"")*"|'[^']*'|\u201c[^\u201c\u201d]*\u201d""")
@@ -41,6 +45,11 @@ _NUMBER: Final = re.compile(rf"[\d.]+|{_DIGIT}|{_DIGIT}?十{_DIGIT}?")
 _TOTAL: Final = re.compile(r"(?i)((grand )?total|sum|合计|总计):?")
 _ARRAY: Final = re.compile(r"\[ *('.*') *,? *\]")
 """An array of Python or JavaScript in one line. Its quotes are no JSON."""
+_WRAPPING: Final = re.compile(r"(?m)^(?:```\w*|sep=[,;|\t]) *(?=\r?$)")
+"""The fence of Markdown, and the line that names a separator for Excel."""
+_JSON_START: Final = re.compile(r"\s*(?:(?://|#)[^\n]*\n\s*)*[\[{]")
+_NOT_JSON: Final = re.compile(r'("(?:[^"\\\n]|\\.)*"?)|(?://|#)[^\n]*|,(?=\s*[\]}])')
+"""Matches each string too, so that the signs in it stay."""
 _HEADER: Final = re.compile(r"(?i)(key|bad.?)?words?|text|term|phrase|profanity|敏感词|关键[词字]")
 _PATTERN: Final = re.compile(r'^\*\w|\w\*$|\.[*+]|\\[bdsw]|\s(#|//)\s|":')
 _WILDCARDS: Final = re.compile(r"(?:\.?\*)?(\w.*\w)(\.?\*)?")
@@ -64,12 +73,36 @@ class _Line(NamedTuple):
 
 def entries_in(text: str, warn: Warn, readings: Readings | None = None) -> Iterator[Entry]:
     """Yield the entries of a list, and call `warn` for each doubt."""
-    text, readings = text.replace("\ufeff", ""), readings or Readings()
-    for line, cell in _in_json(text) or _in_lines(list(_lines_of(text)), warn, readings):
+    text, readings = _WRAPPING.sub("", text.replace("\ufeff", "")), readings or Readings()
+    for line, cell in _in_json(text, warn) or _in_lines(list(_lines_of(text)), warn, readings):
         if line.bulleted:
             readings.add(Reading.UNDECORATED, line.number, line.bulleted)
-        if word := (cell if cell.isalnum() else _word_in(line, cell, warn, readings)):
-            yield Entry(line.action, word)
+        action, cell = _with_prefix(line, cell, warn)
+        if word := (cell if cell.isalnum() else cell and _word_in(line, cell, warn, readings)):
+            yield Entry(action, word)
+
+
+def _with_prefix(line: _Line, cell: str, warn: Warn) -> tuple[int, str]:
+    """Return the action of a cell, and the cell without its own prefix."""
+    action, rest = _split_prefix(cell)
+    if action != REFUSE:
+        if not rest:
+            warn(f"line {line.number} has {cell[:30]!r} without a phrase, which is left out")
+        return action, rest
+    if line.action == REFUSE and not cell.isalnum() and (found := _MISSED_PREFIX.match(cell)):
+        warn(
+            f"line {line.number} has {cell[:30]!r}, which is refused as it stands: "
+            f"a prefix is written as '{found[1].lower().removesuffix('ed')}: phrase'"
+        )
+    return line.action, cell
+
+
+def _split_prefix(text: str) -> tuple[int, str]:
+    """Return the action that a text begins with, and the rest. Chinese keyboards type a wide colon,
+    and can type wide letters."""
+    found = _PREFIX.match(text)
+    action = _PREFIXES.get(normalize("NFKC", found[1]).lower(), REFUSE) if found else REFUSE
+    return action, text[found.end() :].strip() if found and action != REFUSE else text
 
 
 def _word_in(line: _Line, cell: str, warn: Warn, readings: Readings) -> str:
@@ -78,7 +111,7 @@ def _word_in(line: _Line, cell: str, warn: Warn, readings: Readings) -> str:
     if all(one == STOP or category(one)[0] in "PZM" for one in spelled(cell)):
         warn(f"{place}, which is left out: it has no letter, digit or symbol")
         return ""
-    is_quoted = line.text == f'"{cell}"'
+    is_quoted = line.text.startswith('"') and _split_prefix(line.text[1:])[1] == f'{cell}"'
     word = cell if is_quoted else undecorated(cell)
     if word != cell:
         readings.add(Reading.UNDECORATED, line.number, cell)
@@ -104,19 +137,34 @@ def _without_wildcards(word: str) -> str:
     return found[1] if letters >= (_STEM_LETTERS if found[2] else _ENDING_LETTERS) else word
 
 
-def _in_json(text: str) -> list[tuple[_Line, str]]:
-    """Return the strings of a JSON array, or of the arrays in an object."""
-    value = None
-    with suppress(ValueError, RecursionError):
+def _in_json(text: str, warn: Warn) -> list[tuple[_Line, str]]:
+    """Return the strings of a JSON array, or of the arrays in an object. The name of an array
+    can be a prefix."""
+    if not _JSON_START.match(text):
+        return []
+    # People leave comments and last commas. The lines keep their numbers.
+    text = _NOT_JSON.sub(lambda found: found[1] or "", text)
+    try:
         value = json.loads(text)
-    arrays = value.values() if isinstance(value, dict) else [value]
-    words = [one for array in arrays if isinstance(array, list) for one in array]
+    except (ValueError, RecursionError) as error:
+        if re.match(r'\s*(?:[\[{]\s*)+"', text):
+            number = getattr(error, "lineno", 1)
+            warn(f"line {number} is no valid JSON, so the file is read line by line")
+        return []
+    arrays = value.items() if isinstance(value, dict) else [("", value)]
+    words = [
+        (_PREFIXES.get(name.lower(), REFUSE), one)
+        for name, array in arrays
+        if isinstance(array, list)
+        for one in array
+        if isinstance(one, str) and one.strip()
+    ]
     found, offset, number = [], 0, 1
     strings = re.finditer(r'"(?:[^"\\]|\\.)*"', text)
-    for word in (one for one in words if isinstance(one, str) and one.strip()):
+    for action, word in words:
         start = next((one.start() for one in strings if json.loads(one[0]) == word), offset)
         number, offset = number + text.count("\n", offset, start), start
-        found.append((_Line(number, REFUSE, "", []), word.strip()))
+        found.append((_Line(number, action, "", []), word.strip()))
     return found
 
 
@@ -130,9 +178,10 @@ def _lines_of(text: str) -> Iterator[_Line]:
             continue
         array = _ARRAY.fullmatch(written)
         line = array[1] if array else without_bullet(written, marks)
-        prefix, colon, rest = line.partition(":")
-        action = _PREFIXES.get(prefix.lower(), REFUSE) if colon else REFUSE
-        if body := (line if action == REFUSE else rest).strip().rstrip(_SEPARATORS + " "):
+        action, rest = _split_prefix(line)
+        if action != REFUSE and not rest:
+            action, rest = REFUSE, line  # `_with_prefix` names this heading.
+        if body := rest.strip().rstrip(_SEPARATORS + " "):
             yield _Line(number, action, body, _cells_of(body), "" if line == written else written)
 
 
@@ -177,6 +226,8 @@ def _in_lines(lines: list[_Line], warn: Warn, readings: Readings) -> Iterator[tu
                 words = []
                 warn(f"line {line.number} is left out, because it counts as the table's total")
             readings.add(Reading.ONE_COLUMN, line.number, line.text)
+        elif column == 0 and _fits_table(line, rows[-1]):
+            words = words[:1]
         elif not is_list or line.number in sentences:
             words = [line.text]
             warn(
@@ -193,6 +244,12 @@ def _in_lines(lines: list[_Line], warn: Warn, readings: Readings) -> Iterator[tu
                 )
         for word in words:
             yield line, word
+
+
+def _fits_table(line: _Line, row: _Line) -> bool:
+    """Return True if a line with a prefix is a row of the table, and no phrase with a comma."""
+    signs = f"[{_SEPARATORS}|] ?"
+    return re.findall(signs, line.text) == re.findall(signs, row.text)
 
 
 def _is_sentence(line: _Line, *, has_long_rows: bool) -> bool:

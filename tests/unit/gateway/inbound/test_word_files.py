@@ -9,7 +9,7 @@ from zmqim.gateway.words.encodings import decoded
 from zmqim.gateway.words.layouts import entries_in
 from zmqim.gateway.words.readings import RANGES_OF_LINES_MAX, Reading, Readings
 from zmqim.gateway.words.word_file import WORD_WARNINGS_MAX, read_words
-from zmqim.gateway.words.word_list import WordList
+from zmqim.gateway.words.word_list import ALLOW, REFUSE, REPORT, WordList
 from zmqim.topology import find
 
 
@@ -32,10 +32,43 @@ def test_the_usual_separators_and_line_ends_are_read(between, form):
 
 
 @pytest.mark.parametrize(
+    "text",
+    [
+        "poker\nallow\uff1apoker face\nreport\uff1a bet",
+        "poker\nAllow : poker face\n\uff52\uff45\uff50\uff4f\uff52\uff54\uff1abet",
+        '"poker"\r\n"allow: poker face"\r\n"report: bet"',
+        '"poker", "allow: poker face", "report: bet"',
+        "'poker',\n'allow: poker face',\n'report: bet'",
+        "['poker', 'allow: poker face', 'report: bet']",
+        '["poker", "allow: poker face", "report\uff1abet"]',
+        '{"words": ["poker"], "allow": ["poker face"], "report": ["bet"]}',
+        "word;level\npoker;1\nallow: poker face;2\nreport: bet;3",
+        "word\tlevel\npoker\t1\nallow: poker face\t2\nreport: bet\t3",
+        "id,word\n1,poker\n2,allow: poker face\n3,report: bet",
+        '```json\r\n// of May\r\n["poker", "allow: poker face", # a song\n"report: bet",\n]\n```',
+        "sep=;\nword;level\npoker;1\nallow: poker face;2\nreport: bet;3",
+        "poker;;\nallow: poker face;;\nreport: bet;;",
+    ],
+)
+def test_a_prefix_is_read_in_each_layout(text):
+    found = [(one.action, one.word) for one in entries_in(text, [].append)]
+    assert found == [(REFUSE, "poker"), (ALLOW, "poker face"), (REPORT, "bet")]
+
+
+@pytest.mark.parametrize(
+    "line", ["allow:", "[allow]", "allow = a b", "allowed: a b", "report - a b", "(allow: a b)"]
+)
+def test_a_line_that_resembles_a_prefix_is_named(line):
+    assert read(f"poker\ncasino\n{line}\nreport card")[1] == [3]
+
+
+@pytest.mark.parametrize(
     ("text", "words", "lines"),
     [
         (json.dumps(WORDS), WORDS, []),
         (json.dumps({"words": ["!", *WORDS]}, indent=1), WORDS, [3]),
+        ('["#ad", "t.me//a", "a,]"]', ["#ad", "t.me//a", "a,]"], []),
+        ('[\n"a"\n"b"\n]', ["a", "b"], [3, 1, 4]),
         ("a\nb\nwell, damn", ["a", "b", "well, damn"], [3]),
         ('a\n"well, damn"', ["a", "well, damn"], []),
         ("no pain, no gain", ["no pain, no gain"], [1]),
