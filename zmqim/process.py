@@ -128,3 +128,7 @@ class ProcessContext:
     """True if this storage must found no cluster, because its host has had data."""
     note_data: Callable[[], str] = str
     """Notes outside of the data folder that this host has data. Returns a warning, or ""."""
+    other_api_keys: tuple[str, ...] = field(default=(), repr=False)
+    """The key that is valid beside `api_key` during the steps of `zmqim keys api`."""
+    read_api_keys: Callable[[], tuple[str, ...]] = tuple
+    """Returns `api_key` and `other_api_keys` as they must be now. It reads a file."""

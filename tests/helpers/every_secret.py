@@ -46,6 +46,8 @@ secret_file = "keys/jwt"
 bucket = "chat"
 endpoint = "http://127.0.0.1:8333"
 secret_file = "keys/s3"
+[backup]
+folder = "/backup"
 [alerts]
 format = "dingtalk"
 url_env = "ALERT_URL"

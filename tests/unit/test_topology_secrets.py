@@ -28,6 +28,8 @@ HARMLESS = {
     "files.token_file",  # The platform renews this file, so no copy of it is of use.
     "files",
     "data.folder",
+    "backup.folder",
+    "backup.site_files",
     "files.folder",
     "files.shared_folder",
 }
@@ -136,6 +138,12 @@ def test_the_manual_has_the_list():
     ]
     section = (ROOT / "docs/operate/secure.md").read_text().partition("## All secrets")[2]
     assert re.findall(r"(?m)^\| .*", section.partition("\n## ")[0])[1:] == rows
+
+
+def test_the_manual_says_how_each_secret_changes():
+    page = (ROOT / "docs/operate/secrets.md").read_text()
+    names = {one for row in re.findall(r"(?m)^\| (.*?) \|", page) for one in row.split(", ")}
+    assert {kind.title for kind in KINDS} - names == {"list of words"}
 
 
 def place_in_manual(kind):

@@ -18,7 +18,7 @@ command prints each one with its line and key, and ends with exit code 2.
 
 A warning names a secret or certificate because of which `zmqim up` would refuse to start on this
 machine. Warnings leave the exit code at 0, because the cluster may run on other machines.
-Doubts about a list of words stop no start, so --json has them under "notes".
+Doubts about a list of words or the JWT secret stop no start, so --json has them under "notes".
 
 If the topology does not name the newest `defaults`, a line says each thing that they would change.
 """
@@ -42,6 +42,7 @@ from zmqim.commands.parts.start_checks import (
     check_search,
     check_words,
     hooks_of,
+    jwt_warnings,
 )
 from zmqim.commands.parts.topology_tables import tables_of
 from zmqim.errors import EXIT_OK, UsageError
@@ -88,7 +89,9 @@ def run(arguments: Mapping[str, Any]) -> int:
     except UsageError as error:
         refusals.append(error.what)
     notes += words.notes if words else []
+    doubts = jwt_warnings(topology, topology.processes(host), data.path)
     if arguments["--json"]:
+        notes += doubts
         notes += words.warnings if words else []
         facts = {
             "file": str(path),
@@ -116,6 +119,8 @@ def run(arguments: Mapping[str, Any]) -> int:
         print(f"{difference}.")
     for note in notes:
         print(f"Note: {note}.")
+    for doubt in doubts:
+        print(f"Warning: {doubt}.")
     for refusal in refusals:
         print(f"Warning: {refusal}")
     then = ", but `zmqim up` would refuse to start on this machine" if refusals else ""

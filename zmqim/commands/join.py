@@ -52,7 +52,7 @@ from zmqim.ids import ClusterId, NodeName
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import given_bus_key
 from zmqim.node.cluster import running_cluster
-from zmqim.node.folders import DataFolder, api_key_path, read_api_key
+from zmqim.node.folders import DataFolder, api_key_path, api_key_text
 from zmqim.node.joining import Introduction, Token, read_token, text_of, write_host
 from zmqim.node.supervising.ports import check_ports
 from zmqim.node.supervising.supervisor import SAFE_PYTHON
@@ -205,7 +205,7 @@ def _key_path(topology: Topology, data: DataFolder, found: Introduction) -> Path
         raise _other_key(BUS_KEY_VARIABLE)
     path = api_key_path(topology, data)
     is_own = path is None or (path != data.api_key and path.exists())
-    if is_own and read_api_key(path) != found.api_key:
+    if is_own and api_key_text(path) != found.api_key:
         raise _other_key(str(path or API_KEY_VARIABLE))
     return path
 

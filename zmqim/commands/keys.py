@@ -1,5 +1,5 @@
-"""Show or replace the key of the HTTP API, and manage further keys with names. Manage the key that
-encrypts the bus.
+"""Show or replace the key of the HTTP API, and manage further keys with names. Change the secret of
+JWTs, and the key that encrypts the bus.
 
 Usage:
   zmqim keys (show | new) [--data DIR]
@@ -7,19 +7,31 @@ Usage:
   zmqim keys list [--json] [--data DIR]
   zmqim keys revoke NAME [--data DIR]
   zmqim keys link [--data DIR]
+  zmqim keys api (new | use | forget) [--file FILE] [--data DIR]
   zmqim keys jwt [--data DIR]
+  zmqim keys jwt new [--file FILE] [--data DIR]
+  zmqim keys jwt forget [--force] [--file FILE] [--data DIR]
   zmqim keys bus (show | new | use | forget) [--data DIR]
 
 Options:
   --scope SCOPES  What the key may do: read, send, manage and moderate, with commas between them.
   --json          Print one line of JSON instead of a table.
+  --file FILE     The file that the topology names for the secret. Root must give it if the file
+                  does not belong to the cluster's user.
+  --force         Forget the old secret although no JWT of the new one has logged in.
   --data DIR      The data folder of the cluster [default: zmqim-data].
   -h --help       Show this.
 
 `show` prints only the key. `new` writes another key into the data folder. Each gateway uses it from
-its own next start on, also after a crash or `zmqim apply`. So restart the gateways at once, or
-first give the backends keys with names. If the topology has `api_key_file`, change the key in that
-file yourself. Backends send the key in the header `token`, or as `Authorization: Bearer …`.
+its own next start on, also after a crash or `zmqim apply`. So restart the gateways at once.
+Backends send the key in the header `token`, or as `Authorization: Bearer …`.
+
+`api` changes that key without a restart, also in an `api_key_file`. With several hosts, copy the
+file to the others after each step:
+
+  zmqim keys api new      prints a key that is valid beside the old one. Give it to your backends.
+  zmqim keys api use      lets the gateways sign access tokens and file addresses with the new key.
+  zmqim keys api forget   makes the old key invalid.
 
 `add` makes a key with a name, and prints it once, because only a hash of it is stored. The key
 can make the calls of its scopes (docs/build/http.md). `add` and `revoke` take effect at once, also
@@ -29,6 +41,11 @@ in a running cluster. The other hosts of a cluster need a copy of the file that 
 the link may do everything, and is valid for one hour.
 
 `jwt` prints the secret with which your backend signs JWTs, if [jwt] has `generate_secret = true`.
+With `defaults = "0.8"`, two steps change that secret or the one in `secret_file`, and log nobody
+out. With several hosts, copy the file to the others after each step:
+
+  zmqim keys jwt new      prints a secret that is valid beside the old one. Give it to your backend.
+  zmqim keys jwt forget   makes all secrets invalid except the last line of the file.
 
 The bus key encrypts the connections between the processes. Change it in three steps, while the
 cluster runs. With several hosts, finish each step on all hosts before the next step:
@@ -53,7 +70,7 @@ from rich.table import Table
 
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import print_table
-from zmqim.commands.parts import bus_keys
+from zmqim.commands.parts import api_key_steps, bus_keys, jwt_secrets
 from zmqim.commands.parts.browser_link import new_link, reachable_listener
 from zmqim.commands.parts.key_file import add_key, changing_keys, keys_in
 from zmqim.errors import EXIT_OK, NotRunning, UsageError
@@ -63,7 +80,6 @@ from zmqim.http_api.scopes import Scope
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder, new_api_key, read_api_key, write_whole
 from zmqim.topology import API_KEY_VARIABLE, given_api_key, load
-from zmqim.topology.secrets import JWT_SECRET, Secret
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
 
@@ -74,13 +90,14 @@ def run(arguments: Mapping[str, Any]) -> int:
     data.check_access()
     commands: dict[str, Callable[[], None]] = {
         "bus": lambda: bus_keys.run(arguments, data),
+        "jwt": lambda: jwt_secrets.run(arguments, data),
+        "api": lambda: api_key_steps.run(arguments, data),
         "show": lambda: _show(data),
         "new": lambda: _replace(data),
         "add": lambda: _add(data, arguments["NAME"], _scopes_in(arguments["--scope"])),
         "list": lambda: _list(data, as_json=arguments["--json"]),
         "revoke": lambda: _revoke(data, arguments["NAME"]),
         "link": lambda: _link(data),
-        "jwt": lambda: _show_jwt_secret(data),
     }
     next(command for word, command in commands.items() if arguments[word])()
     return EXIT_OK
@@ -88,19 +105,6 @@ def run(arguments: Mapping[str, Any]) -> int:
 
 def _show(data: DataFolder) -> None:
     print(read_api_key(None) if given_api_key() else _stored_key(data))
-
-
-def _show_jwt_secret(data: DataFolder) -> None:
-    data.check_exists()
-    jwt = load(data.topology, key_needed=False).jwt if data.topology.exists() else None
-    secret = Secret(JWT_SECRET, ()).value(data.path) if jwt and jwt.generate_secret else ""
-    if not secret:
-        raise UsageError(
-            f"The cluster in {str(data.path)!r} has generated no secret for JWTs.",
-            hint="It does so at its start, if [jwt] has generate_secret = true. With secret_file "
-            "or secret_env, the secret is in that file or variable.",
-        )
-    print(secret)
 
 
 def _replace(data: DataFolder) -> None:
@@ -128,7 +132,7 @@ def _check_no_key_file(data: DataFolder) -> None:
     if named:
         raise UsageError(
             f"The topology has api_key_file = {named!r}. The key in the data folder is not used.",
-            hint="Write the new key into that file, then restart the cluster.",
+            hint="`zmqim keys api new` changes the key in that file, step by step.",
         )
 
 

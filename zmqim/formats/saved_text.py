@@ -6,6 +6,7 @@ Notepad and PowerShell add a byte-order mark, end lines with CR LF, or save UTF-
 from __future__ import annotations
 
 import codecs
+import re
 from pathlib import Path
 
 from zmqim.errors import UsageError
@@ -20,6 +21,7 @@ _MARKS = (
 _UNSEEN = "\N{ZERO WIDTH NO-BREAK SPACE}\N{ZERO WIDTH SPACE}\N{WORD JOINER}\0"
 """Invisible characters that editors and web pages leave around a copied key, besides white
 space."""
+_COMMENT = re.compile(r"(#|//|;).*\s|#+$")
 
 
 def read_saved_text(path: Path, what: str) -> str:
@@ -69,3 +71,10 @@ def as_seen(secret: str) -> str:
     while (stripped := secret.strip().strip(_UNSEEN)) != secret:
         secret = stripped
     return secret
+
+
+def lines_of_secret(text: str) -> list[tuple[int, str]]:
+    """Return the lines of a file with several secrets, each with its number. Leave out blank lines
+    and comments. A secret can begin with # too, so a comment also needs a blank."""
+    lines = enumerate(map(as_seen, text.split("\n")), 1)
+    return [(number, one) for number, one in lines if one and not _COMMENT.match(one)]

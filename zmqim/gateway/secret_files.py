@@ -18,7 +18,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING, Final, Generic, Protocol, TypeVar
 
 from zmqim.errors import COPY_HINT, UsageError
-from zmqim.formats.saved_text import as_seen, read_secret_file
+from zmqim.formats.saved_text import as_seen, lines_of_secret, read_secret_file
 from zmqim.store.folder.files import sync_name
 from zmqim.system.paths import absolute_path
 from zmqim.topology.file_settings import Credentials, FileSettings
@@ -160,6 +160,8 @@ def secret_of(settings: SecretPlace) -> bytes:
                 f"{settings.title} names {source}, which is empty or missing.",
                 hint="Put the key there that your backends send: WuKongIM's managerToken.",
             )
+        if "\n" in secret:
+            return _wukongim_keys(secret, f"{settings.title} names {source}")
     elif isinstance(settings, FileSettings):
         parts = ["ACCESS_KEY_ID", "SECRET_ACCESS_KEY"]
         if settings.credentials is Credentials.SESSION:
@@ -179,3 +181,20 @@ def secret_of(settings: SecretPlace) -> bytes:
             " needs it too, for the signatures.",
         )
     return secret.encode()
+
+
+def _wukongim_keys(text: str, place: str) -> bytes:
+    """Return the keys of a text with several lines, one in each line."""
+    lines = lines_of_secret(text)
+    # WuKongIM allows a short key. But a further short line may be the rest of a wrapped key.
+    short = [number for number, key in lines[1:] if len(key) < WEBHOOK_SECRET_CHARACTERS_MIN]
+    if short or not lines:
+        found = (
+            f"whose line {short[0]} is too short for a further key" if short else "without a key"
+        )
+        raise UsageError(
+            f"{place}, {found}.",
+            hint=f"Write one key in each line. A further key needs {WEBHOOK_SECRET_CHARACTERS_MIN} "
+            "characters or more.",
+        )
+    return "\n".join(key for _, key in lines).encode()

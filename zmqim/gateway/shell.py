@@ -31,6 +31,7 @@ from zmqim.errors import DeadlinePassed, WireError, ZmqimError
 from zmqim.files.location.remover import LocationRemover
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
+from zmqim.gateway.api_keys import API_KEYS_QUESTION, api_keys_of, digest_of
 from zmqim.gateway.application.before_send import hook_of
 from zmqim.gateway.application.datasource import follow_datasource
 from zmqim.gateway.budgets.port import BudgetPort
@@ -47,8 +48,7 @@ from zmqim.gateway.effects import (
 )
 from zmqim.gateway.file_upkeep import open_store, watch_store
 from zmqim.gateway.jwts.checker import JwtChecker
-from zmqim.gateway.jwts.keys import local_keys, with_secret
-from zmqim.gateway.jwts.upkeep import RefusalLog, renew_keys
+from zmqim.gateway.jwts.upkeep import JWT_QUESTION, JwtUpkeep, RefusalLog
 from zmqim.gateway.listeners.bounded_socket import SHARED
 from zmqim.gateway.plugin import (
     ALLOWED,
@@ -202,6 +202,7 @@ class Shell:
         self._serve_call: Callable[[bytes], Awaitable[bytes]] | None = None
         self._hook: BeforeSend | None = None
         self.jwt_checker: JwtChecker | None = None
+        self._jwt_upkeep: JwtUpkeep | None = None
         self.files: FileStore | None = None
         self.thumbnails = Thumbnails()
         self.locations = LocationRemover()
@@ -244,6 +245,9 @@ class Shell:
         context.metrics.counters("bus", "Counts of the bus.", self._endpoint.counters)
         for fd in self._endpoint.fds():
             self._loop.add_reader(fd, self._want_turn)
+        context.control.add(
+            API_KEYS_QUESTION, lambda: {"keys": digest_of(api_keys_of(self.context))}
+        )
         self._loop.add_reader(context.control.fileno(), self._serve_control)
         self._loop.add_reader(context.stopping.fileno(), self._look_at_stopping)
         self._want_turn()
@@ -259,10 +263,11 @@ class Shell:
         if not context.topology.check_tokens:
             self._core.accept_any_token()
         if context.topology.jwt is not None:
-            jwt = with_secret(context.topology.jwt, context.data)
-            checker = self.jwt_checker = JwtChecker(jwt, local_keys(jwt), CLOCK.lag_ms)
+            upkeep = self._jwt_upkeep = JwtUpkeep(context.topology.jwt, context, self)
+            checker = self.jwt_checker = upkeep.checker
+            context.control.add(JWT_QUESTION, upkeep.answer)
             self._core.accept_jwts(checker)
-            self._call_application(renew_keys(checker, self, context.logger))
+            self._call_application(upkeep.renew_keys())
             self._call_application(RefusalLog(checker, context.logger).run())
         if context.topology.files is not None:
             store = self.files = open_store(context.topology, context.data)
@@ -525,6 +530,7 @@ class Shell:
             )
         )
         self._lag_ms = 0
+        self._follow_api_keys()
         self._endpoint.set_fingerprints(self.context.fingerprints())
         if now >= self._probe_at:
             self._probe_at = Milliseconds(now + self._probe_pause_ms)
@@ -532,6 +538,12 @@ class Shell:
         if self._is_open and self._core.ready and not self._was_ready:
             self._was_ready = True
             self.context.ready()
+
+    def _follow_api_keys(self) -> None:
+        keys = self.context.read_api_keys()
+        if keys and keys != api_keys_of(self.context):
+            self.context = replace(self.context, api_key=keys[0], other_api_keys=keys[1:])
+            self.context.logger.info("took over a change of the API key", valid=len(keys))
 
     def _gauges(self) -> Mapping[str, int]:
         return {**self._core.gauges(), "partitions_leaderless": self._core.leaderless(_now())}
@@ -553,6 +565,9 @@ class Shell:
         notes = self._turned_away.recent(now, NOTES)
         if self._word_watch is not None:
             notes += self._word_watch.notes
+        if self._jwt_upkeep is not None:
+            problems += filter(None, [self._jwt_upkeep.problem()])
+            notes += self._jwt_upkeep.notes()
         few_files = files_warning(self.context.topology.limits.sessions_max, len(self._connections))
         return {
             **self._endpoint.seen(),

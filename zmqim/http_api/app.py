@@ -41,7 +41,7 @@ def make_app(
     """Return the application for one HTTP listener of a gateway.
 
     The calls under /bench/v1 work only if `bench_is_on`. Callers need the API key if `needs_key`,
-    as each call declares. WuKongIM's own calls also take the key that `wukongim_key` returns,
+    as each call declares. WuKongIM's own calls also take each line that `wukongim_key` returns,
     unless it is empty. With None, they need no key. The calls under /me/ exist if `serves_users`,
     and nothing else exists unless `serves_backends`. Each listener serves the addresses of files.
     """

@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from zmqim.gateway.api_keys import api_keys_of
 from zmqim.http_api.admission.memory import AnswerMemory, Holding
 from zmqim.http_api.admission.public_calls import PublicRefusal
 from zmqim.http_api.admission.rates import TooManyRequests
@@ -58,7 +59,7 @@ class Dispatcher:
         self._document_memory = AnswerMemory()
         """Readers of the document need no key, so they must not hold up the backends."""
         self._bench_is_on = bench_is_on
-        self._key = port.context.api_key.encode() if needs_key else None
+        self._needs_key = needs_key
         self._wukongim_key = wukongim_key
         self._named_keys = NamedKeys(port)
 
@@ -148,14 +149,16 @@ class Dispatcher:
 
     def _key_of(self, headers: Headers, route: Route) -> ApiKey:
         """Return the key of a request. Raise `Problem` unless the key allows the call."""
-        if self._key is None or not route.needs_key:
+        if not self._needs_key or not route.needs_key:
             return _NO_KEY
-        if has_key(headers, self._key):
+        if any(has_key(headers, key.encode()) for key in api_keys_of(self._port.context)):
             return _CLUSTER_KEY
         if route.of_wukongim and self._wukongim_key is None:
             return _NO_KEY
-        if route.of_wukongim and self._wukongim_key and has_key(headers, self._wukongim_key()):
-            return _WUKONGIM_KEY
+        if route.of_wukongim and self._wukongim_key:
+            keys = self._wukongim_key().split(b"\n")
+            if any(has_key(headers, key) for key in keys):
+                return _WUKONGIM_KEY
         named, needed = self._named_keys.find(headers), route.scope
         if named is None:
             raise Problem(

@@ -8,7 +8,8 @@
                            addresses/ (the last addresses of host names),
                            clock.json and clock.confirmed (`zmqim.system.wall_clock`),
                            follow.lock (`zmqim.backup.locks`), backup_mounts.json,
-                           backup.made and backup.sent (`zmqim.node.backup_marks`)
+                           backup.made and backup.sent (`zmqim.node.backup_marks`),
+                           provider_keys.json (`zmqim.gateway.jwts.saved_keys`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.
@@ -33,6 +34,7 @@ from zmqim.formats.saved_text import read_secret_file
 from zmqim.store.folder.files import make_folders, sync_folder, sync_name
 from zmqim.system.paths import absolute_path
 from zmqim.topology import API_KEY_VARIABLE, Topology, check_api_key, given_api_key
+from zmqim.topology.loading import api_keys_in
 
 LOCK_WAIT_S = 15.0
 """Maximum time for which a new `up` waits for processes whose supervisor was killed. These
@@ -215,17 +217,21 @@ def write_json(path: Path, value: Mapping[str, object]) -> None:
     write_whole(path, orjson.dumps(value, option=orjson.OPT_INDENT_2) + b"\n")
 
 
-def write_whole(path: Path, content: bytes) -> None:
+def write_whole(path: Path, content: bytes, like: os.stat_result | None = None) -> None:
     """Write a temporary file with mode 0600 in the same folder, then rename it to `path`, durably.
 
     If root does this, the file belongs to the owner of the folder, whose processes must read it.
+    With `like`, the file gets that owner, group and mode instead.
     """
     remove_unfinished(path.parent)
     beside = ""
     try:
         fd, beside = _new_locked_file(path)
         with os.fdopen(fd, "wb") as file:
-            if os.geteuid() == 0:
+            if like is not None:
+                os.fchown(fd, like.st_uid, like.st_gid)
+                os.fchmod(fd, like.st_mode & 0o777)
+            elif os.geteuid() == 0:
                 folder = path.parent.stat()
                 os.fchown(fd, folder.st_uid, folder.st_gid)
             file.write(content)
@@ -334,6 +340,16 @@ def api_key_notes(path: Path | None, used: str, gateway: str) -> list[str]:
 
 def read_api_key(path: Path | None) -> str:
     """Return the API key. Raise UsageError if it is missing or too short."""
+    return read_api_keys(path)[0]
+
+
+def read_api_keys(path: Path | None) -> tuple[str, ...]:
+    """Return the API key, and the other valid key while the key changes."""
+    return api_keys_in(api_key_text(path))
+
+
+def api_key_text(path: Path | None) -> str:
+    """Return the lines with the API keys. Raise UsageError if a key is missing or too short."""
     if path is None:
         key = given_api_key()
         if not key:

@@ -19,7 +19,7 @@ from zmqim.errors import UsageError, ZmqimError
 from zmqim.formats.base64_text import base64_bytes
 from zmqim.formats.saved_text import read_saved_text
 from zmqim.ids import NodeName
-from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_whole
+from zmqim.node.folders import DataFolder, api_key_path, api_key_text, write_whole
 from zmqim.process import NAMED_KEYS_FILE
 from zmqim.topology import load
 
@@ -47,6 +47,7 @@ class Introduction(msgspec.Struct, frozen=True):
     """The hosts with live processes."""
     bus_keys: tuple[str, ...] = ()
     api_key: str = ""
+    """With its second line, while the key changes."""
     named_keys: str = ""
     """The content of the file with the named keys of the HTTP API."""
     error: str = ""
@@ -87,7 +88,7 @@ def secrets_of(data: DataFolder, bus_keys: KeyReader) -> dict[str, object]:
         return {"error": "The bus of this cluster also accepts connections without a key."}
     named = data.path / NAMED_KEYS_FILE
     try:
-        api_key = read_api_key(api_key_path(load(data.topology, key_needed=False), data))
+        api_key = api_key_text(api_key_path(load(data.topology, key_needed=False), data))
         named_keys = read_saved_text(named, "The file") if named.exists() else ""
     except (OSError, ZmqimError) as error:
         return {"error": f"A host of the cluster cannot read its own keys: {error}"}

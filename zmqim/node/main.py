@@ -36,11 +36,12 @@ from zmqim.bus.effects import Peer
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_OK, DamagedData, ZmqimError
 from zmqim.ids import Incarnation, NodeUuid, gateway_of
+from zmqim.node.api_keys import ApiKeys
 from zmqim.node.bus_keys import QUESTION, BusKeys
 from zmqim.node.changes.board import Board
 from zmqim.node.cluster import ask_all, running_cluster
 from zmqim.node.control import Answer, ControlServer
-from zmqim.node.folders import DataFolder, api_key_notes, api_key_path, read_api_key
+from zmqim.node.folders import DataFolder, api_key_path
 from zmqim.node.joining import secrets_of
 from zmqim.node.learned_topology import LearnedTopology
 from zmqim.node.reports import ReportWriter
@@ -133,7 +134,7 @@ def _run(
         QUESTION: bus_keys.answer,
     }
     control = ControlServer(data.run, me.name, answers, facts)
-    key = read_api_key(api_key_path(topology, data)) if me.role is Role.GATEWAY else ""
+    api_keys = ApiKeys(api_key_path(topology, data)) if me.role is Role.GATEWAY else None
     learned = LearnedTopology(data.learned(me.name), reports, logger)
 
     def keep_topology(newer: Topology) -> None:
@@ -153,11 +154,13 @@ def _run(
         control=control,
         logger=logger,
         metrics=metrics,
-        api_key=key,
-        api_key_notes=partial(api_key_notes, api_key_path(topology, data), key, me.name),
+        api_key=api_keys.keys[0] if api_keys else "",
+        other_api_keys=api_keys.keys[1:] if api_keys else (),
+        read_api_keys=api_keys.look if api_keys else tuple,
+        api_key_notes=partial(api_keys.notes, me.name) if api_keys else list,
         bus_keys=bus_keys,
         secrets=partial(secrets_of, data, bus_keys),
-        fingerprints=_fingerprints(topology, me, data, key, bus_keys),
+        fingerprints=_fingerprints(topology, me, data, api_keys, bus_keys),
         cluster_status=partial(_cluster_status, data),
         board=Board().answer,
         reads_files=reads_files,
@@ -178,14 +181,21 @@ def _run(
 
 
 def _fingerprints(
-    topology: Topology, me: Process, data: DataFolder, api_key: str, bus_keys: BusKeys
+    topology: Topology, me: Process, data: DataFolder, api_keys: ApiKeys | None, bus_keys: BusKeys
 ) -> Callable[[], dict[str, bytes]]:
     """Return the reader of the fingerprints that this process puts into its heartbeats."""
-    if me.role is not Role.GATEWAY or len(topology.hosts) < 2:
+    if api_keys is None or len(topology.hosts) < 2:
         return dict
     from zmqim.node.shared_secrets import SharedSecrets  # Routers and storages need no HTTP API.
 
-    return SharedSecrets(topology, me.host, data.path, api_key, bus_keys)
+    shared = SharedSecrets(topology, me.host, data.path, "", bus_keys)
+
+    def read() -> dict[str, bytes]:
+        # Sorted, because hosts agree while they accept the same keys, whichever one signs.
+        shared.api_key = "\n".join(sorted(api_keys.keys))
+        return shared()
+
+    return read
 
 
 def _cluster_status(data: DataFolder) -> Mapping[str, object]:

@@ -25,7 +25,7 @@ class SharedSecrets:
         """`api_key` is the key in use. A gateway follows the files of all other secrets."""
         self._secrets = [one for one in secrets_in(topology, host) if one.kind.is_shared]
         self._data = data
-        self._api_key = api_key
+        self.api_key = api_key
         self._bus_keys = bus_keys
 
     def __call__(self) -> dict[str, bytes]:
@@ -39,7 +39,7 @@ class SharedSecrets:
 
     def _value_of(self, secret: Secret) -> str:
         if secret.kind is API_KEY:
-            return self._api_key
+            return self.api_key
         if secret.kind is BUS_KEY:
             key = self._bus_keys()[0]
             return "" if key == NO_KEY else key

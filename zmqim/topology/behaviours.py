@@ -47,6 +47,9 @@ class Behaviours:
     lost_data_stops_start: bool = _since(
         V0_8, "a server that has lost its data does not start as an empty chat"
     )
+    jwt_secret_per_line: bool = _since(
+        V0_8, "each line of the JWT secret is a secret, so that it can change without a logout"
+    )
     dangers_are_problems: bool = _since(
         V0_8, "`zmqim status --check` also fails for backups, all disks and the public certificate"
     )

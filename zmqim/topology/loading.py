@@ -22,6 +22,10 @@ GATEWAY_PLUGINS = "zmqim.gateways"
 API_KEY_CHARACTERS_MIN = 16
 """Minimum length of a key that a person chose. Keys that zmqim creates have 43 characters."""
 
+NEXT_KEY = "next:"
+PREVIOUS_KEY = "previous:"
+"""The labels of a second API key. Without one, a second line may be the rest of a wrapped key."""
+
 
 def load(path: str | Path, *, key_needed: bool = True) -> Topology:
     """Read a topology file, and with `key_needed` check the API key in the environment. Raise
@@ -70,6 +74,20 @@ def given_api_key() -> str:
 
 def check_api_key(key: str, source: str) -> None:
     """Raise UsageError if the key from `source` could be guessed or has several lines."""
+    for one in api_keys_in(key):
+        _check_one_key(one, source)
+
+
+def api_keys_in(text: str) -> tuple[str, ...]:
+    """Return the API key in use. While it changes, a second line has the next or previous key."""
+    first, _, rest = text.partition("\n")
+    for label in (NEXT_KEY, PREVIOUS_KEY):
+        if rest.lstrip().startswith(label):
+            return as_seen(first), as_seen(rest.lstrip().removeprefix(label))
+    return (text,)
+
+
+def _check_one_key(key: str, source: str) -> None:
     if len(key) < API_KEY_CHARACTERS_MIN:
         raise UsageError(
             f"The API key of {source} has {len(key)} characters, fewer than "
@@ -80,7 +98,8 @@ def check_api_key(key: str, source: str) -> None:
     if "\n" in key:
         raise UsageError(
             f"The API key of {source} has more than one line.",
-            hint="Clients send the key in an HTTP header, which has only one line.",
+            hint="Clients send the key in an HTTP header, which has only one line. "
+            "`zmqim keys api new` adds a second key.",
         )
 
 

@@ -29,6 +29,7 @@ def test_the_test_below_replaces_each_file_that_a_topology_can_name():
         if "_file" in key and not key.endswith("_bytes")
     } == {
         ("", "api_key_file"),
+        ("backup", "site_files"),  # No process keeps these files.
         ("before_send", "secret_file"),
         ("listeners", "secret_file"),
         ("listeners", "wukongim_key_file"),
@@ -53,6 +54,39 @@ def issuer_key(algorithm, secret):
     return pem.decode(), signed_jwt(claims, key, algorithm)
 
 
+def change_in_steps(cluster, folder, old_jwt):
+    """Change the JWT secret, the API key and WuKongIM's key. The old ones work until the end."""
+    users = Api(cluster.http)
+
+    def keys(*words, code=0):
+        done = zmqim("keys", *words, "--data", str(cluster.data))
+        assert done.returncode == code, done
+        return done.stdout.strip()
+
+    def logins(*tokens):
+        return [users.post("/me/login", uid="ann", token=one)[0] for one in tokens]
+
+    def sends(*api_keys):
+        return [Api(cluster.http, one).send("ann", "bob", "hello")[0] for one in api_keys]
+
+    (folder / "manager").write_text(f"{SECRET}\n{OLD}\n")
+    _, new_jwt = issuer_key("HS256", keys("jwt", "new"))
+    keys("jwt", "forget", code=2)
+    assert logins(old_jwt, new_jwt) == [200, 200]
+    keys("jwt", "forget")
+    assert logins(old_jwt, new_jwt) == [401, 200]
+    assert sends(SECRET, OLD) == [200, 200]
+
+    (folder / "api").write_text(old_key := "a" * 32)
+    new_key = keys("api", "new")
+    assert sends(old_key, new_key) == [200, 200]
+    keys("api", "use")
+    assert sends(old_key, new_key) == [200, 200]
+    keys("api", "forget")
+    assert sends(old_key, new_key) == [401, 200]
+    (folder / "api").write_text("b" * 32)
+
+
 @pytest.mark.slow
 @pytest.mark.parametrize(
     ("algorithm", "place"),
@@ -63,7 +97,7 @@ def test_no_replaced_secret_stays_valid_unnoticed(tmp_path, request, algorithm, 
     request.addfinalizer(application.stop)
     old_key, old_jwt = issuer_key(algorithm, OLD)
     new_key, new_jwt = issuer_key(algorithm, SECRET)
-    text = topology_text(extra=f'partitions = 4\napi_key_file = "{tmp_path}/api"')
+    text = topology_text(extra=f'partitions = 4\napi_key_file = "{tmp_path}/api"\ndefaults = "0.8"')
     listener = rf'{{ url = \1, me = true, wukongim_key_file = "{tmp_path}/manager" }}'
     text = hooked(tmp_path, application, re.sub(r'("http://.*?")', listener, text))
     text += f'[before_send]\nurl = "webhook://127.0.0.1:{application.port}/im"\nfail = "closed"\n'
@@ -92,6 +126,9 @@ def test_no_replaced_secret_stays_valid_unnoticed(tmp_path, request, algorithm, 
         Api(cluster.http, SECRET).sent("ann", "bob", "hello")
         events = {"msg.before_send", "msg.notify"}
         wait_for(lambda: events <= dict(application.told).keys(), 30, "signed events")
+
+        if algorithm == "HS256":
+            change_in_steps(cluster, tmp_path, new_jwt)
 
         (tmp_path / "same.toml").write_text(text)
         said = zmqim("apply", str(tmp_path / "same.toml"), "--yes", "--data", str(cluster.data))

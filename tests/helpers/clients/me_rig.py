@@ -6,7 +6,7 @@ import time
 from helpers.cores.http_rig import TOPOLOGY, HttpRig
 
 from zmqim.gateway.jwts.checker import JwtChecker
-from zmqim.gateway.jwts.keys import local_keys
+from zmqim.gateway.jwts.keys import read_local_keys
 from zmqim.http_api.app import make_app
 from zmqim.topology import parse
 from zmqim.topology.user_settings import UserFeature
@@ -23,7 +23,8 @@ class MeRig(HttpRig):
         self.port.context.topology = parse(settings + TOPOLOGY, "me.toml", api_key_given=True)
         self.port.partition.hlc = int(time.time() * 1_000) << 16
         if jwt := self.port.context.topology.jwt:
-            self.port.jwt_checker = JwtChecker(jwt, local_keys(jwt))
+            by_line = self.port.context.topology.behaviours.jwt_secret_per_line
+            self.port.jwt_checker = JwtChecker(jwt, read_local_keys(jwt, by_line=by_line).keys)
         self.restart(**listener)
 
     def restart(self, **listener):

@@ -100,6 +100,7 @@ class HttpPort:
             pending=frozenset(),
             me=topology.process(self.name),
             api_key=KEY,
+            other_api_keys=(),
             bus_keys=without_key,
             data=data,
             folder=data / self.name,

@@ -16,10 +16,11 @@ from zmqim.backup.secrets.saved import SavedSecrets, read_secrets, values_for, w
 from zmqim.cli import main
 from zmqim.commands.parts.secret_checks import check_copied_secrets, secrets_before_start
 from zmqim.errors import UsageError
+from zmqim.gateway.jwts.keys import read_local_keys
 from zmqim.gateway.secret_files import secret_of
 from zmqim.http_api.named_keys import NamedKey, read_keys, text_of
 from zmqim.node.control import CONTROL_BYTES_MAX
-from zmqim.node.folders import DataFolder
+from zmqim.node.folders import DataFolder, read_api_keys
 from zmqim.node.host_secrets import secrets_answer, secrets_in_answer
 from zmqim.telemetry.json_line import json_line
 from zmqim.topology import parse
@@ -82,6 +83,15 @@ def test_a_restore_puts_each_secret_back_byte_for_byte_and_closes_it(capsys):
     assert {name: path.read_bytes() for name, path in places.items()} == ALL
     assert {path.stat().st_mode & 0o777 for path in places.values()} == {0o600}
     assert Path("new/topology.toml").read_text() == TOPOLOGY.text
+
+
+def test_a_restore_in_the_middle_of_a_change_keeps_both_values(capsys):
+    old, new = "o" * 32, "n" * 32
+    save(ALL)
+    save(ALL | {"api_key": f"{old}\nnext: {new}\n".encode(), "jwt": f"{old}\n{new}\n".encode()}, 2)
+    assert read_api_keys(Path(restore(capsys)["api_key"]["place"])) == (old, new)
+    keys = read_local_keys(TOPOLOGY.jwt, by_line=True).keys
+    assert [key.material.decode() for key in keys[1:]] == [old, new]
 
 
 @pytest.mark.parametrize("size", [0, WORDS_FILE_BYTES_MAX])

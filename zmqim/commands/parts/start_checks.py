@@ -4,12 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
+from pathlib import Path
 
 from zmqim.backup.files.original_place import check_own_place
 from zmqim.bus.messages import Role
 from zmqim.commands.parts.notification_checks import check_service_key, services_of
 from zmqim.errors import DamagedData, DiskError, UsageError, ZmqimError
-from zmqim.gateway.jwts.keys import local_keys
+from zmqim.gateway.jwts.keys import local_keys, read_local_keys
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.secret_files import SecretPlace, secret_of
 from zmqim.gateway.words.word_file import WordFile, read_words
@@ -27,7 +29,7 @@ from zmqim.system.sqlite_support import SQLITE_ADVICE, sqlite_fault
 from zmqim.topology import Gateway, Process, Topology, load
 from zmqim.topology.http_settings import wukongim_key_of
 from zmqim.topology.notification_settings import ServiceSettings
-from zmqim.topology.secrets import secrets_in
+from zmqim.topology.secrets import JWT_SECRET, secrets_in
 from zmqim.topology.user_settings import JwtSettings
 from zmqim.topology.webhook_settings import settings_of
 
@@ -129,6 +131,19 @@ def check_words(topology: Topology, processes: Sequence[Process]) -> WordFile | 
     if topology.words_file and any(one.role is Role.GATEWAY for one in processes):
         return read_words(topology.words_file)
     return None
+
+
+def jwt_warnings(topology: Topology, processes: Sequence[Process], data: Path) -> list[str]:
+    """Return the doubts about the lines of the JWT secret, without full stops."""
+    settings = topology.jwt
+    if settings is None or not any(one.role is Role.GATEWAY for one in processes):
+        return []
+    if settings.generate_secret:
+        settings = replace(settings, secret_file=str(data / JWT_SECRET.data_file))
+    with suppress(UsageError):  # `check_hook_secrets` names a secret that cannot be used.
+        by_line = topology.behaviours.jwt_secret_per_line
+        return list(read_local_keys(settings, by_line=by_line).warnings)
+    return []
 
 
 def _last_cluster(data: DataFolder, cluster: ClusterId | None) -> str:

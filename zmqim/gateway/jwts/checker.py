@@ -6,7 +6,7 @@ refusals to the log.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from typing import Any, Final, NamedTuple, Protocol
 
@@ -15,7 +15,8 @@ import jwt
 from zmqim.chat.results import UserRow
 from zmqim.formats.jwt_keys import jwk_of
 from zmqim.gateway.jwts.claims import Accepted, Claims, WrongClaim, check_claims, shown
-from zmqim.gateway.jwts.keys import Key
+from zmqim.gateway.jwts.keys import LINES_ADVICE, Key, LocalKeys
+from zmqim.gateway.jwts.outage import Outage
 from zmqim.topology.user_settings import JwtSettings
 
 FETCH_LOOK_MS: Final = 100
@@ -58,6 +59,10 @@ class Fetches:
         self.wanted = self.begun + 1
         return self.wanted
 
+    def wake_waiters(self) -> None:
+        """Let the waiting logins look at the keys again, although no fetch has succeeded."""
+        self.succeeded = self.begun = max(self.begun, self.wanted)
+
 
 class Refusals(NamedTuple):
     """The number of JWTs with the same wrong part, and the last of these logins."""
@@ -65,6 +70,13 @@ class Refusals(NamedTuple):
     logins: int
     uid: str
     why: str
+
+
+class _Signer(NamedTuple):
+    """A key for one algorithm."""
+
+    key: Key
+    jwk: jwt.PyJWK
 
 
 class JwtChecker:
@@ -76,15 +88,34 @@ class JwtChecker:
         """`lag_ms` returns how far the gateway's time may be behind after a jump of its clock."""
         self.settings = settings
         self._lag_ms = lag_ms
+        self.keys: list[Key] = []
+        self.last_logins_ms: list[int] = []
+        """The time of the last login with each key, or 0."""
+        self.outage = Outage()
+        self._unused: list[_Signer] = []
+        self._removed: list[_Signer] = []
+        self._removed_ms = 0
         self.take_keys(keys)
         self.fetches = Fetches()
         self.unlogged: dict[str, Refusals] = {}
         """The refusals that the log does not have yet, by the wrong part of the JWT."""
 
-    def take_keys(self, keys: list[Key]) -> None:
-        """Replace all keys."""
+    def take_keys(self, keys: list[Key], *, are_saved: bool = False) -> None:
+        """Replace all keys. `are_saved` is True if they come from the disk, not the provider."""
+        self.last_logins_ms = [
+            self.last_logins_ms[self.keys.index(key)] if key in self.keys else 0 for key in keys
+        ]
         self.keys = keys
-        self._jwks = [(key, jwk_of(key.material, name)) for key in keys for name in key.algorithms]
+        self.has_saved_keys = are_saved
+        self._signers = _signers_of(keys)
+        self.outage.end()
+
+    def take_local_keys(self, found: LocalKeys, wall_ms: int) -> None:
+        """Replace all keys. Remember the removed ones, which can explain later refusals."""
+        self._removed = _signers_of(key for key in self.keys if key not in found.keys)
+        self._removed_ms = wall_ms
+        self._unused = _signers_of(found.unused)
+        self.take_keys(found.keys)
 
     def check(
         self, token: str, row: UserRow, device_flag: int, wall_ms: int, *, has_waited: bool
@@ -96,30 +127,53 @@ class JwtChecker:
             return Refused()
         algorithm, kid = header.get("alg"), header.get("kid")
         if algorithm not in self.settings.algorithms:
-            self._note("alg", row, f"the JWT's alg is {shown(algorithm)}, which [jwt] lacks")
+            self._note(
+                "alg", row, wall_ms, f"the JWT's alg is {shown(algorithm)}, which [jwt] lacks"
+            )
             return Refused()
-        claims = self._signed_claims(token, algorithm, kid)
-        if claims is None:
+        signed = _signed(self._signers, token, algorithm, kid)
+        if signed is None:
             # This holds for a known `kid` too: a provider can give an old name to a new key.
-            if self.settings.jwks_url and not has_waited:
+            if self.settings.jwks_url and (self.has_saved_keys or not has_waited):
                 return NeedsKeys(self.fetches.want_next())
             named = "" if kid is None else f", whose kid is {shown(kid)}"
-            self._note("signature", row, f"no key of [jwt] fits the signature of the JWT{named}")
+            why = f"no key of [jwt] fits the signature of the JWT{named}"
+            self._note("signature", row, wall_ms, why)
+            if not any(self.last_logins_ms):
+                self._look_for_cause(token, algorithm, row, device_flag, wall_ms)
             return Refused()
+        key, claims = signed
         try:
-            return check_claims(claims, self.settings, row, device_flag, wall_ms, self._lag_ms())
+            found = check_claims(claims, self.settings, row, device_flag, wall_ms, self._lag_ms())
         except WrongClaim as wrong:
-            self._note(wrong.name, row, str(wrong))
+            self._note(wrong.name, row, wall_ms, str(wrong))
             return Refused(str(wrong))
+        self.last_logins_ms[self.keys.index(key)] = wall_ms
+        self.outage.end()
+        return found
 
-    def _signed_claims(self, token: str, algorithm: str, kid: str | None) -> Claims | None:
-        for key, jwk in self._jwks:
-            if jwk.algorithm_name == algorithm and (kid is None or key.kid in (None, kid)):
-                with suppress(*_UNREADABLE):
-                    return jwt.decode(token, jwk, [algorithm], _SIGNATURE_ONLY)
-        return None
+    def _look_for_cause(
+        self, token: str, algorithm: str, row: UserRow, device_flag: int, wall_ms: int
+    ) -> None:
+        """Note an outage if the backend has made this JWT with a key that does not count."""
+        signed = _signed([*self._unused, *self._removed], token, algorithm, None)
+        if signed is None:
+            return
+        try:
+            found = check_claims(signed[1], self.settings, row, device_flag, wall_ms)
+        except WrongClaim:
+            return
+        if any(one.key == signed[0] for one in self._unused):
+            cause = "your backend signs with one line of the secret, but only all lines together"
+            self.outage.note_proof(f"{cause} count; {LINES_ADVICE}", wall_ms)
+        elif found.issued_ms > self._removed_ms:  # Any user can still have an earlier JWT.
+            cause = "your backend still signs with the key that was removed"
+            self.outage.note_proof(
+                f"{cause}; give it the new key, or put the old one back", wall_ms
+            )
 
-    def _note(self, part: str, row: UserRow, why: str) -> None:
+    def _note(self, part: str, row: UserRow, wall_ms: int, why: str) -> None:
+        self.outage.note_refusal(part, wall_ms)
         earlier = self.unlogged[part].logins if part in self.unlogged else 0
         self.unlogged[part] = Refusals(earlier + 1, row.uid, why)
 
@@ -128,3 +182,18 @@ class PortWithJwts(Protocol):
     """The part of a gateway's port that /me/ needs, and that plug-ins must not rely on."""
 
     jwt_checker: JwtChecker | None
+
+
+def _signers_of(keys: Iterable[Key]) -> list[_Signer]:
+    return [_Signer(key, jwk_of(key.material, name)) for key in keys for name in key.algorithms]
+
+
+def _signed(
+    signers: list[_Signer], token: str, algorithm: str, kid: str | None
+) -> tuple[Key, Claims] | None:
+    """Return the key that has signed a JWT, and the JWT's claims."""
+    for key, jwk in reversed(signers):  # The newest key is the most likely one.
+        if jwk.algorithm_name == algorithm and (kid is None or key.kid in (None, kid)):
+            with suppress(*_UNREADABLE):
+                return key, jwt.decode(token, jwk, [algorithm], _SIGNATURE_ONLY)
+    return None

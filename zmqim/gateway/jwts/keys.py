@@ -17,7 +17,8 @@ from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.serialization import load_pem_public_key
 
 from zmqim.errors import UsageError, WireError
-from zmqim.formats.saved_text import read_secret_file
+from zmqim.formats.saved_text import lines_of_secret, read_secret_file
+from zmqim.gateway.jwts.secret_lines import SECRET_LINES_MAX, candidates_in, is_one_document
 from zmqim.gateway.secret_files import create_secret, has_secret, secret_of
 from zmqim.system.paths import absolute_path
 from zmqim.topology.secrets import JWT_SECRET
@@ -25,6 +26,7 @@ from zmqim.topology.user_settings import JwtSettings
 
 PROVIDER_KEYS_MAX: Final = 100
 """Maximum number of keys in a provider's key set. When reached: the gateway keeps the old keys."""
+LINES_ADVICE: Final = 'with defaults = "0.8", each line is a secret too'
 
 _PEM_BLOCK: Final = re.compile(
     r"-----BEGIN (CERTIFICATE|(?:RSA )?PUBLIC KEY)-----[^-]*(?:-----END \1-----)?"
@@ -41,6 +43,17 @@ class Key(NamedTuple):
     """The provider's name for the key."""
 
 
+class LocalKeys(NamedTuple):
+    """The keys of the files or of the variable."""
+
+    keys: list[Key]
+    """The newest key is last."""
+    unused: tuple[Key, ...] = ()
+    """The lines that would be secrets with `defaults = "0.8"`."""
+    warnings: tuple[str, ...] = ()
+    """Sentences without full stops."""
+
+
 class _KeySet(msgspec.Struct):
     keys: list[Any]
 
@@ -52,25 +65,70 @@ def with_secret(settings: JwtSettings, data: Path) -> JwtSettings:
         return settings
     path = data / JWT_SECRET.data_file
     if not has_secret(path):
-        # 64 bytes are enough for HS512 too.
-        create_secret(path, os.urandom(32).hex())
+        create_secret(path, new_secret())
     return replace(settings, secret_file=str(path))
 
 
+def new_secret() -> str:
+    """Return a random secret. Its 64 bytes are enough for HS512 too."""
+    return os.urandom(32).hex()
+
+
 def local_keys(settings: JwtSettings) -> list[Key]:
+    """Return the keys that hold with any `defaults`. Raise UsageError as `read_local_keys` does."""
+    return read_local_keys(settings, by_line=False).keys
+
+
+def read_local_keys(settings: JwtSettings, *, by_line: bool) -> LocalKeys:
     """Return the keys of the files or of the variable. Raise UsageError if a key is missing, too
     weak or of a wrong kind."""
     if secret := secret_of(settings):
-        return [Key(secret, _algorithms_for(secret, "the secret", settings.algorithms))]
-    return [
-        Key(key, _algorithms_for(key, repr(file), settings.algorithms))
-        for file in settings.public_key_files
-        for key in _keys_of_file(file)
-    ]
+        return keys_in_secret(secret.decode(), settings, by_line=by_line)
+    return LocalKeys(
+        [
+            Key(key, _algorithms_for(key, repr(file), settings.algorithms))
+            for file in settings.public_key_files
+            for key in _keys_of_file(file)
+        ]
+    )
+
+
+def keys_in_secret(text: str, settings: JwtSettings, *, by_line: bool) -> LocalKeys:
+    """Return the keys in the text of a secret. Raise UsageError if the whole text is no key."""
+    whole = _secret_key(text, settings)
+    if "\n" not in text:
+        return LocalKeys([whole])
+    parts, doubts = [], []
+    for part in candidates_in(text):
+        try:
+            parts.append(_secret_key(part.secret, settings))
+        except UsageError:
+            if part.line:
+                doubts.append(f"line {part.line} of the JWT secret is too short to count by itself")
+        else:
+            if part.line and part.secret.startswith("#"):
+                doubts.append(f"line {part.line} of the JWT secret counts in spite of its #")
+    count = len(lines_of_secret(text))
+    if is_one_document(text):
+        warning = "the JWT secret is PEM or JSON, and its whole text counts as one secret"
+        return LocalKeys([whole], (), (f"{warning}; public keys belong in public_key_files",))
+    if not by_line:
+        warning = "the JWT secret has several lines, which together count as one secret"
+        return LocalKeys([whole], tuple(parts), (f"{warning}; {LINES_ADVICE}",))
+    if count > SECRET_LINES_MAX:
+        doubts.append(f"the JWT secret has over {SECRET_LINES_MAX} lines, so no single line counts")
+    if not count:
+        doubts.append("the JWT secret has only comments, and their text counts as the secret")
+    return LocalKeys([whole, *parts], (), tuple(doubts))
 
 
 def published_keys(document: bytes, algorithms: Sequence[str]) -> list[Key]:
     """Return the usable keys of a key set. Raise `WireError` if the document is no key set."""
+    return usable_keys(entries_in(document), algorithms)
+
+
+def entries_in(document: bytes) -> list[Any]:
+    """Return the entries of a key set. Raise `WireError` if the document is no key set."""
     try:
         entries = msgspec.json.decode(document, type=_KeySet).keys
     except (msgspec.DecodeError, UnicodeError, RecursionError):
@@ -79,6 +137,11 @@ def published_keys(document: bytes, algorithms: Sequence[str]) -> list[Key]:
         ) from None
     if len(entries) > PROVIDER_KEYS_MAX:
         raise WireError(f"its answer has more than {PROVIDER_KEYS_MAX} keys")
+    return entries
+
+
+def usable_keys(entries: Sequence[Any], algorithms: Sequence[str]) -> list[Key]:
+    """Return the keys in the entries of a key set that can check these algorithms."""
     keys = []
     for entry in entries:
         # Providers also publish keys for other purposes. These must not spoil the set.
@@ -88,6 +151,11 @@ def published_keys(document: bytes, algorithms: Sequence[str]) -> list[Key]:
                 key = jwt.PyJWK(entry).key
                 keys.append(Key(key, _algorithms_for(key, "a key", allowed), entry.get("kid")))
     return keys
+
+
+def _secret_key(text: str, settings: JwtSettings) -> Key:
+    secret = text.encode()
+    return Key(secret, _algorithms_for(secret, "the secret", settings.algorithms))
 
 
 def _may_check(entry: object, algorithm: str) -> bool:

@@ -17,7 +17,8 @@ from zmqim.errors import WireError
 from zmqim.gateway.application.http_fetch import fetch
 from zmqim.gateway.application.reporter import Reporter
 from zmqim.gateway.jwts.checker import FETCH_LOOK_MS, JwtChecker
-from zmqim.gateway.jwts.keys import published_keys
+from zmqim.gateway.jwts.keys import entries_in, usable_keys
+from zmqim.gateway.jwts.saved_keys import SAVED_KEYS_HOURS_MAX, SavedKeys, SavedSet
 from zmqim.limits import KB
 
 FETCH_PAUSE_SECONDS_MIN: Final = 3.0
@@ -32,12 +33,22 @@ KEY_SET_BYTES_MAX: Final = 512 * KB
 class ProviderWatch:
     """Gives a checker the provider's keys. `zmqim status` says why a fetch fails."""
 
-    def __init__(self, checker: JwtChecker, port: Reporter, logger: FilteringBoundLogger) -> None:
+    def __init__(
+        self,
+        checker: JwtChecker,
+        port: Reporter,
+        logger: FilteringBoundLogger,
+        saved: SavedKeys | None = None,
+    ) -> None:
         self._checker = checker
         self._port = port
         self._logger = logger
         self._fetched_at = float("-inf")
         self._fault = ""
+        self._saved = saved
+        self._answered_ms: int | None = None
+        """The start of the last fetch that gave this process a key set."""
+        self._saved_in_use: SavedSet | None = None
 
     async def run(self) -> None:
         """Follow the keys, until cancelled."""
@@ -56,6 +67,7 @@ class ProviderWatch:
         try:
             await self._take_keys()
         except WireError as error:
+            await self._take_saved_keys()
             self._report(str(error))
         else:
             fetches.succeeded = fetches.begun
@@ -63,17 +75,46 @@ class ProviderWatch:
 
     async def _take_keys(self) -> None:
         settings = self._checker.settings
-        document = await fetch(settings.jwks_url, KEY_SET_BYTES_MAX)
-        keys = published_keys(document, settings.algorithms)
-        if keys != self._checker.keys:
+        asked_ms = self._saved.wall_ms() if self._saved else 0
+        entries = entries_in(await fetch(settings.jwks_url, KEY_SET_BYTES_MAX))
+        keys = usable_keys(entries, settings.algorithms)
+        self._answered_ms, self._saved_in_use = asked_ms, None
+        if keys != self._checker.keys or self._checker.has_saved_keys:
             self._checker.take_keys(keys)
             self._logger.info("took over the keys of jwks_url", kids=[key.kid for key in keys])
+        if self._saved is not None:
+            fault = await asyncio.to_thread(self._saved.save, entries, asked_ms)
+            self._port.report("saved keys of jwks_url", fault)
         if not keys:
             raise WireError(f"it has no usable key for {', '.join(settings.algorithms)}")
+
+    async def _take_saved_keys(self) -> None:
+        """Follow the keys that other processes of this host, or an earlier life, have seen."""
+        if self._saved is None:
+            return
+        checker, found = self._checker, await asyncio.to_thread(self._saved.read)
+        keys = usable_keys(found.keys, checker.settings.algorithms) if found else []
+        if self._answered_ms is not None:
+            # Another process may have seen a withdrawal just before the provider went down.
+            kept = [key for key in checker.keys if key in keys]
+            if found and found.saved_ms > self._answered_ms and kept != checker.keys:
+                checker.take_keys(kept)
+            return
+        if found and not found.is_fresh(self._saved.wall_ms()):
+            found, keys = None, []
+        if found != self._saved_in_use:
+            self._saved_in_use = found
+            checker.take_keys(keys, are_saved=True)
+            checker.fetches.wake_waiters()
+            self._logger.info(
+                "took over the saved keys of jwks_url", kids=[key.kid for key in keys]
+            )
 
     def _report(self, fault: str) -> None:
         address = urlsplit(self._checker.settings.jwks_url).netloc.rpartition("@")[2]
         effect = "the known keys stay valid" if self._checker.keys else "no JWT can log in"
+        if self._checker.keys and self._checker.has_saved_keys:
+            effect = f"the saved keys are valid until they are {SAVED_KEYS_HOURS_MAX} hours old"
         problem = f"the jwks_url at {address} gives no keys: {fault}; {effect}; the gateway retries"
         self._port.report("jwks_url", problem if fault else "")
         if fault != self._fault:

@@ -23,6 +23,7 @@ from cryptography.hazmat.primitives.ciphers.aead import AESGCM
 
 from zmqim.bus.keys import NO_KEY, call_secret
 from zmqim.formats.base64_text import base64_bytes
+from zmqim.gateway.api_keys import api_keys_of
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.named_keys import shown_key
 from zmqim.http_api.wire.exchange import (
@@ -99,7 +100,7 @@ class Seal:
 def keys_for_calls(port: GatewayPort) -> tuple[str, ...]:
     """Return the keys that are valid for calls between gateways. A gateway calls with the first."""
     keys = tuple(key for key in port.context.bus_keys() if key != NO_KEY)
-    return keys or (port.context.api_key,)
+    return keys or api_keys_of(port.context)
 
 
 class WithSealedCalls:

@@ -9,7 +9,7 @@ from __future__ import annotations
 import asyncio
 import hmac
 from contextlib import suppress
-from functools import cached_property
+from functools import lru_cache
 from time import monotonic
 from typing import Annotated, Final, Literal, cast
 
@@ -22,6 +22,7 @@ from zmqim.chat.codes import Reason
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.formats.json_reader import JsonObject
 from zmqim.formats.jwt_keys import jwk_of
+from zmqim.gateway.api_keys import api_keys_of
 from zmqim.gateway.jwts.checker import FETCH_LOOK_MS, Fetches, NeedsKeys, PortWithJwts, Refused
 from zmqim.gateway.jwts.login_writes import writes_of_login
 from zmqim.gateway.plugin import GatewayPort
@@ -103,14 +104,11 @@ class AccessTokens:
     def _context(self) -> ProcessContext:
         return self._port.context
 
-    @cached_property
-    def _key(self) -> bytes:
-        salt = b"access tokens" + self._context.topology.cluster_id
-        return signing_key(self._context.api_key, salt)
-
-    @cached_property
-    def _jwk(self) -> jwt.PyJWK:
-        return jwk_of(self._key, _ALGORITHM)
+    @property
+    def _keys(self) -> list[jwt.PyJWK]:
+        """The valid keys. The first one signs."""
+        context = self._context
+        return [_key_of(key, context.topology.cluster_id) for key in api_keys_of(context)]
 
     async def log_in(self, data: LoginRequest, wall_ms: int) -> LoginAnswer:
         """Return a new access token. Raise `Problem` for a wrong token or a banned user."""
@@ -126,8 +124,9 @@ class AccessTokens:
         _check_ban(row)
         if by_jwt and UserFeature.PROFILES in settings.features:
             await fill_profile(self._caller, data.uid, data.token)
-        claims = Claims(data.uid, data.device_flag, expiry, by_jwt, self._login_hash(row, by_jwt))
-        token = jwt.encode(msgspec.structs.asdict(claims), self._jwk, algorithm=_ALGORITHM)
+        key = self._keys[0]
+        claims = Claims(data.uid, data.device_flag, expiry, by_jwt, _login_hash(key, row, by_jwt))
+        token = jwt.encode(msgspec.structs.asdict(claims), key, algorithm=_ALGORITHM)
         self.recent[claims.login] = User(data.uid, data.device_flag, row.send_ban, row.endings)
         seconds = (expiry - wall_ms) // 1_000
         streams: StreamMode = "none"
@@ -171,10 +170,12 @@ class AccessTokens:
     def claims_of(self, authorization: bytes, wall_ms: int) -> Claims:
         """Return the content of the header's access token. Raise `Problem` if it is not valid."""
         scheme, _, token = authorization.partition(b" ")
-        try:
-            claims = msgspec.convert(jwt.decode(token, self._jwk, algorithms=[_ALGORITHM]), Claims)
-        except (jwt.PyJWTError, ValueError, TypeError, RecursionError):
-            raise _no_access("is missing or wrong") from None
+        for key in self._keys:
+            with suppress(jwt.PyJWTError, ValueError, TypeError, RecursionError):
+                claims = msgspec.convert(jwt.decode(token, key, algorithms=[_ALGORITHM]), Claims)
+                break
+        else:
+            raise _no_access("is missing or wrong")
         if scheme.lower() != b"bearer":
             raise _no_access("needs the word Bearer before it")
         if claims.expiry_ms <= wall_ms:
@@ -188,13 +189,20 @@ class AccessTokens:
         lacks_issuer = claims.by_jwt and self._jwt is None
         if lacks_issuer:
             refuse_if_pending(self._context, Pending.LOGINS)
-        if lacks_issuer or claims.login_hash != self._login_hash(row, claims.by_jwt):
+        hashes = (_login_hash(key, row, claims.by_jwt) for key in self._keys)
+        if lacks_issuer or claims.login_hash not in hashes:
             raise _no_access("belongs to a login that has ended")
         return User(claims.uid, claims.device_flag, row.send_ban, row.endings)
 
-    def _login_hash(self, row: UserRow, by_jwt: bool) -> str:
-        state = b"%d " % row.endings + (b"jwt" if by_jwt else b"token " + row.salt + row.token_hash)
-        return hmac.digest(self._key, state, "sha256")[:12].hex()
+
+@lru_cache(maxsize=4)
+def _key_of(api_key: str, cluster_id: bytes) -> jwt.PyJWK:
+    return jwk_of(signing_key(api_key, b"access tokens" + cluster_id), _ALGORITHM)
+
+
+def _login_hash(key: jwt.PyJWK, row: UserRow, by_jwt: bool) -> str:
+    state = b"%d " % row.endings + (b"jwt" if by_jwt else b"token " + row.salt + row.token_hash)
+    return hmac.digest(key.key, state, "sha256")[:12].hex()
 
 
 async def _row(caller: Caller, uid: str, device_flag: int) -> UserRow:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import hmac
-from functools import cached_property
 
+from zmqim.gateway.api_keys import api_keys_of
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.serving.signing_key import signing_key
 
@@ -13,26 +13,30 @@ class Signer:
     """Signs short-lived addresses. Its key follows from the API key, so all gateways have it."""
 
     def __init__(self, port: GatewayPort) -> None:
-        self._context = port.context
+        self._port = port
 
-    @cached_property
-    def _key(self) -> bytes:
-        salt = b"file addresses" + self._context.topology.cluster_id
-        return signing_key(self._context.api_key, salt)
+    @property
+    def _keys(self) -> list[bytes]:
+        """The valid keys. The first one signs."""
+        context = self._port.context
+        salt = b"file addresses" + context.topology.cluster_id
+        return [signing_key(key, salt) for key in api_keys_of(context)]
 
     def access_to(self, file_id: str, expiry_ms: int) -> str:
         """Return the parameter `access` for a file and its thumbnail."""
-        return f"{expiry_ms}.{self._signature(file_id, str(expiry_ms))}"
+        return f"{expiry_ms}.{_signature(self._keys[0], file_id, str(expiry_ms))}"
 
     def allows(self, access: str, file_id: str, wall_ms: int) -> bool:
         """Return True if `access` is for this file, and has not expired."""
         expiry, _, signature = access.partition(".")
-        expected = self._signature(file_id, expiry)
-        return hmac.compare_digest(signature.encode(), expected.encode()) and wall_ms < int(expiry)
+        expected = (_signature(key, file_id, expiry).encode() for key in self._keys)
+        is_signed = any(hmac.compare_digest(signature.encode(), one) for one in expected)
+        return is_signed and wall_ms < int(expiry)
 
     def secret_of_link(self, channel_id: str, link_id: str) -> bytes:
         """Return the secret of a link into a group, so that no storage must keep it."""
-        return hmac.digest(self._key, f"link.{link_id}.{channel_id}".encode(), "sha256")
+        return hmac.digest(self._keys[0], f"link.{link_id}.{channel_id}".encode(), "sha256")
 
-    def _signature(self, file_id: str, expiry: str) -> str:
-        return hmac.digest(self._key, f"{expiry}.{file_id}".encode(), "sha256")[:16].hex()
+
+def _signature(key: bytes, file_id: str, expiry: str) -> str:
+    return hmac.digest(key, f"{expiry}.{file_id}".encode(), "sha256")[:16].hex()

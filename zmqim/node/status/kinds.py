@@ -241,6 +241,22 @@ CLIENTS_TURNED_AWAY: Final = Kind(
     fails_check=always,
     begins=r"all \S+ client connections|(new clients|HTTP callers) were turned|messages or calls",
 )
+JWTS_REFUSED: Final = Kind(
+    "jwts_refused",
+    "A gateway refuses all JWTs of your backend, so users cannot log in.",
+    "`zmqim status` says why. See docs/build/jwt.md#change-the-secret",
+    fails_check=always,
+    begins="all JWTs are refused: ",
+)
+JWT_PROVIDER_DOWN: Final = Kind(
+    "jwt_provider_down",
+    "The provider of JWTs gives no keys.",
+    "`zmqim status` has its answer, and says whether users can log in. Check the provider.",
+    minutes=3,
+    is_of_cluster=True,
+    fails_check=always,
+    begins="the jwks_url at ",
+)
 WEBHOOK_FAILING: Final = Kind(
     "webhook_failing",
     "A webhook or [before_send] fails.",

@@ -24,6 +24,8 @@ from zmqim.gateway.jwts.checker import JwtChecker, NeedsKeys, Refused
 from zmqim.gateway.jwts.claims import Accepted
 from zmqim.gateway.jwts.keys import local_keys, published_keys
 from zmqim.gateway.jwts.provider import KEY_SET_BYTES_MAX, ProviderWatch
+from zmqim.gateway.jwts.saved_keys import SAVED_KEYS_HOURS_MAX, SavedKeys
+from zmqim.store.folder.names import TEMPORARY_SUFFIX
 from zmqim.topology.user_settings import JwtSettings
 
 KEYS = {name: ec.generate_private_key(ec.SECP256R1()) for name in ("old", "new", "other", "root")}
@@ -78,16 +80,28 @@ def test_unusable_entries_do_not_spoil_a_key_set():
 class Provider:
     """A real HTTP server with a key set, and a checker that follows it."""
 
-    def __init__(self, runner, tls=None):
+    def __init__(self, runner, tls=None, folder=None):
         self.paths, self.shown, self._runner = [], {}, runner
         self.publish(entry("old"))
         self.server = RawTestServer(self._answer, host="127.0.0.1")
         runner.run(self.server.start_server(ssl=tls))
-        url = str(self.server.make_url("/keys"))
+        self.folder, self.wall_ms = folder, 1_000
+        self.start_gateway()
+
+    def start_gateway(self, path="/keys"):
+        """Start another process on the same host. Return a function that lets it look."""
+        url = str(self.server.make_url(path))
+        self.saved = self.folder and SavedKeys(self.folder, url, self._tick)
         self.checker = JwtChecker(JwtSettings(("ES256",), "app", ("chat",), jwks_url=url), [])
         port = SimpleNamespace(report=self.shown.__setitem__)
-        self._watch = ProviderWatch(self.checker, port, structlog.get_logger())
+        self._watch = ProviderWatch(self.checker, port, structlog.get_logger(), self.saved)
         self.look(0)
+        watch = self._watch
+        return lambda now: self._runner.run(watch.look(now))
+
+    def _tick(self):
+        self.wall_ms += 1
+        return self.wall_ms
 
     async def _answer(self, request):
         self.paths.append(request.path)
@@ -106,9 +120,9 @@ class Provider:
 
 
 @pytest.fixture
-def provider():
+def provider(tmp_path):
     with asyncio.Runner() as runner:
-        provider = Provider(runner)
+        provider = Provider(runner, folder=tmp_path)
         yield provider
         runner.run(provider.server.close())
 
@@ -159,7 +173,74 @@ def test_known_keys_outlast_a_broken_provider(provider, response, fault):
     assert provider.check("old") == ACCEPTED
     provider.publish(entry("old"))
     provider.look(63)
-    assert (provider.shown, provider.paths) == ({"jwks_url": ""}, ["/keys"] * 3)
+    assert (set(provider.shown.values()), provider.paths) == ({""}, ["/keys"] * 3)
+
+
+DOWN = {"status": 503}
+
+
+def test_a_gateway_that_starts_while_the_provider_is_down_has_the_keys_for_a_day(provider):
+    provider.response = DOWN
+    provider.start_gateway()
+    assert provider.check("old") == ACCEPTED
+    assert provider.checker.fetches.succeeded == 1  # The logins of the first seconds go on.
+    assert "the saved keys are valid" in provider.shown["jwks_url"]
+    # A refusal would stop the SDKs for good, although the provider may have a new key.
+    assert provider.check("new", has_waited=True) == NeedsKeys(2)
+    provider.wall_ms += SAVED_KEYS_HOURS_MAX * 3_600_000
+    provider.look(3)
+    assert isinstance(provider.check("old"), NeedsKeys)
+    assert "no JWT can log in" in provider.shown["jwks_url"]
+    provider.publish(entry("old"))
+    provider.look(6)
+    assert (provider.check("old"), provider.check("new", has_waited=True)) == (ACCEPTED, Refused())
+
+
+@pytest.mark.parametrize("fault", ["another address", "damage", "clock"])
+def test_doubtful_saved_keys_do_not_count(provider, fault):
+    provider.response = DOWN
+    if fault == "damage":
+        provider.saved.path.write_bytes(provider.saved.path.read_bytes()[:-9])
+    provider.wall_ms -= 3_600_000 * (fault == "clock")
+    provider.start_gateway("/other" if fault == "another address" else "/keys")
+    assert provider.checker.keys == []
+
+
+@pytest.mark.parametrize("entries", [[], [entry("new")]])
+def test_no_process_keeps_a_key_that_another_has_seen_withdrawn(provider, entries):
+    look, first = provider.start_gateway(), provider.checker
+    provider.publish(*entries)
+    provider.start_gateway()
+    provider.response = DOWN
+    look(60)
+    provider.start_gateway()
+    assert (first.keys, len(provider.checker.keys)) == ([], len(entries))
+    assert isinstance(provider.check("old"), NeedsKeys)
+
+
+def test_a_late_answer_brings_no_withdrawn_key_back(provider):
+    asked_ms = provider.wall_ms
+    provider.publish(entry("new"))
+    provider.look(60)
+    provider.saved.save([entry("old"), entry("new")], asked_ms)
+    assert provider.saved.read().keys == [entry("new")]
+
+
+def test_the_same_keys_are_saved_once_an_hour(provider):
+    before = provider.saved.read()
+    provider.look(60)
+    assert provider.saved.read() == before
+    provider.wall_ms += 3_600_000
+    provider.look(120)
+    assert provider.saved.read().saved_ms > before.saved_ms
+
+
+def test_withdrawn_keys_leave_a_disk_that_takes_no_new_file(provider):
+    path = provider.saved.path
+    path.with_name(path.name + TEMPORARY_SUFFIX).mkdir()
+    provider.publish(entry("new"))
+    provider.look(60)
+    assert (provider.check("new"), path.exists()) == (ACCEPTED, False)
 
 
 def test_keys_come_over_https_only_with_a_trusted_certificate(tmp_path, monkeypatch):

@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import os
+import re
 from dataclasses import replace
 from pathlib import Path
-from typing import Annotated
+from typing import Annotated, Final
 
 import msgspec
 from cryptography.exceptions import UnsupportedAlgorithm
@@ -18,9 +19,15 @@ from cryptography.hazmat.primitives.serialization import (
 
 from zmqim.errors import COPY_HINT, UsageError
 from zmqim.formats.base64_text import base64_bytes, base64_url
+from zmqim.formats.saved_text import lines_of_secret
 from zmqim.gateway.secret_files import create_secret, has_secret, secret_of
 from zmqim.topology.notification_settings import NotificationSettings, ServiceSettings
 
+VAPID_KEYS_MAX: Final = 3
+"""Maximum number of keys for Web Push. When reached: the oldest keys of the file do not count."""
+
+_KEY_OR_LINE: Final = re.compile(r"-----BEGIN [^-]+-----[^-]+-----END [^-]+-----|\S.*\S")
+_BARE_KEY: Final = re.compile(r"[\w+/-]{43}=?")
 _SCALAR_SIZE = 32
 _HINTS = {
     "webpush": f"{COPY_HINT} Otherwise create one with `zmqim notifications key FILE`.",
@@ -46,7 +53,7 @@ def checked_secret(service: ServiceSettings, known: bytes | None = None) -> byte
     if secret == known or service.name not in _HINTS:
         return secret
     try:
-        (service_account if service.name == "fcm" else signing_key)(secret)
+        {"fcm": service_account, "webpush": vapid_keys, "apns": signing_key}[service.name](secret)
     except (ValueError, TypeError, UnsupportedAlgorithm, msgspec.DecodeError):
         variable, file = service.secret_env, os.path.abspath(service.secret_file)
         source = f"the variable {variable}" if variable else f"the file {file!r}"
@@ -68,6 +75,23 @@ def signing_key(secret: bytes) -> ec.EllipticCurvePrivateKey:
     raise ValueError("it is no P-256 key")
 
 
+def vapid_keys(secret: bytes) -> list[ec.EllipticCurvePrivateKey]:
+    """Return the keys for Web Push, the newest first. The newest is the last one in the text."""
+    parts = _KEY_OR_LINE.findall(secret.decode())
+    if b"-----BEGIN" in secret:  # Tools also write the curve, the public key and attributes.
+        parts = [one for one in parts if "PRIVATE KEY" in one or _BARE_KEY.fullmatch(one)]
+    keys = [signing_key(one.encode()) for one in parts if lines_of_secret(one)]
+    if not keys:
+        raise ValueError("it has no key")
+    return keys[::-1][:VAPID_KEYS_MAX]
+
+
+def apns_key_id(secret: bytes) -> str:
+    """Return the id in a line ``key_id = KEY3456789`` of the key file, or ""."""
+    found = re.search(rb"""(?m)^key_id *[=:] *["']?(\w+)""", secret)
+    return found[1].decode() if found else ""
+
+
 def service_account(secret: bytes) -> tuple[ServiceAccount, rsa.RSAPrivateKey]:
     """Return the content of Google's key file."""
     account = msgspec.json.decode(secret, type=ServiceAccount)
@@ -86,7 +110,7 @@ def public_vapid_key(settings: NotificationSettings | None, data: Path) -> str:
     """Return the key with which browsers subscribe, or "" if the topology has no Web Push."""
     if settings is None or settings.webpush is None:
         return ""
-    return public_text(signing_key(checked_secret(with_key(settings.webpush, data))))
+    return public_text(vapid_keys(checked_secret(with_key(settings.webpush, data)))[0])
 
 
 def with_key(service: ServiceSettings, data: Path) -> ServiceSettings:

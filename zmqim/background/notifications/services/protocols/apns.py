@@ -20,7 +20,7 @@ from zmqim.background.notifications.services.bodies import (
 )
 from zmqim.background.notifications.services.connections.http2 import Http2Client
 from zmqim.background.notifications.services.connections.replies import Reply
-from zmqim.background.notifications.services.keys import signing_key
+from zmqim.background.notifications.services.keys import apns_key_id, signing_key
 from zmqim.background.notifications.services.values import (
     Answer,
     BadgeUpdate,
@@ -62,6 +62,8 @@ class Apns:
 
     def use_key(self, secret: bytes) -> None:
         self._key = jwk_of(signing_key(secret), "ES256")
+        # An id in the file changes together with its key, and needs no restart.
+        self._key_id = apns_key_id(secret) or self._settings.key_id
         self._jwt, self._issued = "", 0
         self._disconnect()  # Apple ties a connection to its first key.
 
@@ -89,7 +91,7 @@ class Apns:
     def _login(self, now: int) -> str:
         if not 0 <= now - self._issued < _LOGIN_SECONDS:
             claims = {"iss": self._settings.team_id, "iat": now}
-            self._jwt = jwt.encode(claims, self._key, "ES256", {"kid": self._settings.key_id})
+            self._jwt = jwt.encode(claims, self._key, "ES256", {"kid": self._key_id})
             self._issued = now
         return self._jwt
 

@@ -19,7 +19,7 @@ from zmqim.background.notifications.services.bodies import (
 )
 from zmqim.background.notifications.services.connections.http1 import Http1Client
 from zmqim.background.notifications.services.connections.replies import Reply
-from zmqim.background.notifications.services.keys import public_text, signing_key
+from zmqim.background.notifications.services.keys import public_text, vapid_keys
 from zmqim.background.notifications.services.push_hosts import origin_of
 from zmqim.background.notifications.services.values import (
     Answer,
@@ -36,6 +36,8 @@ _LOGIN_SECONDS: Final = 6 * 3_600
 """The gateway uses a JWT so long. The JWT is valid twice as long; services allow 24 hours."""
 _THROTTLED: Final = 406
 """Microsoft's status in place of 429."""
+_WRONG_KEY: Final = (400, 401, 403)
+"""The statuses with which a push service may refuse the key of another subscription."""
 _ADVICE: Final = {"BadJwtToken": ": Apple needs a `contact` at a public domain, and a right clock"}
 
 
@@ -49,7 +51,10 @@ class WebPush:
         self.use_key(secret)
 
     def use_key(self, secret: bytes) -> None:
-        self._login = lru_cache(maxsize=256)(partial(_login, signing_key(secret), self._contact))
+        self._logins = [
+            lru_cache(maxsize=256)(partial(_login, key, self._contact))
+            for key in vapid_keys(secret)
+        ]
 
     async def send(self, device: Device, what: Notification | BadgeUpdate) -> Answer:
         if isinstance(what, BadgeUpdate):
@@ -65,14 +70,19 @@ class WebPush:
         )
         period = int(time.time()) // _LOGIN_SECONDS
         headers = {
-            "Authorization": self._login(origin_of(device.token), period),
             "Content-Type": "application/octet-stream",
             "Content-Encoding": "aes128gcm",
             "TTL": str(self._ttl_seconds),
             "Urgency": "high",
             "Topic": tag_of(what, auth),  # Without a key, the service could guess who chats.
         }
-        return _judged(await self._http.post(device.token, headers, body))
+        # A subscription belongs to the key with which it was made, and does not say which one.
+        for login in self._logins:
+            headers["Authorization"] = login(origin_of(device.token), period)
+            reply = await self._http.post(device.token, headers, body)
+            if reply.status not in _WRONG_KEY:
+                break
+        return _judged(reply)
 
     async def close(self) -> None:
         await self._http.close()

@@ -1,0 +1,34 @@
+"""Follows the file of the API key through the steps of `zmqim keys api`.
+
+Each step keeps one key of the step before. A file without such a key is a replacement, which
+waits for the gateway's next start, because it would lock out all backends at once.
+"""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from pathlib import Path
+
+from zmqim.errors import UsageError
+from zmqim.node.folders import api_key_notes, read_api_keys
+
+
+class ApiKeys:
+    """The API keys that a gateway accepts. The gateway signs with the first."""
+
+    def __init__(self, path: Path | None) -> None:
+        """`path` is None if the keys come from the environment. Raise UsageError without a key."""
+        self._path = path
+        self.keys = read_api_keys(path)
+
+    def look(self) -> tuple[str, ...]:
+        """Read the file, and return the keys that are valid now."""
+        with suppress(UsageError):  # The supervisor names a file that cannot be used.
+            found = read_api_keys(self._path)
+            if not set(found).isdisjoint(self.keys):
+                self.keys = found
+        return self.keys
+
+    def notes(self, gateway: str) -> list[str]:
+        """Return a sentence if the file has a key that needs a restart of the gateway."""
+        return api_key_notes(self._path, self.look()[0], gateway)
