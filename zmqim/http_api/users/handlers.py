@@ -24,6 +24,9 @@ from zmqim.http_api.users.logout import log_out
 from zmqim.http_api.users.shapes import DeviceQuitRequest, OnlineDevice, TokenRequest
 from zmqim.limits import HTTP_LIST_MAX
 
+_NOT_EMPTY = {"minItems": 1, "x-also": [{"type": "array", "maxItems": 0}]}
+"""A generated client cannot read the answer to an empty list, so the schema does not offer it."""
+
 
 @post(
     "/user/token",
@@ -101,10 +104,11 @@ async def device_quit(data: DeviceQuitRequest, caller: GivenCaller) -> Ok:
     ),
 )
 async def online_status(
-    data: Annotated[list[Text], Meta(max_length=HTTP_LIST_MAX)], caller: GivenCaller
+    data: Annotated[list[Text], Meta(max_length=HTTP_LIST_MAX, extra_json_schema=_NOT_EMPTY)],
+    caller: GivenCaller,
 ) -> list[OnlineDevice] | Ok:
-    """Return the devices of these users that are online, with one row for each connection. If the
-    list of users is empty, the answer is `{"status": 200}`, as in WuKongIM."""
+    """Return the devices of these users that are online, with one row for each connection. Name at
+    least one user: an empty list gets no list but `{"status": 200}`, as in WuKongIM."""
     if not data:
         return Ok()
     return [OnlineDevice(one.uid, one.device_flag) for one in await caller.online_sessions(data)]

@@ -4,6 +4,7 @@ import re
 
 import jsonschema_rs
 import pytest
+from helpers.cores.http_rig import HttpRig
 
 from zmqim.http_api.document.openapi import document_of
 from zmqim.http_api.document.user_openapi import user_document_of
@@ -105,3 +106,18 @@ def test_each_example_of_a_request_has_the_advised_form(document):
     schemas = [one["schema"] for body in bodies for one in body["content"].values()]
     whole = {"prefixItems": schemas, "components": document["components"]}
     jsonschema_rs.Draft202012Validator(whole).validate([one["examples"][0] for one in schemas])
+
+
+def test_a_request_of_the_advised_form_gets_an_answer_of_the_advised_form():
+    """A generated client knows no `x-also`."""
+    document, rig = document_of(ROUTES), HttpRig()
+    call = document["paths"]["/user/onlinestatus"]["post"]
+
+    def fits(body, value):
+        schema = body["content"]["application/json"]["schema"]
+        return jsonschema_rs.is_valid({**schema, "components": document["components"]}, value)
+
+    for uids, is_advised in ((["ada"], True), (["nobody"], True), ([], False)):
+        answer = rig.done("/user/onlinestatus", uids)
+        found = fits(call["requestBody"], uids), fits(call["responses"]["200"], answer)
+        assert found == (is_advised, is_advised)
