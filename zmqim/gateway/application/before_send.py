@@ -7,6 +7,7 @@ changes it or refuses it.
     200  {"payload": ""}                              allowed with an empty payload
     200  {"refuse": 11, "text": "not here"}           refused with that reason code
     200  {"refuse": 0, "text": "", "payload": ""}     allowed: these fields are not set
+    200  {"allow": false, "reason_code": 200}         refused, in the words of WuKongIM v3
 
 If no usable answer comes in time, the topology's `fail` setting decides: `open` allows the message,
 and `closed` refuses it with reason 15.
@@ -44,16 +45,25 @@ if TYPE_CHECKING:
 HOOK_WARNING_MS = 10_000
 """Minimum pause between two warnings in a gateway's log that the application did not answer
 [before_send]."""
+HOOK_UNKNOWN_MS = 600_000
+"""Minimum time for which `zmqim status` names an answer with only unknown fields. An application
+may give such answers only for the few messages that it wants to refuse."""
 
 EVENT = "msg.before_send"
 FAILED = HookVerdict(
     int(Reason.SYSTEM_ERROR), text="the application that must allow messages gave no usable answer"
 )
+_UNKNOWN_SOURCE = "before_send, unknown fields"
 _TEXT_CHARACTERS_MAX = 512
 """Maximum length of the text of a refusal. When reached: the gateway cuts the text."""
 _EMPTY_PAYLOAD = re.compile(rb'"payload"\s*:\s*""')
 _STRING_OR_BRACKET = re.compile(rb'"(?:[^"\\]++|\\.)*+"?|[\[\]{}]', re.DOTALL)
-_REFUSE_MEMBER = re.compile(rb'"refuse"\s*+:[^,\[\]{}]++(?=[,}])', re.IGNORECASE)
+_PLAIN_MEMBER = re.compile(rb'"(\w++)"\s*+:[^,\[\]{}]++(?=[,}])')
+_OWN_REASONS = range(128, 256)
+"""The values of `reason_code` that count, as in WuKongIM v3."""
+_FIELD_NAME = re.compile(r"[\w.-]{1,32}", re.ASCII)
+_FIELD_NAMES_MAX = 5
+"""Maximum number of unknown fields that `zmqim status` names. When reached: it omits the others."""
 _NOT_SET = (b"null", b"false", b"0", b'"0"', b"[]")
 _UNREADABLE = (msgspec.MsgspecError, UnicodeDecodeError, RecursionError)
 
@@ -87,6 +97,10 @@ class BeforeSendReply(Decision):
 
     payload: Annotated[str, Meta(extra=BASE64)] | None = None
     text: Annotated[str | None, Meta(description="Words for the refused sender.")] = None
+    allow: Annotated[bool | None, Meta(description="false refuses the message.")] = None
+    reason_code: Annotated[
+        int | None, Meta(description="With `allow` false: a reason code from 128 to 255.")
+    ] = None
 
 
 BEFORE_SEND_KIND = EventKind(
@@ -95,6 +109,7 @@ BEFORE_SEND_KIND = EventKind(
 _DECISION = JsonReader[Decision](Decision, "the answer")
 _REPLY = JsonReader[BeforeSendReply](BeforeSendReply, "the answer")
 _NAMES = BeforeSendReply.__struct_fields__
+_NAMES_OF_V3 = ("allow", "reason_code")
 _PLAIN_REPLY = msgspec.json.Decoder(BeforeSendReply, strict=False)
 _MEMBERS = msgspec.json.Decoder(dict[str, msgspec.Raw])
 _TEXT = msgspec.json.Decoder(str)
@@ -145,6 +160,7 @@ class BeforeSend:
         self._port = port
         self._logger = logger
         self._next_warning = 0.0
+        self._unknown_until = 0.0
         self._seconds = timeout_ms / 1_000
         self._failed = ALLOWED if fails_open else FAILED
         self._asking = asyncio.Semaphore(HOOK_ASKED_MAX)
@@ -174,7 +190,20 @@ class BeforeSend:
             return self._no_answer(f"an answer that cannot be read ({error})")
         self._port.count("hook_refused" if found.reason != Reason.SUCCESS else "hook_allowed")
         self._port.report("before_send", "")
+        self._report_unknown(unknown_fields(answer) if found is ALLOWED else [])
         return found
+
+    def _report_unknown(self, names: list[str]) -> None:
+        if names:
+            self._unknown_until = asyncio.get_running_loop().time() + HOOK_UNKNOWN_MS / 1_000
+            self._port.report(
+                _UNKNOWN_SOURCE,
+                f"[before_send] got an answer with only unknown fields ({', '.join(names)}), so "
+                'the message passed; to refuse, answer {"refuse": true}, and to allow, answer {}',
+            )
+        elif self._unknown_until and asyncio.get_running_loop().time() >= self._unknown_until:
+            self._unknown_until = 0.0
+            self._port.report(_UNKNOWN_SOURCE, "")
 
     def _no_answer(self, why: str) -> HookVerdict:
         self._port.count("hook_failed")
@@ -226,6 +255,9 @@ def verdict_of(answer: bytes) -> HookVerdict:
         return ALLOWED
     reply = _reply_in(answer)
     reason = int(Reason.NOT_ALLOWED) if reply.refuse is True else reply.refuse
+    if reply.allow is False and reason in (None, 0, Reason.SUCCESS):
+        is_own = reply.reason_code in _OWN_REASONS
+        reason = reply.reason_code if is_own else int(Reason.NOT_ALLOWED)
     if reason == Reason.SUCCESS:
         raise WireError("refuse must be true, or a reason code from 2 to 255")
     if reason:
@@ -241,28 +273,44 @@ def verdict_of(answer: bytes) -> HookVerdict:
     return HookVerdict(int(Reason.SUCCESS), payload)
 
 
+def unknown_fields(answer: bytes) -> list[str]:
+    """Return the names of an answer's fields, if the gateway knows none of them. A name with
+    unusual characters becomes "?", because the names go to terminals."""
+    try:
+        names = _MEMBERS.decode(plain_text(answer)) if answer else {}
+    except _UNREADABLE:
+        return []
+    if any(name.lower() in _NAMES for name in names):
+        return []
+    return [name if _FIELD_NAME.fullmatch(name) else "?" for name in names][:_FIELD_NAMES_MAX]
+
+
 def _reply_in(answer: bytes) -> BeforeSendReply:
     """Read an answer. Keep a refusal even if its other fields are wrong, because `fail = "open"`
     would let the refused message pass."""
     try:
         return _PLAIN_REPLY.decode(answer)
     except _UNREADABLE:
-        known = _only_known(answer)
+        known, of_v3 = _only_known(answer)
+    allow = _member_of(of_v3, "allow").allow
     try:
         reply = _REPLY.read(known)
     except WireError:
-        refuse = _DECISION.read(_only_refuse(known)).refuse
-        if not refuse:
+        refuse = _member_of(known, "refuse").refuse
+        if not refuse and allow is not False:
+            _DECISION.read(_only_member(known, "refuse"))  # Its error is the more useful one.
             raise
-        return BeforeSendReply(refuse)
+        reply = BeforeSendReply(refuse)
+    reply.allow, reply.reason_code = allow, _member_of(of_v3, "reason_code").reason_code
     if reply.payload == "" and not _EMPTY_PAYLOAD.search(known):
         reply.payload = None  # The answer has `[]` or `Payload`, for a field that is not set.
     return reply
 
 
-def _only_known(answer: bytes) -> bytes:
+def _only_known(answer: bytes) -> tuple[bytes, bytes]:
     """Return an answer with only the known members, named in lower case and without escapes.
-    Keep all members if the answer is no valid JSON object.
+    Keep all members if the answer is no valid JSON object. Return the members of WuKongIM v3 as a
+    second object, because an application may use their names for other data.
 
     If the answer sets a member in two spellings, the name in lower case counts.
     """
@@ -270,16 +318,17 @@ def _only_known(answer: bytes) -> bytes:
     try:
         members = _MEMBERS.decode(text)
     except _UNREADABLE:
-        return text
+        return text, text
     known = {name: members[name] for name in _NAMES if name in members}
     for written, value in members.items():
         name = written.lower()
         if name == written or name not in _NAMES:
             continue
-        is_free = name not in members or bytes(members[name]) in _NOT_SET
+        is_free = name not in members or (name != "allow" and bytes(members[name]) in _NOT_SET)
         if is_free and _is_meant(name, value):
             known[name] = value
-    return msgspec.json.encode(known)
+    of_v3 = {name: known.pop(name) for name in _NAMES_OF_V3 if name in known}
+    return msgspec.json.encode(known), msgspec.json.encode(of_v3)
 
 
 def _is_meant(name: str, value: msgspec.Raw) -> bool:
@@ -293,9 +342,17 @@ def _is_meant(name: str, value: msgspec.Raw) -> bool:
         return False
 
 
-def _only_refuse(text: bytes) -> bytes:
+def _member_of(text: bytes, name: str) -> BeforeSendReply:
+    """Read one member of an answer, whatever the others are. An unreadable member is left out."""
+    try:
+        return _REPLY.read(_only_member(text, name))
+    except WireError:
+        return BeforeSendReply()
+
+
+def _only_member(text: bytes, name: str) -> bytes:
     """Return a JSON object without its other members. Return `text` as it is if it is no whole
-    object, or has no member `refuse`.
+    object, or has no member `name`.
 
     Valid JSON can exceed the limits of Python's decoders, for example with a number of 5,000 digits
     or with 1,000 nested lists. So this function decodes nothing, and only counts brackets.
@@ -309,8 +366,8 @@ def _only_refuse(text: bytes) -> bytes:
             depth += 1
         elif token[0] in (b"}", b"]"):
             depth -= 1
-        elif depth == 1 and (member := _REFUSE_MEMBER.match(text, token.start())):
-            members.append(member[0])
+        elif depth == 1 and (member := _PLAIN_MEMBER.match(text, token.start())):
+            members += [member[0]] if member[1].lower() == name.encode() else []
     return b"{%b}" % b",".join(members) if members and depth == 0 else text
 
 
@@ -318,6 +375,6 @@ def _empties_payload(reply: BeforeSendReply) -> bool:
     """Return True if the application asks for an empty payload.
 
     Go, Java and C# write "" for a field that is not set. Such an answer usually has 0 or "" in
-    another field too.
+    another field too. WuKongIM v3 has no empty payloads.
     """
-    return reply.refuse != 0 and reply.text != ""
+    return reply.refuse != 0 and reply.text != "" and reply.allow is None

@@ -267,6 +267,14 @@ WEBHOOK_FAILING: Final = Kind(
     fails_check=always,
     begins="webhook |before_send: ",
 )
+BEFORE_SEND_UNKNOWN_ANSWER: Final = Kind(
+    "before_send_unknown_answer",
+    "The application of [before_send] answers with only unknown fields, so these messages pass.",
+    "`zmqim status` names the fields. Use the answers in docs/build/webhooks.md.",
+    is_of_cluster=True,
+    fails_check=never,
+    begins=r"\[before_send\] got an answer",
+)
 NOTIFICATIONS_FAILING: Final = Kind(
     "notifications_failing",
     "Push notifications fail.",

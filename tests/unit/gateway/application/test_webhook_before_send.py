@@ -23,6 +23,7 @@ from zmqim.gateway.application.before_send import (
 from zmqim.gateway.application.http_post import Poster, Taken, Verdict, judge
 from zmqim.gateway.plugin import Draft, HookVerdict
 from zmqim.limits import HOOK_ASKED_MAX, PAYLOAD_BYTES_MAX, WEBHOOK_ANSWER_BYTES_MAX
+from zmqim.node.status.kinds import kind_of_report
 from zmqim.topology.webhook_settings import HookSettings
 
 DRAFT = Draft("ada", 1, "bob", "n", b"hi", 2, 0, "t", 60)
@@ -182,6 +183,92 @@ def test_escapes_and_other_members_change_no_verdict(answer: bytes, verdict: Hoo
 )
 def test_a_refusal_stands_whatever_its_other_fields_are(answer: bytes, text: str) -> None:
     assert ask(Application(answer=answer), fails_open=True) == HookVerdict(11, text=text)
+
+
+PASSES, CHANGES = ALLOWED, HookVerdict(1, b"hi")
+DOCUMENTED = {
+    "0.1": {
+        b"": PASSES,
+        b"{}": PASSES,
+        b'{"payload": "aGk="}': CHANGES,
+        b'{"refuse": 2, "text": "not here"}': HookVerdict(2, text="not here"),
+        b'{"refuse": 255}': HookVerdict(255),
+    },
+    "0.2": {
+        b"null": PASSES,
+        b'{"refuse": true}': HookVerdict(11),
+        b'{"refuse": false}': PASSES,
+        b'{"refuse": 0, "text": "", "payload": ""}': PASSES,
+        b'{"refuse": 11, "text": 7}': HookVerdict(11),
+    },
+    "0.3 to 0.6": {
+        b'{"refuse": null, "text": null, "payload": null}': PASSES,
+        b'{"Refuse": 11, "Text": "no"}': HookVerdict(11, text="no"),
+        b'{"Payload": "aGk="}': CHANGES,
+        b'{"refuse": 11, "Refuse": 12}': HookVerdict(11),
+        b'{"payload": ""}': HookVerdict(1, b""),
+        b'{"Payload": ""}': PASSES,
+        b'{"code": 0}': PASSES,
+        b'{"allow": "all", "reason_code": "OK", "payload": "aGk="}': CHANGES,
+        b'{"allow": true, "refuse": 11, "text": "no"}': HookVerdict(11, text="no"),
+        b'{"allow": false, "refuse": 40, "reason_code": 200}': HookVerdict(40),
+    },
+    "0.7": {b'{"refuse": 30}': HookVerdict(30), b'{"refuse": 65}': HookVerdict(65)},
+    "WuKongIM v3": {
+        b'{"allow": true}': PASSES,
+        b'{"allow": true, "payload": "aGk="}': CHANGES,
+        b'{"allow": true, "payload": "", "reason_code": 0}': PASSES,
+        b'{"allow": false}': HookVerdict(11),
+        b'{"allow": false, "reason_code": 128}': HookVerdict(128),
+        b'{"allow": false, "reason_code": 255, "payload": null}': HookVerdict(255),
+    },
+    "WuKongIM v3, with wrong fields": {
+        b'{"allow": false, "reason_code": 1}': HookVerdict(11),
+        b'{"allow": false, "reason_code": 127}': HookVerdict(11),
+        b'{"allow": false, "reason_code": 256}': HookVerdict(11),
+        b'{"allow": false, "reason_code": "spam"}': HookVerdict(11),
+        b'{"allow": false, "reason_code": %b}' % (5_000 * b"9"): HookVerdict(11),
+        b'{"allow": false, "reason_code": 200, "payload": {"a": 1}}': HookVerdict(200),
+        b'{"allow": false, "payload": "no base64!"}': HookVerdict(11),
+        b'{"allow": false, "refuse": "spam"}': HookVerdict(11),
+        b'{"allow": false, "refuse": 1}': HookVerdict(11),
+        b'{"allow": false, "Allow": true}': HookVerdict(11),
+        b'{"Allow": false, "text": "no"}': HookVerdict(11, text="no"),
+        b'{"why": "\xff", "allow": false}': HookVerdict(11),
+        b'{"why": %b, "allow": false}' % (5_000 * b"[" + 5_000 * b"]"): HookVerdict(11),
+    },
+}
+"""The answers that each manual added. An application may still give all of them."""
+
+
+@pytest.mark.parametrize("fails_open", [True, False])
+@pytest.mark.parametrize("manual", DOCUMENTED)
+def test_each_released_way_to_answer_works(manual: str, fails_open: bool) -> None:
+    for answer, verdict in DOCUMENTED[manual].items():
+        application = Application(answer=answer)
+        assert ask(application, fails_open=fails_open) == verdict, answer[:80]
+        assert "hook_failed" not in application.counts, answer[:80]
+
+
+def test_status_names_an_answer_with_only_unknown_fields_for_a_while(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    application = Application()
+    hook = application.hook()
+
+    def shown_after(answer: bytes) -> str:
+        application.answer = answer
+        assert asyncio.run(hook.ask(DRAFT)) == ALLOWED
+        return "".join(application.reports.values())
+
+    assert shown_after(b"{}") == shown_after(b'{"Refuse": 0, "score": 3}') == ""
+    unknown = rb'{"block": true, "\u001b[2J": "the text"}'
+    shown = shown_after(unknown)
+    assert "only unknown fields (block, ?)" in shown
+    assert kind_of_report(shown).name == "before_send_unknown_answer"
+    assert shown_after(b"{}") == shown
+    monkeypatch.setattr("zmqim.gateway.application.before_send.HOOK_UNKNOWN_MS", 0)
+    assert (shown_after(unknown), shown_after(b"{}")) == (shown, "")
 
 
 def test_a_payload_above_the_bound_is_no_answer() -> None:
