@@ -449,6 +449,9 @@ WEBHOOK_POLL_MS = 500
 WEBHOOK_POSTS_MAX = 16
 """Maximum number of partitions that one webhook of a gateway works on at once. When reached: the
 other partitions wait for their turn."""
+WEBHOOK_RETRIES_MAX = 8
+"""Maximum number of open retries of waiting channels, per webhook and gateway. When reached: the
+other retries wait for their turn."""
 WEBHOOK_RETRY_MS_MIN = 250
 """First pause before a POST is retried. It doubles each time."""
 WEBHOOK_RETRY_MS_MAX = 10_000

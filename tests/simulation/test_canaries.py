@@ -28,6 +28,7 @@ from zmqim.sim.checks.history import (
     ListOwner,
     Phone,
     Place,
+    Posts,
     Pull,
     Push,
     Received,
@@ -454,6 +455,24 @@ def report(history: History, *pages: tuple[Seen, ...], gap_at: int = -1) -> None
     ]
 
 
+def accept(history: History, *sequences: int, before_mending: int = 3) -> None:
+    """Let a picky application accept these messages of GROUP."""
+    read = {one.message_id: (one, 0, 0) for one in history.stored[GROUP]}
+    history.posts = Posts(read, [seen(one) for one in sequences], [], before_mending)
+
+
+def overtake_a_failed_message(history: History) -> None:
+    accept(history, 1, 3, 2)
+
+
+def forget_a_failed_message(history: History) -> None:
+    accept(history, 1, 3)
+
+
+def wait_for_another_channel(history: History) -> None:
+    accept(history, 1, 2, 3, before_mending=2)
+
+
 def hide_a_message_from_the_webhook(history: History) -> None:
     report(history, (seen(1), seen(3)))
 
@@ -744,6 +763,9 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-24", miss_a_message_that_nobody_deleted),
     ("I-25", keep_a_deleted_message_after_a_seal),
     ("I-25", keep_deleted_words_after_a_seal),
+    ("I-92", overtake_a_failed_message),
+    ("I-92", forget_a_failed_message),
+    ("I-92", wait_for_another_channel),
     ("I-26", hide_a_message_from_the_webhook),
     ("I-26", hide_a_message_before_a_gap),
     ("I-26", report_a_gap_without_a_reason),

@@ -279,7 +279,9 @@ class Shell:
         self._offer_presence()
         if url := context.topology.datasource:
             take = self._core.datasource_answered
-            self._call_application(follow_datasource(url, take, self, context.logger))
+            keeps_body = context.topology.behaviours.redirects_keep_body
+            asking = follow_datasource(url, take, self, context.logger, keeps_body=keeps_body)
+            self._call_application(asking)
         if context.topology.notifications is not None:
             self._core.remember_receipts()
         if gateway_of(me.name) in context.topology.notifiers:

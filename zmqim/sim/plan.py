@@ -109,6 +109,8 @@ class Plan:
     """The key of the topology, in minutes. If it is not 0, storages stay away for about so long."""
     asks_erasure: bool = False
     """True if an application asks whether the erasure of a user is complete."""
+    picky_application: bool = False
+    """True if the application of the webhook fails for chosen messages."""
     removes_webhook: bool = False
     """True if the webhook stops during the faults, and an operator makes the cluster forget it."""
     onlookers: int = 0

@@ -586,7 +586,7 @@ class Simulation:
         self._let_act(actors, 0, self.plan.safety_us)
         self._let_act(self._make_rush(), *self.plan.rush_us or (0, self.plan.safety_us))
         if self.webhook is not None:
-            self.webhook.live()
+            self.webhook.live(is_picky=self.plan.picky_application)
             if self.plan.removes_webhook:
                 delay = self.world.random.randrange(self.plan.safety_us)
                 self.world.after(delay, self.webhook.remove)

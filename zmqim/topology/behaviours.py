@@ -53,6 +53,12 @@ class Behaviours:
     dangers_are_problems: bool = _since(
         V0_8, "`zmqim status --check` also fails for backups, all disks and the public certificate"
     )
+    refused_events_keep_order: bool = _since(
+        V0_8, "a message that a webhook refuses stays ahead of the later messages of its channel"
+    )
+    redirects_keep_body: bool = _since(
+        V0_8, "webhooks and the datasource follow no redirect that would drop the request's body"
+    )
 
 
 def behaviours_of(release: Release) -> dict[str, str]:

@@ -120,7 +120,14 @@ class Gateway:
 
     def step(self, place: Cursor | None = None, ms: int = 0) -> bool:
         self.now += ms
-        return asyncio.run(self.follower.step(place or self.place, self.now))
+        return asyncio.run(self.step_with_retries(place or self.place))
+
+    async def step_with_retries(self, place: Cursor) -> bool:
+        """Make a step, and wait until it holds no event."""
+        more = await self.follower.step(place, self.now)
+        while place.backlog.holding:
+            await asyncio.sleep(0)
+        return more
 
     def take(self) -> list[tuple[str, Any]]:
         told, self.told = self.told, []

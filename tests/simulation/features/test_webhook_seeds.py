@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Hashable
 from dataclasses import replace
 from typing import Any
 
@@ -9,6 +10,7 @@ import pytest
 from helpers.cores.seeds import CALM_PLAN
 from msgspec.structs import replace as changed
 
+from zmqim.background.webhooks.waiting import CatchUp, WaitingChannels
 from zmqim.chat.queries import FollowQuery
 from zmqim.chat.results import FollowedPage
 from zmqim.sim.cluster.nodes import Cores
@@ -66,3 +68,47 @@ def test_a_message_that_the_webhook_misses_is_noticed(kind: type[Partition], wor
     # The mistake shows only in a run in which the webhook is behind at the right moment.
     found = (one for seed in range(30) for one in _violations(kind, seed))
     assert any(one.startswith("I-26") and words in one for one in found)
+
+
+PICKY_PLAN = replace(CALM_PLAN, webhook=True, picky_application=True, partitions=1)
+
+
+class _Overtaking(WaitingChannels):
+    """Lets the later messages of a channel pass its failed message."""
+
+    def admit(self, channel: Hashable, after: int, upto: int) -> bool:
+        return True
+
+
+class _AllWait(WaitingChannels):
+    """Lets all channels wait while one is held."""
+
+    def admit(self, channel: Hashable, after: int, upto: int) -> bool:
+        if len(self) and channel not in self._waits:
+            self.hold([channel], after)
+            self._waits[channel].held_after = None
+        return super().admit(channel, after, upto)
+
+    def next_catch_up(self) -> CatchUp | None:
+        is_held = any(wait.held_after is not None for wait in self._waits.values())
+        return None if is_held else super().next_catch_up()
+
+
+class _Forgetful(WaitingChannels):
+    """Stores a position behind the messages that wait."""
+
+    def settled(self, upto: int) -> int:
+        return upto
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("kind", "words"),
+    [(_Overtaking, "behind a later"), (_AllWait, "another channel"), (_Forgetful, "never got")],
+)
+def test_a_wrong_wait_is_noticed(
+    kind: type[WaitingChannels], words: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("zmqim.sim.users.applications.picky.WaitingChannels", kind)
+    found = (one for seed in range(30) for one in run(seed, plan=PICKY_PLAN).violations)
+    assert any(one.startswith("I-92") and words in one for one in found)

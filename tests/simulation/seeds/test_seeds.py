@@ -24,6 +24,7 @@ QUICK_SEEDS = (815, 920)
 SLOW_SEEDS = (
     16,
     34,
+    176,
     341,
     407,
     458,
@@ -62,6 +63,7 @@ product, so only a change of the mix calls for other seeds."""
 @pytest.mark.promise("P22")
 @pytest.mark.promise("P29")
 @pytest.mark.promise("P30")
+@pytest.mark.promise("P32")
 @seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS)
 def test_the_promises_hold_whatever_the_seed_does(seed: int) -> None:
     report = run(seed)

@@ -15,13 +15,14 @@ import asyncio
 import time
 from collections import Counter
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
+from contextlib import nullcontext, suppress
 from typing import TYPE_CHECKING, Protocol
 
 from zmqim.background.webhooks.batch import Batch, EncodedBatch, Item
 from zmqim.background.webhooks.letters import DeadLetters, letter_of
 from zmqim.background.webhooks.recipients import Unanswered
 from zmqim.background.webhooks.redaction import UNCHECKED, Redact
+from zmqim.background.webhooks.throttle import Throttle
 from zmqim.backoff import growing_pause
 from zmqim.errors import DiskError
 from zmqim.gateway.application.http_post import Taken, Verdict
@@ -44,6 +45,9 @@ WEBHOOK_FRESH_MS_MAX = 1_000
 whether the message is deleted."""
 DEAD_LETTERS_LOOK_MS = 5_000
 """Interval at which a gateway counts the dead letters for `zmqim status`."""
+
+Aside = Callable[[str, bytes], Awaitable[None]]
+"""Takes over the retries of an event, given as its name and its body."""
 
 
 class Post(Protocol):
@@ -104,6 +108,37 @@ class Delivery:
         self._failed_at = 0.0
         self._is_well = True
         self._taken: Counter[str] = Counter()
+        self._was_last_taken = True
+        self._held = 0
+        self.throttle = Throttle()
+
+    async def try_once(
+        self, event: str, body: bytes, aside: Aside, *, read_at: float = 0.0, failures: int = 0
+    ) -> tuple[int, bool]:
+        """Post an event until a POST needs a retry. Return the number of items that are left, and
+        whether that POST got no answer in time. Wait while there is no connection.
+
+        `aside` takes over a refused msg.offline. `failures` counts the earlier tries.
+
+        `read_at` is the monotonic time at which the caller read the messages. Such a caller gets
+        `Unanswered` if their partition no longer answers, and must read them again.
+        """
+        batch, tries, is_late = EncodedBatch(event, body), _Tries(0), False
+        is_allowed = failures > 0 or self.throttle.take_first_try(event)
+        while batch.waiting and is_allowed:
+            verdict = await self._try(event, batch.body_of(batch.part), read_at, failures)
+            if verdict.taken is Taken.NOBODY:
+                await self._sleep(tries.next_pause())
+            elif verdict.taken in (Taken.YES, Taken.NEVER):
+                batch.settle(verdict)
+            elif verdict.taken is Taken.REFUSED and event == MESSAGE_OFFLINE:
+                await aside(event, batch.body_of(batch.waiting))
+                batch.waiting.clear()
+            else:
+                is_late = verdict.is_late
+                break
+        await self._bury_failed(event, batch, read_at)
+        return len(batch.waiting), is_late
 
     async def deliver(
         self,
@@ -111,10 +146,11 @@ class Delivery:
         body: bytes,
         tries_max: int = WEBHOOK_TRIES_MAX,
         *,
-        aside: Callable[[str, bytes], Awaitable[None]] | None = None,
-        read_at: float = 0.0,
-    ) -> None:
+        aside: Aside | None = None,
+        failures: int = 0,
+    ) -> bool:
         """Post an event, with retries. The items that the gateway gives up become one dead letter.
+        Return False if there are such items.
 
         Only an accepted part renews the tries. So an application that fails for long costs
         `tries_max` tries for the first item, and one try for each further item.
@@ -122,18 +158,15 @@ class Delivery:
         `aside` takes over a refused msg.offline. It also takes over an item that seems to be at
         fault: the application refuses it twice, and accepts another event of this type in between.
 
-        `read_at` is the monotonic time at which the caller read the messages. Such a caller gets
-        `Unanswered` if their partition no longer answers, and must read them again.
+        `failures` counts the earlier tries of a held event. Its POSTs wait for their turn.
         """
         batch, tries = EncodedBatch(event, body), _Tries(tries_max)
         while batch.waiting:
             part, taken = batch.body_of(batch.part), self._taken[event]
-            try:
-                verdict = await self.attempt(event, await self._current(part, read_at))
-            except Unanswered:
-                if read_at:
-                    raise
-                verdict = Verdict(Taken.LATER, UNCHECKED)
+            verdict = await self._try(event, part, 0.0, failures)
+            if failures and verdict.taken is not Taken.YES:
+                failures += 1
+                tries.left = 1 if self.throttle.is_overrun else tries.left
             if aside is not None and verdict.taken is Taken.REFUSED:
                 if event == MESSAGE_OFFLINE:
                     await aside(event, batch.body_of(batch.waiting))
@@ -148,6 +181,32 @@ class Delivery:
                 # the same `message_id`. So this event is split only to avoid a dead letter.
                 stays_whole = event == MESSAGE_OFFLINE and part == body
                 await self._act_on(verdict, batch, tries, stays_whole=stays_whole)
+        await self._bury_failed(event, batch, 0.0)
+        return not batch.failed
+
+    async def pause_briefly(self) -> None:
+        """Wait for the shortest pause between two tries."""
+        await self._sleep(WEBHOOK_RETRY_MS_MIN / 1000)
+
+    def count_held(self, change: int) -> None:
+        """Count the tasks that hold events. `zmqim status` shows a problem until they end."""
+        self._held += change
+        self._report_recovery()
+
+    async def _try(self, event: str, body: bytes, read_at: float, failures: int) -> Verdict:
+        async with self.throttle.retry(event, failures) if failures else nullcontext():
+            try:
+                verdict = await self.attempt(event, await self._current(body, read_at))
+            except Unanswered:
+                if read_at:
+                    raise
+                return Verdict(Taken.NOBODY, UNCHECKED)
+            # Many healthy applications refuse most msg.offline events.
+            if event != MESSAGE_OFFLINE or verdict.taken is not Taken.REFUSED:
+                self.throttle.note(event, verdict.taken)
+            return verdict
+
+    async def _bury_failed(self, event: str, batch: EncodedBatch, read_at: float) -> None:
         if batch.failed:
             failed = batch.body_of(batch.failed)
             with suppress(Unanswered):  # The gateway checks its dead letters regularly.
@@ -179,7 +238,7 @@ class Delivery:
         elif verdict.taken is Taken.NEVER or tries.left == 1:
             batch.settle(verdict)
         elif not stays_whole and batch.split(verdict):
-            await self._sleep(WEBHOOK_RETRY_MS_MIN / 1000)
+            await self.pause_briefly()
         else:
             tries.left -= 1
             await self._sleep(tries.next_pause())
@@ -199,13 +258,11 @@ class Delivery:
     async def attempt(self, event: str, body: bytes) -> Verdict:
         """Post an event once. Show the problem in `zmqim status` if a later try may help."""
         verdict = await self._post(event, body)
-        if verdict.taken is Taken.YES:
+        self._was_last_taken = verdict.taken is Taken.YES
+        if self._was_last_taken:
             self._taken[event] += 1
             self._port.count("webhook_posts")
-            if not self._is_well:
-                self._is_well = True
-                self._port.report(self._source, "")
-                self._logger.info("the application accepts events again", webhook=self._webhook)
+            self._report_recovery()
             return verdict
         self._failed_at = time.monotonic()
         self._port.count("webhook_posts_failed")
@@ -219,6 +276,12 @@ class Delivery:
                 self._is_well = False
                 self._logger.warning(sentence)
         return verdict
+
+    def _report_recovery(self) -> None:
+        if not self._is_well and self._was_last_taken and not self._held:
+            self._is_well = True
+            self._port.report(self._source, "")
+            self._logger.info("the application accepts events again", webhook=self._webhook)
 
     async def bury(self, event: str, body: bytes, why: str) -> None:
         """Store an event as a dead letter. An msg.offline is dropped if there is no room, because

@@ -4,10 +4,8 @@ partition.
 The partition's own log stores how far the webhook has come, but at most every WEBHOOK_BOOK_MS.
 After a crash, the gateway that takes over repeats the events since then.
 
-If the application refuses a message while it accepts others, the gateway retries that message
-*aside*: in a task of its own, while the partition continues. A refused msg.offline is retried aside
-at once, because many applications always answer 400 to a message for which they cannot build a
-notification.
+If an event fails, only its channel waits (`zmqim.background.webhooks.retries`). The stored position
+stays before that event, so the gateway that takes over finds it in the log.
 
 Gateways with the same webhook share the partitions, by rendezvous hashing. While two gateways
 disagree about which gateways are live, both may deliver the same events, or neither does until they
@@ -18,23 +16,19 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import partial
 from time import monotonic
 
 from zmqim.background.log_cursor import BEHIND_THE_LOG, LogCursor, poll_pause_ms, wait_for_poll
 from zmqim.background.webhooks.delivery import Delivery
-from zmqim.background.webhooks.events import (
-    announced_body,
-    gap_body,
-    offline_body,
-    removals_body,
-    stored_body,
-)
 from zmqim.background.webhooks.mutes import MuteReader
+from zmqim.background.webhooks.page_events import events_of, page_with
 from zmqim.background.webhooks.recipients import Unanswered, offline_of
+from zmqim.background.webhooks.retries import Backlog, Retries
 from zmqim.backoff import growing_pause
 from zmqim.chat.queries import FollowQuery
-from zmqim.chat.results import FollowedPage, MessageRow
+from zmqim.chat.results import FollowedPage
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.ids import NodeName, PartitionId, gateway_of
@@ -43,17 +37,10 @@ from zmqim.ring.routers import owner_of
 from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.webhook_settings import (
     ANNOUNCED,
-    GAP,
     MESSAGE_OFFLINE,
-    MESSAGE_STORED,
     MESSAGE_UPDATED,
     WebhookSettings,
 )
-
-WEBHOOK_ASIDE_MAX = 1_000
-"""Maximum number of refused events per webhook that are retried while the webhook continues with
-later events. When reached: another refused event gets one more try, and then becomes a dead
-letter."""
 
 
 class Cursor(LogCursor):
@@ -65,14 +52,12 @@ class Cursor(LogCursor):
         """True if the application has got events that come after the stored position, or if the
         log no longer reaches back to this position."""
         self.booked_at = 0
-        self.aside: dict[asyncio.Task[None], int] = {}
-        """The tasks that retry events aside. The stored position must not pass the log index of an
-        unfinished task."""
+        self.backlog = Backlog()
 
     @property
     def settled(self) -> int:
         """The log index up to which no event needs a retry."""
-        return min([self.upto, *self.aside.values()])
+        return self.backlog.settled(self.upto)
 
 
 class WebhookFollower:
@@ -93,13 +78,12 @@ class WebhookFollower:
         self._behaviours = behaviours or Behaviours()
         self._mutes = MuteReader() if self._behaviours.offline_skips_muted else None
         self._sharing = sharing
-        self._delivery = delivery
+        self._retries = Retries(delivery, keeps_order=self._behaviours.refused_events_keep_order)
         self._asker = Asker(port, partitions)
         self._cursors = [Cursor(self._asker, settings.name, one) for one in range(partitions)]
         self._unfollowed = set(range(partitions))
         self._working = asyncio.Semaphore(WEBHOOK_POSTS_MAX)
         self._is_stopping = False
-        self._aside_count = 0
 
     def tasks(self) -> list[asyncio.Task[None]]:
         """Start one task for each partition, and return the tasks. They run until they are
@@ -115,10 +99,8 @@ class WebhookFollower:
         ]
 
     async def close(self) -> None:
-        """Cancel the events that are retried aside. The gateway that takes over repeats them."""
-        tasks = [task for cursor in self._cursors for task in cursor.aside]
-        for task in tasks:
-            task.cancel()
+        """Cancel the retries of events. The gateway that takes over repeats them."""
+        tasks = [task for cursor in self._cursors for task in cursor.backlog.cancel()]
         await asyncio.gather(*tasks, return_exceptions=True)
 
     def is_mine(self, partition: int) -> bool:
@@ -154,33 +136,70 @@ class WebhookFollower:
             retries += 1
 
     async def step(self, cursor: Cursor, now: int) -> bool:
-        """Deliver the next page of a partition. Return True if more messages are there already."""
-        with_changes = MESSAGE_UPDATED in self._settings.events
-        with_events = any(event in ANNOUNCED for event in self._settings.events)
-        with_removals = with_changes and self._behaviours.updated_tells_removals
-        wanted = with_changes, with_events, with_removals
-        query = FollowQuery(self._settings.name, cursor.upto, FOLLOWED_MESSAGES_MAX, *wanted)
-        page = await self._asker.try_read(query.at(cursor.partition))
-        if page is None:
-            return False
+        """Deliver the next page of a partition, and a page of skipped events. Return True if more
+        events are there already."""
+        more = False
+        with suppress(Unanswered):
+            if cursor.backlog.channels and self._retries.has_free_bytes:
+                more = await self._catch_up(cursor)
+            if self._has_room(now):
+                more |= await self._read_on(cursor)
+            settled = cursor.settled
+            is_worth_it = (cursor.is_dirty and settled > cursor.stored) or cursor.holds_log(settled)
+            if is_worth_it and now - cursor.booked_at >= WEBHOOK_BOOK_MS:
+                cursor.booked_at = now
+                await self._book(cursor)
+        return more
+
+    async def _read_on(self, cursor: Cursor) -> bool:
+        """Deliver the next page, without the events of the channels that wait."""
+        page = await self._read(cursor, cursor.upto)
         if page.position < 0:
             cursor.upto = -1
             await self._begin(cursor)
             return False
         self._followed(cursor.partition)
-        try:
-            await self._tell(cursor, page)
-        except Unanswered:
-            return False
-        cursor.advance(page.upto, page.position)
         has_news = bool(page.messages or page.changed or page.events or page.removals)
+        after = max(cursor.upto, page.position)
+        if waiting := cursor.backlog.channels:
+            page = page_with(page, partial(waiting.admit, after=after, upto=page.upto))
+        await self._tell(cursor, after, page)
+        cursor.advance(page.upto, page.position)
         cursor.is_dirty |= has_news or bool(page.lost_upto) or page.is_cut
-        settled = cursor.settled
-        is_worth_it = (cursor.is_dirty and settled > page.position) or cursor.holds_log(settled)
-        if is_worth_it and now - cursor.booked_at >= WEBHOOK_BOOK_MS:
-            cursor.booked_at = now
-            await self._book(cursor)
         return page.more
+
+    async def _catch_up(self, cursor: Cursor) -> bool:
+        """Deliver a page of the events that were skipped while their channels were held."""
+        catch_up = cursor.backlog.channels.next_catch_up()
+        if catch_up is None:
+            return False
+        page = await self._read(cursor, catch_up.after, catch_up.until)
+        if page.upto <= catch_up.after:  # A new leader has not written these rows yet.
+            return False
+        await self._tell(cursor, catch_up.after, page_with(page, catch_up.channels.__contains__))
+        cursor.backlog.channels.advance(catch_up, page.upto)
+        return True
+
+    async def _read(self, cursor: Cursor, after: int, until: int = 0) -> FollowedPage:
+        with_changes = MESSAGE_UPDATED in self._settings.events
+        with_events = any(event in ANNOUNCED for event in self._settings.events)
+        with_removals = with_changes and self._behaviours.updated_tells_removals
+        wanted = with_changes, with_events, with_removals
+        query = FollowQuery(self._settings.name, after, FOLLOWED_MESSAGES_MAX, *wanted, until)
+        page = await self._asker.try_read(query.at(cursor.partition))
+        if page is None:
+            raise Unanswered
+        return page
+
+    def _has_room(self, now: int) -> bool:
+        """Return True if more channels may wait. Otherwise say so in `zmqim status`."""
+        if self._retries.is_idle:
+            return True
+        count = sum(len(cursor.backlog.channels) for cursor in self._cursors)
+        has_room, name = self._retries.has_room(count, now), self._settings.name
+        text = f"webhook {name}: too many events wait for a retry, so all channels wait"
+        self._port.report(f"webhook {name}, waiting", "" if has_room else text)
+        return has_room
 
     async def _begin(self, cursor: Cursor) -> bool:
         """Register the webhook as a follower of the partition. Return False if no answer comes."""
@@ -190,46 +209,14 @@ class WebhookFollower:
             self._port.report(f"webhook {name}, following", f"webhook {name}: {refusal}")
         return refusal is not None
 
-    async def _tell(self, cursor: Cursor, page: FollowedPage) -> None:
-        name, events = self._settings.name, self._settings.events
-        deliver = partial(self._delivery.deliver, read_at=monotonic())
-        rows: list[MessageRow] = page.messages
-        wants_offline = MESSAGE_OFFLINE in events
-        offline = await offline_of(self._port, rows, self._mutes) if wants_offline else None
+    async def _tell(self, cursor: Cursor, after: int, page: FollowedPage) -> None:
+        read_at, offline = monotonic(), None
+        if MESSAGE_OFFLINE in self._settings.events:
+            offline = await offline_of(self._port, page.messages, self._mutes)
         if page.lost_upto:
             self._port.count("webhook_gaps")
-            await deliver(GAP, gap_body(name, cursor.partition, page.lost_from, page.lost_upto))
-        aside = partial(self._retry_aside, cursor, max(cursor.upto, page.position))
-        # The page's messages have their present state, so no removal of the page may follow them.
-        if page.removals:
-            await deliver(MESSAGE_UPDATED, removals_body(page.removals), aside=aside)
-        if rows and MESSAGE_STORED in events:
-            await deliver(MESSAGE_STORED, stored_body(rows), aside=aside)
-        if offline is not None:
-            for row in rows:
-                for uids in offline.slices(row):
-                    await deliver(MESSAGE_OFFLINE, offline_body(row, uids), aside=aside)
-        if page.changed:
-            await deliver(MESSAGE_UPDATED, stored_body(page.changed), aside=aside)
-        for event in events:
-            if announced := [one for one in page.events if one.name == event]:
-                await deliver(event, announced_body(announced), aside=aside)
-
-    async def _retry_aside(self, cursor: Cursor, before: int, event: str, body: bytes) -> None:
-        # If too many events are retried aside already, this one gets only one more try.
-        if self._aside_count == WEBHOOK_ASIDE_MAX:
-            await self._delivery.deliver(event, body, tries_max=1)
-            return
-        task = asyncio.create_task(self._delivery.deliver(event, body))
-        cursor.aside[task] = before
-        self._aside_count += 1
-        task.add_done_callback(partial(self._settled, cursor))
-
-    def _settled(self, cursor: Cursor, task: asyncio.Task[None]) -> None:
-        self._aside_count -= 1
-        cursor.aside.pop(task, None)
-        if not task.cancelled():
-            task.result()  # Raises an internal error, which ends the process.
+        events = events_of(self._settings, cursor.partition, page, offline)
+        await self._retries.post(cursor.backlog, after, events, read_at)
 
     async def _book(self, cursor: Cursor) -> None:
         """Store the webhook's position in the partition's log."""
@@ -241,8 +228,8 @@ class WebhookFollower:
         """Stop working for a partition that now belongs to another gateway."""
         cursor.upto = -1
         cursor.is_dirty = False
-        for task in cursor.aside:
-            task.cancel()
+        if cursor.backlog.cancel() or cursor.backlog.channels:
+            cursor.backlog = Backlog()
         self._followed(cursor.partition)
 
     def _followed(self, partition: int) -> None:

@@ -19,7 +19,7 @@ from urllib.parse import urlsplit
 from grpc import ChannelConnectivity, StatusCode, aio, ssl_channel_credentials
 
 from zmqim.gateway.application.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, Taken, Verdict
-from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX
+from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX, WEBHOOK_RETRIES_MAX
 from zmqim.system.http_resolver import addresses_of
 from zmqim.topology.webhook_settings import WebhookSettings
 
@@ -57,7 +57,7 @@ class GrpcPoster:
         self._seconds = settings.timeout_ms / 1_000
         self._tls = ssl_channel_credentials(_trusted_certificates()) if settings.tls else None
         self._idle: list[aio.Channel] = []
-        self._places = asyncio.Semaphore(WEBHOOK_POSTS_MAX + 1)
+        self._places = asyncio.Semaphore(WEBHOOK_POSTS_MAX + WEBHOOK_RETRIES_MAX + 1)
 
     async def post(self, event: str, body: bytes) -> Verdict:
         """Send an event to the application, and return the verdict."""

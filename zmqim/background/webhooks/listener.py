@@ -53,7 +53,8 @@ class WebhookListener:
         """Start the tasks of the webhook. Raise UsageError if its secret is missing or too
         short."""
         settings, context = self._settings, self._port.context
-        poster = self._poster = new_poster(self._url, settings)
+        behaviours = context.topology.behaviours
+        poster = self._poster = new_poster(self._url, settings, behaviours)
         letters = letters_of(context.folder, settings.name)
         name, address = settings.name, poster.address
         redact = partial(redacted, self._port)
@@ -61,7 +62,6 @@ class WebhookListener:
         if isinstance(poster, Poster):
             secret = watch_of(settings, poster, self._port, context.logger)
             self._watch(asyncio.create_task(secret.run()))
-        behaviours = context.topology.behaviours
         if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions

@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, TypeAlias
 
 from zmqim.gateway.application.http_post import Poster
 from zmqim.gateway.secret_files import secret_of
+from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.webhook_settings import WebhookSettings
 
 if TYPE_CHECKING:
@@ -14,7 +15,9 @@ if TYPE_CHECKING:
 AnyPoster: TypeAlias = "Poster | GrpcPoster"
 
 
-def new_poster(url: str, settings: WebhookSettings) -> AnyPoster:
+def new_poster(
+    url: str, settings: WebhookSettings, behaviours: Behaviours | None = None
+) -> AnyPoster:
     """Return the connections to a webhook's application. Raise UsageError if its secret is missing
     or too short."""
     if settings.grpc:
@@ -22,4 +25,5 @@ def new_poster(url: str, settings: WebhookSettings) -> AnyPoster:
         from zmqim.background.webhooks.grpc_post import GrpcPoster  # noqa: PLC0415
 
         return GrpcPoster(url, settings)
-    return Poster(url, settings, secret_of(settings))
+    keeps_body = behaviours is not None and behaviours.redirects_keep_body
+    return Poster(url, settings, secret_of(settings), keeps_body=keeps_body)

@@ -26,7 +26,7 @@ def poster_of(topology: Topology, gateway: str, webhook: str) -> AnyPoster:
         for listener in process.listeners:
             settings = dict(listener.settings)
             if process.name == gateway and settings.get("name") == webhook:
-                return new_poster(listener.url, settings_of(settings))
+                return new_poster(listener.url, settings_of(settings), topology.behaviours)
     raise UsageError(
         f"The topology has no webhook {webhook!r} at {gateway} any more.",
         hint="You can still show and drop its dead letters.",

@@ -36,6 +36,8 @@ async def follow_datasource(
     port: Reporter,
     logger: FilteringBoundLogger,
     sleep: Pause = asyncio.sleep,
+    *,
+    keeps_body: bool = False,
 ) -> None:
     """Give each answer to `take`, until cancelled. `zmqim status` says why there is no answer."""
     address = urlsplit(url).netloc.rpartition("@")[2]
@@ -43,7 +45,7 @@ async def follow_datasource(
     while True:
         problem = ""
         try:
-            take(_uids_in(await fetch(url, ANSWER_BYTES_MAX, _QUESTION)))
+            take(_uids_in(await fetch(url, ANSWER_BYTES_MAX, _QUESTION, keeps_body=keeps_body)))
         except WireError as error:
             problem = (
                 f"the datasource at {address} does not name its system uids: {error}; the gateway "

@@ -11,14 +11,17 @@ from yarl import URL
 
 from zmqim.errors import WireError
 from zmqim.gateway.application.http_post import BAD_TLS, NO_CONNECTION, TOO_LATE, read_answer
-from zmqim.gateway.application.redirects import post_json
+from zmqim.gateway.application.redirects import post_json, status_text
 from zmqim.limits import WEBHOOK_TIMEOUT_MS
 from zmqim.system.http_resolver import new_connector
 
 
-async def fetch(url: str, bytes_max: int, question: object = None) -> bytes:
+async def fetch(
+    url: str, bytes_max: int, question: object = None, *, keeps_body: bool = False
+) -> bytes:
     """Return the answer to a GET, or to a POST of `question` as JSON. Raise `WireError` with a
-    sentence that shows nothing of the URL. Only a POST follows redirects."""
+    sentence that shows nothing of the URL. Only a POST follows redirects, and with `keeps_body`
+    only those that repeat the POST."""
     try:
         async with (
             asyncio.timeout(WEBHOOK_TIMEOUT_MS / 1_000),
@@ -28,7 +31,7 @@ async def fetch(url: str, bytes_max: int, question: object = None) -> bytes:
                 headers={"Accept-Encoding": "identity"},
                 auto_decompress=False,
             ) as session,
-            await _answer_to(session, url, question) as answer,
+            await _answer_to(session, url, question, keeps_body) as answer,
         ):
             status, content = answer.status, await read_answer(answer.content, bytes_max)
     except aiohttp.ClientSSLError:
@@ -40,15 +43,17 @@ async def fetch(url: str, bytes_max: int, question: object = None) -> bytes:
     except (aiohttp.ClientError, ValueError) as error:
         raise WireError(f"no HTTP answer ({type(error).__name__})") from None
     if status != HTTPStatus.OK:
-        raise WireError(f"HTTP status {status}")
+        raise WireError(status_text(answer))
     if len(content) > bytes_max:
         raise WireError(f"its answer has more than {bytes_max:,} bytes")
     return content
 
 
 async def _answer_to(
-    session: aiohttp.ClientSession, url: str, question: object
+    session: aiohttp.ClientSession, url: str, question: object, keeps_body: bool
 ) -> aiohttp.ClientResponse:
     if question is None:
         return await session.get(url, allow_redirects=False)
-    return await post_json(session, URL(url), json.dumps(question).encode(), {})
+    return await post_json(
+        session, URL(url), json.dumps(question).encode(), {}, keeps_body=keeps_body
+    )

@@ -26,8 +26,8 @@ from yarl import URL
 
 from zmqim.errors import WireError
 from zmqim.formats.packed_bytes import unpack
-from zmqim.gateway.application.redirects import REDIRECTS_MAX, post_json
-from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX
+from zmqim.gateway.application.redirects import REDIRECTS_MAX, post_json, status_text
+from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX, WEBHOOK_RETRIES_MAX
 from zmqim.system.http_resolver import new_connector
 from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
@@ -97,9 +97,12 @@ class Poster:
         url: str,
         settings: WebhookSettings | HookSettings,
         secret: bytes,
-        connections_max: int = WEBHOOK_POSTS_MAX + 1,
+        connections_max: int = WEBHOOK_POSTS_MAX + WEBHOOK_RETRIES_MAX + 1,
+        *,
+        keeps_body: bool = False,
     ) -> None:
-        """`url` is the URL in the topology, such as ``webhook://HOST:PORT/PATH``."""
+        """`url` is the URL in the topology, such as ``webhook://HOST:PORT/PATH``. With
+        `keeps_body`, a redirect that would drop the body is a refusal."""
         parts = urlsplit(url)
         host = f"[{parts.hostname}]" if ":" in (parts.hostname or "") else parts.hostname
         self.address = f"{host}:{parts.port}"
@@ -109,6 +112,7 @@ class Poster:
         """Empty if the calls are not signed."""
         self._login: dict[str, str] = {}
         self._redirects_max = 0
+        self._keeps_body = keeps_body
         if isinstance(settings, WebhookSettings):
             if settings.follow_redirects:
                 self._redirects_max = REDIRECTS_MAX
@@ -172,13 +176,18 @@ class Poster:
         url = URL(self._url).extend_query(event=event)
         async with (
             asyncio.timeout(self._seconds),
-            await post_json(self._session, url, body, headers, self._redirects_max) as answer,
+            await post_json(
+                self._session, url, body, headers, self._redirects_max, keeps_body=self._keeps_body
+            ) as answer,
         ):
             content = await read_answer(answer.content, WEBHOOK_ANSWER_BYTES_MAX)
             packing = answer.headers.get("Content-Encoding", "").lower()
             if packing and not content and _has_marked_end(answer):
                 packing = ""  # Some servers name a packing for an empty body too.
-            return judge(answer.status), content, packing
+            verdict = judge(answer.status)
+            if verdict.taken is Taken.REFUSED:
+                verdict = verdict._replace(why=status_text(answer))
+            return verdict, content, packing
 
     async def close(self) -> None:
         """Close the connections."""

@@ -1,7 +1,8 @@
 """Send a POST, and follow redirects as Go's HTTP client does.
 
 After 307 and 308 the POST is repeated. After 301, 302 and 303 a GET without a body follows. aiohttp
-has the same rules, but would give the signature to another host.
+has the same rules, but would give the signature to another host. With `keeps_body`, a 301, 302 or
+303 is the last answer, because the answer to a GET says nothing about the body.
 """
 
 from __future__ import annotations
@@ -14,6 +15,8 @@ from yarl import URL
 
 REDIRECTS_MAX: Final = 9
 """Maximum number of redirects per call, as in Go. When reached: the next redirect is the answer."""
+_ORIGIN_CHARACTERS_MAX: Final = 100
+"""Maximum length of a redirect's target in a message. When reached: the target is cut."""
 _TO_GET: Final = (301, 302, 303)
 _SAME_METHOD: Final = (307, 308)
 _JSON: Final = {"Content-Type": "application/json"}
@@ -25,6 +28,8 @@ async def post_json(
     body: bytes,
     secret_headers: Mapping[str, str],
     redirects_max: int = REDIRECTS_MAX,
+    *,
+    keeps_body: bool = False,
 ) -> aiohttp.ClientResponse:
     """Return the last answer, which the caller must release. Only the first server gets
     `secret_headers` and the login in `url`. The caller limits the time of all requests together."""
@@ -38,7 +43,7 @@ async def post_json(
             allow_redirects=False,
         )
         target = _target_of(answer) if redirects < redirects_max else None
-        if target is None:
+        if target is None or (keeps_body and answer.status in _TO_GET):
             return answer
         answer.release()
         if _is_same_server(url, target):
@@ -47,6 +52,21 @@ async def post_json(
             secret_headers = {}
         has_body = has_body and answer.status in _SAME_METHOD
         url, redirects = target, redirects + 1
+
+
+def status_text(answer: aiohttp.ClientResponse) -> str:
+    """Return the status for the operator, with the target of a redirect. The text has no path,
+    because a path may be a secret."""
+    text, target = f"HTTP status {answer.status}", _target_of(answer)
+    if target is None:
+        return text
+    origin = target.origin()
+    place = (
+        "another path" if origin == answer.url.origin() else str(origin)[:_ORIGIN_CHARACTERS_MAX]
+    )
+    return (
+        f"{text}, a redirect to {place} that is not followed (put the final URL into the topology)"
+    )
 
 
 def _target_of(answer: aiohttp.ClientResponse) -> URL | None:

@@ -379,6 +379,23 @@ class Reported(NamedTuple):
     """The last index of the entries that the log lacked before these messages, or 0."""
 
 
+@dataclass
+class Posts:
+    """The messages that a webhook has read for an application which fails for some of them."""
+
+    read: dict[int, tuple[Seen, int, int]] = field(default_factory=dict)
+    """By message id: the message, its partition, and the log index before its page."""
+    accepted: list[Seen] = field(default_factory=list)
+    stuck: list[Seen] = field(default_factory=list)
+    """The messages for which the application fails until it is mended, at the end of the run."""
+    accepted_before_mending: int | None = None
+    lost_upto: dict[int, int] = field(default_factory=dict)
+    """By partition: the last log index of its gaps."""
+
+    def note_gap(self, partition: int, lost_upto: int) -> None:
+        self.lost_upto[partition] = max(self.lost_upto.get(partition, 0), lost_upto)
+
+
 @dataclass(frozen=True)
 class Rules:
     """The lists and flags of a person or a group, as the backend has set them."""
@@ -575,6 +592,7 @@ class History:
     """By storage and place: the bytes on the disk after the last `zmqim segment seal`."""
     reported: list[Reported] | None = None
     """The pages of the webhook, or None if the run has no webhook at its end."""
+    posts: Posts | None = None
     phones: dict[str, Phone] = field(default_factory=dict)
     may_have_gaps: bool = False
     """True if the webhook may lose log entries."""

@@ -50,7 +50,7 @@ from zmqim.sim.checks.reading import (
 )
 from zmqim.sim.checks.reports import report_complaints
 from zmqim.sim.checks.threads import wrong_threads
-from zmqim.sim.checks.webhooks import webhook_reports_everything
+from zmqim.sim.checks.webhooks import only_own_channel_waits, webhook_reports_everything
 from zmqim.sim.world import MS, SECOND
 
 OVERTAKEN_WAIT = 1_000 * MS
@@ -465,6 +465,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-70": reports_stay,
     "I-80": apps_hear_of_changes,
     "I-81": threads_are_right,
+    "I-92": only_own_channel_waits,
 }
 
 

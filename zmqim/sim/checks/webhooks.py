@@ -1,4 +1,4 @@
-"""Checks the guarantees of docs/build/webhooks.md for stored messages (I-26)."""
+"""Checks the guarantees of docs/build/webhooks.md for stored messages (I-26 and I-92)."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from collections import defaultdict
 from collections.abc import Iterator, Sequence
 
 from zmqim.sim.checks.deletions import gone_since, is_same
-from zmqim.sim.checks.history import MARKER, History, Reported
+from zmqim.sim.checks.history import MARKER, ChannelKey, History, Reported
 
 _NO_END = 1 << 63
 """Higher than all message ids."""
@@ -40,6 +40,36 @@ def webhook_reports_everything(history: History) -> Iterator[str]:
                 yield f"{seen} was deleted, and the webhook read its content later"
     for found in pages.values():
         yield from _disorder(found)
+
+
+def only_own_channel_waits(history: History) -> Iterator[str]:
+    """P32: while an application fails for a message, the later messages of its channel wait, and no
+    others. In the end the application has each message, unless a gap or retention took it."""
+    posts = history.posts
+    if posts is None:
+        return
+    owed = {
+        message_id: seen
+        for message_id, (seen, partition, after) in posts.read.items()
+        if after >= posts.lost_upto.get(partition, 0)
+        and seen.sequence >= history.firsts.get(seen.channel, 0)
+    }
+    newest: dict[ChannelKey, int] = {}
+    places: dict[int, int] = {}
+    for place, seen in enumerate(posts.accepted):
+        if seen.message_id in owed and seen.message_id not in places:
+            places[seen.message_id] = place
+            if seen.sequence < newest.get(seen.channel, 0):
+                yield f"the application got {seen} behind a later message of its channel"
+        newest[seen.channel] = max(newest.get(seen.channel, 0), seen.sequence)
+    mended = posts.accepted_before_mending
+    for message_id, seen in owed.items():
+        if message_id not in places:
+            yield f"the application never got {seen}"
+        elif mended is not None and places[message_id] >= mended:
+            ahead = [one for one in posts.stuck if one.channel == seen.channel]
+            if not any(one.sequence <= seen.sequence for one in ahead):
+                yield f"{seen} has waited for a message of another channel"
 
 
 def has_reason(history: History, partition: int, lost_upto: int) -> bool:

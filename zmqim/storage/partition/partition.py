@@ -332,7 +332,7 @@ class Partition(Replica):
         changed = ChangedMessages(self.state)
         events: list[Announce] = []
         removals: list[Removal] = []
-        last = min(after + entries_max, durable)
+        last = min(after + entries_max, durable, query.until or durable)
         limit = max(1, min(query.limit, FOLLOWED_MESSAGES_MAX))
         if last > after:
             bodies = journal.read(self.partition, after + 1, last, FOLLOWED_PAGE_BYTES_MAX)

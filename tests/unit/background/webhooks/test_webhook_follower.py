@@ -174,7 +174,7 @@ def test_an_offline_event_that_is_refused_for_good_is_posted_once() -> None:
 def test_an_offline_event_that_is_refused_does_not_hold_up_the_others(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    monkeypatch.setattr("zmqim.background.webhooks.follower.WEBHOOK_ASIDE_MAX", 1)
+    monkeypatch.setattr("zmqim.background.webhooks.retries.WEBHOOK_ASIDE_MAX", 1)
     gateway = Gateway(events=("msg.offline",))
     gateway.world.add("g", "ada", "bob")
     gateway.step()
@@ -194,7 +194,7 @@ def test_an_offline_event_that_is_refused_does_not_hold_up_the_others(
         assert [body["client_msg_no"] for body in gateway.buried] == ["3"], "one waits aside"
         assert gateway.position() == before, "after a crash the first is told again"
         refused.clear()
-        while gateway.place.aside:
+        while gateway.place.backlog.aside:
             await asyncio.sleep(0)
         assert [body["client_msg_no"] for _, body in gateway.take()] == ["1"]
         await step()
@@ -203,7 +203,7 @@ def test_an_offline_event_that_is_refused_does_not_hold_up_the_others(
     asyncio.run(steps())
 
 
-def test_one_bad_message_of_a_batch_does_not_hold_up_the_others() -> None:
+def test_without_the_defaults_a_refused_message_gives_way_in_its_channel() -> None:
     gateway = Gateway(events=("msg.notify",))
     gateway.world.add("g", "ada")
     gateway.step()
@@ -213,12 +213,12 @@ def test_one_bad_message_of_a_batch_does_not_hold_up_the_others() -> None:
 
     async def steps() -> None:
         gateway.world.send(*[message("ada", "g", number, number.encode()) for number in "123"])
-        await gateway.follower.step(gateway.place, gateway.now)
+        await gateway.step_with_retries(gateway.place)
         gateway.world.send(message("ada", "g", "4", b"4"))
         await gateway.follower.step(gateway.place, gateway.now + WEBHOOK_BOOK_MS)
         assert (gateway.texts(), gateway.position()) == (["1", "3", "4"], before)
         bad.clear()
-        while gateway.place.aside:
+        while gateway.place.backlog.aside:
             await asyncio.sleep(0)
         assert gateway.texts() == ["2"]
 

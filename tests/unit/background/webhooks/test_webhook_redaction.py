@@ -10,6 +10,7 @@ from helpers.cores.webhook_gateway import Gateway
 
 from zmqim.background.webhooks import redaction
 from zmqim.background.webhooks.check_socket import checked_by_gateway, serve_checks
+from zmqim.background.webhooks.delivery import WEBHOOK_TRIES_MAX
 from zmqim.background.webhooks.letters import DeadLetters, letter_of
 from zmqim.background.webhooks.redaction import redact_letters
 from zmqim.background.webhooks.replay import post_letter
@@ -71,13 +72,18 @@ def test_a_retry_and_the_events_behind_it_have_no_deleted_content(is_reachable):
         gateway.refuses, gateway.is_reachable = lambda body: False, is_reachable
         return True
 
+    async def retry():
+        stepping = asyncio.create_task(gateway.step_with_retries(gateway.place))
+        for _ in range(10 * WEBHOOK_TRIES_MAX):
+            await asyncio.sleep(0)
+        assert (bool(gateway.told), gateway.buried) == (is_reachable, [])
+        gateway.is_reachable = True
+        await stepping
+
     gateway.refuses, gateway.refusal = refuse_once, judge(503)
-    gateway.step()
-    assert bool(gateway.told) == is_reachable
-    gateway.is_reachable = True
-    gateway.step()
-    assert payloads(body for event, body in gateway.told if event == "msg.offline") == REDACTED
-    assert [text.encode() for text in gateway.texts()] == REDACTED
+    asyncio.run(retry())
+    offline = payloads(body for event, body in gateway.told if event == "msg.offline")
+    assert sorted(offline) == sorted(text.encode() for text in gateway.texts()) == sorted(REDACTED)
 
 
 @pytest.fixture

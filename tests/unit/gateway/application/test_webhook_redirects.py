@@ -5,21 +5,29 @@ import uvloop
 from aiohttp import web
 from aiohttp.test_utils import RawTestServer
 
+from zmqim.background.webhooks.posters import new_poster
+from zmqim.errors import WireError
 from zmqim.gateway.application.http_fetch import fetch
 from zmqim.gateway.application.http_post import SIGNATURE_HEADER, Poster, Taken
-from zmqim.topology.webhook_settings import WebhookSettings
+from zmqim.topology.behaviours import Behaviours
+from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
 
 SECRETS = ["Authorization", SIGNATURE_HEADER]
 
 
-async def post_event(port, follows=True):
+async def verdict_of_event(port, follows=True, behaviours=None):
     settings = WebhookSettings(
         "im", "", "", (), 10_000, False, login="u:p", follow_redirects=follows
     )
-    poster = Poster(f"webhook://127.0.0.1:{port}/old", settings, b"secret")
+    poster = new_poster(f"webhook://127.0.0.1:{port}/old", settings, behaviours)
+    poster.secret = b"secret"
     verdict = await poster.post("e", b"[1]")
     await poster.close()
-    return verdict.taken
+    return verdict
+
+
+async def post_event(port, follows=True):
+    return (await verdict_of_event(port, follows)).taken
 
 
 def redirected(status, location, call=post_event):
@@ -78,3 +86,47 @@ def test_the_datasource_follows_a_redirect(server, secrets):
         lambda port: fetch(f"http://u:p@127.0.0.1:{port}/old", 99, {"cmd": "x"}),
     )
     assert (uids, second[2]) == (b'["robot"]', secrets)
+
+
+def with_the_defaults(port):
+    return verdict_of_event(port, behaviours=Behaviours(redirects_keep_body=True))
+
+
+@pytest.mark.parametrize(
+    ("status", "location", "place"),
+    [
+        (301, "/secret", "another path"),
+        (302, "http://u:secret@localhost:{own}/secret?secret", "http://localhost:"),
+        (303, "secret", "another path"),
+    ],
+)
+def test_with_the_defaults_a_redirect_without_the_body_is_a_named_refusal(status, location, place):
+    verdict, later = redirected(status, location, with_the_defaults)
+    assert (verdict.taken, later) == (Taken.REFUSED, [])
+    assert verdict.why.startswith(f"HTTP status {status}, a redirect to {place}")
+    assert "secret" not in verdict.why
+
+
+def test_with_the_defaults_a_redirect_with_the_body_is_followed():
+    verdict, later = redirected(308, "/new", with_the_defaults)
+    assert (verdict.taken, later) == (Taken.YES, [("POST", b"[1]", SECRETS)])
+
+
+def test_with_the_defaults_the_datasource_takes_no_answer_to_a_lost_question():
+    with pytest.raises(WireError, match="301, a redirect to another path"):
+        redirected(
+            301, "/new", lambda port: fetch(f"http://127.0.0.1:{port}/old", 99, {}, keeps_body=True)
+        )
+
+
+@pytest.mark.parametrize("status", [302, 307])
+def test_before_send_follows_no_redirect_and_names_it(status):
+    async def ask(port):
+        url = f"webhook://127.0.0.1:{port}/old"
+        poster = Poster(url, HookSettings(url, "", "", 5_000, False, False), b"secret")
+        verdict, _ = await poster.exchange("msg.before_send", b"{}")
+        await poster.close()
+        return verdict
+
+    verdict, later = redirected(status, "/new", ask)
+    assert (verdict.taken, "a redirect" in verdict.why, later) == (Taken.REFUSED, True, [])
