@@ -110,6 +110,7 @@ _BACKUP_FOLDERS = ("DIR", "--also", "--onto", "--repair-from")
 _OTHER_PATHS = (
     "--data",
     "--out",
+    "OUT",
     "--folder",
     "--map",
     "--members",

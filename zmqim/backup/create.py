@@ -47,6 +47,7 @@ from zmqim.backup.folder import (
 from zmqim.backup.forks import save_forks
 from zmqim.backup.locks import Waiting, lock_files, lock_for_backup, lock_storages
 from zmqim.backup.owner import Owner, owner_of_backups
+from zmqim.backup.quality import Quality, note_quality
 from zmqim.backup.room import Room, rows_estimate, table_bytes
 from zmqim.backup.rows_file import Row, RowsWriter
 from zmqim.backup.secrets.collector import Collected
@@ -118,8 +119,10 @@ def create_backup(
     with_key: bool,
     secrets: Collected | None = None,
     say: Callable[[str], None] | None = None,
+    quality: Quality = Quality.WHOLE,
 ) -> Created:
-    """Make a backup of the running cluster in `folder`. With `say`, wait for a slow file store."""
+    """Make a backup of the running cluster in `folder`. With `say`, wait for a slow file store.
+    The backup has `quality` from its first moment."""
     topology = running.topology()
     check_place(running, folder, topology)
     owner, host = owner_of_backups(folder, running.folder), running.host or topology.cluster
@@ -129,7 +132,7 @@ def create_backup(
         with lock_storages(running.folder, waiting):
             # `zmqim apply` may have changed the topology while this command waited.
             backup = _Backup(running, running.topology(), folder, progress, owner)
-            return backup.make(secrets, say, with_key=with_key)
+            return backup.make(secrets, say, quality, with_key=with_key)
 
 
 def save_only_secrets(
@@ -208,7 +211,12 @@ class _Backup:
         """Time when the storages in `_used` were last asked to keep their snapshots or files."""
 
     def make(
-        self, secrets: Collected | None, say: Callable[[str], None] | None, *, with_key: bool
+        self,
+        secrets: Collected | None,
+        say: Callable[[str], None] | None,
+        quality: Quality,
+        *,
+        with_key: bool,
     ) -> Created:
         """Make the backup. If this fails, the next backup uses the segments that were copied."""
         name = ""
@@ -254,6 +262,8 @@ class _Backup:
             storages = [self._running.data / one for one in self._storages]
             self._owner.give(*save_origin(storages, self._folder, manifest))
             self._owner.give(*save_forks(storages, self._folder, manifest))
+            if quality is not Quality.WHOLE:
+                note_quality(self._folder, name, quality)
             write_manifest(self._folder, manifest)
             self._owner.give(self._folder / (name + SUFFIX))
         except BaseException:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from itertools import islice
 from pathlib import Path
@@ -30,6 +30,7 @@ from zmqim.backup.folder import (
 from zmqim.backup.locks import Waiting, lock_for_removal, lock_of_follower
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.log_file import UNTIL, LogFile
+from zmqim.backup.quality import Quality, quality_of
 from zmqim.backup.secrets.saved import unneeded_secrets
 from zmqim.backup.share_lock import share_lock
 from zmqim.errors import AlreadyRunning, DamagedData, TopologyError, UsageError
@@ -80,6 +81,31 @@ def newest_by_time(found: Collection[Manifest], keep: int, births: Births) -> se
     return {one.name for one in past} - set(older_than(past, keep, births))
 
 
+def retried(found: Sequence[Manifest], births: Births, quality: Mapping[str, Quality]) -> set[str]:
+    """Return the flawed backups that a later try of the same day has replaced. Otherwise the
+    retries of one night would push out the backups of all earlier days."""
+    return {
+        one.name
+        for place, one in enumerate(found)
+        if quality[one.name] is not Quality.WHOLE
+        and any(
+            new.at.date() == one.at.date() and _replaces(new, one, births, quality)
+            for new in found[:place]
+        )
+    }
+
+
+def best_ones(
+    found: Sequence[Manifest], births: Births, quality: Mapping[str, Quality]
+) -> set[str]:
+    """Return the backups that no newer one of at least their quality replaces."""
+    return {
+        one.name
+        for place, one in enumerate(found)
+        if not any(_replaces(new, one, births, quality) for new in found[:place])
+    }
+
+
 def last_copies(found: Sequence[Manifest], births: Births) -> dict[str, list[int]]:
     """Return the backups that have the newest copy of partitions which the newest backup of their
     birth lacks. A birth that another one continues needs no such copies.
@@ -117,11 +143,17 @@ def of_gone_hosts(found: Sequence[Manifest]) -> list[str]:
 
 
 def remove_backups(
-    folder: Path, names: Collection[str], keep: int | None, waiting: Waiting = lambda: None
+    folder: Path,
+    names: Collection[str],
+    keep: int | None,
+    waiting: Waiting = lambda: None,
+    *,
+    host: str | None = None,
 ) -> Removed:
     """Remove the backups `names`, or with `keep` all except the newest `keep` ones of each host.
 
-    Newer backups push out only those whose data their cluster has had (`zmqim.backup.births`).
+    Newer backups push out only those whose data their cluster has had (`zmqim.backup.births`),
+    and never the last whole one (`zmqim.backup.quality`). With `host`, `keep` spares other hosts.
 
     All segments and log files stay while another backup has a damaged manifest, because that backup
     may need them. Wait while a backup is being made or read.
@@ -135,8 +167,12 @@ def remove_backups(
         chosen, in_doubt = list(dict.fromkeys(names)), []
         births = Births([folder])
         if keep is not None:
-            old, recent = older_than(found, keep, births), newest_by_time(found, keep, births)
-            chosen = [name for name in old if name not in recent]
+            own = [one for one in found if host in (None, one.host)]
+            quality = {one.name: quality_of(folder, one.name) for one in own}
+            tries, best = retried(own, births, quality), best_ones(own, births, quality)
+            own = [one for one in own if one.name not in tries]
+            old, recent = older_than(own, keep, births), newest_by_time(own, keep, births)
+            chosen = [name for name in old if name not in recent | best] + sorted(tries)
             in_doubt = [name for name in old if name in recent]
         last = {name: held for name, held in last_copies(found, births).items() if name in chosen}
         if keep is not None:
@@ -178,6 +214,11 @@ def remove_backups(
     others = [one.name for one in kept if not any(births.continues(top, one) for top in newest)]
     gone = [name for name in of_gone_hosts(kept) if name not in others]
     return Removed(chosen, size, left, gone, in_doubt, last, others)
+
+
+def _replaces(new: Manifest, old: Manifest, births: Births, quality: Mapping[str, Quality]) -> bool:
+    is_as_good = new.host == old.host and quality[new.name] >= quality[old.name]
+    return is_as_good and births.continues(new, old)
 
 
 def _remove_unfinished_log(folder: Path) -> int:

@@ -23,7 +23,11 @@ _HINT = "Make room, for example with `zmqim backup remove`, or name a folder on 
 
 
 class NoRoom(DiskError):
-    """A backup does not fit on its disk."""
+    """A backup does not fit on its disk. `lack_bytes` is the missing room, or 0 if unknown."""
+
+    def __init__(self, what: str, *, hint: str, lack_bytes: int = 0) -> None:
+        super().__init__(what, hint=hint)
+        self.lack_bytes = lack_bytes
 
 
 class Room:
@@ -52,6 +56,7 @@ class Room:
                 f" {max(1, ceil(size / MB)):,} MB more, and the disk has {free // MB:,} MB"
                 f" free{kept if self._reserve else ''}.",
                 hint=_HINT,
+                lack_bytes=size + self._reserve - free,
             )
         if self._is_shared and 0 < figures.f_favail < file_count + _INODES_KEPT:
             raise NoRoom(

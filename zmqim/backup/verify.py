@@ -43,6 +43,8 @@ class Checked(NamedTuple):
     messages: int
     channels: int
     damages: list[Damage]
+    is_shortened: bool = False
+    """True if retention has ended messages."""
 
 
 class _PartitionCounts:
@@ -58,6 +60,7 @@ def check_backup(found: BackupSet, progress: Callable[[int], None]) -> Checked:
     """Read all files of a backup."""
     damages: list[Damage] = []
     messages = channels = 0
+    is_shortened = False
     for source in found.sources:
         counts = _PartitionCounts()
         known = len(damages)
@@ -74,6 +77,7 @@ def check_backup(found: BackupSet, progress: Callable[[int], None]) -> Checked:
             counts.messages -= _count_repeated(source)
         messages += counts.messages
         channels += counts.channels
+        is_shortened |= counts.is_shortened
         is_short = counts.messages < counts.sequences and not counts.is_shortened
         if len(damages) == known and (is_short or counts.messages > counts.sequences):
             what = f"has {counts.messages:,} messages, but its channels count {counts.sequences:,}"
@@ -81,7 +85,7 @@ def check_backup(found: BackupSet, progress: Callable[[int], None]) -> Checked:
         if len(damages) == known:
             objects = saved_objects(source.folder, [source.partition])
             damages += _check_uploads(source.folder, objects, progress)
-    return Checked(messages, channels, damages)
+    return Checked(messages, channels, damages, is_shortened)
 
 
 def check_log(folders: Iterable[Path], progress: Callable[[int], None]) -> list[Damage]:

@@ -1,8 +1,11 @@
 """Back up a running cluster, check backups, and restore them into a new cluster.
 
 Usage:
+  zmqim backup run [--drill] [--force] [--json] [--data FOLDER]
   zmqim backup create DIR [--with-secrets] [--with-key] [--force] [--json] [--data FOLDER]
   zmqim backup follow DIR [--every N] [--force] [--json] [--data FOLDER]
+  zmqim backup fetch DIR [--from SOURCE] [--json]
+  zmqim backup unpack DIR OUT [--name NAME] [--birth ID] [--also DIR]... [--json]
   zmqim backup list DIR [--also DIR]... [--json]
   zmqim backup verify DIR [--name NAME] [--birth ID] [--also DIR]... [--json]
   zmqim backup restore DIR [TOPOLOGY] --data FOLDER [--name NAME | --at TIME] [--also DIR]...
@@ -12,11 +15,13 @@ Usage:
   zmqim backup adopt --data FOLDER [--force]
 
 Options:
+  --drill        Also check the repository, restore the backup into a scratch folder, and compare.
+  --from SOURCE  The cluster or host to fetch, as `fetch` lists it, or the id of a snapshot.
   --with-secrets
                  Store all keys and secrets of this host too. Whoever reads the backup can then
                  act as the cluster.
   --with-key     Store only the keys of the HTTP API too. Whoever reads the backup can use the API.
-  --name NAME    The backup to check or restore; the newest one if you leave it out.
+  --name NAME    The backup to check, unpack or restore; the newest one if you leave it out.
   --at TIME      The moment to restore, for example "2026-12-21 10:30" or 2026-12-21T10:30:00Z.
                  Without a zone it is a local time of this machine. "latest" is the last moment.
   --birth ID     Use only the backups of this birth, which `list` shows. A cluster gets a new birth
@@ -26,12 +31,13 @@ Options:
                  lost at once, the messages of this time may be lost too.
   --keep N       Remove all backups except the newest N of each host, and the newest backup of each
                  partition. A backup goes only for newer ones whose cluster has had its data.
-  --data FOLDER  create, follow: the data folder of the cluster [default: zmqim-data].
+  --data FOLDER  run, create, follow: the data folder of the cluster [default: zmqim-data].
                  restore: an empty folder, which becomes the data folder of the new cluster.
                  adopt: a copy of a whole data folder.
   --force        restore: go on without the messages in damaged segments. They count as deleted.
                  Also go on without uploaded files that are missing or damaged.
                  create, follow: accept that a disk is no longer mounted at DIR.
+                 run: accept that the disk of the folder, or the repository, is gone.
                  adopt: take the copy although the original seems to run, or ran when it was copied.
   --reuse-files  Take over the uploaded files in the bucket or folder that [files] names. The old
                  cluster must never run again.
@@ -69,7 +75,18 @@ Options:
                  restore also has "reapplied" and "brought_back", each {"erased": [uid], "banned":
                  [uid], "logins": [uid], "links": [{"channel_id", "link_id"}], "devices", "keys":
                  [name]}, and "read_until", the time up to which it could read these changes.
+                 run: {"ok", "name", "steps": [{"step", "state", "text"}]}, where "state" is done,
+                 failed or skipped; fetch: {"snapshot", "source", "time", "backups": [name]};
+                 unpack: {"name", "site_files": [path], "variables": [name]}.
   -h --help      Show this.
+
+With the table [backup] in the topology, `zmqim up` makes, verifies, sends and removes backups each
+night. `run` has `zmqim up` do this now. Its exit code is 0 only if each step has worked.
+
+`fetch` brings the newest snapshot of restic into DIR. It needs only restic's variables, such as
+RESTIC_REPOSITORY and RESTIC_PASSWORD. `unpack` writes the settings of a backup into the new folder
+OUT: topology.toml, variables.env with the secrets that the topology takes from variables, and the
+site files below site/.
 
 `create` works while clients chat. Old messages are in files that are called segments. All backups
 in DIR share them, so a second backup copies only the new segments. If a backup was interrupted, run
@@ -128,13 +145,18 @@ from zmqim.commands.parts.backup.choice import (
     saying_once,
 )
 from zmqim.commands.parts.backup.creating import run_create, run_follow
+from zmqim.commands.parts.backup.fetching import run_fetch, run_unpack
 from zmqim.commands.parts.backup.removing import run_remove
 from zmqim.commands.parts.backup.restoring import run_adopt, run_restore
+from zmqim.commands.parts.backup.running import run_now
 
 
 def run(arguments: Mapping[str, Any]) -> int:
     """Run the command and return its exit code."""
     commands: dict[str, Callable[[Mapping[str, Any]], int]] = {
+        "run": run_now,
+        "fetch": run_fetch,
+        "unpack": run_unpack,
         "create": run_create,
         "follow": run_follow,
         "list": run_list,
@@ -143,6 +165,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         "remove": run_remove,
         "adopt": run_adopt,
     }
-    read = folders_of(arguments) if arguments["verify"] or arguments["restore"] else []
+    is_reader = any(arguments[name] for name in ("verify", "restore", "unpack"))
+    read = folders_of(arguments) if is_reader else []
     with lock_for_reading(read, saying_once(WAITING)):
         return next(command(arguments) for name, command in commands.items() if arguments[name])

@@ -1,8 +1,10 @@
 """The files ``run/backup.<step>``, whose times tell `status` and the metrics about the backups.
 
-`zmqim backup create` keeps the mark of the step "made", and deploy/backup/zmqim-backup that of
-"sent". The first try creates a mark, and each success renews it. So a backup that has never worked
-gets old too. A whole backup also renews "beside" or "away", by the disk that it is on.
+The nightly run and `zmqim backup create` keep the mark of the step "made". The nightly run and
+deploy/backup/zmqim-backup keep that of "sent".
+
+The first try creates a mark, and each success renews it. So a backup that has never worked gets old
+too. A whole backup also renews "beside" or "away", by the disk that it is on.
 """
 
 from __future__ import annotations
@@ -40,6 +42,18 @@ def mark_backup(data: DataFolder, *, is_whole: bool) -> None:
     """Note a try to make a backup."""
     if is_whole or not os.path.exists(data.run / "backup.made"):
         _renew(data, "made")
+
+
+def mark_sent(data: DataFolder, *, is_whole: bool) -> None:
+    """Note a try to send a backup to restic."""
+    if is_whole or not os.path.exists(data.run / "backup.sent"):
+        _renew(data, "sent")
+
+
+def unmark_sent(data: DataFolder) -> None:
+    """Note that this host no longer sends backups."""
+    with suppress(OSError):
+        (data.run / "backup.sent").unlink()
 
 
 def mark_disk(data: DataFolder, *, is_data_disk: bool) -> None:

@@ -9,7 +9,8 @@
                            clock.json and clock.confirmed (`zmqim.system.wall_clock`),
                            follow.lock (`zmqim.backup.locks`), backup_mounts.json,
                            backup.made and backup.sent (`zmqim.node.backup_marks`),
-                           provider_keys.json (`zmqim.gateway.jwts.saved_keys`)
+                           provider_keys.json (`zmqim.gateway.jwts.saved_keys`),
+                           backup.json (`zmqim.node.nightly.record`)
 
 The supervisor holds the lock, and each of its children inherits it. So no second `up` can start on
 the same data while a process of an earlier run is alive.

@@ -43,6 +43,8 @@ class CopiedFiles:
     """The files that are in use, but missing or damaged in the store."""
     fault: str = ""
     """The reason why the copying ended early."""
+    lack_bytes: int = 0
+    """The missing room, if this is the reason."""
 
     @property
     def problem(self) -> str:
@@ -93,6 +95,7 @@ class Copier:
                 self._explain_absent()
         except (StoreError, UsageError, NotRunning, DeadlinePassed, NoRoom) as error:
             self._result.fault = error.what
+            self._result.lack_bytes = error.lack_bytes if isinstance(error, NoRoom) else 0
         return self._result
 
     async def _copy_all(self, wanted: list[Expected]) -> None:

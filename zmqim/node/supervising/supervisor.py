@@ -40,6 +40,8 @@ from zmqim.node.folders import DataFolder, api_key_path, read_api_key, write_who
 from zmqim.node.handover import SIGNALS, Adopted, Handover, can_hand_over, hand_over
 from zmqim.node.host_secrets import SECRETS_QUESTION, secrets_answer
 from zmqim.node.learned_topology import RETRY_MS
+from zmqim.node.nightly.runner import QUESTION as BACKUP_QUESTION
+from zmqim.node.nightly.runner import BackupRunner
 from zmqim.node.reports import ReportReader
 from zmqim.node.supervising.hangs import HangWatch
 from zmqim.node.supervising.metrics_port import MetricsPort
@@ -177,6 +179,7 @@ class Supervisor:
         """True if the installed version must take over."""
         self._version = build_text()
         self._metrics: MetricsPort | None = None
+        self._backups = BackupRunner(data, host, audience.say, logger)
         self._rollout = RolloutShell(topology, host, data, self, check, audience.say)
         self._poll.register(self._rollout.threads, select.POLLIN)
         if before is None:
@@ -198,6 +201,7 @@ class Supervisor:
         control = ControlServer(self._data.run, SUPERVISOR, {"stop": self._asked_to_stop}, {})
         control.add_about(RESTART, self._asked_to_restart)
         control.add(QUESTION, self._bus_keys)
+        control.add_about(BACKUP_QUESTION, self._backups.answer)
         control.add(RENEW, self._asked_to_renew)
         control.add(
             SECRETS_QUESTION, lambda: secrets_answer(self._topology, self._host, self._data.path)
@@ -222,6 +226,7 @@ class Supervisor:
                     self._hand_over()
         finally:
             self._end_children()
+            self._backups.close()
             signal.set_wakeup_fd(-1)
             control.close()
             with suppress(OSError):  # The disk may be read-only.
@@ -277,6 +282,8 @@ class Supervisor:
         if not self._core.stopping:
             self._rollout.look(_now())
             self._core.can_heal = self._rollout.core.can_heal
+        is_calm = self._is_ready() and not self._rollout.core.is_active
+        self._backups.look(self._topology, is_calm=is_calm, is_stopping=self._core.stopping)
         ready = {fd for fd, _ in self._poll.poll(self._poll_ms())} if not self._over else set()
         if self._core.stopping and self._rollout.threads.fileno() in ready:
             self._poll.unregister(self._rollout.threads)
@@ -290,7 +297,7 @@ class Supervisor:
         for name, child in list(self._children.items()):
             if child.process.poll() is not None:
                 self._bury(name, child)
-        reap_orphans([child.process.pid for child in self._children.values()])
+        reap_orphans([one.process.pid for one in self._children.values()] + self._backups.pids)
         for name, at in list(self._follow_at.items()):
             if _now() >= at:
                 self._follow(name)
@@ -299,7 +306,7 @@ class Supervisor:
 
     def _poll_ms(self) -> int | None:
         times = (self._core.next_wake(), self._announce_at, *self._follow_at.values())
-        wakes = [at for at in times if at is not None]
+        wakes = [at for at in (*times, self._backups.next_wake()) if at is not None]
         if self._rollout.core.is_active:
             wakes.append(_now() + LOOK_AGAIN_MS)
         return max(0, min(wakes) - _now()) if wakes else None
@@ -339,11 +346,13 @@ class Supervisor:
 
     def _asked_to_renew(self) -> Mapping[str, object]:
         is_stopping = any(child.is_stopping for child in self._children.values())
-        is_ready = set(self._core.conditions().values()) == {Condition.READY}
-        if is_stopping or not is_ready or self._rollout.core.waiting:
+        if is_stopping or not self._is_ready() or self._rollout.core.waiting:
             return {"error": "not all processes of this host serve"}
         self._is_renewed = True
         return {"renewing": True}
+
+    def _is_ready(self) -> bool:
+        return set(self._core.conditions().values()) == {Condition.READY}
 
     def _hand_over(self) -> None:
         """Let the installed version take over. Go on if that fails."""
@@ -356,6 +365,7 @@ class Supervisor:
         children = {
             name: (child.process.pid, child.reports.fd) for name, child in self._children.items()
         }
+        self._backups.close()
         signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
         self._take_signals()  # A signal may have come while the installed version was checked.
         if not self._core.stopping:

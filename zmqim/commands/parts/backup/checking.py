@@ -9,6 +9,7 @@ from typing import Any
 
 from rich.table import Table
 
+from zmqim.backup import site_files
 from zmqim.backup.births import own_secrets, short_name
 from zmqim.backup.folder import (
     FILES,
@@ -116,6 +117,7 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
     other_damages = [*log_damages, *[Damage(None, one.path, str(one)) for one in damaged]]
     files = own_secrets(folders_of(arguments), found.main, files)
     saved = values_for(found.main, files, is_named=bool(arguments["--name"]))
+    saved.pop(site_files.ENTRY, None)
     absent = _absent_secrets(found.main, saved)
     is_whole = not (checked.damages or found.missing)
     code = EXIT_OK if is_whole and not other_damages else EXIT_DATA_DAMAGED

@@ -1,0 +1,174 @@
+"""Runs restic, from version 0.14 on. Its own variables name the repository and the password.
+
+restic's messages can quote the address of a repository with its login. So this module is the only
+one that sees them, and it removes all secrets from them.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import signal
+import subprocess
+import time
+from collections.abc import Callable, Mapping
+from contextlib import suppress
+from pathlib import Path
+from random import uniform
+from typing import Final, NamedTuple
+from urllib.parse import quote, unquote
+
+from zmqim.errors import UsageError, ZmqimError
+
+ANSWER_SECONDS_MAX: Final = 90
+"""Maximum time for restic to open a repository. restic itself would retry for 15 minutes. When
+reached: the repository counts as unreachable."""
+LOCK_WAIT_SECONDS_MAX: Final = 3_600
+"""Maximum time for which a command waits for a locked repository. When reached: it fails."""
+SAID_CHARACTERS_MAX: Final = 400
+"""Maximum length of restic's words in an error. When reached: their middle is cut."""
+_NO_REPOSITORY_CODE: Final = 10
+_NO_REPOSITORY: Final = re.compile(
+    r"unable to open config file:.*(does not exist|no such file or directory)"
+)
+"""Before 0.17, restic has no exit code for this. It asks "Is there a repository?" also after a
+fault of the network, so only the reason counts."""
+_PATHS: Final = ("RESTIC_PASSWORD_FILE", "RESTIC_REPOSITORY_FILE", "RESTIC_CACERT")
+_PASSWORDS: Final = ("RESTIC_PASSWORD", "RESTIC_PASSWORD_FILE", "RESTIC_PASSWORD_COMMAND")
+_SECRET_VARIABLE: Final = re.compile(r"(PASSWORD|PASS|SECRET|KEY|KEY_ID|TOKEN|SAS|COMMAND)$")
+_LOGIN: Final = re.compile(r"://(.*)@")
+_HINT: Final = "Check the repository, and restic's variables."
+
+
+class _Ended(NamedTuple):
+    code: int
+    output: str
+    errors: str
+
+
+class Restic:
+    """The repository that the variables name."""
+
+    def __init__(self, scratch: Path, waiting: Callable[[], None] = lambda: None) -> None:
+        """restic keeps its cache and its temporary files in `scratch`, because a service may write
+        nowhere else. Raise `UsageError` if a variable is missing."""
+        self._waiting = waiting
+        self._environment = environment = dict(os.environ)
+        environment.pop("RESTIC_HOST", None)  # It would hide the snapshots of other hosts.
+        environment.setdefault("RESTIC_CACHE_DIR", str(scratch / "cache"))
+        environment["TMPDIR"] = str(scratch)
+        for name in filter(environment.get, _PATHS):  # restic may run in another folder.
+            environment[name] = os.path.abspath(environment[name])
+        address = _address(environment)
+        self.folder: Path | None = None
+        """The repository, if it is a folder of this machine."""
+        if address.startswith(("local:", "/")) or ":" not in address:
+            self.folder = Path(os.path.abspath(address.removeprefix("local:")))
+            address = str(self.folder)
+        environment.pop("RESTIC_REPOSITORY_FILE", None)
+        environment["RESTIC_REPOSITORY"] = address
+        if not any(map(environment.get, _PASSWORDS)):
+            raise UsageError(
+                "restic has no password.", hint="Set RESTIC_PASSWORD or RESTIC_PASSWORD_FILE."
+            )
+
+    def exists(self) -> bool:
+        """Return False if restic says that there is no repository. Raise `ZmqimError` if it cannot
+        tell, or cannot open the repository."""
+        ended = self._call(("--no-lock", "cat", "config"), None, ANSWER_SECONDS_MAX)
+        if ended.code == _NO_REPOSITORY_CODE or (
+            ended.code and _NO_REPOSITORY.search(ended.errors)
+        ):
+            return False
+        if ended.code:
+            raise ZmqimError(f"restic cannot open the repository: {ended.errors}", hint=_HINT)
+        return True
+
+    def run(self, *words: str, folder: Path | None = None) -> str:
+        """Run a command in `folder`, and return its output. Wait while the repository is locked."""
+        deadline = time.monotonic() + LOCK_WAIT_SECONDS_MAX
+        pause = 0.0
+        while (ended := self._call(words, folder, None)).code:
+            if "already locked" not in ended.errors or time.monotonic() > deadline:
+                raise ZmqimError(f"`restic {words[0]}` has failed: {ended.errors}", hint=_HINT)
+            self._waiting()
+            self._call(("unlock",), None, ANSWER_SECONDS_MAX)  # Only the locks of killed commands.
+            time.sleep(uniform(0, pause))  # Two hosts must not keep meeting.
+            pause = min(pause + 4, 20)
+        return ended.output
+
+    def _call(self, words: tuple[str, ...], folder: Path | None, seconds: int | None) -> _Ended:
+        try:
+            process = subprocess.Popen(
+                ["restic", "--quiet", *words],
+                cwd=folder,
+                env=self._environment,
+                stdin=subprocess.DEVNULL,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+            )
+        except OSError as error:
+            raise ZmqimError(
+                f"restic cannot be started: {error.strerror}.",
+                hint="Install it, for example with `apt install restic`.",
+            ) from None
+        with process:
+            try:
+                output, errors = process.communicate(timeout=seconds)
+            except subprocess.TimeoutExpired as late:
+                _interrupt(process)
+                output, errors = b"", (late.stderr or b"") + b" No answer in %d s." % late.timeout
+            except BaseException:
+                _interrupt(process)
+                raise
+        said = without_secrets(errors.decode(errors="replace"), self._environment)
+        code = process.returncode or (0 if output or seconds is None else 1)
+        return _Ended(code, output.decode(errors="replace"), _shortened(said))
+
+
+def without_secrets(text: str, environment: Mapping[str, str]) -> str:
+    """Return a text without the values of secret variables, and without logins in addresses."""
+    secrets = {value for name, value in environment.items() if _SECRET_VARIABLE.search(name)}
+    if login := _LOGIN.search(environment.get("RESTIC_REPOSITORY", "")):
+        password = login[1].partition(":")[2] or login[1]
+        # An error about a malformed address quotes parts of it.
+        secrets |= {password, unquote(password), *re.split(r"[/:@?#%]", password)}
+    secrets |= {quote(one, safe="", errors="replace") for one in secrets}
+    for secret in sorted(secrets, key=len, reverse=True):
+        # A short secret also stands in other words, and their gaps would show it.
+        pattern = re.escape(secret) if len(secret) > 3 else rf"(?<!\w){re.escape(secret)}(?!\w)"
+        text = re.sub(pattern, "***", text) if secret else text
+    return re.sub(r"://\S*@", "://***@", text)
+
+
+def _address(environment: Mapping[str, str]) -> str:
+    address, file = environment.get("RESTIC_REPOSITORY"), environment.get("RESTIC_REPOSITORY_FILE")
+    if file and not address:
+        try:
+            address = os.fsdecode(Path(file).read_bytes()).strip()
+        except OSError as error:
+            raise UsageError(f"RESTIC_REPOSITORY_FILE cannot be read: {error.strerror}.") from None
+    if not address:
+        raise UsageError(
+            "RESTIC_REPOSITORY is not set.",
+            hint="Set restic's variables: docs/operate/backup.md#send-the-backups-away",
+        )
+    return address
+
+
+def _interrupt(process: subprocess.Popen[bytes]) -> None:
+    """End restic, and give it a moment to remove its lock."""
+    process.send_signal(signal.SIGINT)
+    with suppress(subprocess.TimeoutExpired):
+        process.wait(2)
+    process.kill()
+
+
+def _shortened(said: str) -> str:
+    """Return restic's words in one short line."""
+    said = re.sub(r"Is there a repository at the following location\?\s+.*", "", said)
+    said = " ".join("".join(one if one.isprintable() else " " for one in said).split())
+    if len(said) > SAID_CHARACTERS_MAX:
+        half = SAID_CHARACTERS_MAX // 2
+        said = f"{said[:half]} ... {said[-half:]}"
+    return f"{said.rstrip('.') or 'it gave no reason'}."

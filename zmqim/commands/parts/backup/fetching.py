@@ -1,0 +1,158 @@
+"""`zmqim backup fetch` and `zmqim backup unpack`, the first steps after the loss of a server."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import sys
+from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
+from typing import Any, Final
+
+from zmqim.backup import site_files
+from zmqim.backup.births import own_secrets
+from zmqim.backup.folder import check_folder, manifest_paths, manifests
+from zmqim.backup.restic.program import Restic
+from zmqim.backup.restic.snapshots import chosen_snapshot
+from zmqim.backup.restic.transfer import (
+    SCRATCH,
+    download,
+    list_snapshots,
+    move_into,
+    scratch_folder,
+)
+from zmqim.backup.secrets.saved import SavedValues, read_secrets, values_for
+from zmqim.commands.output.progress import after_interruption
+from zmqim.commands.parts.backup.choice import (
+    WAITING,
+    chosen_backup,
+    folders_of,
+    refuse_rival,
+    saying_once,
+)
+from zmqim.commands.parts.backup.other_births import check_births
+from zmqim.errors import EXIT_OK, UsageError
+from zmqim.formats.words import amount
+from zmqim.store.folder.files import create_folder, disk_errors, locked_folder, write_file
+from zmqim.system.paths import absolute_path
+from zmqim.topology import Topology, read, without_layout
+from zmqim.topology.secrets import secrets_in
+
+_PLAIN_VALUE: Final = re.compile(r"[\w@%+=:,./-]*", re.ASCII)
+_VARIABLE: Final = re.compile(r"[A-Za-z_]\w*", re.ASCII)
+
+
+def run_fetch(arguments: Mapping[str, Any]) -> int:
+    """Bring a snapshot of restic into a folder of backups, and return the exit code."""
+    os.umask(0o077)
+    folder = absolute_path(arguments["DIR"])
+    scratch = folder / SCRATCH / ".fetch"
+    restic = Restic(scratch, saying_once("The repository is locked. Waiting ..."))
+    check_folder(folder)
+    unused = [one for one in (scratch.parent, folder) if not one.exists()]
+    create_folder(folder)
+    try:
+        with (
+            after_interruption("Run the command again to fetch the backups."),
+            locked_folder(folder, f"Another `zmqim backup fetch` writes to {folder}."),
+            scratch_folder(scratch),
+        ):
+            if not restic.exists():
+                raise UsageError("restic finds no repository.", hint="Check RESTIC_REPOSITORY.")
+            snapshot = chosen_snapshot(list_snapshots(restic), arguments["--from"] or "")
+            when = f"{snapshot.time:%Y-%m-%d %H:%M %z}"
+            print(f"Fetching the snapshot of {snapshot.source} from {when} ...", file=sys.stderr)
+            download(restic, snapshot, copy := scratch / "copy")
+            names = _names_to_add(copy, folder)
+            move_into(copy, folder, saying_once(WAITING))
+    finally:
+        for path in unused:
+            with suppress(OSError):  # The folder is in use now.
+                path.rmdir()
+    if arguments["--json"]:
+        facts = {"snapshot": snapshot.id, "source": snapshot.source, "backups": names}
+        print(json.dumps(facts | {"time": snapshot.time.isoformat()}))
+    else:
+        newest = f" The newest is {names[0]}." if names else ""
+        print(f"Fetched {amount(len(names), 'backup')} into {folder}.{newest}")
+    return EXIT_OK
+
+
+def run_unpack(arguments: Mapping[str, Any]) -> int:
+    """Write the settings in a backup into a folder, and return the exit code."""
+    os.umask(0o077)
+    out = absolute_path(arguments["OUT"])
+    with disk_errors(out):
+        # Nothing is there, so no link can lead out of the folder.
+        if os.path.lexists(out) and (not out.is_dir() or any(out.iterdir())):
+            raise UsageError(f"{out} is not an empty folder.", hint="Name a new folder.")
+    found = chosen_backup(arguments)
+    refuse_rival(found)
+    main = found.main
+    check_births(arguments, main, "Nothing was unpacked.")
+    topology = without_layout(read(main.topology, f"{main.name}'s topology", key_needed=False))
+    files, damaged = read_secrets(folders_of(arguments))
+    for error in damaged:
+        print(f"Warning: {error.what}", file=sys.stderr)
+    files = own_secrets(folders_of(arguments), main, files)
+    saved = values_for(main, files, is_named=bool(arguments["--name"]))
+    variables = _variables(topology, saved, main.host)
+    create_folder(out)
+    paths: list[str] = []
+    try:
+        if packed := _value_of(saved, site_files.ENTRY, main.host):
+            paths = site_files.write_site(packed, out / "site")
+    except BaseException:
+        shutil.rmtree(out / "site", ignore_errors=True)
+        raise
+    lines = [f"{name}={_quoted(value)}\n" for name, value in variables.items()]
+    write_file(out / "variables.env", os.fsencode("".join(lines)))
+    write_file(out / "topology.toml", topology.text.encode())
+    if arguments["--json"]:
+        print(json.dumps({"name": main.name, "site_files": paths, "variables": list(variables)}))
+    else:
+        print(
+            f"{out} has the topology of backup {main.name}, {amount(len(variables), 'variable')}"
+            f" and {amount(len(paths), 'site file')}."
+        )
+    return EXIT_OK
+
+
+def _names_to_add(copy: Path, folder: Path) -> list[str]:
+    """Return the fetched backups. Raise `UsageError` if the folder belongs to another cluster."""
+    new, old = [manifests(one)[0] if manifest_paths(one) else [] for one in (copy, folder)]
+    # Only the name counts, because a lost server that is set up anew may get another id.
+    if new and old and new[0].cluster != old[0].cluster:
+        raise UsageError(
+            f"{folder} has backups of another cluster ({old[0].cluster}). Nothing was fetched.",
+            hint="Use one folder for each cluster.",
+        )
+    return [one.name for one in new]
+
+
+def _variables(topology: Topology, saved: SavedValues, host: str) -> dict[str, str]:
+    """Return the secrets that come only from variables. `restore` writes the others."""
+    found = {}
+    for secret in secrets_in(topology):
+        is_variable = _VARIABLE.fullmatch(secret.variable) and not secret.is_in_data
+        if is_variable and not secret.file and (value := _value_of(saved, secret.name, host)):
+            found[secret.variable] = os.fsdecode(value)
+    return found
+
+
+def _value_of(saved: SavedValues, name: str, host: str) -> bytes:
+    """Return the value of this host, or else that of another one."""
+    values = sorted(saved.get(name, ()), key=lambda one: one.host != host)
+    return values[0].content if values else b""
+
+
+def _quoted(value: str) -> str:
+    """Return a value as a shell, systemd and Compose read it."""
+    if _PLAIN_VALUE.fullmatch(value):
+        return value
+    return (
+        f"'{value}'" if "'" not in value else '"{}"'.format(re.sub(r'[\\"$`]', r"\\\g<0>", value))
+    )

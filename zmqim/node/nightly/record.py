@@ -1,0 +1,104 @@
+"""The values that the supervisor and its backup child exchange, and ``run/backup.json``.
+
+Only the supervisor writes that file. `zmqim status` reads the faults in it.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+from contextlib import suppress
+from enum import StrEnum
+from hashlib import blake2b
+from typing import Final
+
+import msgspec
+
+from zmqim.errors import ZmqimError
+from zmqim.node.folders import DataFolder, write_whole
+from zmqim.topology.backup_settings import BackupSettings
+
+_NAME: Final = "backup.json"
+_LOGIN: Final = re.compile(r"://.*@")
+
+
+class Step(StrEnum):
+    """The steps of a run, in their order."""
+
+    SITE = "site_files"
+    MAKE = "make"
+    """Make a backup, and verify it."""
+    REMOVE = "remove"
+    SEND = "send"
+    FORGET = "forget"
+    CHECK = "check"
+    DRILL = "drill"
+
+
+class Outcome(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The end of one step. No text has a password."""
+
+    step: Step
+    text: str
+    """The result, or the fault with the next step for the operator."""
+    has_failed: bool = False
+    is_skipped: bool = False
+    lacks_room: bool = False
+    backup: str = ""
+    """The name of a new backup."""
+    needs_sending: bool = False
+
+
+class Job(msgspec.Struct, frozen=True):
+    """The work of one child."""
+
+    settings: BackupSettings
+    steps: tuple[Step, ...]
+    is_unsent: bool = False
+    """True if restic lacks the last backup."""
+    sends_flawed: bool = True
+    """False if this night has sent a backup already, so that only a whole one is worth sending."""
+    knows_repository: bool = False
+    """True if this host has sent to the repository before. It is then lost, not new, if missing."""
+    is_forced: bool = False
+    """True if the operator accepts that a disk or the repository is gone."""
+
+
+class Record(msgspec.Struct):
+    """The memory of the schedule. Times are seconds since 1970. Add fields only with a default."""
+
+    since: float
+    """The time from which this host owes backups."""
+    night: float
+    """The start of the last run that was no retry. Before the first run, this is `since`."""
+    birth: str = ""
+    place: str = ""
+    """The folder and the repository of that run."""
+    repository: str = ""
+    """The `repository_digest` of the last repository that got a backup."""
+    is_unsent: bool = False
+    owed: set[Step] = set()
+    """The steps of a run that have not ended, also because `zmqim up` has stopped."""
+    worked: dict[Step, float] = {}
+    faults: dict[Step, Outcome] = {}
+
+
+def read_record(data: DataFolder) -> Record | None:
+    """Return the record, or None if it is missing or damaged."""
+    with suppress(OSError, msgspec.MsgspecError, UnicodeError):
+        return msgspec.json.decode((data.run / _NAME).read_bytes(), type=Record)
+    return None
+
+
+def write_record(data: DataFolder, body: bytes) -> bool:
+    """Write an encoded record. Return False if the disk refuses."""
+    with suppress(ZmqimError):
+        write_whole(data.run / _NAME, body)
+        return True
+    return False
+
+
+def repository_digest() -> str:
+    """Return a text that changes with restic's repository, but not with its login."""
+    name = os.environ.get("RESTIC_REPOSITORY") or os.environ.get("RESTIC_REPOSITORY_FILE", "")
+    return blake2b(os.fsencode(_LOGIN.sub("://", name)), digest_size=8).hexdigest()

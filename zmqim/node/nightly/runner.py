@@ -1,0 +1,311 @@
+"""Runs the jobs of `zmqim.node.nightly.schedule` for the supervisor, each in one child process.
+
+`zmqim backup run` asks the supervisor too. So each backup has the user, the variables and the
+sandbox of the service, and two runs never overlap.
+"""
+
+from __future__ import annotations
+
+import os
+import signal
+import subprocess
+import sys
+import time
+from collections.abc import Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from zmqim.errors import ZmqimError
+from zmqim.node.backup_marks import backup_ages, unmark_sent
+from zmqim.node.folders import DataFolder
+from zmqim.node.nightly.record import (
+    Job,
+    Outcome,
+    Record,
+    Step,
+    read_record,
+    repository_digest,
+    write_record,
+)
+from zmqim.node.nightly.schedule import Now, Schedule
+from zmqim.store.folder.identity import read_birth
+from zmqim.topology import Storage, Topology
+from zmqim.topology.backup_settings import BackupSettings
+
+if TYPE_CHECKING:
+    from collections.abc import Callable
+
+    from structlog.typing import FilteringBoundLogger
+
+QUESTION: Final = "backup"
+"""``backup run [drill] [force]`` gives a ticket, and ``backup show TICKET`` its state."""
+RUN_SECONDS_MAX: Final = 23 * 3_600
+"""Maximum time of one child, so that it ends before the next night. When reached: it is stopped,
+and its step has failed."""
+STOP_SECONDS_MAX: Final = 3.0
+"""Maximum time in which a stopped child cleans up. When reached: it is killed."""
+TICKETS_MAX: Final = 8
+"""Maximum number of asked runs whose results are kept. When reached: the oldest is dropped."""
+_IDLE_SECONDS: Final = 10.0
+"""Time between two looks at the wall clock, which can jump."""
+_BUSY_SECONDS: Final = 0.5
+_OUTPUT_BYTES: Final = 1 << 20
+
+
+@dataclass
+class _Asked:
+    """A run that `zmqim backup run` has asked for."""
+
+    ticket: str
+    drills: bool = False
+    is_forced: bool = False
+    outcomes: list[Outcome] = field(default_factory=list)
+    is_over: bool = False
+
+
+class _Child:
+    """The process of one job, in a process group of its own with its restic."""
+
+    def __init__(self, job: Job, data: DataFolder, now: Now) -> None:
+        self.job = job
+        self.deadline = now.steady + RUN_SECONDS_MAX
+        self.kill_at: float | None = None
+        """Not None if the child was asked to stop."""
+        self._offset = 0
+        # Files in memory also work when the disk is full.
+        self._outcomes, self._errors = os.memfd_create("outcomes"), os.memfd_create("errors")
+        words = ["-m", "zmqim.backup.nightly.main", str(data.path), msgspec.json.encode(job)]
+        try:
+            self.process = subprocess.Popen(
+                [sys.executable, "-P", *map(os.fsdecode, words)],
+                stdin=subprocess.PIPE,  # The child ends with this pipe.
+                stdout=self._outcomes,
+                stderr=self._errors,
+                start_new_session=True,
+            )
+        except OSError:
+            self._close_files()
+            raise
+
+    def new_outcomes(self) -> list[Outcome]:
+        """Return the outcomes that the child has written since the last call."""
+        lines, end, _ = os.pread(self._outcomes, _OUTPUT_BYTES, self._offset).rpartition(b"\n")
+        self._offset += len(lines + end)
+        found = []
+        for line in lines.splitlines():
+            with suppress(msgspec.MsgspecError, UnicodeError):
+                found.append(msgspec.json.decode(line, type=Outcome))
+        return found
+
+    def last_errors(self) -> str:
+        """Return the end of the child's other output, such as a traceback."""
+        start = max(0, os.fstat(self._errors).st_size - 4_000)
+        return os.pread(self._errors, 4_000, start).decode(errors="replace")
+
+    def send(self, number: int) -> None:
+        """Send a signal to the child and its restic."""
+        with suppress(OSError):
+            os.killpg(self.process.pid, number)
+
+    def close(self) -> None:
+        """Kill what is left of the process group."""
+        self.send(signal.SIGKILL)
+        assert self.process.stdin is not None
+        self.process.stdin.close()
+        self._close_files()
+
+    def _close_files(self) -> None:
+        os.close(self._outcomes)
+        os.close(self._errors)
+
+
+class BackupRunner:
+    """The backups of one `zmqim up`."""
+
+    def __init__(
+        self, data: DataFolder, host: str, say: Callable[[str], None], logger: FilteringBoundLogger
+    ) -> None:
+        self._data = data
+        self._host = host
+        self._say = say
+        self._logger = logger
+        self._settings: BackupSettings | None = None
+        self._schedule: Schedule | None = None
+        self._saved = b""
+        self._knows_birth = False
+        self._child: _Child | None = None
+        self._look_at = 0.0
+        self._asked: dict[str, _Asked] = {}
+        self._waiting: _Asked | None = None
+        self._serving: _Asked | None = None
+
+    @property
+    def pids(self) -> list[int]:
+        """The pid of the child, if one runs."""
+        return [self._child.process.pid] if self._child else []
+
+    def next_wake(self) -> int | None:
+        """Return the time of the next look, in milliseconds of the monotonic clock."""
+        return int(self._look_at * 1_000) + 1 if self._settings or self._child else None
+
+    def look(self, topology: Topology, *, is_calm: bool, is_stopping: bool) -> None:
+        """Follow the child, and start the job that is due."""
+        now = Now(time.time(), time.monotonic())
+        settings = None if is_stopping else topology.backup
+        has_ended = self._child is not None and self._child.process.poll() is not None
+        if now.steady < self._look_at and settings == self._settings and not has_ended:
+            return
+        self._settings = settings
+        if self._child is not None:
+            self._follow(now, self._child)
+        if self._child is None and settings is not None:
+            self._start_due(now, topology, settings, is_calm=is_calm)
+        elif self._waiting is not None and settings is None:
+            self._waiting.is_over, self._waiting = True, None
+        self._save()
+        self._look_at = now.steady + (_BUSY_SECONDS if self._child else _IDLE_SECONDS)
+
+    def answer(self, words: str) -> Mapping[str, object]:
+        """Answer `QUESTION`."""
+        verb, *rest = words.split(" ")
+        if verb == "run":
+            return self._ask(drills="drill" in rest, is_forced="force" in rest)
+        if (asked := self._asked.get("".join(rest))) is None:
+            return {"error": "`zmqim up` has restarted during the backup."}
+        return {
+            "is_waiting": asked is self._waiting,
+            "step": self._schedule.step if self._schedule else None,
+            "outcomes": msgspec.to_builtins(asked.outcomes),
+            "is_over": asked.is_over,
+        }
+
+    def close(self) -> None:
+        """Stop the child. The next start of `zmqim up` does the steps that are left."""
+        if (child := self._child) is not None:
+            now = Now(time.time(), time.monotonic())
+            self._stop(now, child)
+            assert child.kill_at is not None
+            with suppress(subprocess.TimeoutExpired):
+                child.process.wait(max(0.0, child.kill_at - now.steady))
+            child.send(signal.SIGKILL)
+            with suppress(subprocess.TimeoutExpired):  # A dead share can hold a process for ever.
+                child.process.wait(1)
+            self._follow(now, child)
+            self._save()
+
+    def _ask(self, *, drills: bool, is_forced: bool) -> Mapping[str, object]:
+        if self._settings is None:
+            return {"error": "`zmqim up` makes no backups: it is stopping, or has no [backup]."}
+        if self._waiting is None:
+            self._waiting = _Asked(os.urandom(8).hex())
+            self._asked[self._waiting.ticket] = self._waiting
+            self._asked = dict(list(self._asked.items())[-TICKETS_MAX:])
+        self._waiting.drills |= drills
+        self._waiting.is_forced |= is_forced
+        self._look_at = 0.0
+        return {"ticket": self._waiting.ticket}
+
+    def _start_due(
+        self, now: Now, topology: Topology, settings: BackupSettings, *, is_calm: bool
+    ) -> None:
+        schedule = self._schedule = self._schedule or self._new_schedule(now)
+        if not self._knows_birth and (birth := self._birth(topology)):
+            self._knows_birth = True
+            schedule.note_birth(now, birth)
+        if not settings.restic and schedule.record.repository:
+            schedule.record.repository = ""
+            unmark_sent(self._data)
+        asked, self._waiting = self._waiting, None
+        job: Job | None
+        if asked is None:
+            job = schedule.due(now, settings, is_calm=is_calm)
+        else:
+            job = schedule.asked(now, settings, drills=asked.drills, is_forced=asked.is_forced)
+        if job is None:
+            return
+        self._serving = asked
+        self._logger.info("backup begins", steps=job.steps)
+        try:
+            self._child = _Child(job, self._data, now)
+        except OSError as error:
+            self._fail(now, f"The process of the backup cannot be started: {error.strerror}.")
+            self._end()
+
+    def _new_schedule(self, now: Now) -> Schedule:
+        # A host whose timer has made backups before goes on from the last one.
+        night = now.wall - backup_ages(self._data).get("made", 0)
+        return Schedule(read_record(self._data) or Record(now.wall, night), repository_digest())
+
+    def _birth(self, topology: Topology) -> str:
+        for one in topology.processes(self._host):
+            with suppress(ZmqimError, OSError):
+                if isinstance(one, Storage) and (record := read_birth(self._data.path / one.name)):
+                    return record.digest.hex()
+        return ""
+
+    def _follow(self, now: Now, child: _Child) -> None:
+        code = child.process.poll()
+        for outcome in child.new_outcomes():
+            self._take(now, outcome)
+        if code is not None:
+            if code and child.kill_at is None:
+                self._logger.error("backup crashed", code=code, output=child.last_errors())
+            if child.kill_at is None:
+                how = "was killed. Check the memory" if code < 0 else "has crashed"
+                self._fail(now, f"The process of the backup {how}. See logs/supervisor.log.")
+            child.close()
+            self._child = None
+            self._end()
+        elif child.kill_at is not None:
+            if now.steady >= child.kill_at:
+                child.send(signal.SIGKILL)
+        elif now.steady >= child.deadline:
+            hours = RUN_SECONDS_MAX // 3_600
+            self._fail(now, f"The backup did not end in {hours} hours. Check disks and network.")
+            self._stop(now, child)
+        elif _targets(self._settings) != _targets(child.job.settings):
+            self._stop(now, child)
+
+    def _stop(self, now: Now, child: _Child) -> None:
+        if child.kill_at is None:
+            child.kill_at = now.steady + STOP_SECONDS_MAX
+            child.send(signal.SIGINT)  # restic 0.14 removes its lock only after this signal.
+
+    def _fail(self, now: Now, text: str) -> None:
+        assert self._schedule is not None
+        if (step := self._schedule.step) is not None:
+            self._take(now, Outcome(step, text, has_failed=True))
+
+    def _take(self, now: Now, outcome: Outcome) -> None:
+        assert self._schedule is not None
+        is_repeated = self._schedule.record.faults.get(outcome.step) == outcome
+        self._schedule.take(now, outcome)
+        if self._serving is not None:
+            self._serving.outcomes.append(outcome)
+        if outcome.text and not outcome.is_skipped:
+            log = self._logger.error if outcome.has_failed else self._logger.info
+            log("backup step ended", step=outcome.step, result=outcome.text)
+            if not is_repeated and (outcome.has_failed or outcome.step is not Step.SITE):
+                self._say(outcome.text)
+
+    def _end(self) -> None:
+        assert self._schedule is not None
+        if (asked := self._serving) is not None:
+            if (step := self._schedule.step) is not None:
+                text = "The run has ended early. `zmqim up` does the rest by itself."
+                asked.outcomes.append(Outcome(step, text, has_failed=True))
+            asked.is_over, self._serving = True, None
+        self._schedule.end()
+
+    def _save(self) -> None:
+        if self._schedule is not None:
+            body = msgspec.json.encode(self._schedule.record, order="deterministic")
+            if body != self._saved and write_record(self._data, body):
+                self._saved = body
+
+
+def _targets(settings: BackupSettings | None) -> tuple[str, bool] | None:
+    return (settings.folder, settings.restic) if settings else None
