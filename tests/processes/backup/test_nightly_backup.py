@@ -49,7 +49,8 @@ def test_a_missed_night_reaches_restic_and_comes_back_on_another_machine(tmp_pat
         api.sent("ann", "bob", "hello")
         query = "from_uid=ann&channel_id=bob&channel_type=1&client_msg_no=a"
         assert api.call("POST", f"/file/upload?{query}", raw=b"a file")[0] == 200
-        [upload] = [one for one in (cluster.data / "files").glob("??/*") if one.is_file()]
+        files = [one for one in (cluster.data / "files").rglob("*") if one.is_file()]
+        [upload] = [one for one in files if one.read_bytes() == b"a file"]
 
         # An upload and the repository are away, and a killed run has left its scratch folder.
         upload.rename(tmp_path / "upload")

@@ -37,7 +37,7 @@ from zmqim.errors import NotRunning
 from zmqim.node.backup_marks import EXTERNAL, backup_state, mark_backup, mark_disk
 from zmqim.node.cluster import running_cluster
 from zmqim.node.folders import DataFolder
-from zmqim.node.status.backup_notes import backup_notes
+from zmqim.node.status.backup_problems import backup_problems
 from zmqim.node.status.summary import merged
 from zmqim.node.supervising.metrics_port import _Backups, _Host, metrics_of_host
 from zmqim.telemetry.names import HELP
@@ -177,7 +177,7 @@ def backup_alerts(data: DataFolder, *, has_storages: bool = True) -> set[str]:
     state = backup_state(data, has_storages=has_storages)
     reading = _reading_of(_Backups(state).collect())
     alerts = firing(data.path, reading, reading)
-    assert len(backup_notes(state)) == len(alerts)
+    assert len(backup_problems(state)) == len(alerts)
     return alerts
 
 

@@ -21,6 +21,8 @@ from zmqim.backup.folder import (
     write_manifest,
 )
 from zmqim.backup.locks import lock_for_backup, lock_for_reading, lock_for_removal, lock_storages
+from zmqim.backup.nightly.making import count_that_fits
+from zmqim.backup.quality import Quality, note_quality
 from zmqim.backup.remove import remove_backups
 from zmqim.cli import main
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, AlreadyRunning, NotRunning, UsageError
@@ -306,3 +308,29 @@ def test_all_segments_stay_until_a_damaged_backup_is_removed(
     assert left(folder) == ({"a-3"}, {"a-3", "b-1"}, before)
     assert main(["backup", "remove", str(folder), "b-1"]) == EXIT_OK
     assert left(folder) == ({"a-3"}, {"a-3"}, {"s3"})
+
+
+def test_flawed_backups_never_push_out_the_last_better_one(tmp_path: Path) -> None:
+    qualities = Quality.WHOLE, Quality.WHOLE, *[Quality.INCOMPLETE] * 2, *[Quality.UNVERIFIED] * 2
+    for day, quality in enumerate(qualities, 1):
+        make(tmp_path, f"a-{day}", "a")
+        note_quality(tmp_path, f"a-{day}", quality)
+    assert remove_backups(tmp_path, (), 1).names == ["a-5", "a-3", "a-1"]
+    make(tmp_path, "a-7", "a")
+    assert remove_backups(tmp_path, (), 1).names == ["a-6", "a-4", "a-2"]
+
+
+def test_the_retries_of_a_day_push_out_no_earlier_day(tmp_path: Path) -> None:
+    for name in ("a-1", "a-2", "try1-3", "try2-3", "try3-3"):
+        make(tmp_path, name, "a")
+        if name.startswith("try"):
+            note_quality(tmp_path, name, Quality.INCOMPLETE)
+    assert remove_backups(tmp_path, (), 3).names == ["try1-3", "try2-3"]
+
+
+def test_a_full_disk_costs_only_the_backups_whose_removal_helps(folder: Path) -> None:
+    own = [one for one in manifests(folder)[0] if one.host == "a"]
+    # The oldest backup has 11 bytes of its own, and so has the second.
+    assert [count_that_fits(own, 3, lack) for lack in (11, 12, 22, 23)] == [2, 1, 1, 3]
+    make(folder, "b-2", "b")
+    assert remove_backups(folder, (), 1, host="a").names == ["a-2", "a-1"]

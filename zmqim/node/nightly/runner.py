@@ -77,10 +77,11 @@ class _Child:
         self._offset = 0
         # Files in memory also work when the disk is full.
         self._outcomes, self._errors = os.memfd_create("outcomes"), os.memfd_create("errors")
-        words = ["-m", "zmqim.backup.nightly.main", str(data.path), msgspec.json.encode(job)]
+        text = msgspec.json.encode(job).decode()
+        words = ["-m", "zmqim.backup.nightly.main", str(data.path), text]
         try:
             self.process = subprocess.Popen(
-                [sys.executable, "-P", *map(os.fsdecode, words)],
+                [sys.executable, "-P", *words],
                 stdin=subprocess.PIPE,  # The child ends with this pipe.
                 stdout=self._outcomes,
                 stderr=self._errors,

@@ -299,11 +299,48 @@ BACKUP_FAILED: Final = Kind(
     _BACKUP,
     causes=(*_FAILURES, BACKUP_DISK_FILLING),
 )
+BACKUP_NOT_SENT: Final = Kind(
+    "backup_not_sent",
+    "The last backup has not reached the repository of restic.",
+    _BACKUP,
+    causes=(DISK_FULL, BACKUP_DISK_FILLING, BACKUP_FAILED),
+)
+BACKUP_LACKS_SITE_FILES: Final = Kind(
+    "backup_lacks_site_files",
+    "The backups have the messages, but lack some of the site's own files.",
+    "`zmqim status` names them. Let the service read them, or change `site_files` in [backup].",
+)
+_NO_BACKUP: Final = (*BACKUP_NOT_SENT.causes, BACKUP_NOT_SENT)
+BACKUP_NOT_REMOVED: Final = Kind(
+    "backup_not_removed",
+    "Old backups or snapshots cannot be removed, so they take more and more room.",
+    _BACKUP,
+    causes=_NO_BACKUP,
+)
+_DRILL: Final = "`zmqim status` says why. Remove the cause, then run `zmqim backup run --drill`."
+BACKUP_CHECK_FAILED: Final = Kind(
+    "backup_check_failed",
+    "The weekly check of restic's repository has failed.",
+    _DRILL,
+    causes=_NO_BACKUP,
+)
+BACKUP_DRILL_FAILED: Final = Kind(
+    "backup_drill_failed",
+    "The monthly trial restore has failed, so the backups may not bring the chat back.",
+    _DRILL,
+    causes=(*_NO_BACKUP, BACKUP_CHECK_FAILED),
+)
+BACKUP_DRILL_NO_ROOM: Final = Kind(
+    "backup_drill_no_room",
+    "The disk of the backups has no room for the monthly trial restore.",
+    "Make room on that disk, or lower `keep` in [backup]. Then run `zmqim backup run --drill`.",
+    causes=_NO_BACKUP,
+)
 BACKUP_OLD: Final = Kind(
     "backup_old",
     "This host has made or sent no whole backup for more than a night.",
     _BACKUP,
-    causes=(*BACKUP_FAILED.causes, BACKUP_FAILED),
+    causes=(*BACKUP_FAILED.causes, BACKUP_FAILED, BACKUP_NOT_SENT),
 )
 BACKUP_MISSING: Final = Kind(
     "backup_missing",

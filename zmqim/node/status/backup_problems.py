@@ -1,0 +1,59 @@
+"""The problems of this host's backups, from the marks and from the record of the schedule."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.node.backup_marks import NIGHT_SECONDS, BackupState
+from zmqim.node.nightly.record import Record, Step
+from zmqim.node.status import kinds
+from zmqim.node.status.problem import Problem
+
+CATCH_UP_SECONDS_MAX: Final = 6 * 3_600
+"""Maximum time for which a running backup excuses the age of the last one, as after a long power
+cut. When reached: the age is a problem."""
+_PAGE: Final = "See docs/operate/backup.md."
+_LACKS: Final = {"made": "made no whole backup", "sent": "sent no backup to restic"}
+_KINDS: Final = {
+    Step.SITE: kinds.BACKUP_LACKS_SITE_FILES,
+    Step.MAKE: kinds.BACKUP_FAILED,
+    Step.REMOVE: kinds.BACKUP_NOT_REMOVED,
+    Step.SEND: kinds.BACKUP_NOT_SENT,
+    Step.FORGET: kinds.BACKUP_NOT_REMOVED,
+    Step.CHECK: kinds.BACKUP_CHECK_FAILED,
+    Step.DRILL: kinds.BACKUP_DRILL_FAILED,
+}
+
+
+def backup_problems(
+    state: BackupState, record: Record | None = None, now: float = 0.0
+) -> list[Problem]:
+    """Return each way in which the backups do not protect this host. `record` is None without
+    `[backup]`, and `now` is the time of the wall clock."""
+    problems = []
+    for step, fault in record.faults.items() if record else ():
+        lacks_room = step is Step.DRILL and fault.lacks_room
+        problems.append(
+            Problem(kinds.BACKUP_DRILL_NO_ROOM if lacks_room else _KINDS[step], fault.text)
+        )
+    is_catching_up = bool(
+        record and record.owed - record.faults.keys() and now - record.night < CATCH_UP_SECONDS_MAX
+    )
+    advice = "Run `zmqim backup run`." if record else "Read the output of its nightly backup."
+    problems += [
+        Problem(
+            kinds.BACKUP_OLD,
+            f"This host has {_LACKS[step]} for {age // 3_600:,.0f} hours. {advice}",
+        )
+        for step, age in state.ages.items()
+        if age > NIGHT_SECONDS and not is_catching_up
+    ]
+    is_new = record is not None and now - record.since <= NIGHT_SECONDS
+    if state.is_missing and not is_new and not is_catching_up:
+        problems.append(
+            Problem(kinds.BACKUP_MISSING, f"This host has never made a backup. {_PAGE}")
+        )
+    if state.is_on_data_disk:
+        sentence = "The backups of this host are on the disk of its data, so one broken disk loses"
+        problems.append(Problem(kinds.BACKUP_ON_DATA_DISK, f"{sentence} both. {_PAGE}"))
+    return problems
