@@ -1,5 +1,7 @@
 # Runs zmqim-backup every night in each pod of the cluster `shop`. Put in your cluster's name, its
-# pods in the Role, and their number in `completions`. docs/operate/backup.md has the rest.
+# pods in the Role, and their number in `completions`. The pods need the image `--target backup`,
+# `zmqim render --backup-gb`, and restic's variables in the Secret `shop-secrets`. A topology with
+# [backup] needs no CronJob: docs/operate/backup.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

@@ -106,9 +106,9 @@ def test_the_lines_for_cron_send_an_encrypted_backup_with_its_secrets(host, tmp_
     (home / "deploy").symlink_to(RECIPE.parent)
     (home / "restic.env").write_text("".join(f"{k}={v}\n" for k, v in host.variables.items()))
     host.upload("cron")
-    page = (ROOT / "docs/operate/backup.md").read_text()
+    page = (RECIPE / "zmqim-backup").read_text()
     page = page.replace(" /backup/zmqim", f" {host.folder}").replace("/srv/zmqim", str(home))
-    nightly, weekly = re.findall(r"(?m)^(?:[\d*]+ +){5}(.*)", page)
+    nightly, weekly = re.findall(r"(?m)^# +(?:[\d*]+ +){5}(.*)", page)
     of_cron = {"PATH": "/usr/bin:/bin", "HOME": str(home)}
     host.run("sh", "-c", nightly, environment=of_cron)
     assert "no errors were found" in host.run("sh", "-c", weekly, environment=of_cron)

@@ -31,7 +31,11 @@ def in_empty_folder(tmp_path, monkeypatch):
 
 def backup_with(contents, count=OLD_PARTITIONS):
     FOLDER.mkdir()
-    write_backup(FOLDER, OldCluster().save(FOLDER, *range(count)))
+    old = OldCluster()
+    for group in range(30):
+        old.add("ann", group=f"g{group}")
+        old.send("ann", "hello", f"g{group}")
+    write_backup(FOLDER, old.save(FOLDER, *range(count)))
     topology = shipped("quickstart.toml").read_text() + ALERTS
     write_manifest(FOLDER, replace(backup_set([FOLDER]).main, topology=topology))
     made = backup_set([FOLDER]).main
