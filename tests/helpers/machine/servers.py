@@ -110,6 +110,7 @@ start() {
         value ExecStart | while read -r line; do (become "$line"); done
         return
     fi
+    ! runs "$(cat "/var/lib/$unit.pid" 2> /dev/null || echo none)" || return 0
     if [ -n "$waits" ]; then
         export NOTIFY_SOCKET=/var/lib/$unit.notify
         rm -f "$NOTIFY_SOCKET"
@@ -148,7 +149,7 @@ for unit; do
         enable/*) file_of "$unit.service" ;;
         start/*) start ;;
         stop/*) stop ;;
-        restart/*) stop; start ;;
+        restart/* | reload-or-restart/*) stop; start ;;
         *) exit 1 ;;
     esac
 done

@@ -1,0 +1,161 @@
+"""`one-server install` and `restore`, on a server without a real chat."""
+
+import pytest
+from helpers.machine.pretend_server import DOMAIN, ORIGIN, WHOLE, PretendServer
+
+from one_server.system import Failure
+from one_server.toml_text import table_of
+
+REPOSITORY = "--repository s3:https://s3.example.com/b"
+SECRETS = {
+    "ALERT_URL": "https://hooks.example.com/a?b=$c&d#e",
+    "AWS_ACCESS_KEY_ID": "the-id",
+    "AWS_SECRET_ACCESS_KEY": "the-key",
+}
+UPLOAD = {"file": "/backups/files/ab/cdef", "what": "cdef is missing"}
+SEGMENT = {"file": "/backups/segments/1.seg", "what": "1.seg is damaged"}
+
+
+def table(server, name):
+    return table_of(server.places.topology.read_text(), name)
+
+
+def test_the_options_reach_the_tables_and_the_secrets_but_no_command_line(server, capsys):
+    server.install(f"{REPOSITORY} --alerts slack", **SECRETS, AWS_PROFILE="not for restic")
+    password = server.repository[0]
+    assert f"RESTIC_PASSWORD={password}\n" in capsys.readouterr().out
+    restic = {"RESTIC_PASSWORD": password, "RESTIC_REPOSITORY": REPOSITORY.split()[1]}
+    assert server.places.variables() == SECRETS | restic
+    assert server.places.secrets.stat().st_mode & 0o777 == 0o640
+    assert not [one for one in server.places.variables().values() if one in str(server.commands)]
+    assert table(server, "backup")["restic"]
+    assert str(server.places.site) in table(server, "backup")["site_files"]
+    assert table(server, "alerts")["format"] == "slack"
+    assert server.ran("backup run")
+
+
+@pytest.mark.parametrize(
+    ("options", "password", "refusal"),
+    [
+        (REPOSITORY, "right", "has backups of a chat"),
+        (REPOSITORY, "wrong", "has another password"),
+        (REPOSITORY, "", "exists already"),
+        ("--repository bucket", "", "needs an address"),
+        ("--repository env", "", "needs an address"),
+        ("--alerts slack", "", "needs an address in ALERT_URL"),
+    ],
+)
+def test_a_refused_installation_leaves_no_settings(server, options, password, refusal):
+    server.repository = ("right", 1)
+    with pytest.raises(Failure, match=refusal):
+        server.install(options, RESTIC_PASSWORD=password)
+    assert (server.settings(), server.starts) == ({}, [])
+
+
+def test_a_repository_that_does_not_answer_leaves_no_settings(server):
+    server.failing = ["--no-cache"]
+    with pytest.raises(Failure, match="Check the repository's address"):
+        server.install(REPOSITORY)
+    assert server.settings() == {}
+
+
+def test_an_interrupted_installation_goes_on_with_its_password(server):
+    server.failing = ["caddy adapt"]
+    with pytest.raises(Failure, match="Caddy would not start"):
+        server.install(REPOSITORY)
+    server.failing = []
+    server.install(REPOSITORY)
+    assert server.places.variables()["RESTIC_PASSWORD"] == server.repository[0]
+    with pytest.raises(Failure, match=r"lacks im\.example\.com"):
+        server.script(f"install im.example.com {ORIGIN}")
+    server.install()
+    assert server.ran("backup create"), "a new source on a running chat is an upgrade"
+
+
+def test_no_chat_begins_beside_the_backups_of_a_lost_one(server):
+    server.add_backup(server.places.backups, "0.8")
+    with pytest.raises(Failure, match="Run `one-server restore`"):
+        server.install()
+
+
+def test_caddys_own_sites_stop_the_installation(tmp_path, monkeypatch):
+    server = PretendServer(tmp_path, "systemd", monkeypatch)
+    server.places.main_caddyfile.parent.mkdir(parents=True)
+    server.places.main_caddyfile.write_text("shop.example.com\n")
+    with pytest.raises(Failure, match="has your own sites"):
+        server.install()
+
+
+def test_the_restore_gets_the_options_and_all_old_data(server, capsys):
+    server.install()
+    earlier = server.places.var_backups / "zmqim-data.old-1234"
+    earlier.mkdir()
+    server.script("restore --bring-back bob --name backup-0 --birth=3fa9")
+    (line,) = server.ran("backup restore")
+    assert "--bring-back=bob --name=backup-0 --birth=3fa9 --try-old-data" in line
+    assert line.count(f"--try-old-data {server.places.var_backups}/zmqim-data.old-") == 2
+    assert (f"={earlier}:{earlier} " in line) == (server.places.kind == "compose")
+    printed = capsys.readouterr().out
+    assert "is restored" in printed
+    assert "zmqim up" not in printed
+    assert len(server.programs()) == 1
+
+
+def test_a_restore_goes_on_without_an_upload_but_not_without_messages(server, capsys):
+    server.install()
+    server.verified = WHOLE | {"damaged": [UPLOAD]}
+    server.script("restore")
+    assert server.ran("backup restore .*--force")
+    assert "cdef is missing" in capsys.readouterr().out
+    server.verified = WHOLE | {"damaged": [UPLOAD, SEGMENT]}
+    with pytest.raises(Failure, match="add --force"):
+        server.script("restore")
+    server.script("restore --force")
+    assert server.ran("backup restore .*--force")
+
+
+def test_a_refused_restore_leaves_the_chat_running(server):
+    server.install()
+    server.repository, server.needs_choice = ("right", 1), True
+    before = server.settings()
+    for words, password, refusal in [
+        ("", "", "began empty"),
+        ("yesterday", "", "It has: backup-0"),
+        (REPOSITORY, "wrong", "has another password"),
+        (REPOSITORY, "", "Set RESTIC_PASSWORD"),
+    ]:
+        with pytest.raises(Failure, match=refusal):
+            server.script(f"restore {words}", RESTIC_PASSWORD=password)
+        assert (server.running, server.settings(), len(server.programs())) == ("0.8", before, 1)
+
+
+@pytest.mark.parametrize("lost_kind", ["compose", "systemd"])
+def test_a_new_server_gets_the_settings_of_the_lost_one(server, lost_kind, monkeypatch, tmp_path):
+    with monkeypatch.context() as patch:
+        lost = PretendServer(tmp_path / "lost", lost_kind, patch)
+        lost.install(
+            f"{REPOSITORY} --alerts slack --backup-folder {tmp_path}/lost/mnt/b", **SECRETS
+        )
+    (lost.places.caddy / "site.caddy").write_text("# mine\n")
+    (lost.root / "etc/passwd").parent.mkdir(exist_ok=True)
+    (lost.root / "etc/passwd").write_text("no setting of the site")
+    for file in [*lost.places.site.rglob("*"), lost.root / "etc/passwd"]:
+        if file.is_file():
+            path = tmp_path / file.relative_to(lost.root)
+            server.unpacked[f"site{path}"] = file.read_text()
+    topology = lost.places.topology.read_text()
+    server.unpacked["topology.toml"] = topology.replace(str(lost.root), str(tmp_path))
+    server.repository = lost.repository
+    given = {"RESTIC_PASSWORD": lost.repository[0], "AWS_SECRET_ACCESS_KEY": "a new key"}
+
+    server.script(f"restore {REPOSITORY} --from chat", **given)
+
+    assert server.places.variables() == lost.places.variables() | given
+    assert (server.places.caddy / "site.caddy").read_text() == "# mine\n"
+    assert not (tmp_path / "etc/passwd").exists()
+    own = (server.places.secrets, server.places.site, *server.places.own_paths())
+    assert table(server, "backup")["site_files"] == [str(one) for one in own]
+    assert server.ran("backup fetch .* --from=chat")
+    assert table(server, "alerts") == table_of(topology, "alerts")
+    assert [one.name for one in (tmp_path / "mnt/b").iterdir()] == ["backup-0.backup.json"]
+    assert (server.running, server.places.domain) == ("0.8", DOMAIN)
