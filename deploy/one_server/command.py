@@ -13,7 +13,7 @@ from collections.abc import Callable, Sequence
 from contextlib import suppress
 from functools import partial
 from pathlib import Path
-from typing import Final, NoReturn
+from typing import NoReturn
 
 from one_server.compose import ComposeServer
 from one_server.install import install
@@ -21,47 +21,16 @@ from one_server.repository import VARIABLE
 from one_server.restore import Choice, restore
 from one_server.server import Server
 from one_server.settings import Wishes
-from one_server.system import Failure
+from one_server.system import SOURCE, Failure, run
 from one_server.systemd import SystemdServer
 from one_server.upgrade import upgrade
 from one_server.way_back import go_back
-
-USAGE: Final = """\
-Usage, as root:
-  one-server [--systemd] install DOMAIN ORIGIN... [OPTION...]  set up and start the server
-  one-server upgrade [OPTION...]                               back up, and install this source
-  one-server go-back [--restore]                               undo the last upgrade
-  one-server [--systemd] restore [BACKUP] [--repository URL]   start again from the newest backup,
-                                                               or from this one
-
-Options of install and upgrade:
-  --repository URL     Send each backup to this repository of restic, such as s3:https://HOST/BUCKET.
-                       For an address with a password, write `env`, and set RESTIC_REPOSITORY.
-  --alerts FORMAT      Send alerts to ALERT_URL, and a heartbeat to HEARTBEAT_URL.
-                       docs/operate/monitor.md lists the formats, such as slack.
-  --backup-folder DIR  Keep the nightly backups in this folder, not in /var/backups/zmqim.
-  --backup-keep N      Keep N of them, not 7.
-
-upgrade also takes --no-backup, for a chat that does not run, and the options of zmqim render.
-go-back --restore returns to the backup from before the upgrade. Later messages are lost.
-restore also takes these options of zmqim backup restore: --name BACKUP, --birth ID, --as-it-was,
---bring-back UID, --reapply, --reuse-files and --force. --from SOURCE chooses a cluster, host or
-snapshot in the repository.
-
-The script takes those two addresses, RESTIC_PASSWORD and the repository's keys from its environment
-or from secrets.env. On a terminal, it asks for missing ones. For a new repository, it makes a
-password.
-
-Without --systemd, the server runs with Docker Compose. ZMQIM_IMAGE=NAME skips the build."""
 
 Task = Callable[[Server], None]
 
 
 def main(words: Sequence[str]) -> int:
     """Run the script, and return its exit code."""
-    if {"-h", "--help"} & set(words):
-        print(USAGE)
-        return 0
     os.umask(0o022)
     # A lost ssh session must not end an upgrade between the stop and the start.
     signal.signal(signal.SIGHUP, signal.SIG_IGN)
@@ -107,7 +76,7 @@ def task_of(words: Sequence[str], environment: dict[str, str]) -> Task:
         wishes = _wishes(given, environment)
         return partial(install, domain=given.domain, origins=given.origins, wishes=wishes)
     if name != "upgrade":
-        raise Failure(USAGE)
+        parser.error("name a task")
     parser.add_argument("--no-backup", action="store_true")
     given, others = parser.parse_known_args(rest)
     wishes = _wishes(given, environment)
@@ -135,7 +104,8 @@ class _Output(io.TextIOWrapper):
 
 class _Parser(argparse.ArgumentParser):
     def error(self, message: str) -> NoReturn:
-        raise Failure(f"{USAGE}\n\n{message[0].upper()}{message[1:]}.")
+        usage = run("sh", SOURCE / "deploy/one-server", "--help", captures=True).stdout
+        raise Failure(f"{usage}\n{message[0].upper()}{message[1:]}.")
 
 
 def _restore_task(parser: _Parser, words: list[str], environment: dict[str, str]) -> Task:

@@ -106,7 +106,9 @@ def test_an_installed_server_keeps_its_kind(tmp_path):
 
 
 def test_the_script_needs_only_the_systems_python():
-    assert "go-back" in subprocess.check_output(["sh", ROOT / "deploy/one-server", "-h"], text=True)
+    script = ["sh", ROOT / "deploy/one-server", "no-such-task"]
+    done = subprocess.run(script, capture_output=True, text=True, check=False)
+    assert (done.returncode, done.stderr[:5], done.stderr[-13:]) == (2, "Usage", "Name a task.\n")
 
 
 def test_a_clone_on_windows_has_unix_line_ends():
