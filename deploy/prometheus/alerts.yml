@@ -139,6 +139,16 @@ groups:
           description: "One broken disk loses both. Back up to another disk, or send the backups to restic."
           runbook_url: docs/operate/monitor.md#backups
 
+      - alert: ZmqimDanger
+        # The problems that have no rule above, and that `zmqim_problems` may not count.
+        expr: zmqim_alert{name=~"backup_.*|public_.*", name!~"backup_(old|missing|on_data_disk)"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has the problem {{ $labels.name }}"
+          description: "Run `zmqim status` there."
+          runbook_url: docs/operate/monitor.md#problems
+
       - alert: ZmqimProblem
         expr: zmqim_problems > 0
         for: 10m

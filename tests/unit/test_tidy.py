@@ -16,6 +16,7 @@ GUARDS = (
     "gateway/plugin_calls.py",
     "http_api/serving/call.py",
     "background/webhooks/grpc_post.py",
+    "node/alerts/watcher.py",
     "node/changes/rollout_threads.py",
     "storage/partition/partition.py",
     "storage/partition/replica.py",
@@ -23,7 +24,7 @@ GUARDS = (
     "storage/requests/proposals.py",
 )
 """These modules keep a process alive after a fault in a plug-in, an HTTP call, a gRPC answer or a
-rule of the state machine. The thread that reports on a rollout must stay alive too."""
+rule of the state machine. The threads of rollouts and of alerts must stay alive too."""
 LEFTOVERS = re.compile(r"\b(FIXME|TODO|XXX|HACK)\b")
 
 

@@ -2,12 +2,15 @@
 
 Usage:
   zmqim doctor [TOPOLOGY] [--host NAME] [--data DIR] [--public URL] [--json]
+  zmqim doctor [TOPOLOGY] [--host NAME] [--data DIR] --test-alert [--json]
 
 Options:
   --host NAME   The host of the topology that this machine will be.
   --data DIR    The data folder. By default the one that TOPOLOGY names, or else zmqim-data.
   --public URL  The address under which users reach /me/, such as https://chat.example.com. By
                 default the topology's domain, if it has one.
+  --test-alert  Only send a test message to the address of [alerts]. Without TOPOLOGY, the address
+                is the one that the running `zmqim up` has.
   --json        For programs: {"checks": [{"name", "found", "change"}], "defaults",
                 "newer_defaults": [{"release", "name", "value", "effect"}]}. `change` is a sentence,
                 or empty if nothing needs a change.
@@ -16,7 +19,7 @@ Options:
 Without TOPOLOGY, the command checks the cluster that runs on the data folder: the time of a write
 to the disk, free space, memory, open files, the clock, the versions, the secrets, the file store,
 and the round trips and the clocks between the hosts. It writes to the disk for a second, which
-makes the cluster a little slower.
+makes the cluster a little slower. It says if nobody would hear of a problem.
 
 It also tries the public address as a user would: the name, the certificate, a login, the socket and
 an upload, and that the backend's API is closed there. For this it logs in as the user zmqim-doctor,
@@ -30,6 +33,7 @@ These lines are only advice. The exit code is 0 only if nothing needs a change.
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Mapping
 from typing import Any, Final
@@ -37,15 +41,16 @@ from typing import Any, Final
 from zmqim.background.notifications.services.libraries import missing_library
 from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
+from zmqim.commands.parts.alert_checks import check_alerts, send_test, variables_of
 from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.commands.parts.notification_checks import check_service_key, contact_fault, services_of
-from zmqim.commands.parts.public.address import PublicAddress, check_name, read_address
 from zmqim.commands.parts.public.checks import check_address
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine
+from zmqim.node.public_address import PublicAddress, check_name, read_address
 from zmqim.node.status.summary import reservation, version_notes
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, is_loopback, load
 from zmqim.topology.defaults import Difference, newer_defaults
@@ -64,7 +69,9 @@ CLOCK_MS_MAX: Final = 500
 
 def run(arguments: Mapping[str, Any]) -> int:
     """Check the machine, and the cluster if it runs."""
-    if arguments["TOPOLOGY"]:
+    if arguments["--test-alert"]:
+        topology, checks = _test_alert(arguments)
+    elif arguments["TOPOLOGY"]:
         topology = load(find(arguments["TOPOLOGY"]), key_needed=False)
         names = [host.name for host in topology.hosts]
         if len(names) > 1 and arguments["--host"] not in names:
@@ -79,6 +86,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             *check_pictures(topology),
             *check_public(topology),
             *check_evidence(topology),
+            *check_alerts(topology, None),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
         if public := _public_address(arguments, topology):
@@ -95,8 +103,17 @@ def run(arguments: Mapping[str, Any]) -> int:
         facts = {"checks": [one._asdict() for one in checks], "defaults": topology.defaults}
         print_json(facts | {"newer_defaults": [one._asdict() for one in newer]})
     else:
-        _show(checks, newer)
+        _show(checks, [] if arguments["--test-alert"] else newer)
     return EXIT_FAILED if any(one.change for one in checks) else EXIT_OK
+
+
+def _test_alert(arguments: Mapping[str, Any]) -> tuple[Topology, list[Check]]:
+    if arguments["TOPOLOGY"]:
+        topology = load(find(arguments["TOPOLOGY"]), key_needed=False)
+        return topology, [send_test(topology, arguments["--host"] or "", os.environ)]
+    cluster = running_cluster(arguments["--data"] or DATA_FOLDER_DEFAULT)
+    topology = cluster.topology()
+    return topology, [send_test(topology, cluster.host, variables_of(cluster) or {})]
 
 
 def _public_address(arguments: Mapping[str, Any], topology: Topology) -> PublicAddress | None:
@@ -131,6 +148,9 @@ def _check_running(cluster: Running, topology: Topology) -> list[Check]:
         *check_public(topology),
         *check_evidence(topology),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
+        *check_alerts(
+            topology, variables_of(cluster), cluster.supervisor().get("alert_faults", ())
+        ),
         _versions(found["processes"], build_text()),
         *_hosts(cluster, topology),
         Check(

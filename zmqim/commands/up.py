@@ -39,10 +39,10 @@ from zmqim.commands.output.printer import Printer
 from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.cluster_contact import ask_cluster, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
-from zmqim.commands.parts.lost_data import ALLOW_EMPTY, check_lost_data, check_lost_keys
+from zmqim.commands.parts.lost_data import ALLOW_EMPTY, LostData, check_lost_data, check_lost_keys
 from zmqim.commands.parts.notification_checks import library_warnings
 from zmqim.commands.parts.start_checks import check_change, check_settings, check_stored_data
-from zmqim.errors import EXIT_OK, DamagedData, DiskError, UsageError, ZmqimError
+from zmqim.errors import EXIT_OK, AlreadyRunning, DamagedData, DiskError, UsageError, ZmqimError
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.formats.words import listed
 from zmqim.ids import NodeName
@@ -129,6 +129,20 @@ def run(arguments: Mapping[str, str | None]) -> int:
     wanted = load(path, key_needed=False)
     raise_soft_limits()
     data = DataFolder(arguments["--data"] or wanted.data_folder)
+    is_taken = data.locked()
+    try:
+        return _start(arguments, path, wanted, data)
+    except ZmqimError as error:
+        if not is_taken and not isinstance(error, AlreadyRunning):
+            is_lost = isinstance(error, LostData)
+            _tell_refusal(wanted, arguments["--host"] or "", data, is_data_lost=is_lost)
+        raise
+
+
+def _start(
+    arguments: Mapping[str, str | None], path: Path, wanted: Topology, data: DataFolder
+) -> int:
+    given = arguments["TOPOLOGY"]
     check_paths(path, data.path)
     data.check_access()
     check_lost_keys(wanted, data)
@@ -248,7 +262,23 @@ def _supervise(
     terminal.say(
         "Stopped." if code == EXIT_OK else "Ended, because the cluster cannot serve. See above."
     )
+    if code != EXIT_OK:
+        _tell_refusal(topology, host, data, is_data_lost=False)
     return code
+
+
+def _tell_refusal(topology: Topology, host: str, data: DataFolder, *, is_data_lost: bool) -> None:
+    """Send the alert about a start that cannot serve."""
+    if topology.alerts is None:
+        with suppress(ZmqimError):  # `zmqim apply` may have added the table from another file.
+            topology = load(data.topology, key_needed=False)
+    if topology.alerts is None:
+        return
+    # The HTTP client is large, and only a topology with alerts needs it here.
+    from zmqim.node.alerts.refused_start import tell_refusal  # noqa: PLC0415
+
+    if fault := tell_refusal(topology, host, data, is_data_lost=is_data_lost):
+        print(f"Warning: no alert about this start was sent: {fault}.", file=sys.stderr)
 
 
 def present_topology(wanted: Topology, data: DataFolder) -> Topology:

@@ -21,10 +21,10 @@ from zmqim.node.bus_keys import QUESTION
 from zmqim.node.changes.board import QUESTION as BOARD_QUESTION
 from zmqim.node.changes.board import Post, View, board_routers, view_in
 from zmqim.node.control import SUPERVISOR, ask
+from zmqim.node.disk_problems import disk_problems
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
 from zmqim.node.nightly.record import read_record
 from zmqim.node.status.backup_problems import backup_problems
-from zmqim.node.status.disk_problems import disk_problems
 from zmqim.node.status.problem import add_named, add_problems
 from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import merged, seen_alive

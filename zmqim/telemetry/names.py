@@ -250,6 +250,7 @@ HELP: Final = {
     "process_recent_deaths": "Times that the process crashed or was killed in the last 10 minutes.",
     "partitions_underreplicated": "Partitions led on this host with fewer complete copies than "
     "`replicas` in the topology.",
+    "alert": "1 while this host sees the problem that the label names, otherwise 0.",
     "problems": "Problems that `zmqim status` shows on this host.",
     "process_up": "1 if the process serves, 0 if it does not.",
     "replicas_catching_up": "Replicas on the storage that are catching up with a leader on this "

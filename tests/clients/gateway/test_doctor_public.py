@@ -12,9 +12,10 @@ from helpers.machine.certificates import DAY, Authority
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from tools.ports import free_port
-from zmqim.commands.parts.public.address import read_address
 from zmqim.commands.parts.public.checks import check_address
+from zmqim.node.alerts.public_probe import PublicProbe
 from zmqim.node.cluster import running_cluster
+from zmqim.node.public_address import read_address
 
 pytestmark = pytest.mark.needs_nginx
 
@@ -126,3 +127,20 @@ def test_the_doctor_names_a_mistake_and_nothing_else(site, proxy, rules, certifi
 
 def test_the_doctor_names_a_proxy_that_does_not_run(site):
     assert "start its proxy" in site.faults()["certificate"]
+
+
+@pytest.mark.parametrize(
+    ("rules", "certificate", "names"),
+    [
+        (RIGHT, {}, []),
+        (SOCKET + APP, {}, ["public_address_down"]),
+        (CALLS + APP, {}, ["public_address_down"]),
+        (RIGHT, {"domains": ("other.example",)}, ["public_address_down"]),
+        (RIGHT, {"age": 85 * DAY}, ["public_certificate_expiring"]),
+    ],
+    ids=["right", "no calls", "no socket", "wrong name", "expiring"],
+)
+def test_the_probe_of_the_heartbeat_finds_the_same_mistakes(site, proxy, rules, certificate, names):
+    proxy(rules, **certificate)
+    probe = PublicProbe(site.url, running_cluster(site.cluster.data).topology())
+    assert [one.kind.name for one in probe.problems()] == names

@@ -10,10 +10,10 @@ from threading import Event
 import pytest
 
 from zmqim.commands.doctor import _versions, check_host
-from zmqim.commands.parts.public.address import read_address
 from zmqim.errors import UsageError
 from zmqim.node import machine_checks
 from zmqim.node.machine_checks import check_clock, check_machine, check_syncs
+from zmqim.node.public_address import read_address
 from zmqim.topology import load, shipped
 
 

@@ -16,8 +16,12 @@ from zmqim.topology import Process, Storage, Topology
 ALLOW_EMPTY = "--allow-empty"
 
 
+class LostData(UsageError):
+    """The data folder has had data, and has none now."""
+
+
 def check_lost_keys(topology: Topology, data: DataFolder) -> None:
-    """Raise UsageError if one of several hosts has lost its keys together with its data. New keys
+    """Raise LostData if one of several hosts has lost its keys together with its data. New keys
     would cut this host off from the other hosts."""
     if len(topology.hosts) == 1 or _has_data(data, topology.storages):
         return
@@ -25,7 +29,7 @@ def check_lost_keys(topology: Topology, data: DataFolder) -> None:
     keys = api_key_path(topology, data), data.bus_key if needs_bus_key else None
     is_lost = any(one and one.is_relative_to(data.path) and not os.path.exists(one) for one in keys)
     if is_lost and Witness(topology, data).exists():
-        raise UsageError(
+        raise LostData(
             f"This host has no data in {str(data.path)!r}, but it has had data there. Its keys are"
             " missing too, so it was not started.",
             hint="Mount the volume, or copy secrets/ from the data folder of another host. Do not"
@@ -42,7 +46,7 @@ def check_lost_data(
     *,
     allows_empty: bool,
 ) -> list[str]:
-    """Raise UsageError if all storages of the cluster are here, and have lost their data. Return
+    """Raise LostData if all storages of the cluster are here, and have lost their data. Return
     lines for the operator. `command` is the command line that he has typed."""
     here = [one for one in topology.storages if one in processes]
     witness = Witness(topology, data)
@@ -54,7 +58,7 @@ def check_lost_data(
         (is_alone or witness.exists()) if allows_empty else is_alone and witness.forbids_birth()
     )
     if topology.layout and is_refused:  # Storages never found a cluster on a layout.
-        raise UsageError(
+        raise LostData(
             f"The chat has no data in {str(data.path)!r}, but it has had data there. Its topology"
             " has the layout of the old cluster, so no empty chat can start.",
             hint=f"{_way_back(data)}\n  To start an empty chat, remove all in {data.path} except"
@@ -73,7 +77,7 @@ def check_lost_data(
             f"Warning: {data.path} has had data, and the chat starts empty. With `defaults ="
             ' "0.8"`, zmqim refuses such a start.'
         ]
-    raise UsageError(
+    raise LostData(
         f"The chat has no data in {str(data.path)!r}, but it has had data there. It was not"
         " started.",
         hint=f"{_way_back(data)}\n  See docs/operate/lost-data.md. To start an empty chat,"

@@ -2,7 +2,8 @@
 
 A supervisor has no port, and a host may have only gateways, which take no questions. So each
 supervisor posts its report to some routers, and gets the reports of the other hosts in return.
-`zmqim apply` reads the same board, and posts a proposal there for all hosts to check.
+`zmqim apply` reads the same board, and posts a proposal there for all hosts to check. The alerts
+of the hosts use the board to agree on who sends a message.
 
 The structs are a wire format in JSON: add fields only with a default.
 """
@@ -60,6 +61,8 @@ class Post(msgspec.Struct, frozen=True, omit_defaults=True):
     """By the id of a proposal: its fault on this host, "" for none, or None during the check."""
     proposals: dict[str, str] = {}
     """Descriptions of the cluster, each by a random id."""
+    notices: dict[str, str] = {}
+    """By host: what its alerts show the other hosts (`zmqim.node.alerts.records.Notice`)."""
 
 
 class Entry(msgspec.Struct, frozen=True):
@@ -89,6 +92,8 @@ class View(msgspec.Struct, frozen=True):
     """The present proposals. A text is empty if the asker does not need it."""
     description: str = ""
     """A newer description for a host with a failure, which may have no process to learn it."""
+    notices: tuple[tuple[int, str], ...] = ()
+    """The age and the text of each host's last notice. Only a post with a notice gets them."""
 
 
 class Board:
@@ -97,6 +102,7 @@ class Board:
     def __init__(self) -> None:
         self._entries: dict[str, tuple[int, Entry]] = {}
         self._proposals: dict[str, tuple[int, str]] = {}
+        self._notices: dict[str, tuple[int, str]] = {}
 
     def answer(
         self, now: int, text: str, topology: Topology, alive: Sequence[str]
@@ -117,6 +123,8 @@ class Board:
         self._proposals |= {key: (now, text) for key, text in post.proposals.items()}
         newest = list(self._proposals.items())[-PROPOSALS_MAX:]
         self._proposals = {key: (at, text) for key, (at, text) in newest if now - at < FRESH_MS}
+        self._notices |= {host: (now, text) for host, text in post.notices.items()}
+        self._notices = {host: one for host, one in self._notices.items() if host in hosts}
         is_behind = report is not None and report.failure and report.version < topology.version
         return View(
             {host: entry.older_by(now - at) for host, (at, entry) in self._entries.items()},
@@ -126,6 +134,7 @@ class Board:
                 for key, (_, text) in self._proposals.items()
             },
             topology.text if is_behind else "",
+            tuple((now - at, text) for at, text in self._notices.values() if post.notices),
         )
 
 
@@ -148,6 +157,7 @@ def merged(views: Sequence[View]) -> View:
         frozenset(name for view in views for name in view.alive),
         {key: text for view in views for key, text in view.proposals.items()},
         next((view.description for view in views if view.description), ""),
+        tuple(notice for view in views for notice in view.notices),
     )
 
 

@@ -83,6 +83,7 @@ PROCESS_DYING: Final = Kind(
     "A process dies again and again.",
     "`zmqim status` says how it ended. After SIGKILL, check the memory.",
     causes=(DISK_FULL, PROCESS_DOWN),
+    aftermath_minutes=11,  # The supervisor counts a death for 10 minutes.
     is_partial=True,
     fails_check=lambda behaviours: behaviours.deaths_are_problems,
 )
@@ -131,7 +132,7 @@ MEMORY_HIGH: Final = Kind(
     minutes=3,
     fails_check=always,
 )
-_OUTAGES: Final = (DISK_FULL, HOST_DOWN, PROCESS_DOWN, PROCESS_DYING)
+_OUTAGES: Final = (DISK_FULL, CUT_OFF, HOST_DOWN, PROCESS_DOWN, PROCESS_DYING)
 UNREACHABLE: Final = Kind(
     "unreachable",
     "Some processes do not reach each other.",
@@ -176,7 +177,7 @@ REPLICA_MISSING: Final = Kind(
     "replica_missing",
     "Partitions lack a complete copy. No message is lost, but another failure may stop them.",
     "`zmqim status` names the storage that is missing or behind.",
-    minutes=4,
+    minutes=3,
     is_of_cluster=True,
     causes=(*_FAILURES, DATA_DAMAGED),
     fails_check=always,
@@ -186,7 +187,7 @@ TOPOLOGY_DIFFERS: Final = Kind(
     "topology_differs",
     "A host has not taken the present topology.",
     _STATUS,
-    minutes=3,
+    minutes=2,
     is_of_cluster=True,
     causes=_OUTAGES,
     fails_check=always,
@@ -195,7 +196,7 @@ SECRETS_DIFFER: Final = Kind(
     "secrets_differ",
     "The hosts do not agree on a secret.",
     "`zmqim status` names the secret. Copy it from the host with the right value.",
-    minutes=3,
+    minutes=2,
     is_of_cluster=True,
     fails_check=always,
 )
@@ -203,7 +204,7 @@ CLOCK_WRONG: Final = Kind(
     "clock_wrong",
     "A clock is wrong.",
     "Correct the clock: docs/operate/troubleshooting.md#wrong-clocks",
-    minutes=3,
+    minutes=2,
     is_of_cluster=True,
     fails_check=always,
     begins="The clock of |The time of partitions ",
@@ -252,18 +253,25 @@ JWT_PROVIDER_DOWN: Final = Kind(
     "jwt_provider_down",
     "The provider of JWTs gives no keys.",
     "`zmqim status` has its answer, and says whether users can log in. Check the provider.",
-    minutes=3,
+    minutes=2,
     is_of_cluster=True,
     fails_check=always,
     begins="the jwks_url at ",
+)
+DEAD_LETTERS: Final = Kind(
+    "dead_letters",
+    "The application has refused events of a webhook for good.",
+    "`zmqim webhooks list` shows why. Then replay or drop them.",
+    fails_check=always,
+    begins=r"webhook \S+: [\d,]+ events? (is a|are) dead letter",
 )
 WEBHOOK_FAILING: Final = Kind(
     "webhook_failing",
     "A webhook or [before_send] fails.",
     "`zmqim status` has the answer of the application. Check the application.",
-    minutes=3,
+    minutes=2,
     is_of_cluster=True,
-    causes=_FAILURES,
+    causes=(DISK_FULL, CUT_OFF, NO_LEADER),
     fails_check=always,
     begins="webhook |before_send: ",
 )
@@ -280,7 +288,7 @@ NOTIFICATIONS_FAILING: Final = Kind(
     "Push notifications fail.",
     "`zmqim status` has the answer of the service. See docs/operate/notifications.md",
     minutes=3,
-    causes=_FAILURES,
+    causes=(DISK_FULL, CUT_OFF, NO_LEADER),
     fails_check=always,
     begins="notifications over ",
 )
@@ -293,17 +301,21 @@ OTHER_PROBLEM: Final = Kind(
     fails_check=always,
 )
 
+
+# A failed step of a backup outlasts its cause until its next try (`RETRY_SECONDS_MAX`).
 BACKUP_FAILED: Final = Kind(
     "backup_failed",
     "The last backup has failed.",
     _BACKUP,
     causes=(*_FAILURES, BACKUP_DISK_FILLING),
+    aftermath_minutes=35,
 )
 BACKUP_NOT_SENT: Final = Kind(
     "backup_not_sent",
     "The last backup has not reached the repository of restic.",
     _BACKUP,
     causes=(DISK_FULL, BACKUP_DISK_FILLING, BACKUP_FAILED),
+    aftermath_minutes=20,
 )
 BACKUP_LACKS_SITE_FILES: Final = Kind(
     "backup_lacks_site_files",
@@ -316,6 +328,7 @@ BACKUP_NOT_REMOVED: Final = Kind(
     "Old backups or snapshots cannot be removed, so they take more and more room.",
     _BACKUP,
     causes=_NO_BACKUP,
+    aftermath_minutes=65,
 )
 _DRILL: Final = "`zmqim status` says why. Remove the cause, then run `zmqim backup run --drill`."
 BACKUP_CHECK_FAILED: Final = Kind(
@@ -323,30 +336,35 @@ BACKUP_CHECK_FAILED: Final = Kind(
     "The weekly check of restic's repository has failed.",
     _DRILL,
     causes=_NO_BACKUP,
+    aftermath_minutes=370,
 )
 BACKUP_DRILL_FAILED: Final = Kind(
     "backup_drill_failed",
     "The monthly trial restore has failed, so the backups may not bring the chat back.",
     _DRILL,
     causes=(*_NO_BACKUP, BACKUP_CHECK_FAILED),
+    aftermath_minutes=370,
 )
 BACKUP_DRILL_NO_ROOM: Final = Kind(
     "backup_drill_no_room",
     "The disk of the backups has no room for the monthly trial restore.",
     "Make room on that disk, or lower `keep` in [backup]. Then run `zmqim backup run --drill`.",
     causes=_NO_BACKUP,
+    aftermath_minutes=370,
 )
 BACKUP_OLD: Final = Kind(
     "backup_old",
     "This host has made or sent no whole backup for more than a night.",
     _BACKUP,
     causes=(*BACKUP_FAILED.causes, BACKUP_FAILED, BACKUP_NOT_SENT),
+    aftermath_minutes=65,
 )
 BACKUP_MISSING: Final = Kind(
     "backup_missing",
     "This host has never made a backup.",
     "Add [backup] to the topology: docs/operate/backup.md",
     causes=BACKUP_OLD.causes,
+    aftermath_minutes=65,
 )
 BACKUP_ON_DATA_DISK: Final = Kind(
     "backup_on_data_disk",

@@ -41,11 +41,14 @@ class Kind:
     """What the reader of the alert does next."""
     _: KW_ONLY
     minutes: int = 1
-    """Time for which the problem must last before a person hears of it."""
+    """Time for which the problem must last before a person hears of it. A problem of the cluster
+    needs up to 2 minutes more if its sender fails, and a message must come within 5."""
     is_of_cluster: bool = False
     """True if several hosts see the problem, and only one of them must tell it."""
     causes: tuple[Kind, ...] = ()
     """The kinds that can cause this one. While one of them lasts, this one sends no message."""
+    aftermath_minutes: int = 3
+    """Time for which the problem must outlast its cause, before it counts on its own."""
     is_partial: bool = False
     """True if the chat may serve for days beside this problem. Then it counts only as the cause of
     problems that begin at about the same time."""

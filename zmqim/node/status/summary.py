@@ -97,6 +97,7 @@ def merged(
     problems += memory_problems(everywhere)
     problems += death_problems(supervisor)
     problems += of_kind(kinds.SECRETS_DIFFER, secret_problems(topology, everywhere))
+    problems += [Problem(kinds.KINDS[name], text) for name, text in supervisor.get("probed", ())]
     told = _told(everywhere, "problems")
     if host and not answers and all(row["host"] != host for row in rows):
         problems, told = [Problem(kinds.OTHER_PROBLEM, HOST_HAS_LEFT)], []
@@ -116,6 +117,7 @@ def merged(
     add_problems(found, topology.behaviours, problems)
     add_named(found, "problems", told)
     found["notes"] += [*partition_problems.notes(partitions, around), *version_notes(rows)]
+    found["notes"] += supervisor.get("alert_faults", ())
     for note in _told(everywhere, "notes"):
         if note.kind is kinds.OTHER_PROBLEM:
             found["notes"].append(note.sentence)  # A note without a name sends no alert.

@@ -23,11 +23,13 @@ from prometheus_client.parser import text_string_to_metric_families
 from prometheus_client.registry import Collector
 
 from zmqim.errors import ZmqimError
+from zmqim.node.alerts.look import look_of
 from zmqim.node.backup_marks import BackupState
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.folders import DataFolder
 from zmqim.node.handover import SIGNALS
+from zmqim.node.status.kinds import KINDS
 from zmqim.node.status.load_problems import loads_of
 from zmqim.node.status.partitions import META
 from zmqim.system.listening import listening_sockets
@@ -159,6 +161,11 @@ def _facts_of_host(found: Mapping[str, Any]) -> Iterable[Metric]:
         if found["host"] in ("", row["host"]):
             up.add_metric((row["name"], row["role"]), row["state"] in _SERVES)
     yield up
+    seen = {one.name for one in look_of(found).sightings}
+    alerts = GaugeMetricFamily("zmqim_alert", HELP["alert"], labels=("name",))
+    for name in KINDS:
+        alerts.add_metric((name,), name in seen)
+    yield alerts
     name = "process_recent_deaths"
     deaths = GaugeMetricFamily(f"zmqim_{name}", HELP[name], labels=("node",))
     for node, count in found["recent_deaths"].items():

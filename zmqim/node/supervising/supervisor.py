@@ -31,6 +31,7 @@ from zmqim import limits
 from zmqim.bus.messages import Role
 from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
+from zmqim.node.alerts.watcher import Watcher
 from zmqim.node.bus_keys import QUESTION, read_bus_keys
 from zmqim.node.changes.process_changes import host_changes
 from zmqim.node.changes.rollout import LOOK_AGAIN_MS, Child
@@ -180,6 +181,7 @@ class Supervisor:
         self._version = build_text()
         self._metrics: MetricsPort | None = None
         self._backups = BackupRunner(data, host, audience.say, logger)
+        self._alerts = Watcher(host, data, logger, is_handover=before is not None)
         self._rollout = RolloutShell(topology, host, data, self, check, audience.say)
         self._poll.register(self._rollout.threads, select.POLLIN)
         if before is None:
@@ -219,6 +221,7 @@ class Supervisor:
         self._poll.register(self._signal_fd, select.POLLIN)
         self._poll.register(control.fileno(), select.POLLIN)
         self._serve_metrics()
+        self._alerts.follow(self._topology)
         try:
             while not self._over:
                 self._turn(control)
@@ -232,6 +235,7 @@ class Supervisor:
             with suppress(OSError):  # The disk may be read-only.
                 self._data.pid(SUPERVISOR).unlink()
             self._close_pipes()
+        self._alerts.stop()
         return self._core.exit_code
 
     def children(self) -> dict[NodeName, Child]:
@@ -279,6 +283,7 @@ class Supervisor:
 
     def _turn(self, control: ControlServer) -> None:
         self._perform(self._core.wake(_now()))
+        self._alerts.is_stopping = self._core.stopping
         if not self._core.stopping:
             self._rollout.look(_now())
             self._core.can_heal = self._rollout.core.can_heal
@@ -529,6 +534,7 @@ class Supervisor:
     def _change_to(self, topology: Topology) -> None:
         before, self._topology = self._topology, topology
         self._serve_metrics()
+        self._alerts.follow(topology)
         self._core.set_replicated(topology.replicas >= REPLICAS_TO_GO_ON)
         changes = host_changes(before, topology, self._host)
         self._logger.info(
@@ -654,6 +660,7 @@ class Supervisor:
         return {
             "stopping": self._core.stopping,
             **self._rollout.status(_now()),
+            **self._alerts.status(),
             "version": self._version,
             "key_problems": self._key_problems(),
             "processes": {

@@ -9,8 +9,8 @@ from typing import Final
 import aiohttp
 from yarl import URL
 
-from zmqim.commands.parts.public.address import CONNECT_SECONDS, PublicAddress
 from zmqim.node.machine_checks import Check
+from zmqim.node.public_address import CONNECT_SECONDS, PublicAddress
 from zmqim.topology import Topology, is_loopback
 
 _CALL: Final = "/user/token"

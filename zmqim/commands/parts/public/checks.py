@@ -5,11 +5,11 @@ from __future__ import annotations
 import asyncio
 
 from zmqim.commands.parts.access import access_of
-from zmqim.commands.parts.public.address import PublicAddress, check_certificate, check_name
 from zmqim.commands.parts.public.backend import check_backend
 from zmqim.commands.parts.public.visit import visit
 from zmqim.node.cluster import Running
 from zmqim.node.machine_checks import Check
+from zmqim.node.public_address import PublicAddress, check_certificate, check_name
 from zmqim.topology import Topology
 
 

@@ -19,10 +19,10 @@ from yarl import URL
 
 from zmqim.client.http import json_of, login_headers
 from zmqim.commands.parts.access import DEVICE_FLAG, Access
-from zmqim.commands.parts.public.address import PublicAddress
 from zmqim.errors import RefusedByServer, ZmqimError
 from zmqim.limits import MB
 from zmqim.node.machine_checks import Check
+from zmqim.node.public_address import PublicAddress
 from zmqim.topology import is_loopback
 
 UID: Final = "zmqim-doctor"

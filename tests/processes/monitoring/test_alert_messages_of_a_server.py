@@ -1,0 +1,66 @@
+"""A real server tells a receiver of each trouble once, and of its end."""
+
+import os
+import shutil
+import signal
+from contextlib import closing
+
+from helpers.real.alert_receiver import AlertReceiver
+from helpers.real.running_cluster import topology_text, wait_for, zmqim
+
+TABLE = """
+[alerts]
+format = "json"
+url_env = "ALERT_URL"
+heartbeat_env = "HEARTBEAT_URL"
+minute_ms = 1_500
+"""
+BY_LOAD = ("overloaded", "disk_slow")
+"""Problems that a busy machine can cause."""
+
+
+def test_a_paused_storage_a_kill_and_lost_data_are_each_told_once(new_cluster, monkeypatch):
+    cluster = new_cluster(topology_text(extra='defaults = "0.8"\npartitions = 2') + TABLE)
+    data, expected = ("--data", str(cluster.data)), []
+
+    def hears(*messages):
+        def heard():
+            return [one for one in receiver.heard() if not one.startswith(BY_LOAD)]
+
+        expected.extend(messages)
+        wait_for(lambda: len(heard()) >= len(expected), 60, lambda: str(heard()))
+        assert heard() == expected
+
+    with closing(AlertReceiver()) as receiver:
+        monkeypatch.setenv("ALERT_URL", f"{receiver.url}/SECRET")
+        monkeypatch.setenv("HEARTBEAT_URL", f"{receiver.url}/SECRET")
+        cluster.up()
+        wait_for(lambda: receiver.beats, 30, "a heartbeat")
+        with monkeypatch.context() as shell:
+            shell.delenv("ALERT_URL")  # Only the service has the variable.
+            assert zmqim("doctor", "--test-alert", *data).returncode == 0
+        hears("test ended")
+
+        os.kill(cluster.pid("storage-1"), signal.SIGSTOP)
+        hears("process_down began")
+        beats = receiver.beats
+        assert "storage-1" in receiver.posts[-1][1]["text"]
+        assert "process_down" in [one["name"] for one in cluster.status()["alerts"]]
+        assert receiver.beats == beats
+        os.kill(cluster.pid("storage-1"), signal.SIGCONT)
+        hears("process_down ended")
+        wait_for(lambda: receiver.beats > beats, 30, "the heartbeat resumes")
+
+        cluster.kill_all()
+        cluster.up()
+        hears("unclean_stop ended")
+
+        cluster.down()
+        assert "SECRET" not in cluster.output() + str(cluster.log("supervisor"))
+        saved = cluster.data.rename(cluster.folder / "saved")
+        for _ in range(2):
+            assert zmqim("up", str(cluster.topology), *data).returncode == 2
+        hears("data_lost began")
+        shutil.move(saved, cluster.data)
+        cluster.up()
+        hears("data_lost ended")

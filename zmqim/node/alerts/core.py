@@ -1,0 +1,380 @@
+"""Decides which messages a host sends. This module is pure.
+
+A problem must last for its delay, and no cause may explain it. Then it gets the message "began",
+each day "lasts", and at last "ended". No queue holds messages: each turn compares the problems with
+the records of what the receiver has taken. So a failed message is simply due again.
+
+A host tells its own problems alone. For those of the cluster, the hosts share their sightings and
+records on the boards of the routers, and take turns:
+
+1. A host with a due message posts a claim, and reads the board in the same question.
+2. It sends only if the board has no other claim. Of two claims, the later host's name gives way.
+3. It posts the new record, and drops its claim. A dead host's claim expires after a minute.
+
+Without a board, the first live host sends. A host without a majority never speaks for the cluster.
+A host that dies between a message and its record causes one repeated message.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Final, NamedTuple
+
+from msgspec.structs import replace
+
+from zmqim.node.alerts.look import Look, Sighting
+from zmqim.node.alerts.records import Notice, Record, State
+from zmqim.node.status.kinds import (
+    CUT_OFF,
+    DATA_LOST,
+    HOST_DOWN,
+    KINDS,
+    PROCESS_DOWN,
+    START_FAILED,
+    UNCLEAN_STOP,
+)
+from zmqim.node.status.problem import Kind
+
+LOOKS_PER_MINUTE: Final = 4
+REMINDER_MINUTES: Final = 24 * 60
+ONSET_MINUTES: Final = 10
+"""A partial cause explains only the problems that begin within this time, or a minute before."""
+FLAP_FACTOR: Final = 4
+"""Each return of a problem multiplies the time for which it must stay away before it has ended."""
+FLAPS_MAX: Final = 4
+"""Maximum number of returns that count. When reached: an end waits for 256 minutes."""
+RETRY_MINUTES_MAX: Final = 30
+"""Maximum pause between two tries of a message. When reached: the pause stops doubling."""
+TRIES_MAX: Final = 50
+"""Maximum number of tries of a message about a problem that is over. When reached: the message is
+dropped."""
+SUBJECTS_MAX: Final = 20
+"""Maximum number of processes or hosts per kind of problem. When reached: further ones are left
+out."""
+
+
+class Stage(StrEnum):
+    """What a message says of its problem."""
+
+    BEGAN = "began"
+    LASTS = "lasts"
+    ENDED = "ended"
+
+
+class Message(NamedTuple):
+    """A message that is due."""
+
+    kind: Kind
+    stage: Stage
+    subjects: tuple[str, ...] = ()
+
+
+@dataclass(slots=True)
+class _Episode:
+    """The time in which a sighting had no gap of a minute."""
+
+    since: int
+    seen_at: int
+    lasted_ms: int = 0
+    """Time in which the problem existed without a cause."""
+    had_cause: bool = False
+    """True if a lasting problem has explained this one."""
+
+
+class Alerter:
+    """The alerts of one host. `now` is monotonic, and `wall_ms` is the time of day."""
+
+    def __init__(self, here: str, state: State, minute_ms: int, *, is_unclean: bool) -> None:
+        """`here` is empty if there is one host. `is_unclean` is True after an unclean stop."""
+        self.here = here
+        self.minute_ms = minute_ms
+        self.can_send = True
+        """False if this host has no address for messages."""
+        self.has_heartbeat = False
+        self._records = {name: one for name, one in state.records.items() if name in KINDS}
+        self._was_down = state.was_down or is_unclean
+        self._look = Look(frozenset(), serves=False)
+        self._began: int | None = None
+        self._looked_at = 0
+        self._episodes: dict[Sighting, _Episode] = {}
+        self._suspected_at: dict[str, int] = {}
+        """By kind: the last look that saw it, or that could not have seen it."""
+        self._untold: dict[str, tuple[str, ...]] = {}
+        """By kind: the subjects of a lasting problem of which the receiver has not heard."""
+        self._retries: dict[str, tuple[int, int]] = {}
+        """By kind: the number of failed tries, and the time of the next one."""
+        self._others: list[Notice] = []
+        self._has_board = False
+        self._board_since = 0
+        """The time at which `_has_board` last changed."""
+        self._is_claiming = False
+
+    def state(self, *, is_running: bool) -> State:
+        """Return what the next start must know."""
+        return State(dict(self._records), is_running, self._was_down)
+
+    def see(self, now: int, look: Look) -> None:
+        """Take the result of a look."""
+        if self._began is None:
+            self._began = self._looked_at = self._board_since = now
+        # After a pause of this process, nobody knows what was in between.
+        elapsed, before = min(now - self._looked_at, self.minute_ms), self._looked_at
+        self._look, self._looked_at = look, now
+        sightings = set(look.sightings)
+        if look.has_majority:
+            sightings.update(one for other in self._others for one in other.sightings)
+        self._episodes = {
+            one: episode
+            for one, episode in self._episodes.items()
+            if now - episode.seen_at < self.minute_ms or episode.seen_at == before
+            if look.has_majority or not KINDS[one.name].is_of_cluster
+        }
+        lasting = []
+        for one in sorted(sightings):
+            episode = self._episodes.setdefault(one, _Episode(now, now))
+            # A problem that comes and goes adds up. Its first look counts for nothing.
+            if episode.since < now and not self._is_ripe(one, episode):
+                lasting.append((one, episode))
+            episode.seen_at = now
+        for one, episode in lasting:
+            causes = [pair for pair in self._causes(one, episode) if pair[1].seen_at == now]
+            if not causes:
+                episode.lasted_ms += elapsed
+            elif any(its.had_cause or self._is_ripe(cause, its) for cause, its in causes):
+                episode.had_cause = True
+        for name in self._records:
+            if self._may_last(KINDS[name], sightings):
+                self._suspected_at[name] = now
+        self._find_untold(now)
+
+    def notice(self, now: int, wall_ms: int) -> Notice:
+        """Return this host's post for the boards. Give their answer to `hear`."""
+        self._is_claiming = self._wants_turn(now, wall_ms)
+        shared = {name: one for name, one in self._records.items() if KINDS[name].is_of_cluster}
+        # This host may stay silent about CUT_OFF, so it must not explain what the others see.
+        sightings = [one for one in self._look.sightings if one.name != CUT_OFF.name]
+        return Notice(self.here, _capped(sightings), shared, self._is_claiming)
+
+    def hear(self, now: int, wall_ms: int, board: Sequence[tuple[int, Notice]] | None) -> None:
+        """Take the notices of the boards, each with its age. `board` is None if none answered."""
+        if self._has_board != (board is not None):
+            self._has_board, self._board_since = board is not None, now
+        self._others = []
+        for age_ms, notice in board or ():
+            if notice.host != self.here and age_ms < self.minute_ms:
+                known = tuple(one for one in notice.sightings if one.name in KINDS)
+                self._others.append(replace(notice, sightings=known))
+            for name, record in notice.records.items():
+                self._learn(name, replace(record, wall_ms=wall_ms))
+
+    def has_changed_claim(self, now: int, wall_ms: int) -> bool:
+        """Return True if the answer of the boards calls for a further notice at once."""
+        return self._is_claiming != self._wants_turn(now, wall_ms)
+
+    def messages(self, now: int, wall_ms: int) -> list[Message]:
+        """Return the messages to send now. Give each result to `sent` or `failed`."""
+        due = list(self._due(now, wall_ms))
+        if not self.here:
+            return due
+        own = [one for one in due if not one.kind.is_of_cluster]
+        # One message a turn, so that the claim cannot expire while this host sends.
+        shared = [one for one in due if one.kind.is_of_cluster][:1]
+        return shared + own if self._has_turn(now) else own
+
+    def refusal(self, wall_ms: int, kind: Kind) -> Message | None:
+        """Return the message about a refused start, unless the receiver knows of the trouble."""
+        self._was_down = False
+        record = self._records.get(kind.name)
+        if record and record.is_open:
+            return Message(kind, Stage.LASTS) if self._is_day_over(wall_ms, record) else None
+        is_explained = any(self._is_open(cause) for cause in kind.causes)
+        return None if is_explained else Message(kind, Stage.BEGAN)
+
+    def sent(self, wall_ms: int, message: Message) -> None:
+        """Note that the receiver has taken a message."""
+        name = message.kind.name
+        last = self._records.get(name)
+        flaps = last.flaps if last else 0
+        if last and not last.is_open:
+            is_back_soon = abs(wall_ms - last.wall_ms) < self._quiet_ms(FLAPS_MAX)
+            flaps = min(flaps + 1, FLAPS_MAX) if is_back_soon else 0
+        is_open = message.stage is not Stage.ENDED
+        serial = last.serial + 1 if last else 1
+        self._records[name] = Record(serial, is_open, message.subjects, flaps, wall_ms)
+        self._untold.pop(name, None)
+        self._retries.pop(name, None)
+        if is_open:
+            self._suspected_at[name] = self._looked_at
+        if message.kind is UNCLEAN_STOP:
+            self._was_down = False
+
+    def failed(self, now: int, wall_ms: int, message: Message) -> None:
+        """Note that the receiver has not taken a message."""
+        name = message.kind.name
+        tries = self._retries.get(name, (0, 0))[0] + 1
+        # In the first pause, another host can take the turn.
+        minutes = min(1 << min(tries - 1, TRIES_MAX), RETRY_MINUTES_MAX)
+        self._retries[name] = tries, now + minutes * self.minute_ms
+        if tries >= TRIES_MAX and message.stage is Stage.ENDED:
+            self.sent(wall_ms, message)
+        elif tries >= TRIES_MAX:
+            self._untold.pop(name, None)  # The next look finds it again if it lasts.
+
+    def _causes(self, sighting: Sighting, episode: _Episode) -> Iterator[tuple[Sighting, _Episode]]:
+        kind = KINDS[sighting.name]
+        names = {cause.name for cause in kind.causes}
+        for other, its in self._episodes.items():
+            if other.name not in names:
+                continue
+            cause, is_same_host = KINDS[other.name], other.host == sighting.host
+            # A full disk can end the processes of its own host, and hold up the whole cluster.
+            is_local = kind.tells_each or not (kind.is_of_cluster or cause.is_of_cluster)
+            if is_local and not is_same_host:
+                continue
+            is_total = not cause.is_partial and (cause.is_of_cluster or is_same_host)
+            if is_total or -1 <= (episode.since - its.since) / self.minute_ms <= ONSET_MINUTES:
+                yield other, its
+
+    def _may_last(self, kind: Kind, sightings: Iterable[Sighting]) -> bool:
+        """Return True if a problem exists, or if another problem keeps this host from seeing it."""
+        if kind in (DATA_LOST, START_FAILED):
+            return not self._look.serves
+        if kind.is_of_cluster and not self._look.has_majority:
+            return True
+        subjects = self._records[kind.name].subjects
+        total = {cause.name for cause in kind.causes if not cause.is_partial}
+        for one in sightings:
+            if one.name == kind.name and self._is_mine(one):
+                return True
+            if one.name in total and (KINDS[one.name].is_of_cluster or one.host == self.here):
+                return True
+            if one.name == PROCESS_DOWN.name and one.subject in subjects:
+                return True
+            if one.name == HOST_DOWN.name and kind is PROCESS_DOWN:
+                return True
+        return False
+
+    def _is_mine(self, sighting: Sighting) -> bool:
+        return KINDS[sighting.name].is_of_cluster or sighting.host == self.here
+
+    def _find_untold(self, now: int) -> None:
+        present: dict[str, set[str]] = {}
+        ripe: dict[str, set[str]] = {}
+        for one, episode in self._episodes.items():
+            if self._is_mine(one) and episode.seen_at == now:
+                present.setdefault(one.name, set()).add(one.subject)
+                if self._is_ripe(one, episode):
+                    ripe.setdefault(one.name, set()).add(one.subject)
+        # A host tells of its own outage afterwards. Of the cluster's, another host may have told.
+        self._untold = {
+            name: subjects
+            for name, subjects in self._untold.items()
+            if not (self.here and (KINDS[name].is_of_cluster or name == CUT_OFF.name))
+        }
+        for name, subjects in ripe.items():
+            told = self._records[name].subjects if self._is_open(KINDS[name]) else None
+            if told is None or (KINDS[name].tells_each and not subjects <= {"", *told}):
+                named = (*(told or ()), *sorted(present[name].difference(("", *(told or ())))))
+                if named[:SUBJECTS_MAX] != told:
+                    self._untold[name] = named[:SUBJECTS_MAX]
+
+    def _is_ripe(self, sighting: Sighting, episode: _Episode) -> bool:
+        kind = KINDS[sighting.name]
+        minutes = max(kind.minutes, kind.aftermath_minutes if episode.had_cause else 0)
+        return episode.lasted_ms >= minutes * self.minute_ms
+
+    def _learn(self, name: str, record: Record) -> None:
+        known = self._records.get(name)
+        if name not in KINDS or (known and _order(known) >= _order(record)):
+            return
+        self._records[name] = record
+        self._suspected_at[name] = self._looked_at
+        self._untold.pop(name, None)
+        self._retries.pop(name, None)
+        if name == HOST_DOWN.name and self.here in record.subjects:
+            self._was_down = False  # Another host has told of it.
+
+    def _due(self, now: int, wall_ms: int) -> Iterator[Message]:
+        for kind in KINDS.values() if self.can_send and self._began is not None else ():
+            is_waiting = now < self._retries.get(kind.name, (0, now))[1]
+            may_speak = self._look.has_majority or not kind.is_of_cluster
+            if may_speak and not is_waiting and (message := self._message(now, wall_ms, kind)):
+                yield message
+
+    def _message(self, now: int, wall_ms: int, kind: Kind) -> Message | None:
+        assert self._began is not None
+        record = self._records.get(kind.name)
+        if kind is UNCLEAN_STOP:
+            return Message(kind, Stage.ENDED) if self._is_back(now, wall_ms) else None
+        if kind.name in self._untold and not (kind is CUT_OFF and self._is_covered()):
+            stage = Stage.LASTS if self._is_open(kind) else Stage.BEGAN
+            return Message(kind, stage, self._untold[kind.name])
+        if record is None or not record.is_open:
+            return None
+        away_ms = self._looked_at - self._suspected_at.get(kind.name, self._began)
+        if away_ms >= self._quiet_ms(record.flaps):
+            return Message(kind, Stage.ENDED, record.subjects)
+        present = [
+            one.subject
+            for one, episode in self._episodes.items()
+            if one.name == kind.name and self._is_mine(one) and episode.seen_at == self._looked_at
+        ]
+        if present and self._is_day_over(wall_ms, record):
+            subjects = tuple(sorted(filter(None, present)))[:SUBJECTS_MAX]
+            return Message(kind, Stage.LASTS, subjects)
+        return None
+
+    def _is_back(self, now: int, wall_ms: int) -> bool:
+        """Return True if the message about an unclean stop is due."""
+        assert self._began is not None
+        last = self._records.get(UNCLEAN_STOP.name)
+        is_too_soon = last and abs(wall_ms - last.wall_ms) < self._quiet_ms(last.flaps)
+        # The board must have had time to say that another host has told of this one.
+        is_informed = not self.here or now - self._began >= self.minute_ms
+        return self._was_down and self._look.serves and is_informed and not is_too_soon
+
+    def _is_covered(self) -> bool:
+        """Return True if somebody else tells that this host has no majority. The host cannot know
+        whether the others are dead. If they are, the heartbeat stops. If not, they tell."""
+        is_heard = any(
+            one.name == HOST_DOWN.name and one.host == self.here
+            for other in self._others
+            for one in other.sightings
+        )
+        live = self._look.live_hosts
+        return is_heard or self.here in live[1:] or (self.has_heartbeat and not self._look.serves)
+
+    def _wants_turn(self, now: int, wall_ms: int) -> bool:
+        gives_way = any(other.claims and other.host < self.here for other in self._others)
+        return not gives_way and any(one.kind.is_of_cluster for one in self._due(now, wall_ms))
+
+    def _has_turn(self, now: int) -> bool:
+        # After a change of the way, the hosts need a minute to agree on it.
+        if now - self._board_since < self.minute_ms:
+            return False
+        if not self._has_board:
+            return self._look.live_hosts[:1] == (self.here,)
+        return self._is_claiming and not any(other.claims for other in self._others)
+
+    def _is_open(self, kind: Kind) -> bool:
+        return kind.name in self._records and self._records[kind.name].is_open
+
+    def _is_day_over(self, wall_ms: int, record: Record) -> bool:
+        # A clock that was far ahead must not hold back the reminders for that time.
+        return abs(wall_ms - record.wall_ms) >= REMINDER_MINUTES * self.minute_ms
+
+    def _quiet_ms(self, flaps: int) -> int:
+        return int(FLAP_FACTOR**flaps) * self.minute_ms
+
+
+def _order(record: Record) -> tuple[int, bool, tuple[str, ...]]:
+    return record.serial, record.is_open, record.subjects
+
+
+def _capped(sightings: Iterable[Sighting]) -> tuple[Sighting, ...]:
+    by_name: dict[str, list[Sighting]] = {}
+    for one in sorted(sightings):
+        by_name.setdefault(one.name, []).append(one)
+    return tuple(one for some in by_name.values() for one in some[:SUBJECTS_MAX])

@@ -1,0 +1,81 @@
+"""What one host sees at one moment: its named problems, and whether the cluster serves."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any, Final, NamedTuple
+
+from zmqim.node.status.kinds import CUT_OFF, DISK_FULL, HOST_DOWN, KINDS, NO_LEADER
+from zmqim.node.status.partitions import META
+
+_ALIVE: Final = ("alive", "suspect")
+
+
+class Sighting(NamedTuple):
+    """A problem without its sentence. All its fields may leave the host."""
+
+    name: str
+    subject: str = ""
+    """A process or a host, or empty."""
+    host: str = ""
+    """The host that has the problem. Empty for the whole cluster, and if there is one host."""
+
+
+class Look(NamedTuple):
+    """The result of one `zmqim status`."""
+
+    sightings: frozenset[Sighting]
+    serves: bool
+    live_hosts: tuple[str, ...] = ("",)
+    """The hosts with a live process, in the order of the topology."""
+    has_majority: bool = True
+    """True if this host may speak for the cluster."""
+
+
+def look_of(found: Mapping[str, Any]) -> Look:
+    """Return the look in the content of `zmqim status --json`."""
+    rows = found["processes"]
+    hosts = list(dict.fromkeys(row["host"] for row in rows))
+    if len(hosts) == 1:
+        return Look(_sightings(found, "", {}), _serves(found))
+    here = found["host"]
+    places = {row["name"]: row["host"] for row in rows}
+    live = tuple(
+        host
+        for host in hosts
+        if any(row["host"] == host and row["state"] in _ALIVE for row in rows)
+    )
+    sightings = _sightings(found, here, places)
+    # Of two equal halves, the one with the first host speaks.
+    has_majority = 2 * len(live) + (hosts[0] in live) > len(hosts) and here in live
+    if not has_majority:
+        own = {one for one in sightings if not KINDS[one.name].is_of_cluster}
+        sightings = frozenset(own | {Sighting(CUT_OFF.name, "", here)})
+    return Look(sightings, _serves(found), live, has_majority)
+
+
+def _sightings(
+    found: Mapping[str, Any], here: str, places: Mapping[str, str]
+) -> frozenset[Sighting]:
+    sightings = set()
+    for alert in found["alerts"]:
+        kind = KINDS[alert["name"]]
+        if kind.is_of_cluster and not kind.tells_each:
+            sightings.add(Sighting(kind.name))  # Its subjects are only those that report it.
+            continue
+        for subject in alert["subjects"] or ("",):
+            host = subject if kind is HOST_DOWN else places.get(subject, here)
+            sightings.add(Sighting(kind.name, subject, host))
+    return frozenset(sightings)
+
+
+def _serves(found: Mapping[str, Any]) -> bool:
+    """Return True if a gateway runs, and each partition would store a message."""
+    alerts, partitions = found["alerts"], [one for one in found["partitions"] if one["id"] != META]
+    full = {name for one in alerts if one["name"] == DISK_FULL.name for name in one["subjects"]}
+    return (
+        any(row["role"] == "gateway" and row["state"] in _ALIVE for row in found["processes"])
+        and bool(partitions)
+        and all(one["serving"] and one["leader"] not in full for one in partitions)
+        and all(one["name"] != NO_LEADER.name for one in alerts)
+    )

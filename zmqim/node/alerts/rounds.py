@@ -1,0 +1,145 @@
+"""One round of the alerts: look, ask the boards, send, save, and call the heartbeat.
+
+This is the shell around `zmqim.node.alerts.core`. Each step may block for seconds, so only the
+watcher's thread runs it.
+"""
+
+from __future__ import annotations
+
+import os
+import time
+from contextlib import suppress
+from typing import TYPE_CHECKING, Final
+
+import msgspec
+
+from zmqim.errors import ZmqimError
+from zmqim.node.alerts.calls import call_heartbeat, post_message
+from zmqim.node.alerts.core import LOOKS_PER_MINUTE, Alerter
+from zmqim.node.alerts.look import Look, Sighting, look_of
+from zmqim.node.alerts.public_probe import PublicProbe
+from zmqim.node.alerts.receivers import receiver_of, value_of
+from zmqim.node.alerts.records import Notice
+from zmqim.node.bus_keys import read_bus_keys
+from zmqim.node.changes.board import Post
+from zmqim.node.changes.board_client import BoardClient
+from zmqim.node.cluster import ask_all, running_cluster
+from zmqim.node.disk_problems import disk_problems
+from zmqim.node.folders import DataFolder
+from zmqim.node.status.kinds import PUBLIC_ADDRESS_DOWN, SUPERVISOR_PROBLEM
+from zmqim.node.status.problem import Problem
+from zmqim.topology import Topology
+
+if TYPE_CHECKING:
+    from zmqim.node.alerts.watcher import Watcher
+
+CALLERS_MAX: Final = 3
+"""Maximum number of hosts that call the heartbeat, because monitors limit the calls per minute.
+When reached: the later hosts of the topology do not call."""
+
+
+class Rounds:
+    """The rounds of one host with one topology."""
+
+    def __init__(
+        self, topology: Topology, host: str, data: DataFolder, core: Alerter, watcher: Watcher
+    ) -> None:
+        settings = topology.alerts
+        assert settings is not None
+        self.topology = topology
+        self._data = data
+        self._core = core
+        self._watcher = watcher
+        self._receiver = receiver_of(topology, host, os.environ)
+        self._heartbeat = value_of(settings.heartbeat_env, os.environ)
+        address = settings.public_url or topology.domain
+        self._probe = PublicProbe(address, topology) if address else None
+        self._boards = BoardClient()
+        self._probed: list[Problem] = []
+        self._probe_at = self._beat_at = 0
+        core.minute_ms = settings.minute_ms
+        core.can_send, core.has_heartbeat = self._receiver is not None, bool(self._heartbeat)
+        is_unset = settings.url_env and self._receiver is None
+        watcher.note("Alerts", f"`zmqim up` has no variable {settings.url_env}" if is_unset else "")
+        watcher.note("Heartbeats", "")
+        watcher.show([])
+
+    def run(self) -> None:
+        """Make one round."""
+        # A round can be a little early, and must not then wait for a whole further round.
+        minute_ms = self._core.minute_ms - self._core.minute_ms // LOOKS_PER_MINUTE // 2
+        began = _now()
+        if self._probe and (began >= self._probe_at or not self._is_reachable()):
+            self._probed, self._probe_at = self._probe.problems(), began + minute_ms
+            self._watcher.show(self._probed)
+        look = self._look()
+        if self._watcher.is_stopping:
+            return  # Processes that stop in order are no problem.
+        if not look.serves and began < self._watcher.grace_until:
+            return
+        self._watcher.grace_until = 0
+        self._core.see(_now(), look)
+        self._ask_boards()
+        if self._core.has_changed_claim(_now(), _wall_ms()):
+            self._ask_boards()
+        if self._send():
+            self._ask_boards()
+        is_caller = self._core.here in look.live_hosts[:CALLERS_MAX]
+        works = look.serves and self._is_reachable()
+        if self._heartbeat and is_caller and works and began >= self._beat_at:
+            self._beat_at = began + minute_ms
+            self._watcher.note("Heartbeats", call_heartbeat(self._heartbeat))
+
+    def close(self) -> None:
+        self._boards.close()
+
+    def _is_reachable(self) -> bool:
+        return all(one.kind is not PUBLIC_ADDRESS_DOWN for one in self._probed)
+
+    def _look(self) -> Look:
+        try:
+            return look_of(ask_all(running_cluster(self._data.path)))
+        except ZmqimError:  # For example, somebody has removed the data folder.
+            here = self._core.here
+            disks = disk_problems(self.topology, self._data.path, {"host": here, "alerts": []})
+            kinds = (SUPERVISOR_PROBLEM, *(one.kind for one in disks))
+            sightings = frozenset(Sighting(kind.name, "", here) for kind in kinds)
+            return Look(sightings, serves=False, has_majority=False)
+
+    def _ask_boards(self) -> None:
+        if not self._core.here:
+            return
+        text = msgspec.json.encode(self._core.notice(_now(), _wall_ms())).decode()
+        view = None
+        with suppress(ZmqimError):  # `zmqim status` names a damaged file with keys.
+            keys = read_bus_keys(self.topology, self._data)
+            view = self._boards.post(self.topology, keys, Post(notices={self._core.here: text}))
+        board = view and [(age, msgspec.json.decode(one, type=Notice)) for age, one in view.notices]
+        self._core.hear(_now(), _wall_ms(), board or None)
+
+    def _send(self) -> bool:
+        """Send the due messages until one fails. Return True if one was due."""
+        messages = self._core.messages(_now(), _wall_ms())
+        for message in messages:
+            assert self._receiver is not None
+            with self._watcher.sending:
+                if self._watcher.is_stopping:
+                    break
+                fault = post_message(self._receiver, message)
+                if fault:
+                    self._core.failed(_now(), _wall_ms(), message)
+                else:
+                    self._core.sent(_wall_ms(), message)
+                    self._watcher.save()
+            self._watcher.tried(message, fault)
+            if fault:
+                break  # A dead receiver must not cost each message its whole timeout.
+        return bool(messages)
+
+
+def _now() -> int:
+    return time.monotonic_ns() // 1_000_000
+
+
+def _wall_ms() -> int:
+    return time.time_ns() // 1_000_000
