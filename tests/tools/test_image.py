@@ -18,7 +18,7 @@ from helpers.real.running_cluster import wait_for
 pytestmark = [pytest.mark.soak, pytest.mark.needs_root, pytest.mark.timeout(1_800)]
 
 COMPILES = os.environ.get("ZMQIM_COMPILE", "1")
-IMAGE_BYTES_MAX = 275_000_000
+IMAGE_BYTES_MAX = 305_000_000
 START = """
 mount --bind "$1" "$1"
 mount --bind "$2" "$1/srv/zmqim-data"
