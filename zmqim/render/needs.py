@@ -18,8 +18,8 @@ MEMORY_MB = {Role.GATEWAY: 1_536, Role.ROUTER: 1_024, Role.STORAGE: 1_536}
 """Maximum memory for a process of each kind. When a host reaches the sum: the kernel kills a
 process, and `zmqim up` starts it again."""
 BACKUP_MEMORY_MB = 1_536
-"""Further memory for a host with `[backup]`. restic or the drill's restore runs beside the chat,
-and restic's temporary files count as memory in a container."""
+"""Further memory for a host with `[backup]`. restic or the drill's restore runs beside the chat.
+Both keep their files in the folder of the backups."""
 STOP_SPARE_S = 15
 """Time between the last SIGKILL of `zmqim up` and that of the service manager."""
 STOP_SECONDS = len(STOP_ORDER) * limits.DRAIN_MS_MAX // 1_000 + STOP_SPARE_S

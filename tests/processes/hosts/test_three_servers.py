@@ -147,7 +147,7 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
             site.run(step(1))
             assert {"jq", "restic", "rsync"} <= set(site.run("cat /var/log/packages").split())
             named_key = re.findall(r"(?m)^[\w-]{40,}$", site.run(step(2)))[-1]
-            kept_elsewhere = site.run("cat /etc/zmqim-backup.env")
+            kept_elsewhere = site.run("cat /etc/zmqim/secrets.env")
             started = site.run(step(3))
             assert "Warning" not in started
             assert "Nothing is wrong" in started
@@ -166,7 +166,7 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
             endpoint = device["token"].replace(push_url, PUSH)
             caller.done("/me/notifications/register", access, device | {"token": endpoint})
 
-            assert "3 snapshots" in site.run(step(4))
+            assert site.run(step(4)).count("is in the repository of restic") == 3
             check_monitoring(site, tmp_path)
 
         assert internet.bucket("DELETE", "chat-files") == 204
@@ -174,8 +174,9 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
         assert internet.bucket("PUT", "chat-files") == 200
 
         with ExitStack() as stack:
-            site = internet.site(stack, "10.0.1", {"/etc/zmqim-backup.env": kept_elsewhere})
+            site = internet.site(stack, "10.0.1", {f"{HOME}/kept": kept_elsewhere})
             site.run(step(1))
+            site.run(f"cp {HOME}/kept /etc/zmqim/secrets.env")
             assert "1 message in 1 channel is restored" in site.run(step(5))
             assert "Nothing is wrong" in site.run(step(3))
 
@@ -191,4 +192,5 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
                 assert caller.call(address)[0] == 401
             assert caller.send(named_key, "after") == 2
             wait_for(lambda: "after" in str(browsers.decrypted(endpoint)), 60, "a notification")
-            assert "Backup " in site.run("ssh host-3 systemctl start zmqim-backup")
+            backed_up = site.run("ssh host-3 zmqim backup run --data /var/lib/zmqim")
+            assert "is in the repository of restic" in backed_up
