@@ -77,8 +77,8 @@ def entries_in(text: str, warn: Warn, readings: Readings | None = None) -> Itera
     for line, cell in _in_json(text, warn) or _in_lines(list(_lines_of(text)), warn, readings):
         if line.bulleted:
             readings.add(Reading.UNDECORATED, line.number, line.bulleted)
-        action, cell = _with_prefix(line, cell, warn)
-        if word := (cell if cell.isalnum() else cell and _word_in(line, cell, warn, readings)):
+        action, rest = (line.action, cell) if cell.isalnum() else _with_prefix(line, cell, warn)
+        if word := (rest if rest.isalnum() or not rest else _word_in(line, rest, warn, readings)):
             yield Entry(action, word)
 
 
@@ -89,7 +89,7 @@ def _with_prefix(line: _Line, cell: str, warn: Warn) -> tuple[int, str]:
         if not rest:
             warn(f"line {line.number} has {cell[:30]!r} without a phrase, which is left out")
         return action, rest
-    if line.action == REFUSE and not cell.isalnum() and (found := _MISSED_PREFIX.match(cell)):
+    if line.action == REFUSE and (found := _MISSED_PREFIX.match(cell)):
         warn(
             f"line {line.number} has {cell[:30]!r}, which is refused as it stands: "
             f"a prefix is written as '{found[1].lower().removesuffix('ed')}: phrase'"
