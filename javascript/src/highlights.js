@@ -4,9 +4,13 @@ import { element } from "./elements.js";
 
 /** So many characters stay in front of the first highlight. */
 const LEAD_LENGTH = 24;
+/** @type {Record<string, string>} */
 const ESCAPES = { "&amp;": "&", "&lt;": "<", "&gt;": ">", "&quot;": '"', "&#x27;": "'" };
 
-/** Return texts and <mark> elements for a highlighted field. */
+/**
+ * Return texts and <mark> elements for a highlighted field.
+ * @param {string} html
+ */
 export function highlighted(html, leadLength = LEAD_LENGTH) {
   const parts = html
     .split(/<\/?mark>/)

@@ -5,6 +5,14 @@ import { ChatError } from "../client/errors.js";
 import { SYSTEM_UID } from "../client/message.js";
 import { element } from "../elements.js";
 
+/** @import { Chat, Events } from "../client/chat.js" */
+/** @import { Holder } from "../client/react/holder.js" */
+/** @import { Child } from "../elements.js" */
+/** @import { ChatElement, ConversationElement } from "./index.js" */
+/** @import { Lookup, Values } from "./texts/lookup.js" */
+
+/** @typedef {HTMLElement & Partial<ChatElement & ConversationElement>} Host Any of the elements. */
+
 export class Context {
   #holder;
   #texts;
@@ -14,13 +22,18 @@ export class Context {
   #toasts = element("div", { class: "toasts", role: "status" });
   #dialogs = element("div", { class: "dialogs" });
 
-  /** `holder` has the client. `redraw()` draws the whole element. */
+  /**
+   * `holder` has the client. `redraw()` draws the whole element.
+   * @param {Host} host
+   * @param {Holder} holder
+   * @param {{locale: string, texts: Lookup, redraw: () => void}} settings
+   */
   constructor(host, holder, { locale, texts, redraw }) {
     this.#holder = holder;
     this.#texts = texts;
     this.host = host;
-    this.root = host.shadowRoot;
-    this.chat = holder.chat;
+    this.root = /** @type {ShadowRoot} */ (host.shadowRoot);
+    this.chat = /** @type {Chat} */ (holder.chat);
     this.locale = locale;
     this.redraw = () => this.signal.aborted || redraw();
     /** Aborts when the element leaves the page, or gets another user or language. */
@@ -32,50 +45,83 @@ export class Context {
     return this.#holder.isReady;
   }
 
-  /** True if `[me] features` of the server has this feature. */
+  /**
+   * True if `[me] features` of the server has this feature.
+   * @param {string} feature
+   */
   allows = (feature) => this.chat.features.includes(feature);
 
   // ---- texts ----
 
+  /**
+   * @param {string} name
+   * @param {Values} [values]
+   */
   say = (name, values) => this.#texts.say(name, values);
 
+  /** @param {string} name */
   hasText = (name) => this.#texts.has(name);
 
+  /** @param {string[]} names */
   listed = (names) => new Intl.ListFormat(this.locale, { type: "conjunction" }).format(names);
 
-  /** `options` is a constant with options of Intl.DateTimeFormat. A new format is slow to make. */
+  /**
+   * `options` is a constant with options of Intl.DateTimeFormat. A new format is slow to make.
+   * @param {Intl.DateTimeFormatOptions} options
+   * @param {number | Date} time
+   * @returns {string}
+   */
   formatTime(options, time) {
     if (!this.#formats.has(options))
       this.#formats.set(options, new Intl.DateTimeFormat(this.locale, options));
     return this.#formats.get(options).format(time);
   }
 
+  /**
+   * @param {string} uid
+   * @returns {string}
+   */
   personName = (uid) => {
     if (!uid || uid === SYSTEM_UID) return this.say("system");
     return this.host.people?.nameOf?.(uid) || this.chat.nameOf(uid);
   };
 
-  /** Return the short form of a uid, by which a mention or a search finds the person. */
+  /**
+   * Return the short form of a uid, by which a mention or a search finds the person.
+   * @param {string} uid
+   */
   handleOf = (uid) => this.host.people?.handleOf?.(uid) || uid;
 
   // ---- the shadow root ----
 
-  /** Fill the shadow root. */
+  /**
+   * Fill the shadow root.
+   * @param {...Child} parts
+   */
   mount(...parts) {
     this.root.replaceChildren(
       element("div", { class: "frame", part: "frame" }, parts, this.#toasts, this.#dialogs),
     );
   }
 
-  part = (id) => this.root.getElementById(id);
+  /**
+   * @template {HTMLElement} [Kind=HTMLElement]
+   * @param {string} id
+   * @returns {Kind}
+   */
+  part = (id) => /** @type {Kind} */ (this.root.getElementById(id));
 
+  /** @param {HTMLDialogElement} dialog */
   showDialog(dialog) {
     if (this.signal.aborted) return;
     this.#dialogs.append(dialog);
     dialog.showModal();
   }
 
-  /** Show a sentence for a few seconds. `kind` "bad" is for errors. */
+  /**
+   * Show a sentence for a few seconds. `kind` "bad" is for errors.
+   * @param {string} text
+   */
   toast = (text, kind = "") => {
     const shown = this.#toasts.appendChild(element("div", { class: `toast ${kind}` }, text));
     this.later(() => shown.remove(), 3000 + 60 * text.length);
@@ -83,12 +129,19 @@ export class Context {
 
   // ---- events ----
 
-  /** Tell the app. Return false if it has cancelled the event. */
+  /**
+   * Tell the app. Return false if it has cancelled the event.
+   * @param {string} name
+   * @param {object} detail
+   */
   emit(name, detail, cancelable = false) {
     return this.signal.aborted || emit(this.host, name, detail, cancelable);
   }
 
-  /** Show an error to the user, and pass it to the app. */
+  /**
+   * Show an error to the user, and pass it to the app.
+   * @param {any} error
+   */
   tell = (error) => {
     if (error?.code === "ended" || this.signal.aborted) return;
     if (!(error instanceof ChatError)) console.error(error);
@@ -96,7 +149,12 @@ export class Context {
     this.emit("error", { error, code: error?.code ?? "", hint: error?.hint ?? "" });
   };
 
-  /** Return a listener that runs `work`. Its error reaches the user, and not the page's `onerror`. */
+  /**
+   * Return a listener that runs `work`. Its error reaches the user, and not the page's `onerror`.
+   * @template {unknown[]} Given
+   * @param {(...given: Given) => unknown} work
+   * @returns {(...given: Given) => Promise<void>}
+   */
   guarded =
     (work) =>
     async (...given) => {
@@ -109,7 +167,12 @@ export class Context {
 
   // ---- work that ends with the element ----
 
-  /** Listen to the client. Return a function that ends this earlier. */
+  /**
+   * Listen to the client. Return a function that ends this earlier.
+   * @template {keyof Events} Name
+   * @param {Name} name
+   * @param {(value: Events[Name]) => unknown} listener
+   */
   on(name, listener) {
     if (this.signal.aborted) return () => {};
     const stop = this.chat.on(name, (value) => this.signal.aborted || listener(value));
@@ -120,12 +183,21 @@ export class Context {
     };
   }
 
-  /** Listen to a target that outlives the views, such as the window. */
+  /**
+   * Listen to a target that outlives the views, such as the window.
+   * @param {EventTarget} target
+   * @param {string} name
+   * @param {(event: any) => unknown} listener
+   */
   listen(target, name, listener) {
     target.addEventListener(name, listener, { signal: this.signal });
   }
 
-  /** Call `work` after `ms`. Return a function that cancels the call. */
+  /**
+   * Call `work` after `ms`. Return a function that cancels the call.
+   * @param {() => unknown} work
+   * @param {number} ms
+   */
   later(work, ms) {
     if (this.signal.aborted) return () => {};
     const cancel = () => {
@@ -140,6 +212,7 @@ export class Context {
     return cancel;
   }
 
+  /** @param {() => unknown} work */
   atEnd(work) {
     this.signal.addEventListener("abort", work);
   }
@@ -147,12 +220,17 @@ export class Context {
   end() {
     this.#ending.abort();
     for (const cancel of this.#timers) cancel();
-    for (const dialog of this.#dialogs.children) dialog.close();
+    for (const dialog of this.#dialogs.querySelectorAll("dialog")) dialog.close();
     this.root.replaceChildren();
   }
 }
 
-/** Send the event zmqim-`name`. Return false if the app has cancelled it. */
+/**
+ * Send the event zmqim-`name`. Return false if the app has cancelled it.
+ * @param {HTMLElement} host
+ * @param {string} name
+ * @param {object} detail
+ */
 export const emit = (host, name, detail, cancelable = false) =>
   host.dispatchEvent(
     new CustomEvent(`zmqim-${name}`, { detail, cancelable, bubbles: true, composed: true }),

@@ -2,7 +2,14 @@
 
 import { element, icon } from "../elements.js";
 
-/** Return a small icon with the text `name` as its label. */
+/** @import { Context } from "./context.js" */
+
+/**
+ * Return a small icon with the text `name` as its label.
+ * @param {Context} ui
+ * @param {string} drawing
+ * @param {string} name
+ */
 export function mark(ui, drawing, name) {
   const label = ui.say(name);
   return element(
@@ -12,16 +19,24 @@ export function mark(ui, drawing, name) {
   );
 }
 
-/** Give `parent` these children if they differ. A new avatar element would flicker. */
+/**
+ * Give `parent` these children if they differ. A new avatar element would flicker.
+ * @param {Element} parent
+ * @param {...Element} children
+ */
 export function showIfChanged(parent, ...children) {
   if (children.some((child, index) => !child.isEqualNode(parent.children[index])))
     parent.replaceChildren(...children);
 }
 
-/** Let `parent` have exactly these children. Children that stay keep their focus. */
+/**
+ * Let `parent` have exactly these children. Children that stay keep their focus.
+ * @param {Element} parent
+ * @param {Element[]} children
+ */
 export function arrange(parent, children) {
-  const root = parent.getRootNode();
-  const focused = root.activeElement;
+  const root = /** @type {ShadowRoot} */ (parent.getRootNode());
+  const focused = /** @type {HTMLElement | null} */ (root.activeElement);
   // Old parts go first. Otherwise the parts behind them would move, and lose a click.
   const kept = new Set(children);
   for (const old of [...parent.children]) if (!kept.has(old)) old.remove();
@@ -33,7 +48,13 @@ export function arrange(parent, children) {
     focused.focus({ preventScroll: true });
 }
 
-/** Return a button with an icon, and the text `name` as its label. */
+/**
+ * Return a button with an icon, and the text `name` as its label.
+ * @param {Context} ui
+ * @param {string} id
+ * @param {string} drawing
+ * @param {string} name
+ */
 export function iconButton(ui, id, drawing, name) {
   const label = ui.say(name);
   return element(

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The controls with which users manage a group. Only <zmqim-chat> has them: on the page of an order
 // or a ticket, the app's backend decides who takes part.
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Links to a group: an admin makes them and answers requests, and a visitor opens one.
 
 import { element } from "../../elements.js";

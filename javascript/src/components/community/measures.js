@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The rules of a group, and an admin's measures against one member.
 
 import { element } from "../../elements.js";

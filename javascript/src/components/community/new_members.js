@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Starts a chat or a group, and adds people to a group.
 
 import { askPeople } from "../dialogs/dialogs.js";

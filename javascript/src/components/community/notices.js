@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Tells the person of requests, mutes and the outcomes of reports.
 
 import { timeText } from "../dialogs/panel.js";

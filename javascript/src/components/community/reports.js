@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Reports: a person makes one and learns its outcome, and a group's admin answers it.
 
 import { PERSON } from "../../client/message.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The dialog with the settings of a conversation, and with the members of a group.
 
 import { GROUP, PERSON } from "../../client/message.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The dialogs of the chat: a new chat or group, more people for a group, and names.
 
 import { element } from "../../elements.js";

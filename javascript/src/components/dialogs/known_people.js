@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The people whom the person knows from chats and groups, and the uid that a typed name means.
 
 import { fieldsOf, PERSON, SYSTEM_UID } from "../../client/message.js";

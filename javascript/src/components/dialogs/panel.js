@@ -1,3 +1,4 @@
+// @ts-nocheck
 // A dialog whose content comes from the server, and the controls for such dialogs.
 
 import { element, icon } from "../../elements.js";

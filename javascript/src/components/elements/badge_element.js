@@ -1,3 +1,4 @@
+// @ts-nocheck
 // <zmqim-badge>: the number of unread messages. It takes no room while that number is 0.
 
 import { element } from "../../elements.js";

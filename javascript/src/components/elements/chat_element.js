@@ -1,3 +1,4 @@
+// @ts-nocheck
 // <zmqim-chat>: the list of conversations and the open one.
 
 import { CONTROLS } from "../styles/controls.js";

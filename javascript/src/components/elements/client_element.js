@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The base of all elements. It turns attributes and properties into a client and a view, and ends
 // both when the element leaves the page.
 

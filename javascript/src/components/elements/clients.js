@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Gives each element its client. Elements with the same login share one, and the last one closes it.
 
 import { ChatError } from "../../client/errors.js";

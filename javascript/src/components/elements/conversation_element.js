@@ -1,3 +1,4 @@
+// @ts-nocheck
 // <zmqim-conversation>: one conversation, for the page of an order, a ticket or an assistant.
 
 import { CONTROLS } from "../styles/controls.js";

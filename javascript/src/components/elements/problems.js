@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Finds out why a client has no connection. A browser reports a wrong address, a missing
 // cors_origins and a lost network with the same error, so this module asks further.
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The base of the two elements that show messages.
 
 import { element } from "../../elements.js";

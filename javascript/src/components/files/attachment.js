@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Draws the file of a message: a picture, a player, or a card. The page loads only files of its own
 // server. A file of another host is a link, so that no sender learns who reads the message.
 

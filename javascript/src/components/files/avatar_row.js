@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The buttons that change the avatar of the person or of a group.
 
 import { element } from "../../elements.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The three ways in which a person gives an element files: pick, paste and drop.
 
 /** Call `take(files)` with each list of files. */

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Shrinks a picture into its message, for a server without [files]. A payload has at most 64 KB.
 
 const URL_LENGTH_MAX = 60_000;

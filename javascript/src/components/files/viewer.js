@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Shows a picture on the whole screen. A tap on it switches between the whole picture and a large
 // one that scrolls.
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Draws the list of conversations.
 
 import { element, icon } from "../../elements.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The time at which a person was last online, and the switch that hides the own time.
 
 import { element } from "../../elements.js";

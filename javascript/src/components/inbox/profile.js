@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The dialog about the own account: name and avatar, last seen, reports, export, erasure and logout.
 
 import { PERSON } from "../../client/message.js";

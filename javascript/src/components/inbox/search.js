@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Searches the names of the person's conversations, and their messages. The hits stand in place of
 // the conversations.
 

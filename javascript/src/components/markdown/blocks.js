@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Reads Markdown line by line, and builds its blocks: paragraphs, headings, code, quotes, lists and
 // tables. The rules follow CommonMark and GitHub's tables.
 //

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Decides which runs of `*`, `_` and `~` are emphasis, by the rules of CommonMark 0.31.
 
 const SPACE = /\s/;

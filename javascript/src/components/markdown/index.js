@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Shows the Markdown that assistants write, also while it streams.
 //
 // The text is a stranger's. So this folder builds nodes and never HTML, loads no picture, links

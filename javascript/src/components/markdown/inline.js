@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Builds the nodes of one paragraph, heading or cell: emphasis, code, links and line breaks.
 //
 // A scan cuts the text into pieces. A piece is a text, a node, a run of `*`, `_` or `~`, or one end

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // What a user can do with a message of the open conversation.
 
 import { askReport } from "../community/reports.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The parts of a streamed answer beside its text: status, sources, end and Stop button.
 
 import { stringOf } from "../../client/files/shapes.js";

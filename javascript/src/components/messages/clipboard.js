@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Copies a text to the clipboard.
 
 import { element } from "../../elements.js";

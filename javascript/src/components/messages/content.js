@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The content of a message: a node of the app, a file, Markdown or plain text. Each node stays as
 // long as it can, so that a reaction neither stops a video nor ends a selection.
 

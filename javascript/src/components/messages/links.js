@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Turns the web addresses in a text into links. Only http and https count, so no link runs a script.
 
 import { element } from "../../elements.js";

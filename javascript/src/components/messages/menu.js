@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The menu of a message: reactions, reply, copy, pin, edit, recall, report, and who has read it.
 
 import { element, icon } from "../../elements.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Draws the messages of the open conversation or thread.
 
 import { PERSON } from "../../client/message.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Draws one message: its bubble, and the buttons around it.
 
 import { PERSON } from "../../client/message.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The bar with the pinned messages. A click jumps to the shown pin, and shows the pin before it.
 
 import { element, icon } from "../../elements.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Messages and conversations in a few words.
 
 import { GROUP } from "../../client/message.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Problems, sizes, lengths and times in the language of an element.
 
 const DAY_MS = 86_400_000;

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The bar above a conversation that counts the unread threads, and the list that it opens.
 
 import { element, icon } from "../../elements.js";

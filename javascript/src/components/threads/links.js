@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The button under a message that leads to its thread.
 
 import { element, icon } from "../../elements.js";

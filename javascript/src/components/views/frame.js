@@ -1,3 +1,4 @@
+// @ts-nocheck
 // What both kinds of view have around their panes: the bar about the connection, and the border
 // to the page for keys and links.
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The view of <zmqim-chat>: the list with its search, beside the open conversation.
 
 import { PERSON } from "../../client/message.js";

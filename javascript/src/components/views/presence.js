@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Asks every few seconds who is online, while the tab is visible and connected. A tab that
 // nobody uses asks less often. This makes calls only if the server pushes no presence.
 

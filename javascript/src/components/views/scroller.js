@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Decides which messages are drawn, and keeps the user's place while rows come and go.
 //
 // The browser's own scroll anchoring is off, because Safari has none.

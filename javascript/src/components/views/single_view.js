@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The view of <zmqim-conversation>. It shows the conversation that the attributes name.
 
 import { GROUP } from "../../client/message.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The pane of the open conversation. It decides what is open, what is loaded and what is read.
 
 import { PERSON } from "../../client/message.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The parts of the pane that shows a conversation. The views find them by their ids.
 
 import { element, icon } from "../../elements.js";

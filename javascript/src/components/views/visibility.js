@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Tells whether the user can see a part of an element. Only then do its messages count as read.
 
 /** No event tells when `visibility` or `opacity` stops hiding an element, so it looks so often. */

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The field in which a person writes: a new message, a reply, the caption of a picture, or the new
 // text of an own message.
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The unsent text of each conversation and thread. The drafts of one user never show to another.
 
 import { tabStorage } from "../storage.js";

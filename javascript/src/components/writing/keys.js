@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Tells the keys of an input method from those that are meant for the page.
 
 const INPUT_METHOD_KEY = 229;

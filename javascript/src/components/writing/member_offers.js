@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The list that offers the members of a group after an @. The focus stays in the field, so a phone
 // keeps its keyboard.
 

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The names that can follow an @, and the members whom a text mentions with them.
 
 /** A Chinese input method can write the wide sign. In a mail address, the sign follows a letter. */

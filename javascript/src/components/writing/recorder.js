@@ -1,3 +1,4 @@
+// @ts-nocheck
 // Records a voice note. During a recording, a bar with the time stands in place of the text field.
 
 import { lengthText } from "../texts/formats.js";

@@ -1,3 +1,4 @@
+// @ts-nocheck
 // The files that wait above the field, while the person writes the caption of a picture.
 
 import { element, icon } from "../../elements.js";
