@@ -20,6 +20,7 @@ from types import SimpleNamespace
 from one_server import system
 from one_server.command import task_of
 from one_server.compose import ComposeServer
+from one_server.server import Server
 from one_server.systemd import SystemdServer
 from zmqim.cli import main
 
@@ -57,6 +58,7 @@ class PretendServer:
         monkeypatch.setattr(self._kind, "owner", lambda _: (os.getuid(), os.getgid()))
         monkeypatch.setattr(system, "subprocess", SimpleNamespace(run=self._run, PIPE=-1))
         monkeypatch.setattr("shutil.which", lambda name: name)
+        monkeypatch.setattr(self._kind, "backups", property(_backups_below_the_root))
         self.places = self._kind(root)
 
     def script(self, line, **environment):
@@ -191,7 +193,7 @@ class PretendServer:
             case ["probe", *_]:
                 return "" if self.running else 3
             case ["init", *_]:
-                return _real([*words, "--cores=1", "--memory=2G"])
+                return self._init(words)
             case ["render", *_]:
                 return self._render(words)
             case ["apply", path, *_]:
@@ -213,6 +215,14 @@ class PretendServer:
                 return "1 message is restored.\nStart the cluster with `zmqim up`.\n"
         return ""
 
+    def _init(self, words):
+        """`init` names the real machine's folder of backups, which no test may touch."""
+        if code := _real([*words, "--cores=1", "--memory=2G"]):
+            return code
+        text = self.places.topology.read_text()
+        self.places.topology.write_text(text.replace('"/var/', f'"{self.root}/var/'))
+        return ""
+
     def _render(self, words):
         """`render` refuses folders below /tmp, so it sees the paths of a real server."""
         topology = self.places.topology
@@ -225,6 +235,12 @@ class PretendServer:
             record = system.text_of(self.places.record)
             moved = record.replace('backup-folder = "/mnt', f'backup-folder = "{self.root}/mnt')
             system.rewrite(self.places.record, moved)
+
+
+def _backups_below_the_root(server):
+    folder = Server.backups.fget(server)
+    assert folder.is_relative_to(server.root), "the test would change the real machine"
+    return folder
 
 
 def _real(words):
