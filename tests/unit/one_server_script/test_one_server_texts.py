@@ -1,5 +1,6 @@
 """What `deploy/one-server` reads and writes: its arguments, secrets.env, and the topology."""
 
+import re
 import subprocess
 
 import pytest
@@ -113,3 +114,9 @@ def test_the_script_needs_only_the_systems_python():
 
 def test_a_clone_on_windows_has_unix_line_ends():
     assert "\n* text=auto eol=lf\n" in (ROOT / ".gitattributes").read_text()
+
+
+def test_the_chinese_page_has_the_same_commands_and_links():
+    pages = [(ROOT / f"docs/start/one-server{one}.md").read_text() for one in ("", ".zh-CN")]
+    english, chinese = (re.findall(r"(?s)```.*?```|`[^`]+`|\]\(\.\..*?\)", one) for one in pages)
+    assert sorted(chinese) == sorted(english)
