@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import os
 from collections.abc import Mapping
 from contextlib import suppress
@@ -9,7 +10,7 @@ from math import ceil
 from pathlib import Path
 
 from zmqim.backup.folder import manifest_paths, manifests
-from zmqim.errors import DiskError
+from zmqim.errors import DiskError, ZmqimError
 from zmqim.limits import MB
 from zmqim.store.folder.disk import INODES_WARN
 from zmqim.store.folder.files import disk_errors
@@ -70,6 +71,12 @@ class Room:
         write, because the data and other programs use the disk meanwhile."""
         if self._is_shared:
             self.check(size)
+
+
+def is_full(error: ZmqimError) -> bool:
+    """Return True if the error comes from a lack of room."""
+    number = error.__cause__.errno if isinstance(error.__cause__, OSError) else None
+    return isinstance(error, NoRoom) or number in (errno.ENOSPC, errno.EDQUOT)
 
 
 def table_bytes(storage: Path) -> int:

@@ -125,6 +125,16 @@ def test_a_stopped_run_goes_on_with_the_steps_that_are_left():
     assert (job.steps, job.is_unsent) == (NIGHT[3:], True)
 
 
+def test_a_child_that_always_dies_is_not_started_again_and_again():
+    host, starts = Host(), 0
+    host.restart(DAY)
+    while host.schedule.due(host.now, SETTINGS, is_calm=True) and starts < 100:
+        starts += 1
+        host.schedule.take(host.now, host.schedule.abort("it has crashed"))
+        host.schedule.end()
+    assert (starts, set(host.schedule.record.faults)) == (6, set(Step) - {Step.SITE})
+
+
 def test_site_files_cause_a_new_backup_only_when_they_are_readable_again():
     host = Host()
     host.broken = {Step.SITE}

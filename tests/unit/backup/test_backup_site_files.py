@@ -18,7 +18,8 @@ from zmqim.errors import EXIT_USAGE, DamagedData
 from zmqim.topology import shipped
 
 FOLDER = Path("backups")
-ALERTS = '\n[alerts]\nformat = "json"\nurl_env = "ALERT_URL"\n'
+TABLES = '\n[backup]\nfolder = "/b"\nsite_files = ["/s"]\n'
+TABLES += '[alerts]\nformat = "json"\nurl_env = "ALERT_URL"\n'
 
 
 @pytest.fixture(autouse=True)
@@ -36,7 +37,7 @@ def backup_with(contents, count=OLD_PARTITIONS):
         old.add("ann", group=f"g{group}")
         old.send("ann", "hello", f"g{group}")
     write_backup(FOLDER, old.save(FOLDER, *range(count)))
-    topology = shipped("quickstart.toml").read_text() + ALERTS
+    topology = shipped("quickstart.toml").read_text() + TABLES
     write_manifest(FOLDER, replace(backup_set([FOLDER]).main, topology=topology))
     made = backup_set([FOLDER]).main
     name = "20260101-040000"
@@ -59,7 +60,7 @@ def test_unpack_gives_back_files_modes_and_variables(tmp_path):
     assert modes == {"empty": 0o40755, "key": 0o100640, "link": 0o100640}
     command = ["sh", "-c", '. out/variables.env; printf %s "$ALERT_URL"']
     assert subprocess.check_output(command, text=True) == url
-    assert Path("out/topology.toml").read_text().endswith(ALERTS)
+    assert Path("out/topology.toml").read_text().endswith(TABLES)
     assert main(["backup", "unpack", "backups", "out"]) == EXIT_USAGE
 
 

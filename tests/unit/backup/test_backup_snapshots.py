@@ -35,7 +35,7 @@ def test_a_host_forgets_only_its_own_old_snapshots_also_those_of_its_script():
         listed(
             ("a", "2027-01-31", "chat.test", "/x", "zmqim"),
             ("b", "2027-01-17", "chat.test", "/x", "zmqim"),
-            ("c", "2027-01-16", "old.test", "/x", "zmqim", SENDER.id_tag),
+            ("c", "2027-01-16", "old.test", "/x", "zmqim", SENDER.id_tags[0]),
             ("d", "2027-01-15", "machine", "/backups/.restic/copy"),
             ("e", "2027-01-01", "machine", "/other/.restic/copy", "zmqim"),
             ("f", "2027-01-01", "chat.test", "/home"),

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from pathlib import Path
+from shutil import disk_usage
 from typing import NamedTuple
 
 from zmqim.backup.create import Created, create_backup, save_only_secrets, sentence_of_missing
@@ -11,9 +12,10 @@ from zmqim.backup.folder import BackupSet, Manifest, Source, manifest_paths, man
 from zmqim.backup.locks import lock_for_reading
 from zmqim.backup.quality import Quality, note_quality, quality_of
 from zmqim.backup.remove import remove_backups
-from zmqim.backup.room import NoRoom
+from zmqim.backup.room import NoRoom, is_full
 from zmqim.backup.secrets.collector import Collected
 from zmqim.backup.verify import check_backup
+from zmqim.errors import DiskError
 from zmqim.formats.words import amount
 from zmqim.node.cluster import Running
 from zmqim.topology import Storage
@@ -64,6 +66,20 @@ def share_of(folder: Path, manifest: Manifest) -> BackupSet:
     return BackupSet(manifest, sources, manifest.missing)
 
 
+def is_whole(folder: Path, host: str) -> bool:
+    """Return True unless the host's newest backup has a flaw."""
+    newest = own_backups(folder, host)[:1]
+    return all(quality_of(folder, one.name) is Quality.WHOLE for one in newest)
+
+
+def make_room(folder: Path, host: str, keep: int, lack: int) -> bool:
+    """Remove old backups of a host to gain `lack` bytes. Return True if anything was removed."""
+    if lack <= 0 or not manifest_paths(folder):
+        return False
+    count = count_that_fits(own_backups(folder, host), keep, lack)
+    return remove_backups(folder, (), count, host=host).bytes > 0
+
+
 def count_that_fits(backups: Sequence[Manifest], keep: int, lack: int) -> int:
     """Return how many of these backups may stay so that `lack` more bytes are free. Return `keep`
     if even one is too many: something else then fills the disk, and their loss would not help."""
@@ -81,13 +97,25 @@ def _create_with_room(running: Running, folder: Path, secrets: Collected, keep: 
     """Make a backup. If it does not fit, remove as few old ones as needed, and try once more."""
     try:
         created = _create(running, folder, secrets)
-        # The new backup lacks uploads, so it counts as the second one that must stay.
-        is_better = _make_room(running, folder, keep + 1, created.files.lack_bytes)
-    except NoRoom as error:
-        if not _make_room(running, folder, keep, error.lack_bytes):
+    except DiskError as error:
+        if not make_room(folder, running.host, keep, _lack_of(error, folder, running.host)):
             raise
-        is_better = True
-    return _create(running, folder, secrets) if is_better else created
+        return _create(running, folder, secrets)
+    # If uploads did not fit, this backup will be replaced. So it counts beside those that stay.
+    has_room = make_room(folder, running.host, keep + 1, created.files.lack_bytes)
+    return _create(running, folder, secrets) if has_room else created
+
+
+def _lack_of(error: DiskError, folder: Path, host: str) -> int:
+    """Return the room that a failed backup lacks, or 0 if it has failed for another reason."""
+    if isinstance(error, NoRoom):
+        return error.lack_bytes
+    if not is_full(error):
+        return 0
+    # The estimate was too low, so the last backup is the best guess.
+    last = own_backups(folder, host)[:1]
+    rows = sum(one.rows.bytes for backup in last for one in backup.partitions)
+    return max(1, rows - disk_usage(folder).free)
 
 
 def _create(running: Running, folder: Path, secrets: Collected) -> Created:
@@ -95,20 +123,6 @@ def _create(running: Running, folder: Path, secrets: Collected) -> Created:
         running, folder, _ignore, _go_on, with_key=False, secrets=secrets, say=_ignore,
         quality=Quality.UNVERIFIED,
     )  # fmt: skip
-
-
-def _make_room(running: Running, folder: Path, keep: int, lack: int) -> bool:
-    """Remove old backups of this host to gain `lack` bytes. Return True if anything was removed."""
-    if not lack or not manifest_paths(folder):
-        return False
-    count = count_that_fits(own_backups(folder, running.host), keep, lack)
-    return remove_backups(folder, (), count, host=running.host).bytes > 0
-
-
-def is_whole(folder: Path, host: str) -> bool:
-    """Return True unless the host's newest backup has a flaw."""
-    newest = own_backups(folder, host)[:1]
-    return all(quality_of(folder, one.name) is Quality.WHOLE for one in newest)
 
 
 def _ignore(progress: object) -> None:

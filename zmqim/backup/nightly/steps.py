@@ -24,7 +24,7 @@ from zmqim.backup.destination import check_mount, is_on_disk_of
 from zmqim.backup.folder import ROWS, manifest_paths, secrets_paths
 from zmqim.backup.locks import lock_for_reading
 from zmqim.backup.nightly.drill import drill, restored_bytes
-from zmqim.backup.nightly.making import is_whole, make_backup, own_backups
+from zmqim.backup.nightly.making import is_whole, make_backup, make_room, own_backups
 from zmqim.backup.remove import remove_backups
 from zmqim.backup.restic.program import Restic
 from zmqim.backup.restic.snapshots import Sender, Snapshot, expired, sender_of
@@ -38,21 +38,24 @@ from zmqim.backup.restic.transfer import (
     scratch_folder,
     size_of_folder,
 )
-from zmqim.backup.room import NoRoom, Room
+from zmqim.backup.room import Room, is_full
 from zmqim.backup.secrets.collector import collect_all
 from zmqim.errors import DiskError, UsageError, ZmqimError
 from zmqim.formats.words import amount
+from zmqim.limits import MB
 from zmqim.node.backup_marks import mark_backup, mark_disk, mark_sent
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.host_secrets import HostSecret
 from zmqim.node.nightly.record import Job, Outcome, Step, repository_digest
-from zmqim.store.folder.files import create_folder, disk_error, write_file
+from zmqim.store.folder.files import create_folder, disk_errors, write_file
 from zmqim.topology import Topology
 
 TEXT_CHARACTERS_MAX: Final = 1_000
 """Maximum length of the text of an outcome. When reached: the text is cut."""
 CHECKED_PARTS: Final = 12
 """Each weekly check reads the next of so many parts of the repository."""
+_RESTIC_ROOM_BYTES: Final = 128 * MB
+"""restic writes several packs of 16 MB into temporary files before it uploads them."""
 _FAILED: Final = {
     Step.SITE: "The backup lacks site files.",
     Step.MAKE: "No whole backup was made.",
@@ -93,9 +96,8 @@ class Steps:
         }
         for step in self._job.steps:
             try:
-                done = work[step]()
-            except OSError as error:
-                done = _failure(step, disk_error(Path(error.filename or self._folder), error))
+                with disk_errors(self._folder):
+                    done = work[step]()
             except ZmqimError as error:
                 done = _failure(step, error)
             if not isinstance(done, Outcome):
@@ -110,23 +112,25 @@ class Steps:
     def _topology(self) -> Topology:
         return self._running.topology()
 
-    @cached_property
+    @property
     def _scratch(self) -> Path:
-        """This host's folder for unfinished work. Each step that uses the folder of backups reads
-        this first, because it checks the disk, and removes the remains of a killed run."""
+        """This host's folder for unfinished work."""
+        return self._folder / SCRATCH / (self._running.host or "host")
+
+    def _open_folder(self) -> None:
+        """Check the folder and its disk, and remove the remains of a killed run."""
         self._check_mount(self._folder)
         check_place(self._running, self._folder, self._topology)
-        scratch = self._folder / SCRATCH / (self._running.host or "host")
-        for path in scratch.glob("*"):
+        for path in self._scratch.glob("*"):
             if path.is_dir() and path.name not in _KEPT:
                 shutil.rmtree(path)
             elif path.name not in _KEPT:
                 path.unlink()
-        return scratch
 
     @cached_property
     def _restic(self) -> Restic:
         """The repository, which exists."""
+        self._open_folder()
         restic = Restic(self._scratch)
         create_folder(self._scratch)
         if restic.folder:
@@ -184,7 +188,7 @@ class Steps:
         self._has_failed = True
         data = self._running.folder
         mark_backup(data, is_whole=False)
-        _ = self._scratch
+        self._open_folder()
         secrets = collect_all(self._running)
         if self._settings.site_files:
             secrets.secrets.append(HostSecret(site_files.ENTRY, self._site.packed(), ""))
@@ -202,7 +206,7 @@ class Steps:
 
     def _remove(self) -> str | None:
         try:
-            _ = self._scratch
+            self._open_folder()
         except ZmqimError:
             if self._has_failed:
                 return None  # The failed backup has told of the wrong disk or folder.
@@ -223,6 +227,7 @@ class Steps:
         if not self._is_unsent:
             return None
         mark_sent(self._running.folder, is_whole=False)
+        self._make_room_for_restic()
         own = self._own_snapshots()
         text = self._take_over(own[0]) if own else ""
         with scratch_folder(self._scratch / "copy") as copy:
@@ -235,6 +240,13 @@ class Steps:
             mark_sent(self._running.folder, is_whole=is_whole(copy, self._running.host))
         self._is_unsent = False
         return f"{text}The backup is in the repository of restic, as {self._sender.source}."
+
+    def _make_room_for_restic(self) -> None:
+        self._open_folder()
+        usage = shutil.disk_usage(self._folder)
+        if usage.total and usage.free < _RESTIC_ROOM_BYTES:  # Some shares tell no size.
+            lack = min(_RESTIC_ROOM_BYTES, size_of_folder(self._folder) + MB) - usage.free
+            make_room(self._folder, self._running.host, self._settings.keep, lack)
 
     def _take_over(self, last: Snapshot) -> str:
         """Fetch the last snapshot if it has data that this cluster has never had.
@@ -285,7 +297,8 @@ class Steps:
         return f"restic has checked the repository, and has read part {part} of its data."
 
     def _drill(self) -> str | None:
-        scratch, host = self._scratch, self._running.host
+        self._open_folder()
+        host = self._running.host
         is_unsent = self._settings.restic and self._is_unsent
         if is_unsent or self._has_failed or not is_whole(self._folder, host):
             return None
@@ -296,10 +309,11 @@ class Steps:
             copy, room = self._folder, self._room()
             fetched = size_of_folder(self._folder) if self._settings.restic else 0
             room.check(fetched + restored_bytes(self._folder, backups[0]))
-            place = held.enter_context(scratch_folder(scratch / "drill"))
+            snapshots = self._own_snapshots() if self._settings.restic else []
+            place = held.enter_context(scratch_folder(self._scratch / "drill"))
             if self._settings.restic:
                 copy = place / "copy"
-                for snapshot in self._own_snapshots()[:1]:
+                for snapshot in snapshots[:1]:
                     download(self._restic, snapshot, copy)
                 # `zmqim backup create` or `follow` may have made a backup since the last sending.
                 sent = {one.name for one in own_backups(copy, host)}
@@ -321,7 +335,7 @@ def _size_of(restic: Restic, snapshot: Snapshot) -> int:
 
 def _failure(step: Step, error: ZmqimError) -> Outcome:
     number = error.__cause__.errno if isinstance(error.__cause__, OSError) else None
-    lacks_room = isinstance(error, NoRoom) or number in (errno.ENOSPC, errno.EDQUOT)
+    lacks_room = is_full(error)
     what, hint = error.what if error.what.endswith(".") else f"{error.what}.", error.hint
     if lacks_room:
         hint = "Make room on that disk, or lower keep in [backup]."

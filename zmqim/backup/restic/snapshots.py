@@ -50,21 +50,23 @@ class Sender(NamedTuple):
     """A host with `[backup]`, as the repository knows it."""
 
     source: str
-    id_tag: str
-    """A tag that stays the same when the domain changes."""
+    id_tags: tuple[str, ...]
+    """Tags that stay the same when the domain changes. New snapshots get the first one."""
     script_source: str
 
     def own(self, snapshots: Iterable[Snapshot]) -> list[Snapshot]:
         """Return the snapshots of this host."""
         sources = self.source, self.script_source
         return [
-            one for one in snapshots if one.source in sources or self.id_tag in (one.tags or ())
+            one
+            for one in snapshots
+            if one.source in sources or set(self.id_tags) & set(one.tags or ())
         ]
 
     def options(self, own: Iterable[Snapshot]) -> list[str]:
         """Return the options of `restic backup`. Tags name this host's earlier sources."""
         earlier = sorted({one.source for one in own} - {self.source})
-        tags = TAG, self.id_tag, *[_FOLLOWS + one for one in earlier if "," not in one]
+        tags = TAG, self.id_tags[0], *[_FOLLOWS + one for one in earlier if "," not in one]
         return [f"--host={self.source}", *[f"--tag={tag}" for tag in tags]]
 
 
@@ -72,7 +74,11 @@ def sender_of(topology: Topology, host: str, machine: str, folder: str) -> Sende
     """Return the names of a host. A public server that is set up anew keeps only its domain."""
     cluster_id, suffix = topology.cluster_id.hex(), f"/{host}" if len(topology.hosts) > 1 else ""
     name = topology.domain or f"{topology.cluster}-{cluster_id[:8]}"
-    return Sender(name + suffix, f"id={cluster_id}{suffix}", f"{machine}:{folder}")
+    # When a cluster grows from one host or shrinks to one, its first host keeps its snapshots.
+    first = topology.hosts[0].name
+    ends = (suffix, "", f"/{first}") if host in ("", first) else (suffix,)
+    tags = tuple(dict.fromkeys(f"id={cluster_id}{end}" for end in ends))
+    return Sender(name + suffix, tags, f"{machine}:{folder}")
 
 
 def snapshots_in(output: str, now: datetime) -> list[Snapshot]:

@@ -277,8 +277,8 @@ class BackupRunner:
 
     def _fail(self, now: Now, text: str) -> None:
         assert self._schedule is not None
-        if (step := self._schedule.step) is not None:
-            self._take(now, Outcome(step, text, has_failed=True))
+        if (outcome := self._schedule.abort(text)) is not None:
+            self._take(now, outcome)
 
     def _take(self, now: Now, outcome: Outcome) -> None:
         assert self._schedule is not None
@@ -295,7 +295,8 @@ class BackupRunner:
     def _end(self) -> None:
         assert self._schedule is not None
         if (asked := self._serving) is not None:
-            if (step := self._schedule.step) is not None:
+            is_told = any(one.has_failed for one in asked.outcomes[-1:])
+            if (step := self._schedule.step) is not None and not is_told:
                 text = "The run has ended early. `zmqim up` does the rest by itself."
                 asked.outcomes.append(Outcome(step, text, has_failed=True))
             asked.is_over, self._serving = True, None

@@ -130,10 +130,23 @@ class Schedule:
         if step in record.faults:
             failures = self._failures.get(step, 0)
             self._failures[step] = failures + 1
-            pause = growing_pause(failures, RETRY_SECONDS_FIRST, RETRY_SECONDS_MAX[step])
+            # A step without room fails before its work, so its retries are cheap.
+            longest = RETRY_SECONDS_MAX[Step.SEND if outcome.lacks_room else step]
+            pause = growing_pause(failures, RETRY_SECONDS_FIRST, longest)
             # A step that reads all data for an hour before it fails must not do so all day.
             is_local = step in (Step.MAKE, Step.DRILL)
             self._retry_at[step] = now.steady + max(pause, 3 * seconds if is_local else 0)
+
+    def abort(self, text: str) -> Outcome | None:
+        """Return the outcome of the running step, after the child has died or has taken too long.
+
+        Each retry of a backup reads the site files first. So the backup itself must get the fault,
+        or it would be due again at once.
+        """
+        if Step.MAKE in self._left:
+            self.record.owed.discard(Step.SITE)
+        step = Step.MAKE if Step.MAKE in self._left else self.step
+        return Outcome(step, text, has_failed=True) if step else None
 
     def end(self) -> None:
         """Note that the child has ended. Steps without an outcome stay owed."""

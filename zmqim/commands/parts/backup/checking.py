@@ -145,6 +145,8 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
         print(_NEW_COPY.format("segments"))
     if any(Path(damage.file).match(f"{FILES}/??/*") for damage in checked.damages):
         print(_NEW_COPY.format(FILES))
+    if checked.damages and all(damage.partition is None for damage in checked.damages):
+        print("Only uploaded files are affected. `zmqim backup restore --force` does without them.")
     if found.missing:
         print(_sentence_of_gaps(found))
     print_others(found)

@@ -103,7 +103,9 @@ def run_unpack(arguments: Mapping[str, Any]) -> int:
     create_folder(out)
     paths: list[str] = []
     try:
-        if packed := _value_of(saved, site_files.ENTRY, main.host):
+        # An older backup may have files that the topology no longer names.
+        has_site = topology.backup and topology.backup.site_files
+        if has_site and (packed := _value_of(saved, site_files.ENTRY, main.host)):
             paths = site_files.write_site(packed, out / "site")
     except BaseException:
         shutil.rmtree(out / "site", ignore_errors=True)

@@ -55,6 +55,7 @@ _NO_GOOD_COPY = (
     " file of the same name. If nobody has one, add --force to restore everything else."
 )
 _NO_MOMENT = "With --at, all segments must be whole. Restore a backup without --at."
+_IDS_SHOWN = 10
 _LATEST = "latest"
 
 
@@ -257,6 +258,10 @@ def _warn_of_files(files: FileRestorer, topology: Topology) -> int:
     for reason, count in left_out.items():
         if count:
             print(f"Left out {amount(count, 'uploaded file')}: {reason}.", file=sys.stderr)
+    if files.lost:
+        more = ", ... (--json lists all)" if len(files.lost) > _IDS_SHOWN else ""
+        ids = ", ".join(sorted(files.lost)[:_IDS_SHOWN])
+        print(f"Their messages are restored. The ids of the files: {ids}{more}", file=sys.stderr)
     return files.count - sum(left_out.values())
 
 

@@ -21,7 +21,7 @@ SILENCES_MAX: Final = 20
 fails, and the backup goes on."""
 _LOOK_SECONDS: Final = 0.2
 _DOING: Final = {
-    Step.SITE: "reading the site files",
+    Step.SITE: "making and verifying the backup",
     Step.MAKE: "making and verifying the backup",
     Step.REMOVE: "removing old backups",
     Step.SEND: "sending the backup to restic",
