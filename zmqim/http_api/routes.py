@@ -34,6 +34,7 @@ _PAGE_ORDER: Final = (
     "search.handlers",
     "conversations.handlers",
     "conversations.marking",
+    "conversations.postponed",
     "conversations.overview",
     "conversations.receipts",
     "conversations.commands",

@@ -264,7 +264,7 @@ USER_CALLS = {
         Place(1, "anybody"),
         """/route /user/avatar /user/blocked /user/last_seen /user/profiles /message/sync
         /message/syncack /conversation/sync /conversation/channels /conversation/list
-        /notifications/services""",
+        /conversations/postponed /notifications/services""",
     ),
     **_each(
         Place(1, "talker"),
@@ -272,7 +272,8 @@ USER_CALLS = {
         /channel/max_message_seq /channel/last_message /channel/messageupdates /channel/pins
         /channel/open /conversation/syncByChannels /conversation/syncMessages /conversation/retry
         /conversation/overview /conversations/activate /conversations/clearUnread
-        /conversations/setUnread /conversations/delete /conversations/settings""",
+        /conversations/setUnread /conversations/delete /conversations/settings
+        /conversations/postpone""",
     ),
     "/channel/member_search": Place(1, "talker", lambda scene: {"text": "a"}),
     **_each(

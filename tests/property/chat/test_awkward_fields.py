@@ -38,6 +38,7 @@ from zmqim.chat.features.news.model import AwaitStreams
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.owners import model as owners
 from zmqim.chat.features.parking import model as parking
+from zmqim.chat.features.postponed.model import Postpone
 from zmqim.chat.features.profiles import model as profiles
 from zmqim.chat.features.receipts.model import MarkRead, NoteRead, ReadMark
 from zmqim.chat.features.reports import model as reports
@@ -155,6 +156,7 @@ OPERATIONS = [
     ops.Unfollow("hook"),
     ops.AppendEvent(GROUP, "g", "ada", "first", 0, FRESH, EventType.OPEN, "main"),
     StopStream(GROUP, "g", "ada", 1),
+    Postpone("ada", GROUP, "g", 1),
 ]
 OF_LEADERS = {one.struct for one in catalog.OPERATIONS.values() if one.sender is Sender.LEADER}
 SESSION = entry(1, "ada", level=1)

@@ -1,0 +1,21 @@
+"""Answers the query for a user's postponed messages."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.features.postponed.model import (
+    POSTPONED,
+    PostponedMessages,
+    PostponedQuery,
+    postponed_in,
+)
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+
+
+def _postponed(state: Tables, query: PostponedQuery, hlc: int) -> PostponedMessages:
+    return PostponedMessages(postponed_in(state.rows.get(POSTPONED, (query.uid,))))
+
+
+ANSWERS: Final[QueryRules] = {PostponedQuery: _postponed}

@@ -1,0 +1,35 @@
+"""The rule of postponed messages."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.postponed.model import (
+    POSTPONED,
+    POSTPONED_MESSAGES_MAX,
+    Postpone,
+    PostponedMessage,
+    postponed_in,
+)
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+
+def _postpone(state: Tables, operation: Postpone) -> None:
+    key = (operation.uid,)
+    named = PostponedMessage(operation.channel_type, operation.channel_id, operation.sequence)
+    messages = postponed_in(state.rows.get(POSTPONED, key))
+    if operation.on == (named in messages):
+        return
+    if operation.on:
+        messages.append(named)
+    else:
+        messages.remove(named)
+    if messages:
+        state.rows.put(POSTPONED, key, encode(messages[-POSTPONED_MESSAGES_MAX:]))
+    else:
+        state.rows.delete(POSTPONED, key)
+
+
+RULES: Final[Rules] = Rules(operations={Postpone: _postpone})
