@@ -1,6 +1,11 @@
 /** Return 32 random hexadecimal digits. They are unique, but no secret. */
 export function randomDigits(): string;
 /**
+ * Return the longest pause that the writer of a stream has promised, in milliseconds, or 0.
+ * @param {Message} message
+ */
+export function promisedPauseOf({ stream, payload: { silence_seconds: seconds } }: Message): number;
+/**
  * Give a message the state of `given`, unless that state is older.
  * @param {Message} known
  * @param {Message} given

@@ -143,6 +143,14 @@ export const newStream = () => ({
   lanes: {},
 });
 
+/**
+ * Return the longest pause that the writer of a stream has promised, in milliseconds, or 0.
+ * @param {Message} message
+ */
+export function promisedPauseOf({ stream, payload: { silence_seconds: seconds } }) {
+  return stream && Number.isInteger(seconds) ? 1_000 * Math.max(0, Number(seconds)) : 0;
+}
+
 /** @param {Json} row */
 function streamOf({ event_meta: meta, setting }) {
   /** @type {Json[]} */

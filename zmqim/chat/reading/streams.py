@@ -35,6 +35,7 @@ from zmqim.chat.features.streams.rows import (
 from zmqim.chat.features.streams.snapshots import ENDING, end_of, snapshot_after, with_kind
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.silent_writers import broken_off, is_overdue, may_have_promise
 from zmqim.ids import era_of, ms_of, stamp_in_era
 from zmqim.limits import EVENTS_PAGE_MAX, PULL_BYTES_MAX, STREAM_SILENCE_MS_MAX
 
@@ -91,14 +92,16 @@ def _views_of(
 ) -> list[StreamView]:
     streams = state.streams.rows
     found = streams.of_messages(channel, [message.sequence for message in messages])
-    if not found:
+    promising = [message for message in messages if may_have_promise(message)]
+    if not found and not promising:
         return []
     upto = _seen_upto(state, channel, uid)
-    return [
-        view_of(streams, stream, hlc, uid, upto)
-        for stream in found
-        if not state.messages.is_covered(channel, stream.sequence)
-    ]
+    by_sequence = {stream.sequence: stream for stream in found}
+    views = {stream.sequence: view_of(streams, stream, hlc, uid, upto) for stream in found}
+    for message in promising:
+        if is_overdue(message, by_sequence.get(message.sequence), hlc):
+            views[message.sequence] = broken_off(message.sequence, views.get(message.sequence))
+    return [views[one] for one in sorted(views) if not state.messages.is_covered(channel, one)]
 
 
 def view_of(

@@ -1,6 +1,8 @@
 // Removes the messages whose time is over. Reads the unread counts that an expiry may have lowered,
 // and the streams that silence may have broken. The server sends no event for any of these.
 
+import { promisedPauseOf } from "../message.js";
+
 /** @typedef {import("../message.js").Message} Message */
 
 const WAIT_MS_MAX = 3_600_000;
@@ -8,11 +10,15 @@ const WAIT_MS_MAX = 3_600_000;
 const SILENCE_MS = 31 * 60_000;
 /** Many expiring messages cause one read of their row in this time. */
 const RECOUNT_MS = 2_000;
+/** Streams whose promised pauses end within this time share one read. */
+const LOOK_MS = 2_000;
 
 export class Expiry {
   #session;
   #due = Infinity;
   #timer = 0;
+  /** @type {Map<string, {event: number, pause: number, due: number}>} Promised events, by message id. */
+  #promises = new Map();
 
   /** @param {import("../session.js").Session} session */
   constructor(session) {
@@ -25,6 +31,40 @@ export class Expiry {
     this.#sweepAt(message?.expiresAt || Infinity);
     if (message?.stream?.isOpen)
       this.#sweepAt(now + SILENCE_MS - ((now - message.time) % SILENCE_MS));
+    if (message?.stream?.isOpen && promisedPauseOf(message)) {
+      const { id, stream } = message;
+      if (stream.event > (this.#promises.get(id)?.event ?? -1))
+        this.#expect(id, stream.event, promisedPauseOf(message));
+      this.#sweepAt(this.#promises.get(id)?.due ?? Infinity);
+    }
+  }
+
+  /**
+   * @param {string} id
+   * @param {number} event
+   * @param {number} pause
+   */
+  #expect(id, event, pause) {
+    const due = LOOK_MS * (Math.ceil((this.#session.connection.now + pause) / LOOK_MS) + 1);
+    this.#promises.set(id, { event, pause, due });
+  }
+
+  /** Return the ids of the streams whose promised event has not come, and wait anew for each. */
+  #takeOverdue() {
+    const { connection, rooms } = this.#session;
+    const overdue = new Set();
+    if (!this.#promises.size) return overdue;
+    const shown = [...rooms.all].flatMap((room) => [room.preview, ...room.timeline.known]);
+    const open = new Set(shown.map((one) => one?.stream?.isOpen && one.id));
+    for (const [id, { event, pause, due }] of this.#promises) {
+      if (!open.has(id)) this.#promises.delete(id);
+      else if (due <= connection.now) {
+        overdue.add(id);
+        // A server that does not know the promise would otherwise get reads without end.
+        this.#expect(id, event, connection.state === "online" ? 2 * pause : pause);
+      }
+    }
+    return overdue;
   }
 
   /**
@@ -59,9 +99,11 @@ export class Expiry {
       this.watch(message);
       return false;
     };
+    const overdue = this.#takeOverdue();
     /** @param {Message | null} one */
     const mayBeBroken = (one) =>
-      one?.stream?.isOpen && one.stream.event && one.time + SILENCE_MS <= connection.now;
+      one?.stream?.isOpen &&
+      (overdue.has(one.id) || (one.stream.event && one.time + SILENCE_MS <= connection.now));
     for (const room of rooms.all) {
       if (
         connection.state === "online" &&

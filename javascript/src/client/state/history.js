@@ -3,7 +3,7 @@
 // The cursor of the feed is taken before the history is read, so no change falls between them.
 
 import { nullIfRefused } from "../errors.js";
-import { applyChange, fieldsOf, storedMessage } from "../message.js";
+import { applyChange, fieldsOf, promisedPauseOf, storedMessage } from "../message.js";
 import { inTurns } from "../tasks.js";
 
 /** @typedef {import("../message.js").Json} Json */
@@ -257,8 +257,10 @@ export class History {
 
   /** @param {number} end */
   #readStreamsBefore(end) {
+    /** @param {Message} one A writer that has gone silent can come back. */
+    const mayGrow = (one) => one.stream?.isOpen || (one.stream?.hasFailed && promisedPauseOf(one));
     const open = this.#timeline.known.filter(
-      (one) => one.stream?.isOpen && (one.sequence < end || one.threadRoot),
+      (one) => mayGrow(one) && (one.sequence < end || one.threadRoot),
     );
     return this.#readAt(open.map((one) => one.sequence));
   }

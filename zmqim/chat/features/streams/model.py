@@ -70,6 +70,10 @@ STOP_KEY: Final = ""
 """The event key of the FINISH that a stop adds. No sender can use this key."""
 STOPPED_BY: Final = "the stream of this message was stopped by "
 """With a uid, the text of the refusal of each event after a stop."""
+SILENCE_FIELD: Final = "silence_seconds"
+"""The field of a message's payload with the longest pause that its writer makes between events."""
+WRITER_SILENT: Final = "the writer has gone silent"
+"""The error that readers see in an open lane after a longer pause."""
 
 
 class LaneRow(msgspec.Struct, array_like=True):

@@ -83,6 +83,7 @@ export const TWICE = {
   async marks({ ann, ben, both, team, person, message, start, scene, newClient }) {
     await start();
     await scene("/conversations/setUnread", { uid: ben, ...team, unread: 1 }, both);
+    await scene("/conversations/postpone", { login_uid: ben, ...team, message_seq: 1 }, []);
     await scene("/conversations/clearUnread", { uid: ann, ...person(ben) }, both);
     await scene("/conversations/clearUnread", { uid: ann, ...team }, both);
     await scene("/conversations/settings", { uid: ann, ...person(ben), notify: "none", pinned: true }, [ann]);
@@ -259,9 +260,14 @@ export const ALONE = {
     await send(cat, team);
     const oldUpTo = Date.now() + 1;
     await start();
+    async function deadWriter() {
+      await send(ben, team, { setting: 2, payload: text("", { silence_seconds: 1 }) });
+      await soon(async () => assert.ok((await historyOf(ann, team)).at(-1).error));
+    }
+    await during("dead writer", deadWriter, both, { minutes: 1 });
     async function silence() {
       writeFileSync("silent", "");
-      await soon(async () => assert.ok((await historyOf(ann, team)).some((one) => one.error)));
+      await soon(async () => assert.ok((await historyOf(ann, team)).some((one) => one.error?.includes("minutes"))));
     }
     await during("silence", silence, both, { minutes: 32 });
     async function retention() {
