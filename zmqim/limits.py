@@ -243,6 +243,9 @@ STREAM_EVENTS_MAX = 10_000
 lane."""
 STREAM_ERROR_CHARACTERS_MAX = 1_000
 """Maximum length of the error with which a lane ended. When reached: the gateway cuts the error."""
+EXCHANGE_MESSAGES_MAX = 100
+"""Maximum of `exchange_messages_max`, because a bot counts an exchange in one page of this size.
+When reached: the topology is refused."""
 STREAM_SILENCE_MS_MAX = 30 * 60_000
 """Maximum time without an event in an open lane, by the log's clock. When reached: the lane counts
 as broken."""

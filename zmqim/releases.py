@@ -228,7 +228,13 @@ V0_8: Final = Release(
         "": "backup alerts",
         "alerts": "format url_env secret_env heartbeat_env public_url minute_ms",
         "backup": "folder at keep restic restic_days site_files",
+        "me": "exchange_messages_max",
     },
+    advised=(
+        Advice(
+            "me", "exchange_messages_max", 10, "bots stop answering each other after 10 messages"
+        ),
+    ),
 )
 
 RELEASES: Final = (

@@ -7,8 +7,17 @@ from __future__ import annotations
 
 import asyncio
 import time
-from collections.abc import AsyncIterable, AsyncIterator, Callable, Iterable, Mapping, Sequence
+from collections.abc import (
+    AsyncIterable,
+    AsyncIterator,
+    Awaitable,
+    Callable,
+    Iterable,
+    Mapping,
+    Sequence,
+)
 from contextlib import suppress
+from functools import partial
 from itertools import cycle
 from random import Random
 from secrets import token_bytes, token_hex
@@ -17,9 +26,11 @@ from types import TracebackType
 from typing import Any, NamedTuple, Self
 from urllib.parse import urlsplit
 
-from zmqim.chat.codes import MessageFlag
+from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.features.streams.model import SILENCE_FIELD
 from zmqim.client import http
 from zmqim.client.backend import Backend, has_wrong_direction
+from zmqim.client.causes import current_cause
 from zmqim.client.core import (
     ClientClosed,
     ClientCore,
@@ -30,15 +41,18 @@ from zmqim.client.core import (
     Resolve,
     State,
     Stop,
+    TokenRefused,
     Transmit,
 )
 from zmqim.client.events import Event, EventQueue
+from zmqim.client.exchanges import NOT_SENT, Exchanges
 from zmqim.client.files.calls import send_with_files
 from zmqim.client.files.transfer import Progress, Source
 from zmqim.client.inbox import Inbox
 from zmqim.client.me import Me
 from zmqim.client.messages import (
     TEXT_CONTENT,
+    Channel,
     Message,
     Payload,
     PiecesWithLanes,
@@ -51,13 +65,21 @@ from zmqim.client.messages import (
 from zmqim.client.open_streams import OpenStreams
 from zmqim.client.presence import Presence
 from zmqim.client.serving import ANSWER_SECONDS_MAX, ANSWERS_MAX, Answerer, Conversations
-from zmqim.client.stream_writer import StreamWriter, StreamWriters
+from zmqim.client.single_answers import Send, answer_once, new_number
+from zmqim.client.stream_writer import (
+    EVENT_GAP_SECONDS_MAX,
+    StreamWriter,
+    StreamWriters,
+    close_iterator,
+)
+from zmqim.client.tokens import NoToken, Token, TokenFunction, TokenSource, checked_token
 from zmqim.errors import DeadlinePassed, RefusedByServer, UsageError, WireError, ZmqimError
 from zmqim.limits import (
     CLIENT_CONNACK_MS_MAX,
     CLIENT_FIRST_CONNACK_MS_MAX,
     CLIENT_OPEN_MS_MAX,
     CLIENT_OUTBOX_MAX,
+    EXCHANGE_MESSAGES_MAX,
 )
 from zmqim.wkproto import packets as wire
 from zmqim.wkproto.codec import LATEST_VERSION, ClientCodec
@@ -110,13 +132,18 @@ class Client:
 
     An address may begin with ``wkproto+tls://``, and that of an API with ``https://``. Then the
     client accepts the certificates that this machine accepts, or those of `ssl_context`.
+
+    `token` may be a plain or async function that returns a token. The client calls it again when
+    the token has expired, or the server has refused it.
+
+    `exchange_messages_max` replaces the server's bound on bots that answer each other. 0 lifts it.
     """
 
     def __init__(
         self,
         address: str | Sequence[str],
         uid: str,
-        token: str,
+        token: str | TokenFunction,
         *,
         device_flag: int = 0,
         device_id: str = "",
@@ -126,21 +153,31 @@ class Client:
         ssl_context: SSLContext | None = None,
         events: bool = False,
         details: bool = False,
+        exchange_messages_max: int | None = None,
     ) -> None:
         addresses = http.addresses_of(address)
         if not addresses:
             raise UsageError("A client needs the address of a gateway.")
         device_id = device_id or token_hex(16)
-        check_types(str, uid=uid, token=token, device_id=device_id)
-        check_types(int, device_flag=device_flag)
+        check_types(str, uid=uid, device_id=device_id)
+        check_types(int, device_flag=device_flag, exchange_messages_max=exchange_messages_max or 0)
+        if not 0 <= (exchange_messages_max or 0) <= EXCHANGE_MESSAGES_MAX:
+            raise UsageError(f"exchange_messages_max must be from 0 to {EXCHANGE_MESSAGES_MAX}.")
+        given = checked_token(token)
+        self._tokens = given if isinstance(given, TokenSource) else None
+        self._token = Token(given if isinstance(given, str) else "", is_fresh=False)
+        """The token of the present connection."""
         self.uid = uid
         self.logins = 0
         """Number of accepted logins. If it grows, the client may have missed messages."""
-        self.me = Me(api, uid, token, device_flag=device_flag, ssl_context=ssl_context)
+        self.me = Me(api, uid, given, device_flag=device_flag, ssl_context=ssl_context)
         """The user's own calls, such as edit, react and search."""
         self.open_streams = OpenStreams(self._read_again)
         """The streamed messages whose end a reader of this client awaits."""
         self._writers = StreamWriters(self.me)
+        self._exchanges = Exchanges(
+            self.me, exchange_messages_max, self._transmit, has_api=bool(api)
+        )
         self._inbox: Inbox | None = None
         self._endpoints = [endpoint(one) for one in addresses]
         self._api = api
@@ -149,7 +186,14 @@ class Client:
         self._version = version
         random = Random(token_bytes(16))
         self._core = ClientCore(
-            uid, token, device_flag, device_id, random, wants_events=events, wants_details=details
+            uid,
+            self._token.text,
+            device_flag,
+            device_id,
+            random,
+            wants_events=events,
+            wants_details=details,
+            renews_token=self._tokens is not None,
         )
         self._events = EventQueue()
         self._room = asyncio.Semaphore(CLIENT_OUTBOX_MAX)
@@ -266,6 +310,9 @@ class Client:
         While there is no connection, `send` waits for the next one. If the server refuses the
         message, `send` raises `RefusedByServer`. If you cancel `send`, the message may still have
         been stored. Send it again with the same `client_msg_no` to learn its id and sequence.
+
+        Inside `serve` or a loop over `messages`, the message counts as an answer. If an exchange
+        between bots has ended, `send` sends nothing, and its result has `was_stopped`.
         """
         flags = (
             MessageFlag.NO_PERSIST * no_persist
@@ -273,52 +320,133 @@ class Client:
             | MessageFlag.SYNC_ONCE * sync_once
         )
 
-        async def submit(content: bytes, setting: int) -> Sent:
+        channel, question = (channel_id, channel_type), self._question()
+        is_stored = not (no_persist or sync_once)
+
+        async def submit(content: bytes, setting: int, number: str) -> Sent:
+            def submit_as(content: bytes) -> Awaitable[Sent]:
+                return self._submit(
+                    lambda: self._core.send(
+                        self._now(),
+                        channel_id,
+                        channel_type,
+                        content,
+                        number,
+                        flags=flags,
+                        setting=setting | (Setting.TOPIC if topic else 0),
+                        expire=expire,
+                        topic=topic,
+                    )
+                )
+
             if thread:
                 content = reply_payload(content, thread)
-            return await self._submit(
-                lambda: self._core.send(
-                    self._now(),
-                    channel_id,
-                    channel_type,
-                    content,
-                    client_msg_no or token_hex(16),
-                    flags=flags,
-                    setting=setting | (Setting.TOPIC if topic else 0),
-                    expire=expire,
-                    topic=topic,
+            try:
+                if question is None:
+                    return await submit_as(content)
+                counts = is_stored and question.channel == channel
+                return await self._exchanges.send(
+                    question, number, content, submit_as, counts=counts
                 )
+            except RefusedByServer as error:
+                if not client_msg_no or error.reason != Reason.IDEMPOTENCY_CONFLICT:
+                    raise
+                if first := await self._exchanges.first_payload(channel, number, content):
+                    return await submit_as(first)
+                raise
+
+        check_types(str, client_msg_no=client_msg_no or "")
+        if isinstance(payload, AsyncIterable):
+            if not is_stored:
+                what = "A stream needs a stored message. Leave out no_persist and sync_once."
+                raise UsageError(what)
+            return await self._stream(channel, payload, client_msg_no, asker, submit)
+        content = payload_bytes(payload)
+        sent = await self._numbered(
+            channel if is_stored else None,
+            client_msg_no,
+            lambda number, _: submit(content, 0, number),
+        )
+        if not sync_once:
+            await self._note_sent(channel, sent)
+        return sent
+
+    def _question(self) -> Message | None:
+        """Return the message of this client that the present task answers."""
+        cause = current_cause()
+        message = cause.message if cause else None
+        return message if message and message.is_answered_by(self.send) else None
+
+    async def _numbered(
+        self,
+        channel: Channel | None,
+        client_msg_no: str,
+        send: Send,
+        *,
+        is_stream: bool = False,
+        has_files: bool = False,
+    ) -> Sent:
+        """Choose the client_msg_no of a message, and send the message. `channel` is None for a
+        message that is not in the history."""
+        cause, question = current_cause(), self._question()
+        if client_msg_no:
+            return await send(client_msg_no, None)
+        if cause is None or question is None:
+            inbox = self._inbox if is_stream else None
+            return await send(inbox.new_stream_number() if inbox else token_hex(16), None)
+        if cause.is_once and question.delivery and question.channel == channel:
+            is_costly = is_stream or has_files
+            return await answer_once(
+                self.me, question, send, is_stream=is_stream, is_costly=is_costly
             )
+        return await send(new_number(question), None)
 
-        async def note(sent: Sent) -> None:
-            if self._inbox is not None and not sync_once:
-                await self._inbox.note_sent((channel_id, channel_type), sent.message_seq)
+    async def _note_sent(self, channel: Channel, sent: Sent) -> None:
+        if self._inbox is not None and sent is not NOT_SENT:
+            await self._inbox.note_sent(channel, sent.message_seq)
 
-        if not isinstance(payload, AsyncIterable):
-            sent = await submit(payload_bytes(payload), 0)
-            await note(sent)
-            return sent
-        if no_persist or sync_once:
-            raise UsageError("A stream needs a stored message. Leave out no_persist and sync_once.")
+    async def _stream(
+        self,
+        channel: Channel,
+        pieces: PiecesWithLanes,
+        client_msg_no: str,
+        asker: str,
+        submit: Callable[[bytes, int, str], Awaitable[Sent]],
+    ) -> Sent:
         if not self._api:
             raise UsageError("A stream needs the address of the HTTP API: Client(…, api=…)")
         mode = await self.me.calls.stream_mode()
-        if self._inbox is not None:
-            client_msg_no = client_msg_no or self._inbox.new_stream_number()
         empty = {"type": TEXT_CONTENT, "content": "", **({"asker": asker} if asker else {})}
-        sent = await submit(payload_bytes(empty), Setting.STREAM)
-        target = {
-            "channel_id": channel_id,
-            "channel_type": channel_type,
-            "message_id": sent.message_id,
-        }
-        writer = StreamWriter(self._writers, target, needs_snapshots=mode == "snapshots")
-        try:
-            is_whole = await writer.write(payload, lambda: note(sent))
-        except RefusedByServer:
-            self.me.calls.forget_stream_mode()
-            raise
-        return sent if is_whole else Stopped(*sent)
+        empty[SILENCE_FIELD] = EVENT_GAP_SECONDS_MAX
+        if self._inbox is not None:
+            await self._inbox.note_stream(channel)
+
+        is_read = False
+
+        async def write(number: str, sent: Sent | None) -> Sent:
+            nonlocal is_read
+            if sent is None:
+                sent = await submit(payload_bytes(empty), Setting.STREAM, number)
+            if sent is NOT_SENT:
+                return sent
+            target = {
+                "channel_id": channel[0],
+                "channel_type": channel[1],
+                "message_id": sent.message_id,
+            }
+            is_read = True
+            writer = StreamWriter(self._writers, target, needs_snapshots=mode == "snapshots")
+            try:
+                is_whole = await writer.write(pieces, partial(self._note_sent, channel, sent))
+            except RefusedByServer:
+                self.me.calls.forget_stream_mode()
+                raise
+            return sent if is_whole else Stopped(*sent)
+
+        sent = await self._numbered(channel, client_msg_no, write, is_stream=True)
+        if not is_read:
+            await close_iterator(pieces)
+        return sent
 
     async def send_file(
         self,
@@ -336,22 +464,28 @@ class Client:
         `file` is a path or bytes. `fields` go into the payload. `progress` gets the number of sent
         bytes and the size. If the upload fails or is cancelled, no message is sent.
         """
-        number = client_msg_no or token_hex(16)
-        stored = await self.me.upload(
-            channel_id, file, channel_type, client_msg_no=number, name=name, progress=progress
-        )
-        payload = {**stored.payload, **(fields or {})}
-        return await self._send_in_time(channel_id, payload, channel_type, number)
+
+        async def send(number: str, _: Sent | None) -> Sent:
+            stored = await self.me.upload(
+                channel_id, file, channel_type, client_msg_no=number, name=name, progress=progress
+            )
+            payload = {**stored.payload, **(fields or {})}
+            return await self._send_in_time(channel_id, payload, channel_type, number)
+
+        return await self._numbered((channel_id, channel_type), client_msg_no, send, has_files=True)
 
     async def forward(
         self, channel_id: str, message: Message, channel_type: int = 1, *, client_msg_no: str = ""
     ) -> Sent:
         """Send a copy of a message. Its files outlive a recall of the original."""
-        number = client_msg_no or token_hex(16)
-        payload = await self.me.copy_payload(
-            channel_id, message, channel_type, client_msg_no=number
-        )
-        return await self._send_in_time(channel_id, payload, channel_type, number)
+
+        async def send(number: str, _: Sent | None) -> Sent:
+            payload = await self.me.copy_payload(
+                channel_id, message, channel_type, client_msg_no=number
+            )
+            return await self._send_in_time(channel_id, payload, channel_type, number)
+
+        return await self._numbered((channel_id, channel_type), client_msg_no, send, has_files=True)
 
     async def _send_in_time(
         self, channel_id: str, payload: Payload, channel_type: int, number: str
@@ -421,7 +555,7 @@ class Client:
         application asks for the next one. Do not also iterate over the client itself.
         """
         if self._inbox is None:
-            self._inbox = Inbox(self, self.send, has_api=bool(self._api))
+            self._inbox = Inbox(self, self.send, self._exchanges, has_api=bool(self._api))
         return self._inbox
 
     async def serve(
@@ -443,7 +577,7 @@ class Client:
             raise UsageError("This client already has a reader. Call `serve` or `messages`, once.")
         if answers_max < 1 or answer_seconds_max <= 0:
             raise UsageError("answers_max and answer_seconds_max must be above 0.")
-        self._inbox = Inbox(self, self.send, has_api=True, is_served=True)
+        self._inbox = Inbox(self, self.send, self._exchanges, has_api=True, is_served=True)
         await Conversations(self._inbox, answer, answers_max, answer_seconds_max).run()
 
     async def _read_again(self, message: Message) -> Message | None:
@@ -533,8 +667,13 @@ class Client:
                 hurries = count < len(self._endpoints) and not self._online.is_set()
                 connack_ms = CLIENT_FIRST_CONNACK_MS_MAX if hurries else CLIENT_CONNACK_MS_MAX
                 try:
+                    if self._tokens is not None:
+                        self._token = await self._tokens.get()
+                        core.token = self._token.text
                     await self._use_connection(there, connack_ms)
                     self._fault = self._fault or "the server closed the connection"
+                except NoToken as error:
+                    self._fault = error.what
                 except (OSError, WireError) as error:
                     why = str(error) or type(error).__name__
                     self._fault = f"{there.host}:{there.port}: {why}"
@@ -563,9 +702,11 @@ class Client:
                     if isinstance(packet, wire.Event):
                         self.open_streams.note(packet)
                         self._writers.note(packet)
+                        self._exchanges.note_event(packet)
                 self._perform_effects()
         finally:
             self._codec = self._writer = None
+            self._exchanges.note_connection(is_online=False)
             await self._close_connection(there, writer)
 
     async def _close_connection(self, there: Endpoint, writer: asyncio.StreamWriter) -> None:
@@ -592,12 +733,16 @@ class Client:
                 case Resolve(client_seq, answer):
                     self._resolve(client_seq, answer)
                 case Deliver(message):
+                    self._exchanges.note_push(message)
                     self._messages.put_nowait(message.answered_by(self.send))
                 case Notify(event):
                     self._events.put(event)
                 case Online():
-                    self.logins += 1
-                    self._online.set()
+                    self._note_login()
+                case TokenRefused(error):
+                    if self._tokens is None or not self._tokens.may_renew(self._token):
+                        self._core.stop(error)
+                        self._perform_effects()
                 case HangUp(why):
                     self._fault = why
                     if self._writer is not None:
@@ -605,6 +750,16 @@ class Client:
                 case Stop(error):
                     self._stop(error)
         self._arm()
+
+    def _note_login(self) -> None:
+        if self.logins:  # A new topology restarts the gateways.
+            self.me.calls.forget_settings()
+        if self._tokens is not None:
+            self._tokens.note_accepted()
+            self._token = self._token._replace(is_fresh=False)
+        self._exchanges.note_connection(is_online=True)
+        self.logins += 1
+        self._online.set()
 
     def _transmit(self, packets: list[Packet]) -> None:
         # The core learns of a broken connection some turns of the loop later. Until then a write

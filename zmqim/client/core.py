@@ -6,7 +6,7 @@
 * The client acknowledges a message when the application takes it. So the server notices a slow
   application and stops pushing at its own limit.
 * After a refused CONNECT or a DISCONNECT the client stops for good. Otherwise two logins could end
-  each other for ever.
+  each other for ever. Only a client that can get a new token survives the refusal of its token.
 """
 
 from __future__ import annotations
@@ -115,6 +115,12 @@ class HangUp(NamedTuple):
     why: str
 
 
+class TokenRefused(NamedTuple):
+    """Effect: get a new token for the next connection, or else `stop` with `error`."""
+
+    error: RefusedByServer
+
+
 class Stop(NamedTuple):
     """Effect: close the connection and end.
 
@@ -125,7 +131,7 @@ class Stop(NamedTuple):
     error: ZmqimError
 
 
-Effect = Transmit | Resolve | Deliver | Notify | Online | HangUp | Stop
+Effect = Transmit | Resolve | Deliver | Notify | Online | HangUp | TokenRefused | Stop
 
 
 @dataclass(slots=True)
@@ -150,8 +156,8 @@ _WRONG_TOKEN = (
     "stores it with POST /user/token."
 )
 _EXPIRED_JWT = (
-    "Connect again with a new JWT. A bot can use a token from POST /user/token, which does not "
-    "expire."
+    "Give `Client` a function that returns a new JWT, or a token from POST /user/token, which does "
+    "not expire."
 )
 
 
@@ -168,6 +174,7 @@ class ClientCore:
         *,
         wants_events: bool = False,
         wants_details: bool = False,
+        renews_token: bool = False,
     ) -> None:
         self.state = State.OFFLINE
         self.retry_at = 0
@@ -176,7 +183,9 @@ class ClientCore:
         self.wants_events = wants_events or wants_details
         self._enable = events.ENABLE_DETAILS if wants_details else events.ENABLE
         self._uid = uid
-        self._token = token
+        self.token = token
+        """The token for the next CONNECT."""
+        self._renews_token = renews_token
         self._device_flag = device_flag
         self._device_id = device_id
         self._random = random
@@ -228,7 +237,7 @@ class ClientCore:
             self._device_flag,
             self._device_id,
             self._uid,
-            self._token,
+            self.token,
             wall_ms,
             client_key,
         )
@@ -263,7 +272,7 @@ class ClientCore:
                 self._connack(now, packet)
             case Event() if packet.event_type == REFUSED_EVENT:
                 self._refusal = refusal_in(packet.data)
-            case Event() if self.wants_events:
+            case Event() if self.wants_events and packet.event_type != events.BOUND:
                 event = events.event_of(packet)
                 self.watch.take(event)
                 self._effects.append(Notify(event))
@@ -271,7 +280,7 @@ class ClientCore:
                 self._pong_due = 0
             case Disconnect():
                 text = f"the server ended the session of {self._uid} ({packet.text})"
-                self.stop(refusal(text, packet.reason))
+                self._refused(refusal(text, packet.reason))
             case _:
                 pass
 
@@ -313,7 +322,7 @@ class ClientCore:
 
     def _connack(self, now: int, packet: Connack) -> None:
         if packet.reason != Reason.SUCCESS:
-            self.stop(refusal(f"the server refused the login of {self._uid}", packet.reason))
+            self._refused(refusal(f"the server refused the login of {self._uid}", packet.reason))
             return
         if self.state is not State.CONNECTING:
             self._hang_up("an unexpected CONNACK")
@@ -330,6 +339,13 @@ class ClientCore:
             outgoing.sent_at = now
             self._packets.append(outgoing.packet)
         self._effects.append(Online())
+
+    def _refused(self, error: RefusedByServer) -> None:
+        if not self._renews_token or error.reason != Reason.AUTH_FAILED:
+            self.stop(error)
+        elif self.state in (State.CONNECTING, State.ONLINE):
+            self._hang_up(error.what)
+            self._effects.append(TokenRefused(error))
 
     def _hang_up(self, why: str) -> None:
         self.state = State.OFFLINE

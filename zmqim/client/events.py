@@ -20,6 +20,9 @@ ENABLE_DETAILS = packets.Event(
     "", ENABLE.event_type, 0, b'{"enabled":true,"receipts":true,"details":true}'
 )
 """The same, with the change in its event, and with only the read marks that the user shows."""
+ASK_BOUND = packets.Event("", "exchanges.ask", 0, b"{}")
+"""The packet with which a session asks for the bound on exchanges."""
+BOUND = "exchanges.bound"
 
 
 class Event(NamedTuple):

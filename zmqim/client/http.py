@@ -8,10 +8,11 @@ from __future__ import annotations
 
 import asyncio
 import json
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from ssl import SSLContext
-from typing import Any
+from time import monotonic
+from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 import aiohttp
@@ -30,6 +31,7 @@ DEADLINE_SECONDS = CLIENT_API_MS_MAX / 1000
 ANSWER_BYTES_MAX = 2 * HTTP_BODY_BYTES_MAX
 """Maximum size of an answer: the largest page in base64, with its fields. When reached: an
 error."""
+_Result = TypeVar("_Result")
 
 
 class Unavailable(ZmqimError):
@@ -71,6 +73,18 @@ def is_temporary(error: ZmqimError) -> bool:
     if isinstance(error, RefusedByServer):
         return error.code == "too_many_requests"
     return not isinstance(error, UsageError)
+
+
+async def with_retries(attempt: Callable[[], Awaitable[_Result]], seconds: float) -> _Result:
+    """Return the result of a call. After a temporary error, retry the call for `seconds`."""
+    deadline = monotonic() + seconds
+    while True:
+        try:
+            return await attempt()
+        except ZmqimError as error:
+            if not is_temporary(error) or monotonic() > deadline:
+                raise
+        await asyncio.sleep(1)
 
 
 async def call(

@@ -2,11 +2,13 @@
 
 The server keeps the position, so a bot needs no file: the inbox marks a message as read when the
 application is done with it. Each step changes the state only after its call has succeeded. So the
-inbox can repeat a step that failed or was cancelled.
+inbox can repeat a step that failed or was cancelled. A mark can pass a message that still grows, so
+`Postponed` keeps these messages for the next start.
 
 `Client.serve` works on several channels at once. So it tells its inbox when the work on a message
-begins and ends, and pauses a channel whose messages pile up. The open answer of a killed bot lies
-after the position, so the next inbox of `serve` comes across that answer, and stops it.
+begins and ends, and pauses a channel whose messages pile up. An open stream of a killed bot lies
+after the position, so the next inbox of `serve` comes across it. If the stream answers no message
+of its channel, no second try will finish it, so the inbox stops it.
 """
 
 from __future__ import annotations
@@ -23,10 +25,13 @@ from typing import Any, Protocol, Self
 from lru import LRU
 
 from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.client.causes import Cause, make_current
+from zmqim.client.exchanges import Exchanges
 from zmqim.client.http import is_temporary
 from zmqim.client.me import Me
-from zmqim.client.messages import Message, Sender, message_of_row
+from zmqim.client.messages import Channel, Message, Sender, message_of_row
 from zmqim.client.open_streams import OpenStreams
+from zmqim.client.postponed import Place, Postponed
 from zmqim.errors import RefusedByServer, ZmqimError
 
 INBOX_MEMORY_MAX = 100_000
@@ -47,9 +52,8 @@ _REFUSALS_OF_A_CHANNEL = ("channel_not_accessible", "unknown_user")
 _COMMAND_CONTENT = 99
 """The `type` of a command in the JSON payloads of the SDKs."""
 _SERVED = "served-"
-"""The start of the client_msg_no of a stream that began during `Client.serve`."""
+"""The start of the client_msg_no of a stream that began during `Client.serve`, and is no answer."""
 
-Channel = tuple[str, int]
 _logger = logging.getLogger("zmqim.client")
 
 
@@ -74,10 +78,22 @@ class Inbox:
     """Yields the stored messages of other users. Several tasks may read."""
 
     def __init__(
-        self, client: Session, send: Sender, *, has_api: bool, is_served: bool = False
+        self,
+        client: Session,
+        send: Sender,
+        exchanges: Exchanges,
+        *,
+        has_api: bool,
+        is_served: bool = False,
     ) -> None:
         self._client = client
         self._send = send
+        self._exchanges = exchanges
+        self._postponed = Postponed(client.me)
+        self._left: deque[Place] | None = None
+        """The postponed messages of an earlier start that the inbox has yet to read."""
+        self._parked: dict[Channel, list[Message]] = {}
+        """The postponed messages of paused channels. No read of the history brings them again."""
         self._has_api = has_api
         self._is_served = is_served
         self._own_prefix = f"{_SERVED}{token_hex(4)}-"
@@ -116,22 +132,34 @@ class Inbox:
         if self._positions.get(channel) == sequence - 1:
             self._positions[channel] = sequence
         taken = self._begun.get(channel, self._taken)
-        if taken and _channel_of(taken) == channel and channel not in self._marks:
+        if taken and taken.channel == channel and channel not in self._marks:
             # No mark fits before a channel's first message. Without a mark, the next start would
             # skip all messages before this answer.
-            await self._try_to_mark(taken)
+            await self._try(lambda: self._mark(channel, taken.message_seq))
+
+    async def note_stream(self, channel: Channel) -> None:
+        """Note that a streamed answer begins. The answer makes a channel's first message count as
+        read, although a kill can still break the answer off."""
+        question = self._begun.get(channel)
+        if question is not None and channel not in self._marks:
+            self._postponed.add(question)
+            await self._try(lambda: self._mark(channel, question.message_seq))
+
+    async def skips(self, message: Message) -> bool:
+        """Return True if the message belongs to an exchange between bots that has ended."""
+        return await self._exchanges.skips(message)
 
     async def begin(self, message: Message) -> None:
         """Note that the work on a message begins."""
-        channel = _channel_of(message)
+        channel = message.channel
         self._begun[channel] = message
         if channel not in self._marks:  # `_position_in` needs a mark.
-            await self._mark_with_retries(channel, message.message_seq - 1)
+            await self._insist(channel, lambda: self._mark(channel, message.message_seq - 1))
 
     async def end(self, message: Message) -> None:
         """Mark a message as read, unless the end of the client has interrupted the work on it."""
-        del self._begun[_channel_of(message)]
-        await self._mark_with_retries(_channel_of(message), message.message_seq)
+        del self._begun[message.channel]
+        await self._insist(message.channel, lambda: self._mark_done(message))
 
     def pause(self, channel: Channel) -> None:
         """Leave the further messages of a channel on the server."""
@@ -139,19 +167,24 @@ class Inbox:
 
     def put_back(self, message: Message) -> None:
         """Pause the channel of a yielded message. After `resume`, the message comes again."""
-        channel = _channel_of(message)
+        channel = message.channel
         self.pause(channel)
         for one in [message, *self._ready]:
-            if _channel_of(one) == channel:
+            if one.channel != channel:
+                continue
+            if self._postponed.is_stored(one):
+                self._parked.setdefault(channel, []).append(one)
+            else:
                 self._seen.pop(one.message_id, None)
-        self._ready = deque(one for one in self._ready if _channel_of(one) != channel)
-        before = message.message_seq - 1
-        self._positions[channel] = min(before, self._positions.get(channel, before))
+                before = one.message_seq - 1
+                self._positions[channel] = min(before, self._positions.get(channel, before))
+        self._ready = deque(one for one in self._ready if one.channel != channel)
 
     def resume(self, channel: Channel) -> None:
         """Read the messages that a pause has left on the server."""
         if channel in self._paused:
             self._paused.remove(channel)
+            self._ready.extend(self._parked.pop(channel, ()))
             self._behind.append(channel)
 
     async def finish(self) -> None:
@@ -163,11 +196,11 @@ class Inbox:
             or worker.cancelling() > 0
             or not (worker.done() or worker is asyncio.current_task())
         )
-        if self._taken and not is_interrupted:
-            await self._try_to_mark(self._taken)
+        if (taken := self._taken) and not is_interrupted:
+            await self._try(lambda: self._mark_done(taken))
 
-    def __aiter__(self) -> Self:
-        return self
+    def __aiter__(self) -> _Loop:
+        return _Loop(self)
 
     async def __anext__(self) -> Message:
         async with self._lock:
@@ -179,7 +212,8 @@ class Inbox:
                     return message.answered_by(self._send)
             while True:  # With `api`, the messages that still wait stay unread for the next start.
                 message = await anext(self._client)
-                if not self._has_api and self._is_wanted(message):
+                is_wanted = not self._has_api and self._is_wanted(message)
+                if is_wanted and not await self.skips(message):
                     return message
 
     async def _with_retries(self, step: Callable[[], Awaitable[Message | None]]) -> Message | None:
@@ -200,15 +234,23 @@ class Inbox:
 
     async def _step(self) -> Message | None:
         if self._taken:
-            await self._mark(_channel_of(self._taken), self._taken.message_seq)
+            await self._mark_done(self._taken)
             self._taken = None
         if self._ready:
             first = self._ready[0]
             # `_position_in` needs a mark.
-            if not self._is_served and _channel_of(first) not in self._marks:
-                await self._mark(_channel_of(first), first.message_seq - 1)
+            if not self._is_served and first.channel not in self._marks:
+                await self._mark(first.channel, first.message_seq - 1)
+            if not self._is_served and await self.skips(first):
+                self._taken = self._ready.popleft()
+                return None
             return self._ready.popleft()
-        if self._behind:
+        if self._left is None:
+            self._left = deque(await self._postponed.read())
+        elif self._left:
+            await self._read_postponed(*self._left[0])
+            self._left.popleft()
+        elif self._behind:
             await self._read_history()
         elif self._pushed is not None:
             await self._place(self._pushed)
@@ -218,8 +260,7 @@ class Inbox:
         elif monotonic() >= self._list_at:
             await self._read_list()
         elif whole := await self._client.open_streams.take():
-            if self._is_wanted(whole):
-                self._ready.append(whole)
+            self._release(whole)
         else:
             with suppress(TimeoutError):
                 async with asyncio.timeout(_LOOK_SECONDS):
@@ -227,33 +268,57 @@ class Inbox:
         return None
 
     async def _mark(self, channel: Channel, sequence: int) -> None:
+        sequence = await self._postponed.clear_way(channel, sequence)
         if sequence > self._marks.get(channel, 0):
             await self._call("/conversations/clearUnread", channel, message_seq=sequence)
             self._marks[channel] = sequence
 
-    async def _mark_with_retries(self, channel: Channel, sequence: int) -> None:
+    async def _mark_done(self, message: Message) -> None:
+        self._postponed.finish(message)
+        await self._mark(message.channel, message.message_seq)
+        await self._postponed.forget(message.channel, message.message_seq)
+
+    async def _insist(self, channel: Channel, mark: Callable[[], Awaitable[None]]) -> None:
         try:
-            await self._with_retries(lambda: self._mark(channel, sequence))
+            await self._with_retries(mark)
         except RefusedByServer as error:
             _logger.warning("Messages of %s may come again at a start: %s", channel[0], error.what)
 
-    async def _try_to_mark(self, message: Message) -> None:
+    async def _try(self, mark: Callable[[], Awaitable[None]]) -> None:
         with suppress(ZmqimError, TimeoutError):
             async with asyncio.timeout(_TRY_MARK_SECONDS):
-                await self._mark(_channel_of(message), message.message_seq)
+                await mark()
+
+    async def _read_postponed(self, channel: Channel, sequence: int) -> None:
+        page = await self._call("/messages", channel, message_seqs=[sequence])
+        found = [message_of_row({**row, **_fields_of(channel)}) for row in page.get("messages", ())]
+        if found and self._is_wanted(found[0]):
+            self._postponed.add(found[0])
+            self._offer(found[0], was_missed=True)
+        else:
+            await self._postponed.forget(channel, sequence)
+
+    def _release(self, whole: Message) -> None:
+        """Offer a message whose stream has ended, unless it was deleted meanwhile."""
+        if self._is_wanted(whole):
+            self._ready.append(whole.delivered(was_missed=True))
+            return
+        self._postponed.finish(whole)
+        if self._left is not None and self._postponed.is_stored(whole):
+            self._left.append((whole.channel, whole.message_seq))  # This removes it there.
 
     async def _place(self, message: Message) -> None:
         """Accept a pushed message, or first plan to read the messages before it."""
         is_new = _is_in_history(message) and message.message_id not in self._seen
-        if is_new and _channel_of(message) not in self._paused:
-            channel, before = _channel_of(message), message.message_seq - 1
+        if is_new and message.channel not in self._paused:
+            channel, before = message.channel, message.message_seq - 1
             if channel not in self._positions:
                 self._positions[channel] = before and await self._start(channel, before)
             if self._positions[channel] < before and not self._has_filled_gap:
                 self._behind.append(channel)
                 self._has_filled_gap = True
                 return
-            self._accept(message)
+            self._accept(message, was_missed=False)
         self._pushed = None
 
     async def _start(self, channel: Channel, before: int) -> int:
@@ -298,7 +363,7 @@ class Inbox:
         for message in filter(self._is_abandoned, found):
             await self._stop(message)
         for message in found:
-            self._accept(message)
+            self._accept(message, was_missed=True)
         self._behind.popleft()
         if page.get("incomplete") or (page.get("more") and page["messages"]):
             self._behind.append(channel)
@@ -307,7 +372,7 @@ class Inbox:
         """Return True for an open stream of an earlier `serve` of this user."""
         return (
             self._is_served
-            and message.is_streaming
+            and (message.is_streaming or message.has_broken_off)
             and message.from_uid == self._client.uid
             and message.client_msg_no.startswith(_SERVED)
             and not message.client_msg_no.startswith(self._own_prefix)
@@ -322,13 +387,21 @@ class Inbox:
                 raise
             _logger.warning("Stream %d may stay open: %s", message.message_id, error.what)
 
-    def _accept(self, message: Message) -> None:
-        channel = _channel_of(message)
+    def _accept(self, message: Message, *, was_missed: bool) -> None:
+        channel = message.channel
         self._positions[channel] = max(self._positions[channel], message.message_seq)
-        if message.message_id not in self._seen:
-            self._seen[message.message_id] = None
-            if self._is_wanted(message) and not self._client.open_streams.hold(message):
-                self._ready.append(message)
+        self._offer(message, was_missed=was_missed)
+
+    def _offer(self, message: Message, *, was_missed: bool) -> None:
+        if message.message_id in self._seen:
+            return
+        self._seen[message.message_id] = None
+        if not self._is_wanted(message):
+            return
+        if self._client.open_streams.hold(message):
+            self._postponed.add(message)
+        else:
+            self._ready.append(message.delivered(was_missed=was_missed))
 
     def _is_wanted(self, message: Message) -> bool:
         return (
@@ -348,12 +421,25 @@ class Inbox:
             return {}
 
 
+class _Loop:
+    """One `async for` over an inbox. The sends in its body answer its last message."""
+
+    def __init__(self, inbox: Inbox) -> None:
+        self._inbox = inbox
+        self._cause = Cause(None, is_once=False)
+
+    def __aiter__(self) -> Self:
+        return self
+
+    async def __anext__(self) -> Message:
+        self._cause.message = None
+        self._cause = Cause(message := await anext(self._inbox), is_once=False)
+        make_current(self._cause)
+        return message
+
+
 def _is_in_history(message: Message) -> bool:
     return not message.flags & (MessageFlag.NO_PERSIST | MessageFlag.SYNC_ONCE)
-
-
-def _channel_of(message: Message) -> Channel:
-    return message.channel_id, message.channel_type
 
 
 def _fields_of(channel: Channel) -> dict[str, object]:

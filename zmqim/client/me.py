@@ -10,7 +10,8 @@ from typing import Any, Concatenate, ParamSpec, TypeVar
 from zmqim.client import http
 from zmqim.client.backend import APP, Backend
 from zmqim.client.files.transfer import Transfers
-from zmqim.errors import RefusedByServer
+from zmqim.client.tokens import NoToken, TokenFunction, TokenSource
+from zmqim.errors import RefusedByServer, ZmqimError
 
 TRANSFERS_MAX = 3
 """Maximum number of uploads and downloads at once, per `Me`. When reached: the next one waits."""
@@ -29,6 +30,8 @@ class _UserCalls(Backend):
         self._login = login
         self._access_token = ""
         self._streams = "none"
+        self._exchange_messages_max: int | None = None
+        self._knows_settings = False
         self.calls_per_second = 20
         """The user's limit of calls: the server's default, until a login names the limit."""
         self._logging_in = asyncio.Lock()
@@ -37,6 +40,10 @@ class _UserCalls(Backend):
     async def call(self, path: str, body: dict[str, Any] | list[Any]) -> Any:
         """Make a call as the user."""
         return await self._with_token(lambda token: self._post(path, body, token))
+
+    async def call_without_login(self, path: str, body: dict[str, Any]) -> Any:
+        """Make a call with the present access token. Another thread may do this."""
+        return await self._post(path, body, self._access_token)
 
     async def _transfer(self, work: Callable[[Transfers], Awaitable[Any]]) -> Any:
         def attempt(token: str) -> Awaitable[Any]:
@@ -71,14 +78,47 @@ class _UserCalls(Backend):
         """Let the next `stream_mode` ask the server again."""
         self._streams = "none"
 
+    async def exchange_messages_max(self) -> int | None:
+        """Return the server's bound on exchanges between bots. Without a login, return the last
+        known bound, or None."""
+        if not self._knows_settings:
+            try:
+                await self._token_after(self._access_token)
+            except ZmqimError as error:
+                self._knows_settings = not http.is_temporary(error)
+        return self._exchange_messages_max
+
+    def forget_settings(self) -> None:
+        """Let the next `exchange_messages_max` ask the server again."""
+        self._knows_settings = False
+
     async def _token_after(self, expired: str) -> str:
         async with self._logging_in:
             if self._access_token == expired:
-                answer = await self._post("/login", self._login, "")
+                answer = await self._log_in()
                 self._access_token = answer["access_token"]
                 self._streams = answer.get("streams", "none")
                 self.calls_per_second = answer.get("calls_per_second") or self.calls_per_second
+                self._exchange_messages_max = answer.get("exchange_messages_max", 0)
+                self._knows_settings = True
             return self._access_token
+
+    async def _log_in(self) -> Any:
+        source = self._login["token"]
+        if not isinstance(source, TokenSource):
+            return await self._post("/login", self._login, "")
+        while True:
+            token = await source.get()
+            try:
+                answer = await self._post("/login", {**self._login, "token": token.text}, "")
+            except RefusedByServer as error:
+                if error.code != "login_failed" or not source.may_renew(token):
+                    raise
+                if token.is_fresh:
+                    raise NoToken("the token function returns a JWT that has expired") from error
+            else:
+                source.note_accepted()
+                return answer
 
     async def _post(self, path: str, body: dict[str, Any] | list[Any], token: str) -> Any:
         return await http.call(
@@ -104,20 +144,22 @@ class Me:
         me = Me("http://127.0.0.1:5001", "alice", token)
         await me.react(message, "+1")
 
-    The first call logs in. The listener must serve /me/.
+    The first call logs in. The listener must serve /me/. `token` may be a function, as for
+    `Client`.
     """
 
     def __init__(
         self,
         api: str | Sequence[str],
         uid: str,
-        token: str,
+        token: str | TokenFunction | TokenSource,
         *,
         device_flag: int = APP,
         ssl_context: SSLContext | None = None,
     ) -> None:
         self.uid = uid
-        login = {"uid": uid, "token": token, "device_flag": device_flag}
+        given = TokenSource(token) if callable(token) else token
+        login = {"uid": uid, "token": given, "device_flag": device_flag}
         self.calls = _UserCalls(api, login, ssl_context)
         self.download = self.calls.download
         self.read_file = self.calls.read_file

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from base64 import b64decode
 from collections.abc import AsyncIterable, Mapping
+from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple, Protocol
 
@@ -12,6 +13,8 @@ import msgspec
 
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import REPLY_SETTING, ChannelType, MessageFlag
+from zmqim.chat.features.streams.model import WRITER_SILENT
+from zmqim.client.causes import answering
 from zmqim.client.files.shapes import Attachment, attachment_in
 from zmqim.client.lanes import Lane, lanes_in
 from zmqim.errors import UsageError
@@ -19,11 +22,15 @@ from zmqim.wkproto.packets import Setting
 
 TEXT_CONTENT = 1
 """The `type` of a text message in the JSON payloads of the SDKs."""
+MARK_FIELD = "exchange"
+"""The field of a payload with the mark of an answer whose client_msg_no cannot carry it."""
 
 Payload = bytes | str | Mapping[str, Any]
 """The payload that an application gives to `send`. Bytes and text are sent as they are, a mapping
 as JSON."""
 PiecesWithLanes = AsyncIterable[str | Lane]
+Channel = tuple[str, int]
+"""The id and the type of a channel."""
 
 
 class Sent(NamedTuple):
@@ -35,7 +42,8 @@ class Sent(NamedTuple):
 
     @property
     def was_stopped(self) -> bool:
-        """True if a stop, a block or a deletion has ended the message's stream early."""
+        """True if a stop, a block or a deletion has ended the message's stream early, or if the
+        bound on exchanges between bots has held the message back."""
         return isinstance(self, Stopped)
 
 
@@ -61,6 +69,15 @@ class ThreadSummary(NamedTuple):
     last_message_seq: int
     last_from_uid: str
     last_timestamp: int
+
+
+@dataclass(slots=True)
+class Delivery:
+    """What an inbox knows of a message that it gives to the application."""
+
+    was_missed: bool
+    """True if the message comes from the history, so that an earlier start may have answered it."""
+    answers: int = 0
 
 
 class Sender(Protocol):
@@ -117,6 +134,19 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     """The replies when the message was read, if it had any."""
     thread_seq: int = 0
     """The root of a reply, or 0. In a push it can be another reply of the same thread."""
+    has_broken_off: bool = False
+    """True if the writer of the stream has gone silent, so that the text is not complete."""
+
+    @property
+    def channel(self) -> Channel:
+        """The id and the type of the message's channel."""
+        return self.channel_id, self.channel_type
+
+    @property
+    def delivery(self) -> Delivery | None:
+        """None unless `Client.messages` or `Client.serve` has delivered the message."""
+        delivery: Delivery | None = self.__dict__.get(_DELIVERY)
+        return delivery
 
     @property
     def text(self) -> str:
@@ -132,7 +162,7 @@ class Message(msgspec.Struct, frozen=True, dict=True):
     @property
     def json(self) -> dict[str, Any]:
         """The payload as a dict, or an empty dict if the payload is not a JSON object."""
-        return _object_in(self.payload)
+        return object_in(self.payload)
 
     @property
     def file(self) -> Attachment | None:
@@ -165,19 +195,32 @@ class Message(msgspec.Struct, frozen=True, dict=True):
             send = partial(send, asker=self.from_uid)
         if in_thread is None and self.thread_seq:
             in_thread = isinstance(payload, AsyncIterable) or bool(
-                _object_in(payload_bytes(payload))
+                object_in(payload_bytes(payload))
             )
         if in_thread:
             send = partial(send, thread=self.thread_seq or self.message_seq)
-        return await send(self.channel_id, payload, self.channel_type, client_msg_no=client_msg_no)
+        with answering(self):
+            return await send(
+                self.channel_id, payload, self.channel_type, client_msg_no=client_msg_no
+            )
 
     def answered_by(self, send: Sender) -> Message:
         """Let `reply` use `send`, and return the message."""
         self.__dict__[_SENDER] = send
         return self
 
+    def is_answered_by(self, send: Sender) -> bool:
+        """Return True if `reply` uses `send`."""
+        return bool(self.__dict__.get(_SENDER) == send)
+
+    def delivered(self, *, was_missed: bool) -> Message:
+        """Give the message its `delivery`, and return the message."""
+        self.__dict__[_DELIVERY] = Delivery(was_missed)
+        return self
+
 
 _SENDER = "sender"
+_DELIVERY = "delivery"
 
 
 def payload_bytes(payload: object) -> bytes:
@@ -198,18 +241,19 @@ def payload_bytes(payload: object) -> bytes:
 
 def reply_payload(payload: bytes, thread: int) -> bytes:
     """Return the payload with the root of its thread. Raise UsageError if it is no JSON object."""
-    if not (fields := _object_in(payload)):
+    if not (fields := object_in(payload)):
         raise UsageError("A reply in a thread needs a JSON object. Use text_payload(…) or a dict.")
     return payload_bytes(fields | {"thread": thread})
 
 
 def thread_of_push(payload: bytes, setting: int) -> int:
     """Return the message that a pushed reply names, or 0 if the push is no reply."""
-    named = _object_in(payload).get("thread") if setting & REPLY_SETTING else 0
+    named = object_in(payload).get("thread") if setting & REPLY_SETTING else 0
     return named if isinstance(named, int) else 0
 
 
-def _object_in(payload: bytes) -> dict[str, Any]:
+def object_in(payload: bytes) -> dict[str, Any]:
+    """Return the payload as a dict, or an empty dict if the payload is not a JSON object."""
     text = payload.decode("utf-8", "replace")
     try:
         document = json.loads(text.removeprefix("\N{ZERO WIDTH NO-BREAK SPACE}"))
@@ -276,6 +320,7 @@ def message_of_row(row: Mapping[str, Any]) -> Message:
         stream.get("stopped_by", ""),
         _summary_of(row["thread"]) if row.get("thread") else None,
         row.get("thread_seq", 0),
+        row.get("error") == WRITER_SILENT,
     )
 
 

@@ -12,8 +12,9 @@ from collections import Counter, deque
 from collections.abc import Awaitable, Callable
 from weakref import WeakValueDictionary
 
-from zmqim.client.inbox import Channel, Inbox
-from zmqim.client.messages import Message
+from zmqim.client.causes import answering
+from zmqim.client.inbox import Inbox
+from zmqim.client.messages import Channel, Message
 
 ANSWERS_MAX = 32
 """Default maximum number of answers that `serve` runs at once. When reached: the others wait."""
@@ -89,12 +90,13 @@ class Conversations:
             own = self._senders.setdefault(message.from_uid, asyncio.Semaphore(SENDER_ANSWERS_MAX))
             async with own, self._places:
                 await self._inbox.begin(message)
-                # In a task of its own, even a CancelledError of the application ends nothing else.
-                (error,) = await asyncio.gather(self._in_time(message), return_exceptions=True)
-                if error is not None:
-                    what = "The answer to message %d of %s has failed."
-                    _logger.error(what, message.message_seq, channel[0], exc_info=error)
-                await self._inbox.end(message)
+                with answering(message):
+                    # In its own task, even a CancelledError of the application ends nothing else.
+                    (error,) = await asyncio.gather(self._in_time(message), return_exceptions=True)
+                    if error is not None:
+                        what = "The answer to message %d of %s has failed."
+                        _logger.error(what, message.message_seq, channel[0], exc_info=error)
+                    await self._inbox.end(message)
             self._room.release()
             self._counts[message.from_uid] -= 1
             if not self._counts[message.from_uid]:
@@ -113,5 +115,7 @@ class Conversations:
                     break
 
     async def _in_time(self, message: Message) -> None:
+        if await self._inbox.skips(message):
+            return
         async with asyncio.timeout(self._seconds_max):
             await self._answer(message)

@@ -5,17 +5,18 @@ from __future__ import annotations
 import asyncio
 import json
 import logging
-from collections.abc import Callable, Coroutine
+from collections.abc import AsyncIterable, Callable, Coroutine
 from contextlib import suppress
 from secrets import token_hex
 from time import monotonic
 from typing import Any
 
 from zmqim.client.events import event_of
-from zmqim.client.http import is_temporary
+from zmqim.client.http import with_retries
 from zmqim.client.lanes import MAIN, Lane, snapshot_of
 from zmqim.client.me import Me
 from zmqim.client.messages import PiecesWithLanes, check_types, payload_bytes, utf8
+from zmqim.client.stand_in import StandIn
 from zmqim.errors import RefusedByServer, UsageError, ZmqimError
 from zmqim.limits import KB
 from zmqim.wkproto import packets
@@ -32,6 +33,11 @@ EVENT_CALLS_MAX = 8
 """Maximum number of unanswered calls for all streams of a client. When reached: the next waits."""
 SIDE_LANES_MAX = 15
 """Maximum number of lanes beside the text of one stream. When reached: UsageError."""
+EVENT_GAP_SECONDS_MAX = 20
+"""Maximum time between two events of a stream of the SDK. When reached: readers see that the stream
+has broken off."""
+PULSE_SECONDS = 5
+"""A writer that has nothing to say sends an empty event after this time."""
 _ABORT_SECONDS = {"cancel": 5, "error": 30}
 _SHARE_OF_CALLS = 0.5
 """The part of the user's calls per second that growing texts take. With 20 calls per second, each
@@ -51,6 +57,12 @@ class _Ended(Exception):
     """An event got one of the refusals in _ENDED_BY_OTHERS."""
 
 
+async def close_iterator(pieces: AsyncIterable[object]) -> None:
+    """Close an async generator, so that it ends its request to a model."""
+    if hasattr(pieces, "aclose"):
+        await pieces.aclose()
+
+
 class StreamWriters:
     """The streams that one client writes. They share the user's limit of calls."""
 
@@ -58,6 +70,24 @@ class StreamWriters:
         self._me = me
         self._places = asyncio.Semaphore(EVENT_CALLS_MAX)
         self.running: set[StreamWriter] = set()
+        self._stand_in: StandIn | None = None
+
+    def add(self, writer: StreamWriter) -> None:
+        """Note that a stream begins."""
+        self.running.add(writer)
+        self._stand_in = self._stand_in or StandIn(self._pulse_from_thread, PULSE_SECONDS)
+
+    def remove(self, writer: StreamWriter) -> None:
+        """Note that a stream has ended."""
+        self.running.remove(writer)
+        if not self.running and self._stand_in is not None:
+            self._stand_in.end()
+            self._stand_in = None
+
+    async def _pulse_from_thread(self) -> None:
+        for writer in list(self.running):
+            with suppress(ZmqimError):  # The writer's next event meets the same refusal.
+                await self._me.calls.call_without_login("/message/event", writer.pulse())
 
     @property
     def pause_seconds(self) -> float:
@@ -76,13 +106,7 @@ class StreamWriters:
         """Make a call, and retry it after a temporary error."""
         deadline = monotonic() + EVENT_RETRY_SECONDS_MAX
         async with self._places:  # Retries keep their place, so that streams take turns.
-            while True:
-                try:
-                    return await self._me.call(path, body)
-                except ZmqimError as error:
-                    if not is_temporary(error) or monotonic() > deadline:
-                        raise
-                await asyncio.sleep(1)
+            return await with_retries(lambda: self._me.call(path, body), deadline - monotonic())
 
 
 class StreamWriter:
@@ -101,8 +125,15 @@ class StreamWriter:
         self._sent = 0
         """Number of characters that the server has."""
         self._event_count = 0
+        self._event_at = monotonic()
         self._lanes: dict[str, bytes] = {}
         self._sent_lanes: dict[str, bytes] = {}
+
+    def pulse(self) -> dict[str, Any]:
+        """Return the body of an event that changes no content."""
+        if self._needs_snapshots:
+            return self._body_of("open")
+        return self._body_of("delta", payload={"kind": "text", "delta": ""})
 
     def note_finish(self) -> None:
         """End the iterator at once, even in the middle of a slow step."""
@@ -115,7 +146,7 @@ class StreamWriter:
         """Await `prepare`, send all pieces, and end the stream, also after an error or a
         cancellation. Return False if somebody else has ended the stream early."""
         self._reading = reading = asyncio.create_task(self._read(pieces))
-        self._writers.running.add(self)
+        self._writers.add(self)
         try:
             await prepare()
             await self._follow(reading)
@@ -131,7 +162,7 @@ class StreamWriter:
             await self._abort("error" if isinstance(error, Exception) else "cancel")
             raise
         finally:
-            self._writers.running.remove(self)
+            self._writers.remove(self)
             await asyncio.gather(reading, return_exceptions=True)
         return True
 
@@ -151,6 +182,8 @@ class StreamWriter:
                 await self._flush(is_last=False)
                 if self._event_count > count:
                     flushed_at = monotonic()
+            if monotonic() - self._event_at >= max(PULSE_SECONDS, self._writers.pause_seconds):
+                await self._post(self.pulse())
         await self._flush(is_last=True)
         if self._is_finished:
             raise _Ended
@@ -169,8 +202,7 @@ class StreamWriter:
                     raise UsageError(f"A stream has at most {STREAM_CHARACTERS_MAX:,} characters.")
                 self._text += utf8(piece).decode()
         finally:
-            if hasattr(iterator, "aclose"):
-                await iterator.aclose()
+            await close_iterator(iterator)
 
     def _take_lane(self, lane: Lane) -> None:
         if lane.name in ("", MAIN):
@@ -226,14 +258,19 @@ class StreamWriter:
 
     async def _event(self, kind: str, **fields: object) -> int:
         """Add an event, and return its number."""
+        return await self._post(self._body_of(kind, **fields))
+
+    def _body_of(self, kind: str, **fields: object) -> dict[str, Any]:
+        return {**self._target, "event_id": token_hex(8), "event_type": f"stream.{kind}", **fields}
+
+    async def _post(self, body: dict[str, Any]) -> int:
         if self._is_finished:
             raise _Ended
-        body = {**self._target, "event_id": token_hex(8), "event_type": f"stream.{kind}", **fields}
         try:
             answer = await self._writers.call("/message/event", body)
         except RefusedByServer as error:
             if error.code in _ENDED_BY_OTHERS:
                 raise _Ended from error
             raise
-        self._event_count += 1
+        self._event_count, self._event_at = self._event_count + 1, monotonic()
         return int(answer["data"]["msg_event_seq"])

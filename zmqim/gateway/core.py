@@ -63,6 +63,7 @@ from zmqim.gateway.budgets.pacer import Pacer
 from zmqim.gateway.budgets.prices import REQUEST_WORK
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.effects import Effect
+from zmqim.gateway.exchange_bound import ASK_BOUND, bound_packet
 from zmqim.gateway.gaps.barrier import Barrier
 from zmqim.gateway.gaps.deleted_pushes import DeletedPushes
 from zmqim.gateway.gaps.positions import Positions
@@ -200,6 +201,7 @@ class GatewayCore:
         self._fan_out = FanOut(
             self._sessions, self._pusher, self._wheel, self.counters, self.budgets, self.tracker
         )
+        self._exchange_messages_max = 0
         listeners = self._fan_out.channel_events.read_listeners
         self._marks = MarkGatherer(
             self._sessions,
@@ -442,6 +444,9 @@ class GatewayCore:
                 self.subscriptions.subscribe(now, session, packet.data)
             case Event() if packet.event_type == MARK and session.takes_events:
                 self._marks.take(now, session, packet)
+            case Event() if packet.event_type == ASK_BOUND and session.takes_events:
+                wall_ms = now + self._pusher.wall_offset_ms
+                self._sessions.tell(session, bound_packet(self._exchange_messages_max, wall_ms))
             case Sub():
                 answer = Suback(
                     packet.sub_no,
@@ -581,7 +586,8 @@ class GatewayCore:
         self._sessions.on_end.append(self._receipts.remember)
 
     def limit_users(self, topology: Topology) -> None:
-        """From now on, apply the table `[public]`, if the topology has one."""
+        """From now on, apply the bound on exchanges, and the table `[public]` if there is one."""
+        self._exchange_messages_max = topology.me.exchange_messages_max
         if topology.public is not None:
             allowances = Allowances(
                 topology.public, self._requests, self.budgets.slowed, self._random

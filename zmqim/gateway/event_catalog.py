@@ -8,6 +8,7 @@ from zmqim.chat.features.allowances.refusal import REFUSED_KIND
 from zmqim.chat.features.reports.model import REPORT_CREATED
 from zmqim.chat.schema.catalog import EVENTS
 from zmqim.chat.schema.event_kinds import EventKind
+from zmqim.gateway.exchange_bound import BOUND_KIND
 from zmqim.gateway.marks.packets import MARKED_KIND
 from zmqim.gateway.outbound.event_wishes import READY_KIND
 from zmqim.gateway.outbound.stream_events import STREAM_KINDS
@@ -18,6 +19,7 @@ SESSION_EVENTS: Final[list[EventKind[Any]]] = [
     READY_KIND,
     STALE_KIND,
     MARKED_KIND,
+    BOUND_KIND,
     CHANGED_KIND,
     REFUSED_KIND,
     *STREAM_KINDS,

@@ -8,6 +8,7 @@ from enum import StrEnum
 from typing import Final
 
 from zmqim.formats.toml_tables import Table
+from zmqim.limits import EXCHANGE_MESSAGES_MAX
 
 _NUMBER_MAX: Final = 10**10
 _EVIDENCE_DAYS_MAX: Final = 90
@@ -61,6 +62,8 @@ class MeSettings:
     """Time for which the evidence of a report outlasts the reported user's own erasure."""
     trusted_stream_uids: tuple[str, ...] = ()
     """The users whose stream events pass neither [before_send] nor `words_file`."""
+    exchange_messages_max: int = 0
+    """The number of messages after which bots stop answering each other, or 0 for no bound."""
 
     def may_stream(self, uid: str) -> bool:
         """Return True if the user may add events to own messages."""
@@ -104,6 +107,7 @@ def read_me(table: Table) -> MeSettings:
     del values["hide_blocked"]
     del values["private_profiles"]
     del values["evidence_days"]
+    del values["exchange_messages_max"]
     uids = table.array("stream_uids")
     if not all(one and isinstance(one, str) for one in uids):
         table.fault("stream_uids", 'must list uids in quotes, or "*" for all users')
@@ -125,6 +129,7 @@ def read_me(table: Table) -> MeSettings:
         hide_blocked=table.flag("hide_blocked", False),
         private_profiles=table.flag("private_profiles", False),
         evidence_days=table.integer("evidence_days", 0, 0, _EVIDENCE_DAYS_MAX),
+        exchange_messages_max=table.integer("exchange_messages_max", 0, 0, EXCHANGE_MESSAGES_MAX),
     )
 
 

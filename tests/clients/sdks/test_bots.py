@@ -22,7 +22,7 @@ TYPING = {"type": 99, "cmd": "typing"}
 WEBHOOK = ', skip_typing = true, events = ["msg.offline", "stream.stopped"]'
 STREAMS = (
     '[me]\nstream_uids = ["writer", "echo", "helper", "aide", "phoenix"]\n'
-    'features = ["stop", "blocks"]\n'
+    'features = ["stop", "blocks"]\nexchange_messages_max = 10\n'
 )
 
 
@@ -236,10 +236,6 @@ def test_a_streamed_reply_arrives_whole(cluster):
 
 
 def test_a_cancelled_stream_ends_and_keeps_its_text(cluster):
-    async def stalling():
-        yield "half"
-        await asyncio.Event().wait()
-
     async def scene(ada):
         async with await client_of(cluster, "writer") as bot:
             sending = asyncio.create_task(bot.send(ada.uid, stalling()))
@@ -492,13 +488,104 @@ def test_a_served_message_comes_again_after_an_interruption_but_not_after_its_ti
     play(cluster, scene)
 
 
+async def stalling():
+    yield "half"
+    await asyncio.Event().wait()
+
+
+def cut_off(bot):
+    """As after a kill, the bot can neither end its streams nor mark a message."""
+    bot.me.calls._login["token"], bot.me.calls._access_token = "wrong", ""
+
+
+@pytest.mark.promise("P33")
+def test_a_killed_bot_gives_each_answer_once_and_finishes_its_stream(cluster):
+    async def first_try(message):
+        await message.reply("one moment")
+        await message.reply(stalling())
+
+    async def second_try(message):
+        await message.reply("wait, please")
+        await message.reply(pieces("whole"))
+
+    async def scene(ada):
+        await Backend(cluster.http, cluster.api_key).send("phoenix", ada.uid, "welcome")
+        await ada.send("phoenix", "question")
+        async with served(cluster, "phoenix", first_try) as bot:
+            await answer_when(ada, ["phoenix"], lambda one: one.text == "half")
+            cut_off(bot)
+        async with served(cluster, "phoenix", second_try):
+            await answer_when(ada, ["phoenix"], lambda one: not one.is_streaming)
+        assert [one.text for one in await ada.me.history("phoenix")][2:] == ["one moment", "whole"]
+
+    play(cluster, scene)
+
+
+@pytest.mark.promise("P33")
+def test_an_overtaken_stream_comes_once_after_a_restart(cluster):
+    uid, backend = fresh("bot"), Backend(cluster.http, cluster.api_key)
+
+    async def run_until(last):
+        async with await client_of(cluster, uid) as bot:
+            got = []
+            async for message in bot.messages():
+                if got.append(message.text) or message.text == last:
+                    return got
+
+    async def scene(ada):
+        named = {"from_uid": ada.uid, "channel_id": uid, "channel_type": 1, "client_msg_no": "s"}
+        await backend.call("/message/send", {**named, "payload": "e30=", "setting": 2})
+        await ada.send(uid, "quick")
+        assert await run_until("quick") == ["quick"]
+        end = {"event_type": "stream.finish", "payload": {"snapshot": {"text": "long"}}}
+        await backend.call("/message/event", {**named, "event_id": "1", **end})
+        assert await run_until("long") == ["long"]
+        await ada.send(uid, "last")
+        assert await run_until("last") == ["last"]
+
+    play(cluster, scene)
+
+
+@pytest.mark.promise("P33")
+def test_three_bots_end_their_exchange_with_a_reply_a_send_and_a_stream(cluster, caplog):
+    group, uids = fresh("group"), [fresh("bot"), fresh("bot"), "aide"]
+
+    async def scene(ada):
+        await Backend(cluster.http, cluster.api_key).create_group(group, [ada.uid, *uids])
+        async with (
+            served(cluster, uids[0], lambda one: one.reply(b"bytes")),
+            served(cluster, uids[1], lambda _: bot.send(group, "sent", 2)) as bot,
+            served(cluster, "aide", lambda one: one.reply(pieces("streamed"), in_thread=True)),
+        ):
+            await ada.send(group, "hello", 2)
+            while caplog.text.count("without a person") < 3:
+                await asyncio.sleep(0.1)
+        answers = (await ada.me.history(group, 2))[1:]
+        assert {one.from_uid for one in answers} == set(uids)
+        assert len([one for one in answers if "-1-" not in one.client_msg_no]) in range(3, 9)
+
+    play(cluster, scene)
+
+
+def test_two_bots_without_the_http_api_learn_the_bound_from_the_gateway(cluster):
+    async def echo(bot):
+        async for message in bot:
+            if (await message.reply("again")).was_stopped:
+                return message.message_seq
+
+    async def scene(_):
+        one, other = [await client_of(cluster, fresh("bot"), has_api=False) for _ in "ab"]
+        async with one, other:
+            await one.send(other.uid, "hello")
+            tasks = [asyncio.create_task(echo(bot)) for bot in (one, other)]
+            assert await next(asyncio.as_completed(tasks)) == 10
+
+    play(cluster, scene)
+
+
 @pytest.mark.parametrize("is_first", [True, False])
 def test_a_restarted_bot_stops_its_abandoned_answer_and_no_other(cluster, is_first):
     backend, uid = Backend(cluster.http, cluster.api_key), "phoenix"
-
-    async def stalling():
-        yield "half"
-        await asyncio.Event().wait()
 
     async def scene(ada):
         if not is_first:
@@ -506,9 +593,7 @@ def test_a_restarted_bot_stops_its_abandoned_answer_and_no_other(cluster, is_fir
         await ada.send(uid, "question")
         async with served(cluster, uid, lambda one: one.reply(stalling())) as bot:
             left = await answer_when(ada, [uid], lambda one: one.text == "half")
-            assert not bot._inbox._is_abandoned(left)
-            # As after a kill, the bot cannot end its stream.
-            bot.me.calls._login["token"], bot.me.calls._access_token = "wrong", ""
+            cut_off(bot)
         assert (await ada.me.message(uid, left.message_seq)).is_streaming
         body = {"from_uid": uid, "channel_id": ada.uid, "channel_type": 1, "payload": "e30="}
         await backend.call("/message/send", body | {"setting": 2})

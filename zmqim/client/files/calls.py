@@ -15,7 +15,7 @@ from typing import Any, TypeVar
 from zmqim.chat.codes import Reason
 from zmqim.client.files.shapes import StoredFile, file_id_in, stored_file
 from zmqim.client.files.transfer import Progress, Source, Transfers
-from zmqim.client.messages import Message, Payload, payload_bytes, text_payload, utf8
+from zmqim.client.messages import MARK_FIELD, Message, Payload, payload_bytes, text_payload, utf8
 from zmqim.errors import RefusedByServer, UsageError
 
 _ADDRESS_FIELDS = ("url", "cover")
@@ -161,7 +161,7 @@ def _target(uid: str, channel_id: str, channel_type: int, number: str) -> dict[s
 
 def _without_addresses(payload: bytes) -> object:
     try:
-        return {**json.loads(payload), **dict.fromkeys(_ADDRESS_FIELDS)}
+        return {**json.loads(payload), **dict.fromkeys([*_ADDRESS_FIELDS, MARK_FIELD])}
     except (ValueError, TypeError, RecursionError):
         return payload
 

@@ -16,6 +16,7 @@ from zmqim.chat.features.changes.event_shapes import DetailedFields
 from zmqim.chat.features.changes.model import UPDATED_KIND
 from zmqim.chat.schema.catalog import EVENTS
 from zmqim.gateway.event_catalog import SESSION_EVENTS
+from zmqim.gateway.exchange_bound import ASK_BOUND, BoundQuestion
 from zmqim.gateway.marks.packets import MARK, MarkWish
 from zmqim.gateway.outbound.event_wishes import ENABLE, Wish
 from zmqim.gateway.presence.events import SUBSCRIBE, Subscription
@@ -34,7 +35,12 @@ _NOTIFICATIONS: Final[dict[str, type]] = {
     "recvack": taken.Acknowledging,
     "disconnect": taken.Leaving,
 }
-_WISHES: Final[dict[str, type]] = {ENABLE: Wish, SUBSCRIBE: Subscription, MARK: MarkWish}
+_WISHES: Final[dict[str, type]] = {
+    ENABLE: Wish,
+    SUBSCRIBE: Subscription,
+    MARK: MarkWish,
+    ASK_BOUND: BoundQuestion,
+}
 _SENT: Final = (
     sent.ConnectResult, sent.SendResult, sent.RpcError, sent.RecvParams, sent.EventParams,
     sent.DisconnectParams, sent.PacketHeader, DetailedFields,

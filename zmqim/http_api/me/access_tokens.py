@@ -69,6 +69,9 @@ class LoginAnswer(msgspec.Struct):
     ws_addr: Annotated[str, about("As in /route.")] = ""
     wss_addr: Annotated[str, about("As in /route.")] = ""
     calls_per_second: Annotated[int, about("The user's limit of calls under /me/.")] = 0
+    exchange_messages_max: Annotated[
+        int, about("Messages after which a bot stops answering other bots, or 0 for no bound.")
+    ] = 0
 
 
 class Claims(msgspec.Struct, frozen=True):
@@ -146,6 +149,7 @@ class AccessTokens:
             ws_addr=there.ws_addr,
             wss_addr=there.wss_addr,
             calls_per_second=settings.calls_per_second,
+            exchange_messages_max=settings.exchange_messages_max,
         )
 
     async def _accept_jwt(
