@@ -140,8 +140,10 @@ class Inbox:
     async def note_stream(self, channel: Channel) -> None:
         """Note that a streamed answer begins. The answer makes a channel's first message count as
         read, although a kill can still break the answer off."""
-        question = self._begun.get(channel)
-        if question is not None and channel not in self._marks:
+        question = self._begun.get(channel, self._taken)
+        if question is None or question.channel != channel:
+            return
+        if channel not in self._marks or self._marks[channel] >= question.message_seq:
             self._postponed.add(question)
             await self._try(lambda: self._mark(channel, question.message_seq))
 

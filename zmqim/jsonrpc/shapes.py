@@ -80,7 +80,9 @@ class Acknowledging(Params, frozen=True):
 class Signalling(Params, frozen=True):
     """Params of event. `data` is an object, or a string with its text."""
 
-    type: Literal["message_updates.enable", "presence.subscribe", "message_read.set"]
+    type: Literal[
+        "message_updates.enable", "presence.subscribe", "message_read.set", "exchanges.ask"
+    ]
     data: str | dict[str, bool | str | int | list[dict[str, str | int]]]
 
 

@@ -509,14 +509,13 @@ def test_a_killed_bot_gives_each_answer_once_and_finishes_its_stream(cluster):
         await message.reply(pieces("whole"))
 
     async def scene(ada):
-        await Backend(cluster.http, cluster.api_key).send("phoenix", ada.uid, "welcome")
         await ada.send("phoenix", "question")
         async with served(cluster, "phoenix", first_try) as bot:
             await answer_when(ada, ["phoenix"], lambda one: one.text == "half")
             cut_off(bot)
         async with served(cluster, "phoenix", second_try):
             await answer_when(ada, ["phoenix"], lambda one: not one.is_streaming)
-        assert [one.text for one in await ada.me.history("phoenix")][2:] == ["one moment", "whole"]
+        assert [one.text for one in await ada.me.history("phoenix")][1:] == ["one moment", "whole"]
 
     play(cluster, scene)
 

@@ -4,8 +4,8 @@ import asyncio
 import time
 from random import Random
 
-import jwt
 import pytest
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.client import Client, tokens
 from zmqim.client.core import ClientCore, HangUp, Stop, TokenRefused
@@ -14,7 +14,7 @@ from zmqim.wkproto.packets import Connack, Disconnect
 
 
 def jwt_for(seconds):
-    return jwt.encode({"exp": time.time() + seconds}, "k" * 32)
+    return signed_jwt({"exp": time.time() + seconds}, "k" * 32, "HS256")
 
 
 def source_of(*results):

@@ -258,10 +258,11 @@ export const ALONE = {
       await backend("/message/event", { ...channel, from_uid: ann, client_msg_no: "answer", ...delta("1") });
     }
     await send(cat, team);
-    const oldUpTo = Date.now() + 1;
+    let oldUpTo;
     await start();
     async function deadWriter() {
       await send(ben, team, { setting: 2, payload: text("", { silence_seconds: 1 }) });
+      oldUpTo = Date.now() + 1;
       await soon(async () => assert.ok((await historyOf(ann, team)).at(-1).error));
     }
     await during("dead writer", deadWriter, both, { minutes: 1 });
