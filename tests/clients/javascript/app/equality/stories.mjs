@@ -265,7 +265,7 @@ export const ALONE = {
       oldUpTo = Date.now() + 1;
       await soon(async () => assert.ok((await historyOf(ann, team)).at(-1).error));
     }
-    await during("dead writer", deadWriter, both, { minutes: 1 });
+    await during("dead writer", deadWriter, both);
     async function silence() {
       writeFileSync("silent", "");
       await soon(async () => assert.ok((await historyOf(ann, team)).some((one) => one.error?.includes("minutes"))));
