@@ -229,6 +229,9 @@ V0_8: Final = Release(
         "alerts": "format url_env secret_env heartbeat_env public_url minute_ms",
         "backup": "folder at keep restic restic_days site_files",
         "me": "exchange_messages_max",
+        "before_send": "authorization_file",
+        "datasource": "authorization_file",
+        "listeners": "authorization_file",
     },
     advised=(
         Advice(

@@ -87,7 +87,12 @@ def test_a_topology_with_everything_has_each_kind_with_its_place_and_hosts():
         "jwt_public_key:a",
         "jwt_public_key:b",
     ]
-    assert {one.kind for one in found + public} == set(KINDS)
+    text = EVERY_SECRET.replace("signed = false", 'signed = false, authorization_file = "a"')
+    for table, file in (("before_send", "b"), ("datasource", "c")):
+        text = text.replace(f"[{table}]", f'[{table}]\nauthorization_file = "{file}"')
+    tokens = [one for one in secrets_in(parse(text, "t.toml")) if one not in found]
+    assert {one.file: one.hosts for one in tokens} == {"a": first, "b": both, "c": both}
+    assert {one.kind for one in found + public + tokens} == set(KINDS)
 
 
 def test_a_host_without_a_gateway_needs_only_the_keys_of_the_cluster():

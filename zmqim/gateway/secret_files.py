@@ -25,7 +25,7 @@ from zmqim.topology.file_settings import Credentials, FileSettings
 from zmqim.topology.http_settings import WukongimKey
 from zmqim.topology.notification_settings import ServiceSettings, VendorSettings
 from zmqim.topology.user_settings import JwtSettings
-from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
+from zmqim.topology.webhook_settings import AuthorizationFile, HookSettings, WebhookSettings
 
 if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
     from structlog.typing import FilteringBoundLogger
@@ -33,7 +33,13 @@ if TYPE_CHECKING:  # `zmqim up` checks the secrets, and does not need aiohttp.
     from zmqim.gateway.application.reporter import Reporter
 
 SecretPlace = (
-    WebhookSettings | HookSettings | WukongimKey | JwtSettings | FileSettings | ServiceSettings
+    WebhookSettings
+    | HookSettings
+    | WukongimKey
+    | JwtSettings
+    | FileSettings
+    | ServiceSettings
+    | AuthorizationFile
 )
 """Settings that name the file or the variable with a secret."""
 
@@ -42,6 +48,9 @@ LOOK_SECONDS: Final = 1.0
 
 WEBHOOK_SECRET_CHARACTERS_MIN = 16
 """Minimum length of a webhook's secret. A shorter secret is refused at the start."""
+
+_HEADER_VALUE: Final = re.compile("[ -~]{1,8000}")
+"""Many servers refuse a header above 8 KB."""
 
 _SecretT = TypeVar("_SecretT")
 
@@ -162,6 +171,13 @@ def secret_of(settings: SecretPlace) -> bytes:
             )
         if "\n" in secret:
             return _wukongim_keys(secret, f"{settings.title} names {source}")
+    elif isinstance(settings, AuthorizationFile):
+        if not _HEADER_VALUE.fullmatch(secret):
+            found = "is not one line of ASCII, or is too long" if secret else "is empty or missing"
+            raise UsageError(
+                f"{settings.title} names {source}, which {found}.",
+                hint="Put the value of the header `Authorization` there, such as `Bearer TOKEN`.",
+            )
     elif isinstance(settings, FileSettings):
         parts = ["ACCESS_KEY_ID", "SECRET_ACCESS_KEY"]
         if settings.credentials is Credentials.SESSION:

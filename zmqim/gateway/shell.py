@@ -32,6 +32,7 @@ from zmqim.files.location.remover import LocationRemover
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
 from zmqim.gateway.api_keys import API_KEYS_QUESTION, api_keys_of, digest_of
+from zmqim.gateway.application.authorization import Authorization
 from zmqim.gateway.application.before_send import hook_of
 from zmqim.gateway.application.datasource import follow_datasource
 from zmqim.gateway.budgets.port import BudgetPort
@@ -84,6 +85,7 @@ from zmqim.telemetry.durations import percentile_ms
 from zmqim.telemetry.memory import resident_bytes
 from zmqim.topology.pending import Pending, pending_changes
 from zmqim.topology.values import WORKERS_MAX, Gateway
+from zmqim.topology.webhook_settings import AuthorizationFile
 from zmqim.version import build_text
 from zmqim.wkproto.packets import FromClient
 
@@ -280,7 +282,12 @@ class Shell:
         if url := context.topology.datasource:
             take = self._core.datasource_answered
             keeps_body = context.topology.behaviours.redirects_keep_body
-            asking = follow_datasource(url, take, self, context.logger, keeps_body=keeps_body)
+            file = context.topology.datasource_authorization_file
+            token = Authorization(AuthorizationFile(file, "[datasource]"))
+            self._call_application(token.follow(self, context.logger))
+            asking = follow_datasource(
+                url, take, self, context.logger, keeps_body=keeps_body, headers=token.headers
+            )
             self._call_application(asking)
         if context.topology.notifications is not None:
             self._core.remember_receipts()

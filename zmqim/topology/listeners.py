@@ -82,10 +82,13 @@ def _parted_url(url: str, *, has_tls: bool) -> tuple[str, dict[str, str]]:
     return parts._replace(netloc=address, query="").geturl(), private
 
 
-def read_datasource(table: Table) -> str:
-    """Read the table ``[datasource]``, and return its URL."""
-    table.only(("url",))
-    return read_http_url(table, "url")
+def read_datasource(root: Table) -> tuple[str, str]:
+    """Return the `url` and the `authorization_file` of ``[datasource]``, or two empty strings."""
+    if "datasource" not in root:
+        return "", ""
+    table = root.table("datasource")
+    table.only(("url", webhook_settings.AUTHORIZATION))
+    return read_http_url(table, "url"), webhook_settings.read_authorization(table)
 
 
 def read_http_url(table: Table, key: str) -> str:

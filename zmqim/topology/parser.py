@@ -126,6 +126,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
     layout = _layout(root)
     readers = _process_readers(root, hosts, layout)
     has_files = "files" in root
+    datasource, datasource_authorization_file = read_datasource(root)
     topology = Topology(
         cluster=cluster,
         id_line=root.text("id", "") if "id" in root else "",
@@ -161,7 +162,8 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         notifications=read_notifications(root, read_http_url),
         public=read_public(root.table("public"), CHANNEL_TYPES) if "public" in root else None,
         check_tokens=root.flag("check_tokens", True),
-        datasource=read_datasource(root.table("datasource")) if "datasource" in root else "",
+        datasource=datasource,
+        datasource_authorization_file=datasource_authorization_file,
         defaults=defaults,
         behaviours=behaviours,
     )

@@ -121,6 +121,13 @@ BEFORE_SEND_SECRET: Final = SecretKind(
     True,
     "the application refuses to check messages",
 )
+AUTHORIZATION: Final = SecretKind(
+    "authorization",
+    "token for the application",
+    tuple(f"{table}.authorization_file" for table in ("listeners", "before_send", "datasource")),
+    True,
+    "the application refuses the gateways' requests",
+)
 BUCKET_KEYS: Final = SecretKind(
     "files", "S3 keys", _keys("files"), False, "uploads and downloads fail"
 )
@@ -162,8 +169,8 @@ HEARTBEAT_ADDRESS: Final = SecretKind(
 
 KINDS: Final = (
     API_KEY, NAMED_KEYS, BUS_KEY, JWT_SECRET, JWT_PUBLIC_KEY, WEB_PUSH_KEY, APNS_KEY, FCM_KEY,
-    VENDOR_SECRET, WEBHOOK_SECRET, BEFORE_SEND_SECRET, BUCKET_KEYS, WUKONGIM_KEY, TLS_CERTIFICATE,
-    TLS_KEY, WORDS, ALERT_ADDRESS, ALERT_SECRET, HEARTBEAT_ADDRESS,
+    VENDOR_SECRET, WEBHOOK_SECRET, BEFORE_SEND_SECRET, AUTHORIZATION, BUCKET_KEYS,
+    WUKONGIM_KEY, TLS_CERTIFICATE, TLS_KEY, WORDS, ALERT_ADDRESS, ALERT_SECRET, HEARTBEAT_ADDRESS,
 )  # fmt: skip
 _OF_SERVICES: Final = {
     "webpush": WEB_PUSH_KEY,
@@ -285,6 +292,9 @@ def _of_gateway(topology: Topology, gateway: Gateway) -> Iterator[Secret]:
         yield Secret(WORDS, hosts, topology.words_file)
     if hook := topology.before_send:
         yield Secret(BEFORE_SEND_SECRET, hosts, hook.secret_file, hook.secret_env)
+    for file in (hook.authorization_file if hook else "", topology.datasource_authorization_file):
+        if file:
+            yield Secret(AUTHORIZATION, hosts, file, label=file)
     if (files := topology.files) and files.bucket and not files.has_role:
         yield Secret(BUCKET_KEYS, hosts, files.secret_file, files.secret_env)
     for name, one in topology.notifications.services.items() if topology.notifications else ():
@@ -299,6 +309,8 @@ def _of_listener(listener: Listener, hosts: tuple[str, ...]) -> Iterator[Secret]
     if listener.connects and (settings["secret_file"] or settings["secret_env"]):
         file, variable = settings["secret_file"], settings["secret_env"]
         yield Secret(WEBHOOK_SECRET, hosts, file, variable, settings["name"])
+    if file := settings.get("authorization_file", ""):
+        yield Secret(AUTHORIZATION, hosts, file, label=file)
     if key := wukongim_key_of(settings):
         file, variable = key.secret_file, key.secret_env
         yield Secret(WUKONGIM_KEY, hosts, file, variable, file or variable)

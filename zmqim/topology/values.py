@@ -264,6 +264,7 @@ class Topology:
     """False if clients log in with any token."""
     datasource: str = field(default="", repr=False)
     """The URL of an application that names further system uids; empty for none."""
+    datasource_authorization_file: str = ""
     chat: ChatSettings = field(default_factory=ChatSettings)
     me: MeSettings = field(default_factory=MeSettings)
     jwt: JwtSettings | None = None

@@ -14,6 +14,7 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
+from typing import ClassVar
 
 from zmqim.formats.toml_tables import Table, did_you_mean
 from zmqim.limits import (
@@ -43,7 +44,8 @@ ANNOUNCED = (
 ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED, *ANNOUNCED)
 GAP = "webhook.gap"
 """The event that reports messages which the webhook missed. `events` cannot switch it off."""
-HOOK_KEYS = ("url", "fail", "secret_file", "secret_env", "timeout_ms", "tls")
+AUTHORIZATION = "authorization_file"
+HOOK_KEYS = ("url", "fail", "secret_file", "secret_env", "timeout_ms", "tls", AUTHORIZATION)
 KEYS = (
     "name",
     "secret_file",
@@ -55,9 +57,27 @@ KEYS = (
     "grpc",
     "follow_redirects",
     "skip_typing",
+    AUTHORIZATION,
 )
 
 _NAME = re.compile(r"[a-z0-9][a-z0-9-]{0,31}")
+_HAS_LOGIN = re.compile(r"[^/]*//[^/?#]*@")
+
+
+@dataclass(frozen=True, slots=True)
+class AuthorizationFile:
+    """The file with the value of the header `Authorization` for an application. Unlike a password
+    in a URL, it can change while the gateway runs."""
+
+    secret_file: str
+    """Empty if the application gets no such header."""
+    owner: str
+    secret_env: ClassVar[str] = ""
+
+    @property
+    def title(self) -> str:
+        """The file's name in messages for the operator."""
+        return f"{AUTHORIZATION} of {self.owner}"
 
 
 @dataclass(frozen=True, slots=True)
@@ -81,6 +101,7 @@ class WebhookSettings:
     follow_redirects: bool = False
     skip_typing: bool = False
     """True if a typing notice causes no msg.offline."""
+    authorization_file: str = ""
 
     @property
     def title(self) -> str:
@@ -104,11 +125,26 @@ class HookSettings:
     fails_open: bool
     """True if gateways send a message when the application gives no usable answer in time."""
     tls: bool
+    authorization_file: str = ""
 
     @property
     def title(self) -> str:
         """The hook's name in messages for the operator."""
         return "[before_send]"
+
+
+def authorization_of(settings: WebhookSettings | HookSettings) -> AuthorizationFile:
+    """Return the place of the header `Authorization` for a webhook or for [before_send]."""
+    return AuthorizationFile(settings.authorization_file, settings.title)
+
+
+def read_authorization(table: Table) -> str:
+    """Return the key `authorization_file` of a table with a `url`, or an empty string."""
+    if AUTHORIZATION not in table:
+        return ""
+    if _HAS_LOGIN.match(table.text("url", "")):
+        table.fault(AUTHORIZATION, "and USER:PASSWORD in the url set the same header: remove one")
+    return table.text(AUTHORIZATION, None)
 
 
 def read_settings(table: Table) -> dict[str, str]:
@@ -121,6 +157,9 @@ def read_settings(table: Table) -> dict[str, str]:
     follows = table.flag("follow_redirects", False)
     if follows and is_grpc:
         table.fault("follow_redirects", "has no effect with grpc = true: remove one of them")
+    authorization = read_authorization(table)
+    if authorization and is_grpc:
+        table.fault(AUTHORIZATION, "has no effect with grpc = true: remove one of them")
     events = table.array("events") if "events" in table else list(EVENTS)
     for event in events:
         if event not in ALL_EVENTS:
@@ -141,6 +180,7 @@ def read_settings(table: Table) -> dict[str, str]:
         **({"grpc": "yes"} if is_grpc else {}),
         **({"follow_redirects": "yes"} if follows else {}),
         **({"skip_typing": "yes"} if table.flag("skip_typing", False) else {}),
+        **({AUTHORIZATION: authorization} if authorization else {}),
     }
 
 
@@ -158,6 +198,7 @@ def settings_of(settings: Mapping[str, str]) -> WebhookSettings:
         settings.get("login", ""),
         "follow_redirects" in settings,
         "skip_typing" in settings,
+        settings.get(AUTHORIZATION, ""),
     )
 
 
@@ -179,6 +220,7 @@ def read_hook(table: Table) -> HookSettings:
         table.integer("timeout_ms", HOOK_TIMEOUT_MS, 1, HOOK_TIMEOUT_MS_MAX),
         fail == "open",
         table.flag("tls", False),
+        read_authorization(table),
     )
 
 

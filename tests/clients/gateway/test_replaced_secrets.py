@@ -31,6 +31,9 @@ def test_the_test_below_replaces_each_file_that_a_topology_can_name():
         ("", "api_key_file"),
         ("backup", "site_files"),  # No process keeps these files.
         ("before_send", "secret_file"),
+        ("before_send", "authorization_file"),
+        ("datasource", "authorization_file"),  # test_changed_secrets.py replaces it.
+        ("listeners", "authorization_file"),
         ("listeners", "secret_file"),
         ("listeners", "wukongim_key_file"),
         ("files", "secret_file"),
@@ -99,14 +102,16 @@ def test_no_replaced_secret_stays_valid_unnoticed(tmp_path, request, algorithm, 
     new_key, new_jwt = issuer_key(algorithm, SECRET)
     text = topology_text(extra=f'partitions = 4\napi_key_file = "{tmp_path}/api"\ndefaults = "0.8"')
     listener = rf'{{ url = \1, me = true, wukongim_key_file = "{tmp_path}/manager" }}'
-    text = hooked(tmp_path, application, re.sub(r'("http://.*?")', listener, text))
+    token = f'authorization_file = "{tmp_path}/token"'
+    text = hooked(tmp_path, application, re.sub(r'("http://.*?")', listener, text), f", {token}")
     text += f'[before_send]\nurl = "webhook://127.0.0.1:{application.port}/im"\nfail = "closed"\n'
-    text += f'secret_file = "{tmp_path}/webhook.secret"\ntimeout_ms = 5000\n'
+    text += f'secret_file = "{tmp_path}/webhook.secret"\ntimeout_ms = 5000\n{token}\n'
     text += f'[jwt]\nalgorithms = ["{algorithm}"]\nissuer = "app"\naudience = "chat"\n'
     text += place.format(tmp_path / "jwt")
 
     def write(secret, jwt_key, api_key):
         files = {"webhook.secret": secret, "manager": secret, "jwt": jwt_key, "api": api_key}
+        files["token"] = f"Bearer {secret}"
         for name, content in files.items():
             (tmp_path / name).write_text(content)
 
@@ -116,7 +121,7 @@ def test_no_replaced_secret_stays_valid_unnoticed(tmp_path, request, algorithm, 
         users.done("/me/login", uid="ann", token=old_jwt)
         write(SECRET, new_key, "b" * 32)
         taken = "took over a changed secret"
-        wait_for(lambda: str(cluster.log("gateway-1")).count(taken) == 4, 30, taken)
+        wait_for(lambda: str(cluster.log("gateway-1")).count(taken) == 6, 30, taken)
 
         assert users.post("/me/login", uid="ann", token=old_jwt)[0] == 401
         for token, reason in ((old_jwt, Reason.AUTH_FAILED), (new_jwt, Reason.SUCCESS)):
@@ -126,6 +131,7 @@ def test_no_replaced_secret_stays_valid_unnoticed(tmp_path, request, algorithm, 
         Api(cluster.http, SECRET).sent("ann", "bob", "hello")
         events = {"msg.before_send", "msg.notify"}
         wait_for(lambda: events <= dict(application.told).keys(), 30, "signed events")
+        assert {application.authorizations[one] for one in events} == {f"Bearer {SECRET}"}
 
         if algorithm == "HS256":
             change_in_steps(cluster, tmp_path, new_jwt)

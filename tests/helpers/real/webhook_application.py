@@ -54,6 +54,8 @@ class Application:
         self.refused = 0
         self.forged = 0
         """Number of requests with a wrong signature."""
+        self.authorizations: dict[str, str] = {}
+        """The last header `Authorization` of each type of event."""
         self.connections = 0
         self._lock = threading.Lock()
         self._open: set[socket.socket] = set()
@@ -114,6 +116,7 @@ class Application:
                 self.forged += 1
                 return 401
             note("webhook", event, body)
+            self.authorizations[event] = headers.get("Authorization", "")
             status = self.status_of.get(event, self.status)
             if status == 200:
                 self.told.append((event, json.loads(body)))

@@ -62,6 +62,9 @@ class WebhookListener:
         if isinstance(poster, Poster):
             secret = watch_of(settings, poster, self._port, context.logger)
             self._watch(asyncio.create_task(secret.run()))
+            self._watch(
+                asyncio.create_task(poster.authorization.follow(self._port, context.logger))
+            )
         if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions

@@ -31,7 +31,13 @@ from zmqim.topology.http_settings import wukongim_key_of
 from zmqim.topology.notification_settings import ServiceSettings
 from zmqim.topology.secrets import JWT_SECRET, secrets_in
 from zmqim.topology.user_settings import JwtSettings
-from zmqim.topology.webhook_settings import settings_of
+from zmqim.topology.webhook_settings import (
+    AuthorizationFile,
+    HookSettings,
+    WebhookSettings,
+    authorization_of,
+    settings_of,
+)
 
 
 def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[Process]) -> None:
@@ -171,6 +177,10 @@ def hooks_of(topology: Topology, processes: Sequence[Process]) -> list[SecretPla
     ]
     if gateways and topology.before_send is not None:
         hooks.append(topology.before_send)
+    askers = [one for one in hooks if isinstance(one, WebhookSettings | HookSettings)]
+    hooks += [authorization_of(one) for one in askers if one.authorization_file]
+    if gateways and topology.datasource_authorization_file:
+        hooks.append(AuthorizationFile(topology.datasource_authorization_file, "[datasource]"))
     if gateways and topology.jwt is not None:
         hooks.append(topology.jwt)
     if gateways and topology.files is not None and topology.files.bucket:

@@ -31,6 +31,8 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
         "datasource": {"url": topology.datasource} if topology.datasource else None,
         "notifications": None,
     }
+    if source := tables["datasource"]:
+        source["authorization_file"] = topology.datasource_authorization_file
     if settings := topology.notifications:
         plain = {key: one for key, one in asdict(settings).items() if isinstance(one, int)}
         tables["notifications"] = {"gateways": topology.notifiers, **plain}
@@ -38,6 +40,8 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
     for values in filter(None, tables.values()):
         for key in values.keys() & {"url", "jwks_url"}:
             values[key] = _without_secrets(values[key])
+        if values.get("authorization_file") == "":
+            del values["authorization_file"]
         if "fails_open" in values:
             values["fail"] = "open" if values.pop("fails_open") else "closed"
     return tables

@@ -127,9 +127,11 @@ def hook_of(settings: HookSettings, port: Reporter, logger: FilteringBoundLogger
     short."""
     poster = Poster(settings.url, settings, secret_of(settings), HOOK_ASKED_MAX)
     watching = asyncio.create_task(watch_of(settings, poster, port, logger).run())
+    following = asyncio.create_task(poster.authorization.follow(port, logger))
 
     async def close() -> None:
         watching.cancel()
+        following.cancel()
         await poster.close()
 
     return BeforeSend(

@@ -7,7 +7,7 @@ because many applications start only when the server is healthy.
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import Final
 from urllib.parse import urlsplit
 
@@ -38,6 +38,7 @@ async def follow_datasource(
     sleep: Pause = asyncio.sleep,
     *,
     keeps_body: bool = False,
+    headers: Callable[[], Mapping[str, str]] = dict,
 ) -> None:
     """Give each answer to `take`, until cancelled. `zmqim status` says why there is no answer."""
     address = urlsplit(url).netloc.rpartition("@")[2]
@@ -45,7 +46,10 @@ async def follow_datasource(
     while True:
         problem = ""
         try:
-            take(_uids_in(await fetch(url, ANSWER_BYTES_MAX, _QUESTION, keeps_body=keeps_body)))
+            answer = await fetch(
+                url, ANSWER_BYTES_MAX, _QUESTION, keeps_body=keeps_body, secret_headers=headers()
+            )
+            take(_uids_in(answer))
         except WireError as error:
             problem = (
                 f"the datasource at {address} does not name its system uids: {error}; the gateway "

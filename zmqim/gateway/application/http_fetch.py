@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 import json
+from collections.abc import Mapping
 from http import HTTPStatus
 
 import aiohttp
@@ -17,7 +18,12 @@ from zmqim.system.http_resolver import new_connector
 
 
 async def fetch(
-    url: str, bytes_max: int, question: object = None, *, keeps_body: bool = False
+    url: str,
+    bytes_max: int,
+    question: object = None,
+    *,
+    keeps_body: bool = False,
+    secret_headers: Mapping[str, str] | None = None,
 ) -> bytes:
     """Return the answer to a GET, or to a POST of `question` as JSON. Raise `WireError` with a
     sentence that shows nothing of the URL. Only a POST follows redirects, and with `keeps_body`
@@ -31,7 +37,7 @@ async def fetch(
                 headers={"Accept-Encoding": "identity"},
                 auto_decompress=False,
             ) as session,
-            await _answer_to(session, url, question, keeps_body) as answer,
+            await _answer_to(session, url, question, secret_headers or {}, keeps_body) as answer,
         ):
             status, content = answer.status, await read_answer(answer.content, bytes_max)
     except aiohttp.ClientSSLError:
@@ -50,10 +56,14 @@ async def fetch(
 
 
 async def _answer_to(
-    session: aiohttp.ClientSession, url: str, question: object, keeps_body: bool
+    session: aiohttp.ClientSession,
+    url: str,
+    question: object,
+    secret_headers: Mapping[str, str],
+    keeps_body: bool,
 ) -> aiohttp.ClientResponse:
     if question is None:
-        return await session.get(url, allow_redirects=False)
+        return await session.get(url, headers=secret_headers, allow_redirects=False)
     return await post_json(
-        session, URL(url), json.dumps(question).encode(), {}, keeps_body=keeps_body
+        session, URL(url), json.dumps(question).encode(), secret_headers, keeps_body=keeps_body
     )

@@ -26,10 +26,11 @@ from yarl import URL
 
 from zmqim.errors import WireError
 from zmqim.formats.packed_bytes import unpack
+from zmqim.gateway.application.authorization import Authorization
 from zmqim.gateway.application.redirects import REDIRECTS_MAX, post_json, status_text
 from zmqim.limits import WEBHOOK_ANSWER_BYTES_MAX, WEBHOOK_POSTS_MAX, WEBHOOK_RETRIES_MAX
 from zmqim.system.http_resolver import new_connector
-from zmqim.topology.webhook_settings import HookSettings, WebhookSettings
+from zmqim.topology.webhook_settings import HookSettings, WebhookSettings, authorization_of
 
 TIMESTAMP_HEADER = "X-Zmqim-Timestamp"
 SIGNATURE_HEADER = "X-Zmqim-Signature"
@@ -110,6 +111,7 @@ class Poster:
         self._url = f"{'https' if settings.tls else 'http'}://{self.address}{parts.path}"
         self.secret = secret
         """Empty if the calls are not signed."""
+        self.authorization = Authorization(authorization_of(settings))
         self._login: dict[str, str] = {}
         self._redirects_max = 0
         self._keeps_body = keeps_body
@@ -148,7 +150,7 @@ class Poster:
 
     async def _post(self, event: str, body: bytes) -> tuple[Verdict, bytes, str]:
         """Return the verdict on the status, the body as it came, and its `Content-Encoding`."""
-        headers = dict(self._login)
+        headers = self._login | self.authorization.headers()
         if self.secret:
             timestamp = headers[TIMESTAMP_HEADER] = str(int(time.time()))
             headers[SIGNATURE_HEADER] = signature(self.secret, timestamp, body)

@@ -90,6 +90,7 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
             topology.public,
             topology.behaviours,
             topology.datasource,
+            topology.datasource_authorization_file,
             topology.trusted_proxies,
             topology.api_key_file,
             _sharing(topology, process),
