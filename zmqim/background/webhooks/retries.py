@@ -114,24 +114,27 @@ class Retries:
         failures: int = 0,
     ) -> tuple[list[Event[Any]], bool]:
         """Return the events that failed or stand behind a failed event of their channel, and
-        whether a POST got no answer in time."""
+        whether a POST got no answer in time. After such a POST, return all further events untried,
+        so that their timeouts do not add up."""
         aside = partial(self._retry_aside, backlog, after)
         failed: list[Event[Any]] = []
         stopped: set[Hashable] = set()
         is_late = False
         for event in events:
+            if is_late:
+                failed.append(event)
+                continue
             free = event
             if stopped:
                 failed.append(event.only(stopped.__contains__))
                 free = event.only(lambda channel: channel not in stopped)
             if free.items:
-                left, was_late = await self._delivery.try_once(
+                left, is_late = await self._delivery.try_once(
                     free.name, free.body(), aside, read_at=read_at, failures=failures
                 )
                 if left:
                     failed.append(free.last(left))
                     stopped.update(failed[-1].channels())
-                    is_late |= was_late
         return [event for event in failed if event.items], is_late
 
     def _split(

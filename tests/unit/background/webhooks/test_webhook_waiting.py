@@ -6,14 +6,18 @@ import json
 import selectors
 from random import Random
 
+import msgspec
 import pytest
 from helpers.cores.storage_world import message
 from helpers.cores.webhook_gateway import ME, OTHER, Gateway
 
 from zmqim.background.webhooks import page_events, retries
 from zmqim.background.webhooks.throttle import FAILURES_MAX
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.encoding import encode
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.operations import SendMessage
+from zmqim.chat.queries import decode_query
 from zmqim.gateway.application.http_post import NO_CONNECTION, TOO_LATE, Taken, Verdict, judge
 from zmqim.topology.behaviours import Behaviours
 
@@ -146,6 +150,40 @@ def test_other_kinds_of_events_stop_only_their_channel_too(event):
             assert [channel for channel, _ in gateway.accepted] == ["b", "c", "a"]
 
     run(scenario())
+
+
+def test_the_timeouts_of_one_page_do_not_add_up():
+    async def scenario():
+        async with Picky(TOO_LATE, events=("msg.offline",)) as gateway:
+            gateway.bad = set("abcde")
+            for name in "abcdef":
+                gateway.world.add(name, "ada", "bob")
+                gateway.world.send(message("ada", name, name))
+            await asyncio.sleep(TIMEOUT_SECONDS + 1)
+            assert gateway.got() == ["f"]
+
+    run(scenario())
+
+
+def test_a_leader_of_the_previous_release_causes_only_repeats():
+    async def ignoring_until(kind, key, body, deadline_ms):
+        if kind == ItemKind.READ and getattr(query := decode_query(body), "until", 0):
+            gateway.send("a:3")
+            body = encode(msgspec.structs.replace(query, until=0))
+        return await ask(kind, key, body, deadline_ms)
+
+    async def scenario():
+        async with gateway:
+            for name in ("a:1", "a:2"):
+                gateway.send(name)
+                await asyncio.sleep(1)
+            gateway.bad.clear()
+            await asyncio.sleep(5)
+
+    gateway = Picky()
+    gateway.bad, ask, gateway.ask = {"a:1"}, gateway.ask, ignoring_until
+    run(scenario())
+    assert gateway.got() == ["a:1", "a:2", "a:3", "a:3"]
 
 
 def test_the_plain_path_needs_one_post_a_page_and_no_channel_of_a_message(monkeypatch):
