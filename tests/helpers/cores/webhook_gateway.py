@@ -120,7 +120,7 @@ class Gateway:
 
     def step(self, place: Cursor | None = None, ms: int = 0) -> bool:
         self.now += ms
-        return asyncio.run(self.step_with_retries(place or self.place))
+        return asyncio.run(self.follower.step(place or self.place, self.now))
 
     async def step_with_retries(self, place: Cursor) -> bool:
         """Make a step, and wait until it holds no event."""
