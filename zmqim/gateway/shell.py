@@ -577,6 +577,8 @@ class Shell:
         if self._jwt_upkeep is not None:
             problems += filter(None, [self._jwt_upkeep.problem()])
             notes += self._jwt_upkeep.notes()
+        if self._hook is not None:
+            notes += self._hook.notes()
         few_files = files_warning(self.context.topology.limits.sessions_max, len(self._connections))
         return {
             **self._endpoint.seen(),

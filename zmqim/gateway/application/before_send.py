@@ -18,6 +18,7 @@ from __future__ import annotations
 import asyncio
 import binascii
 import re
+import time
 from collections.abc import Awaitable, Callable
 from typing import TYPE_CHECKING, Annotated, Protocol
 from weakref import WeakValueDictionary
@@ -46,14 +47,13 @@ HOOK_WARNING_MS = 10_000
 """Minimum pause between two warnings in a gateway's log that the application did not answer
 [before_send]."""
 HOOK_UNKNOWN_MS = 600_000
-"""Minimum time for which `zmqim status` names an answer with only unknown fields. An application
+"""Time for which `zmqim status` names an answer with only unknown fields. An application
 may give such answers only for the few messages that it wants to refuse."""
 
 EVENT = "msg.before_send"
 FAILED = HookVerdict(
     int(Reason.SYSTEM_ERROR), text="the application that must allow messages gave no usable answer"
 )
-_UNKNOWN_SOURCE = "before_send, unknown fields"
 _TEXT_CHARACTERS_MAX = 512
 """Maximum length of the text of a refusal. When reached: the gateway cuts the text."""
 _EMPTY_PAYLOAD = re.compile(rb'"payload"\s*:\s*""')
@@ -162,6 +162,7 @@ class BeforeSend:
         self._port = port
         self._logger = logger
         self._next_warning = 0.0
+        self._unknown: list[str] = []
         self._unknown_until = 0.0
         self._seconds = timeout_ms / 1_000
         self._failed = ALLOWED if fails_open else FAILED
@@ -192,20 +193,19 @@ class BeforeSend:
             return self._no_answer(f"an answer that cannot be read ({error})")
         self._port.count("hook_refused" if found.reason != Reason.SUCCESS else "hook_allowed")
         self._port.report("before_send", "")
-        self._report_unknown(unknown_fields(answer) if found is ALLOWED else [])
+        if found is ALLOWED and (names := unknown_fields(answer)):
+            self._unknown, self._unknown_until = names, time.monotonic() + HOOK_UNKNOWN_MS / 1_000
         return found
 
-    def _report_unknown(self, names: list[str]) -> None:
-        if names:
-            self._unknown_until = asyncio.get_running_loop().time() + HOOK_UNKNOWN_MS / 1_000
-            self._port.report(
-                _UNKNOWN_SOURCE,
-                f"[before_send] got an answer with only unknown fields ({', '.join(names)}), so "
-                'the message passed; to refuse, answer {"refuse": true}, and to allow, answer {}',
-            )
-        elif self._unknown_until and asyncio.get_running_loop().time() >= self._unknown_until:
-            self._unknown_until = 0.0
-            self._port.report(_UNKNOWN_SOURCE, "")
+    def notes(self) -> list[str]:
+        """Return the notes for `zmqim status`. Unknown fields are no problem, because many
+        applications allow a message with an answer such as {"code": 0}."""
+        if time.monotonic() >= self._unknown_until:
+            return []
+        return [
+            f"[before_send] got an answer with only unknown fields ({', '.join(self._unknown)}), "
+            'so the message passed; to refuse, answer {"refuse": true}, and to allow, answer {}'
+        ]
 
     def _no_answer(self, why: str) -> HookVerdict:
         self._port.count("hook_failed")

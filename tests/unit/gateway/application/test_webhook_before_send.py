@@ -259,7 +259,8 @@ def test_status_names_an_answer_with_only_unknown_fields_for_a_while(
     def shown_after(answer: bytes) -> str:
         application.answer = answer
         assert asyncio.run(hook.ask(DRAFT)) == ALLOWED
-        return "".join(application.reports.values())
+        assert not any(application.reports.values()), "a problem would fail `status --check`"
+        return "".join(hook.notes())
 
     assert shown_after(b"{}") == shown_after(b'{"Refuse": 0, "score": 3}') == ""
     unknown = rb'{"block": true, "\u001b[2J": "the text"}'
@@ -268,7 +269,7 @@ def test_status_names_an_answer_with_only_unknown_fields_for_a_while(
     assert kind_of_report(shown).name == "before_send_unknown_answer"
     assert shown_after(b"{}") == shown
     monkeypatch.setattr("zmqim.gateway.application.before_send.HOOK_UNKNOWN_MS", 0)
-    assert (shown_after(unknown), shown_after(b"{}")) == (shown, "")
+    assert shown_after(unknown) == ""
 
 
 def test_a_payload_above_the_bound_is_no_answer() -> None:
