@@ -143,4 +143,6 @@ def test_the_doctor_names_a_proxy_that_does_not_run(site):
 def test_the_probe_of_the_heartbeat_finds_the_same_mistakes(site, proxy, rules, certificate, names):
     proxy(rules, **certificate)
     probe = PublicProbe(site.url, running_cluster(site.cluster.data).topology())
+    logged = site.cluster.log("gateway-1")
     assert [one.kind.name for one in probe.problems()] == names
+    assert site.cluster.log("gateway-1") == logged
