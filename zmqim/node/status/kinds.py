@@ -246,6 +246,7 @@ JWTS_REFUSED: Final = Kind(
     "jwts_refused",
     "A gateway refuses all JWTs of your backend, so users cannot log in.",
     "`zmqim status` says why. See docs/build/jwt.md#change-the-secret",
+    is_of_cluster=True,
     fails_check=always,
     begins="all JWTs are refused: ",
 )
@@ -287,10 +288,28 @@ NOTIFICATIONS_FAILING: Final = Kind(
     "notifications_failing",
     "Push notifications fail.",
     "`zmqim status` has the answer of the service. See docs/operate/notifications.md",
-    minutes=3,
+    minutes=2,
+    is_of_cluster=True,
     causes=(DISK_FULL, CUT_OFF, NO_LEADER),
     fails_check=always,
     begins="notifications over ",
+)
+UPLOADS_FAILING: Final = Kind(
+    "uploads_failing",
+    "The file store fails, so uploads are refused.",
+    "`zmqim status` on each host has the answer of the store. See docs/operate/files.md",
+    minutes=2,
+    is_of_cluster=True,
+    causes=(DISK_FULL, CUT_OFF),
+    fails_check=always,
+    begins="uploads are refused|the file store has failed",
+)
+SECRET_UNUSABLE: Final = Kind(
+    "secret_unusable",
+    "The file of a secret cannot be used. The gateway serves, but cannot restart.",
+    "`zmqim status` names the file. Repair it.",
+    fails_check=always,
+    begins=".* The old secret stays in use",
 )
 OTHER_PROBLEM: Final = Kind(
     "other_problem",
