@@ -26,6 +26,9 @@ not fit, and reports a problem."""
 SITE_ENTRIES_MAX: Final = 2_000
 """Maximum number of site files and folders of a host. When reached: the backup leaves out the
 rest, and reports a problem."""
+SITE_DEPTH_MAX: Final = 32
+"""Maximum depth of folders below a path of `site_files`. When reached: the backup leaves out the
+deeper ones, and reports a problem."""
 
 
 class SiteFile(msgspec.Struct, frozen=True):
@@ -99,6 +102,8 @@ def _walk(
             inode = found.st_dev, found.st_ino
             if stat.S_ISREG(found.st_mode):
                 yield path, found
+            elif len(above) >= SITE_DEPTH_MAX:
+                faults.append(f"{path}: it is more than {SITE_DEPTH_MAX} folders deep")
             elif stat.S_ISDIR(found.st_mode) and inode not in above:
                 inside = sorted(path.iterdir())
                 yield path, found
