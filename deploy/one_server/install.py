@@ -15,6 +15,7 @@ from one_server.way_back import remove_old_programs
 
 def install(server: Server, domain: str, origins: Sequence[str], wishes: Wishes) -> None:
     """Start the chat, make its first backup, and print the secret for the backend."""
+    has_backups = bool(manifests_in(server.backups))
     if server.topology.exists():
         # Other arguments would have no effect.
         for word in (domain, *origins):
@@ -23,11 +24,11 @@ def install(server: Server, domain: str, origins: Sequence[str], wishes: Wishes)
                     f"{server.topology} exists, and lacks {word}. docs/start/one-server.md says how"
                     " to change it."
                 )
-    elif manifests_in(server.backups):
+    elif has_backups:
         raise Failure(
             f"{server.backups} has backups of a chat. Run `one-server restore`, or move them away."
         )
-    if server.is_running():
+    if has_backups or server.is_running():
         upgrade(server, wishes)  # The source may be newer than the chat.
     else:
         _set_up(server, domain, origins, wishes)
@@ -43,7 +44,7 @@ def _set_up(server: Server, domain: str, origins: Sequence[str], wishes: Wishes)
     server.install_tools()
     if repository:
         repository.open(creates=True)
-        if not manifests_in(server.backups) and repository.has_backups():
+        if repository.has_backups():
             raise Failure(
                 "The repository has backups of a chat. To bring that chat back, run `one-server"
                 " restore --repository …`. For a new, empty chat, name another repository."
@@ -62,5 +63,4 @@ def _set_up(server: Server, domain: str, origins: Sequence[str], wishes: Wishes)
     remove_old_programs(server)
     if repository:
         repository.print_password()
-    if repository or not manifests_in(server.backups):
-        make_first_backup(server)
+    make_first_backup(server)

@@ -45,7 +45,11 @@ class Repository:
         """The lines for secrets.env."""
         if wishes.repository != FROM_VARIABLE:
             self.variables["RESTIC_REPOSITORY"] = wishes.repository
-        address = self.variables.get("RESTIC_REPOSITORY", "").removeprefix("local:")
+        # restic would prefer these to the password that the script has checked.
+        self.variables |= {"RESTIC_PASSWORD_FILE": "", "RESTIC_PASSWORD_COMMAND": ""}
+        address = self.variables.get("RESTIC_REPOSITORY", "")
+        self.is_new_here = address != kept.get("RESTIC_REPOSITORY")
+        address = address.removeprefix("local:")
         if not re.match(r"/|[a-z0-9]+:", address):
             raise Failure("The repository needs an address, such as s3:https://HOST/BUCKET.")
         self._folder = Path(address) if address.startswith("/") else None
@@ -152,7 +156,7 @@ def _restic_variables(values: dict[str, str]) -> dict[str, str]:
     found = {name: value for name, value in values.items() if VARIABLE.fullmatch(name) and value}
     # The file would not return after the loss of the server, and a container would not see it.
     if name := found.get("RESTIC_PASSWORD_FILE"):
-        found |= {"RESTIC_PASSWORD": text_of(Path(name)).strip(), "RESTIC_PASSWORD_FILE": ""}
+        found["RESTIC_PASSWORD"] = text_of(Path(name)).strip()
         if not found["RESTIC_PASSWORD"]:
             raise Failure(f"RESTIC_PASSWORD_FILE names {name}, which is missing or empty.")
     return found

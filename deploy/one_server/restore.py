@@ -10,7 +10,7 @@ import tempfile
 from collections.abc import Sequence
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Any
+from typing import Any, Final
 
 from one_server.data import replace_data
 from one_server.repository import Repository
@@ -18,8 +18,11 @@ from one_server.saved_files import undone_on_failure
 from one_server.server import Done, Server, manifests_in
 from one_server.settings import Wishes, write_settings
 from one_server.site_files import put_back_site
-from one_server.system import Failure, Words, move_content
+from one_server.system import Failure, Words, move_content, text_of
+from one_server.toml_text import tables_of
 from one_server.way_back import remove_old_programs
+
+_MANIFEST: Final = ".backup.json"
 
 
 @dataclass(frozen=True)
@@ -60,10 +63,17 @@ def restore(server: Server, choice: Choice, wishes: Wishes) -> None:
             repository.fetch(backups, choice.source)
             _check_name(backups, choice)
         _check_choice(server, backups, choice)
-        is_forced = _verify(server, backups, choice)
+        facts = _verify(server, backups, choice)
+        is_forced = needs_force(facts, choice)
         with undone_on_failure([server.topology, server.secrets, *server.written_files()]):
             if not server.topology.exists():
                 _unpack(server, backups, choice)
+            elif repository and _is_installed_anew(server, backups / f"{facts['name']}{_MANIFEST}"):
+                aside = Path(tempfile.mkdtemp(prefix="zmqim-settings.old-", dir=server.var_backups))
+                print(
+                    f"The backup's settings replace those of the new chat, which move to {aside}."
+                )
+                _unpack(server, backups, choice, aside)
             write_settings(server, wishes, repository.variables if repository else {})
             server.render(repository.render_options() if repository else ())
         server.stop()
@@ -100,7 +110,7 @@ def needs_force(facts: dict[str, Any], choice: Choice) -> bool:
 
 
 def _check_name(backups: Path, choice: Choice) -> None:
-    names = [one.name.removesuffix(".backup.json") for one in manifests_in(backups)]
+    names = [one.name.removesuffix(_MANIFEST) for one in manifests_in(backups)]
     if not names:
         raise Failure(f"{backups} has no backup. Copy your backups there, or add --repository.")
     if choice.name and choice.name not in names:
@@ -119,22 +129,29 @@ def _check_choice(server: Server, backups: Path, choice: Choice) -> None:
         )
 
 
-def _verify(server: Server, backups: Path, choice: Choice) -> bool:
+def _verify(server: Server, backups: Path, choice: Choice) -> dict[str, Any]:
     done = _backup(server, "verify", backups, *choice.words, "--json", captures=True, checks=False)
     if not done.stdout:
         raise Failure("The backup cannot be read. Name another backup. The chat is unchanged.")
-    facts = json.loads(done.stdout)
+    facts: dict[str, Any] = json.loads(done.stdout)
     for damage in facts["damaged"]:
         print(f"Damaged or missing in backup {facts['name']}: {damage['what']}")
-    return needs_force(facts, choice)
+    return facts
 
 
-def _unpack(server: Server, backups: Path, choice: Choice) -> None:
+def _is_installed_anew(server: Server, manifest: Path) -> bool:
+    """Return True if `install` has set up another chat under the backup's public name."""
+    present = tables_of(text_of(server.topology))
+    saved = tables_of(json.loads(manifest.read_bytes())["topology"])
+    return present.get("domain") == saved.get("domain") and present.get("id") != saved.get("id")
+
+
+def _unpack(server: Server, backups: Path, choice: Choice, aside: Path | None = None) -> None:
     with tempfile.TemporaryDirectory(prefix=".zmqim-unpacked-", dir=server.var_backups) as folder:
         out = Path(folder, "out")
         unpack: Words = ["zmqim", "backup", "unpack", backups, out, *choice.words]
         server.tool(*unpack, folders=[backups, Path(folder)], captures=True)
-        put_back_site(server, out)
+        put_back_site(server, out, aside)
 
 
 def _backup(server: Server, verb: str, backups: Path, *words: str, **options: Any) -> Done:

@@ -10,6 +10,7 @@ import os
 from pathlib import Path
 
 from one_server.compose import ComposeServer
+from one_server.saved_files import save_files
 from one_server.server import Server
 from one_server.settings import site_paths
 from one_server.system import text_of, write
@@ -18,8 +19,11 @@ from one_server.toml_text import table_of, with_keys, without_layout
 from one_server.variables import with_missing_lines
 
 
-def put_back_site(server: Server, unpacked: Path) -> None:
-    """Write the site's files, its secrets, and at last the topology."""
+def put_back_site(server: Server, unpacked: Path, aside: Path | None = None) -> None:
+    """Write the site's files, its secrets, and at last the topology.
+
+    With `aside`, they replace the server's own files, of which that folder gets a copy.
+    """
     other = (SystemdServer if server.kind == "compose" else ComposeServer)(server.root)
     saved = unpacked / "site"
     for file in sorted(one for one in saved.rglob("*") if one.is_file() and not one.is_symlink()):
@@ -27,7 +31,9 @@ def put_back_site(server: Server, unpacked: Path) -> None:
         if path in (server.secrets, other.secrets):
             _add_variables(server, file)
         elif place := _place_of(path, server, other):
-            if not place.exists() or _is_only_a_default(place, server):
+            if aside:
+                save_files([place], aside)
+            if aside or not place.exists() or _is_only_a_default(place, server):
                 # The chat's user had to read each file, or else the backup would lack it.
                 mode = file.stat().st_mode & 0o755 | 0o640
                 write(place, text_of(file), mode, (os.getuid(), server.owner()[1]))
@@ -40,6 +46,8 @@ def put_back_site(server: Server, unpacked: Path) -> None:
         if kept != listed:
             kept += site_paths(server, Path(table_of(topology, "backup")["folder"]))
             topology = with_keys(topology, "backup", {"site_files": list(dict.fromkeys(kept))})
+    if aside:
+        save_files([server.topology], aside)
     write(server.topology, topology)
 
 

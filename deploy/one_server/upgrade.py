@@ -27,6 +27,10 @@ from one_server.way_back import WayBack, remove_old_programs
 _TABLES: Final = ("backup", "alerts")
 _OUR_MARK: Final = "one-server"
 """The text of a file `keep-0.N` that the script has made. The operator's own file stays."""
+_HAS_BACKUPS: Final = (
+    "Note: the repository has backups already. If they are of a chat that this server should have,"
+    " run `one-server restore --repository …`."
+)
 _WAY_ON: Final = "To upgrade without a backup, add --no-backup. Nothing was changed."
 
 
@@ -52,6 +56,8 @@ def upgrade(
         server.install_tools()
         if repository:
             repository.open(creates=True)
+            if repository.is_new_here and repository.has_backups():
+                print(_HAS_BACKUPS)
             variables |= repository.variables
             render_options = [*render_options, *repository.render_options()]
         server.install_program(is_beside=True)

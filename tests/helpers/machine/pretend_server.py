@@ -25,7 +25,7 @@ from one_server.systemd import SystemdServer
 from zmqim.cli import main
 
 DOMAIN, ORIGIN = "chat.example.com", "https://www.example.com"
-WHOLE = {"name": "a", "missing": [], "damaged": []}
+WHOLE = {"name": "backup-0", "missing": [], "damaged": []}
 
 
 class PretendServer:
@@ -90,10 +90,11 @@ class PretendServer:
         self.add_backup(server.backups, "0.7")
         self.source, self.starts = "0.8", []
 
-    def add_backup(self, folder, release, name=""):
+    def add_backup(self, folder, release):
         folder.mkdir(parents=True, exist_ok=True)
-        name = name or f"backup-{len(os.listdir(folder))}"
-        (folder / f"{name}.backup.json").write_text(json.dumps({"zmqim": f"{release}.0"}))
+        name = f"backup-{len(os.listdir(folder))}"
+        facts = {"zmqim": f"{release}.0", "topology": self.unpacked.get("topology.toml", "")}
+        (folder / f"{name}.backup.json").write_text(json.dumps(facts))
 
     def ran(self, pattern):
         """Return the commands of the last task that match."""

@@ -1,5 +1,7 @@
 """`one-server install` and `restore`, on a server without a real chat."""
 
+import re
+
 import pytest
 from helpers.machine.pretend_server import DOMAIN, ORIGIN, WHOLE, PretendServer
 
@@ -70,6 +72,9 @@ def test_an_interrupted_installation_goes_on_with_its_password(server):
         server.script(f"install im.example.com {ORIGIN}")
     server.install()
     assert server.ran("backup create"), "a new source on a running chat is an upgrade"
+    server.running = ""
+    with pytest.raises(Failure, match="does not run"):
+        server.install()
 
 
 def test_no_chat_begins_beside_the_backups_of_a_lost_one(server):
@@ -159,3 +164,20 @@ def test_a_new_server_gets_the_settings_of_the_lost_one(server, lost_kind, monke
     assert table(server, "alerts") == table_of(topology, "alerts")
     assert [one.name for one in (tmp_path / "mnt/b").iterdir()] == ["backup-0.backup.json"]
     assert (server.running, server.places.domain) == ("0.8", DOMAIN)
+
+
+def test_the_lost_chat_replaces_one_that_was_installed_by_mistake(server, capsys):
+    server.install()
+    server.repository = ("right", 1)
+    server.script(f"upgrade {REPOSITORY}", RESTIC_PASSWORD="right")
+    assert "the repository has backups already" in capsys.readouterr().out
+    new = server.places.topology.read_text()
+    site = server.places.caddy / "site.caddy"
+    lost = re.sub(r"(?m)^id = .*", f'id = "{"a" * 16}"', new)
+    server.unpacked = {"topology.toml": lost, f"site{site}": "# mine\n"}
+    server.verified = WHOLE | {"name": "backup-2"}
+    server.script(f"restore {REPOSITORY} backup-2")
+    assert server.places.topology.read_text() == lost != new
+    assert site.read_text() == "# mine\n"
+    (copy,) = server.places.var_backups.glob(f"zmqim-settings.old-*{server.places.topology}")
+    assert copy.read_text() == new
