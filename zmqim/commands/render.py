@@ -15,9 +15,9 @@ Options:
                         default is twice --volume-gb. Without that table: a volume at /backup.
   --memory-gb N         systemd, compose: the limit of memory for each host.
   --restic-folder DIR   systemd, compose: let restic write to a repository in the folder DIR.
-  --backup-folder DIR   systemd, compose, without [backup]: back up into DIR every night. If the
-                        topology has `domain`, the default is /var/backups/zmqim.
-  --backup-keep N       systemd, compose, without [backup]: keep N backups. The default is 7.
+  --backup-folder DIR   systemd, compose: back up into DIR every night. If the topology has
+                        `domain`, the default is /var/backups/zmqim. Prefer the table [backup].
+  --backup-keep N       systemd, compose: keep N backups. The default is 7.
   -h --help             Show this.
 
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The files have no secrets. Each
@@ -43,7 +43,7 @@ from zmqim.render.caddy import SITE_FILES
 from zmqim.render.choices import FROM_0_6, Choices, Values, as_words, choices_of, given_values
 from zmqim.render.compose import files_for_compose, witness_folders
 from zmqim.render.exposure import firewall_advice, is_keyless, outer_listeners
-from zmqim.render.former_schedule import former_container, former_units, without_former_options
+from zmqim.render.former_schedule import former_container, former_units, with_former_options
 from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kubernetes, kustomization
 from zmqim.render.kubernetes_edits import with_edits
 from zmqim.render.needs import backup_folders, nightly_folder, upload_folders, variables_of
@@ -61,7 +61,10 @@ def run(arguments: Mapping[str, Any]) -> int:
     topology = load(find(arguments["TOPOLOGY"]), key_needed=False)
     folder = Path(arguments["--out"] or target)
     output = OutputFolder(folder, target)
-    values, notes = _values(output, given_values(target, arguments), topology)
+    given = given_values(target, arguments)
+    topology, values, notes = with_former_options(topology, output.remembered | given, given)
+    values, remembered = _values(output, values, given, topology)
+    notes += remembered
     choices = choices_of(values)
     nightly = nightly_folder(topology, choices.backup_folder)
     if arguments["--backup-keep"] and not (nightly or topology.backup):
@@ -105,9 +108,11 @@ def run(arguments: Mapping[str, Any]) -> int:
     return EXIT_OK
 
 
-def _values(output: OutputFolder, given: Values, topology: Topology) -> tuple[Values, list[str]]:
-    """Return the options of this run, with those of earlier runs, and notes on the latter."""
-    values, notes = without_former_options(topology, output.remembered | given, given)
+def _values(
+    output: OutputFolder, values: Values, given: Values, topology: Topology
+) -> tuple[Values, list[str]]:
+    """Return those `values` that count in this run, and notes on the ones of earlier runs."""
+    notes = []
     earlier = {name: value for name, value in values.items() if name not in given}
     forgets = () if topology.behaviours.render_remembers_all else FROM_0_6
     dropped = {name: earlier.pop(name) for name in forgets if name in earlier}

@@ -2,38 +2,53 @@
 
 from __future__ import annotations
 
-import json
+import re
 from pathlib import PurePosixPath
 
 from zmqim.errors import UsageError
+from zmqim.formats.toml_text import toml_value
 from zmqim.render.choices import Values
 from zmqim.render.compose import BACKUP_SERVICE
+from zmqim.render.needs import BACKUP_FOLDER
 from zmqim.render.output import OutputFolder
 from zmqim.render.systemd import NIGHTLY_UNITS
 from zmqim.topology import Topology
+from zmqim.topology.backup_settings import BackupSettings
+from zmqim.topology.loading import read
 
 
-def without_former_options(
+def with_former_options(
     topology: Topology, values: Values, given: Values
-) -> tuple[Values, list[str]]:
-    """Return `values` without the options that `[backup]` replaces, and a note for each remembered
-    option that differed. Raise UsageError if one of the `given` options differs."""
-    if topology.backup is None:
-        return values, []
+) -> tuple[Topology, Values, list[str]]:
+    """Return the topology to render, the options to remember, and notes on them.
+
+    Scripts run `init --domain` and then `render --backup-keep 30`. So an option replaces a line of
+    `[backup]` that still stands as `init` wrote it. Otherwise the table counts: a remembered option
+    ends, and a `given` option that differs raises UsageError.
+    """
     kept, notes = dict(values), []
-    for key, written in (("folder", topology.backup.folder), ("keep", topology.backup.keep)):
+    for key, usual in (("folder", BACKUP_FOLDER), ("keep", BackupSettings("").keep)):
         option = f"backup-{key}"
-        value = kept.pop(option, written)
-        if PurePosixPath(str(value)) == PurePosixPath(str(written)):
+        if topology.backup is None or option not in kept:
             continue
-        edit = f"write `{key} = {json.dumps(value, ensure_ascii=False)}` in [backup]"
-        if option in given:
+        value = kept.pop(option)
+        if PurePosixPath(str(value)) == PurePosixPath(str(getattr(topology.backup, key))):
+            continue
+        line = f"{key} = {toml_value(value)}"
+        if changed := _with_line(topology, f"{key} = {toml_value(usual)}", line):
+            topology, kept[option] = changed, value
+            notes.append(f"the rendered topology has `{line}` in [backup]. Write that into yours.")
+        elif option in given:
             raise UsageError(
                 f"The topology's table [backup] takes the place of --{option}.",
-                hint=f"Leave the option out, and {edit}.",
+                hint=f"Leave the option out, and write `{line}` in [backup].",
             )
-        notes.append(f"[backup] ends your --{option} {value}. To keep that value, {edit}.")
-    return kept, notes
+        else:
+            notes.append(
+                f"[backup] ends your --{option} {value}. To keep that value, write `{line}` in "
+                "[backup]."
+            )
+    return topology, kept, notes
 
 
 def former_units(topology: Topology, output: OutputFolder) -> tuple[list[str], list[str]]:
@@ -60,3 +75,12 @@ def former_container(topology: Topology, output: OutputFolder) -> list[str]:
 
 def _host_folders(topology: Topology) -> list[str]:
     return ["", *(f"{host.name}/" for host in topology.hosts)]
+
+
+def _with_line(topology: Topology, old: str, new: str) -> Topology | None:
+    """Return the topology with `new` for the line `old` of `[backup]`. None if it lacks `old`."""
+    found = re.search(rf"(?m)^\[backup\].*\n(?:(?!\[).*\n)*?({re.escape(old)})\s*$", topology.text)
+    if found is None:
+        return None
+    text = topology.text[: found.start(1)] + new + topology.text[found.end(1) :]
+    return read(text, "the rendered topology", key_needed=False)

@@ -125,12 +125,22 @@ def test_a_path_that_the_service_cannot_have_is_refused(target, keys, cause, ren
     assert not Path(target).exists()
 
 
-def test_an_option_that_differs_from_the_table_names_the_key(render):
-    render("compose", "--backup-keep", "7", "--backup-folder", f"{FOLDER}/")
-    assert "`keep = 30` in [backup]" in render("compose", "--backup-keep", "30", code=EXIT_USAGE)
+def test_an_option_that_differs_from_a_chosen_value_names_the_key(render):
+    render("compose", "--backup-keep", "9", "--backup-folder", f"{FOLDER}/", keep=9)
+    refusal = render("compose", "--backup-keep", "30", keep=9, code=EXIT_USAGE)
+    assert "`keep = 30` in [backup]" in refusal
     render("compose", "--backup-folder", "/mnt/b", has_table=False)
-    assert '`folder = "/mnt/b"` in [backup]' in render("compose")
+    assert '`folder = "/mnt/b"` in [backup]' in render("compose", folder="/mnt/c")
     assert "backup-folder" not in Path("compose/render.toml").read_text()
+
+
+def test_the_options_replace_what_init_has_written_and_are_remembered(render):
+    Path("new.toml").write_text(NEW)
+    for options in (["--backup-folder", "/mnt/b", "--backup-keep", "30"], []):
+        assert main(["render", "compose", "new.toml", *options]) == EXIT_OK
+        wanted = NEW.replace(FOLDER, "/mnt/b").replace("keep = 7", "keep = 30")
+        assert Path("compose/topology/topology.toml").read_text() == wanted
+        assert "/mnt/b" in str(services()["zmqim"]["volumes"])
 
 
 def test_the_table_ends_the_timer_and_the_container_of_an_earlier_run(render):

@@ -39,7 +39,7 @@ IsWanted = Callable[[Hashable], bool]
 
 
 @dataclass(frozen=True, slots=True)
-class Event(Generic[_Item]):
+class PageEvent(Generic[_Item]):
     """The items for one POST. They are the same as in `zmqim.background.webhooks.batch`."""
 
     name: str
@@ -55,11 +55,11 @@ class Event(Generic[_Item]):
         """Return the channel of each item."""
         return [self.channel_of(item) for item in self.items]
 
-    def only(self, is_wanted: IsWanted) -> Event[_Item]:
+    def only(self, is_wanted: IsWanted) -> PageEvent[_Item]:
         """Return the event with only the items of some channels."""
         return replace(self, items=[one for one in self.items if is_wanted(self.channel_of(one))])
 
-    def last(self, count: int) -> Event[_Item]:
+    def last(self, count: int) -> PageEvent[_Item]:
         """Return the event with only its last items."""
         return replace(self, items=self.items[len(self.items) - count :])
 
@@ -77,29 +77,29 @@ def page_with(page: FollowedPage, is_wanted: IsWanted) -> FollowedPage:
 
 def events_of(
     settings: WebhookSettings, partition: int, page: FollowedPage, offline: Offline | None
-) -> Iterator[Event[Any]]:
+) -> Iterator[PageEvent[Any]]:
     """Yield the events of a page in the order of their POSTs."""
     if page.lost_upto:
         gap = gap_body(settings.name, partition, page.lost_from, page.lost_upto)
         # Each gap is a channel of its own, so nothing waits for it.
-        yield Event(GAP, [object()], lambda _: gap, lambda item: item)
+        yield PageEvent(GAP, [object()], lambda _: gap, lambda item: item)
     # The page's messages have their present state, so no removal of the page may follow them.
     if page.removals:
-        yield Event(MESSAGE_UPDATED, page.removals, removals_body, _of_removal)
+        yield PageEvent(MESSAGE_UPDATED, page.removals, removals_body, _of_removal)
     if page.messages and MESSAGE_STORED in settings.events:
-        yield Event(MESSAGE_STORED, page.messages, stored_body, _of_message)
+        yield PageEvent(MESSAGE_STORED, page.messages, stored_body, _of_message)
     if offline is not None:
         for row in page.messages:
             for uids in offline.slices(row):
                 yield _offline_event(row, uids)
     if page.changed:
-        yield Event(MESSAGE_UPDATED, page.changed, stored_body, _of_message)
+        yield PageEvent(MESSAGE_UPDATED, page.changed, stored_body, _of_message)
     for name in settings.events:
         if announced := [one for one in page.events if one.name == name]:
-            yield Event(name, announced, announced_body, _of_announcement)
+            yield PageEvent(name, announced, announced_body, _of_announcement)
 
 
-def _offline_event(row: MessageRow, uids: list[str]) -> Event[str]:
+def _offline_event(row: MessageRow, uids: list[str]) -> PageEvent[str]:
     known: list[Hashable] = []
 
     def channel_of(_: str) -> Hashable:
@@ -107,7 +107,7 @@ def _offline_event(row: MessageRow, uids: list[str]) -> Event[str]:
             known.append(_of_message(row))
         return known[0]
 
-    return Event(MESSAGE_OFFLINE, uids, partial(offline_body, row), channel_of)
+    return PageEvent(MESSAGE_OFFLINE, uids, partial(offline_body, row), channel_of)
 
 
 def _of_message(row: MessageRow) -> Hashable:

@@ -18,7 +18,7 @@ from functools import partial
 from typing import Any, Final
 
 from zmqim.background.webhooks.delivery import WEBHOOK_TRIES_MAX, Aside, Delivery
-from zmqim.background.webhooks.page_events import Event
+from zmqim.background.webhooks.page_events import PageEvent
 from zmqim.background.webhooks.waiting import WaitingChannels
 from zmqim.limits import MB
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
@@ -95,7 +95,7 @@ class Retries:
         return share < 1
 
     async def post(
-        self, backlog: Backlog, after: int, events: Iterable[Event[Any]], read_at: float
+        self, backlog: Backlog, after: int, events: Iterable[PageEvent[Any]], read_at: float
     ) -> None:
         """Try each event of the page after the log index `after`, and hold those that fail. Raise
         `Unanswered` if the caller must read the page again."""
@@ -108,16 +108,16 @@ class Retries:
         self,
         backlog: Backlog,
         after: int,
-        events: Iterable[Event[Any]],
+        events: Iterable[PageEvent[Any]],
         *,
         read_at: float = 0.0,
         failures: int = 0,
-    ) -> tuple[list[Event[Any]], bool]:
+    ) -> tuple[list[PageEvent[Any]], bool]:
         """Return the events that failed or stand behind a failed event of their channel, and
         whether a POST got no answer in time. After such a POST, return all further events untried,
         so that their timeouts do not add up."""
         aside = partial(self._retry_aside, backlog, after)
-        failed: list[Event[Any]] = []
+        failed: list[PageEvent[Any]] = []
         stopped: set[Hashable] = set()
         is_late = False
         for event in events:
@@ -141,7 +141,7 @@ class Retries:
         self,
         backlog: Backlog,
         after: int,
-        events: list[Event[Any]],
+        events: list[PageEvent[Any]],
         failures: int,
         *,
         is_late: bool,
@@ -173,7 +173,7 @@ class Retries:
         task.add_done_callback(ended)
 
     async def _retry_channels(
-        self, backlog: Backlog, after: int, events: list[Event[Any]], failures: int
+        self, backlog: Backlog, after: int, events: list[PageEvent[Any]], failures: int
     ) -> None:
         await self._delivery.pause_briefly()
         failed, is_late = await self._try_each(backlog, after, events, failures=failures)
@@ -185,7 +185,7 @@ class Retries:
         self,
         backlog: Backlog,
         after: int,
-        events: list[Event[Any]],
+        events: list[PageEvent[Any]],
         channel: Hashable,
         failures: int,
     ) -> None:
@@ -226,7 +226,7 @@ class Retries:
         task.add_done_callback(ended)
 
 
-def _channels_of(events: Sequence[Event[Any]]) -> list[Hashable]:
+def _channels_of(events: Sequence[PageEvent[Any]]) -> list[Hashable]:
     return list(dict.fromkeys(channel for event in events for channel in event.channels()))
 
 

@@ -72,7 +72,8 @@ class FollowQuery(Query["FollowedPage"], tag=40, frozen=True):
     with_events: bool = False
     with_removals: bool = False
     until: int = 0
-    """If not 0, the page ends at this index or earlier. A leader of 0.7 ignores this field."""
+    """If not 0, the page ends at this index or earlier.
+    Fallback for 0.7: its leader ignores this field."""
 
 
 class Removal(Value, frozen=True):
