@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
-from msgspec.structs import astuple
+from msgspec.structs import astuple, replace
 
 from zmqim.chat.encoding import Value, encode
 from zmqim.chat.features.messages.model import SendMessage
@@ -118,6 +118,14 @@ class DetailedEvent(ChannelEvent, tag=41, frozen=True):
     details: bytes = b""
 
 
+class NarrowedEvent(DetailedEvent, tag=41, frozen=True):
+    """An event about a message that the users in `hidden_from` must not hear of. With
+    `is_hidden_from_all`, they are too many to name. Only a leader makes it, never a rule."""
+
+    hidden_from: tuple[str, ...] = ()
+    is_hidden_from_all: bool = False
+
+
 class HintsNotice(Value, tag=42, frozen=True):
     """The hints of an entry that has no other notice."""
 
@@ -130,6 +138,7 @@ _pushed: Final[msgspec.msgpack.Decoder[SendMessage | PushedEvents]] = msgspec.ms
     SendMessage | PushedEvents
 )
 decode_detailed: Final = msgspec.msgpack.Decoder(DetailedEvent).decode
+_decode_narrowed: Final = msgspec.msgpack.Decoder(NarrowedEvent).decode
 
 
 def encode_stream_events(channel_type: int, channel_id: str, events: list[PushedEvent]) -> bytes:
@@ -140,9 +149,17 @@ def encode_stream_events(channel_type: int, channel_id: str, events: list[Pushed
 
 
 def without_details(event: ChannelEvent) -> ChannelEvent:
-    """Return the event as a plain `ChannelEvent`."""
+    """Return the event without its details, for the same receivers."""
+    if isinstance(event, NarrowedEvent) and (event.hidden_from or event.is_hidden_from_all):
+        return replace(event, details=b"")
     kind, name = event.channel_type, event.channel_id
     return ChannelEvent(kind, name, [], event.name, event.hlc, event.body, event.only)
+
+
+def narrowed(event: ChannelEvent, hidden_from: list[str], is_hidden_from_all: bool) -> ChannelEvent:
+    """Return the event as a `NarrowedEvent`."""
+    wide = _decode_narrowed(encode(event))
+    return replace(wide, hidden_from=tuple(hidden_from), is_hidden_from_all=is_hidden_from_all)
 
 
 def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
@@ -151,10 +168,12 @@ def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
         pushed = _pushed.decode(body)
         if type(pushed) is not PushedEvents or pushed.events:
             return pushed
-        event = decode_detailed(body)
+        event = _decode_narrowed(body)
         if not event.name:
             return pushed
-        return event if event.details else without_details(event)
+        if event.hidden_from or event.is_hidden_from_all:
+            return event
+        return decode_detailed(body) if event.details else without_details(event)
     except (msgspec.DecodeError, ValueError, RecursionError) as error:
         raise WireError(f"neither a message nor stream events: {error}") from None
 

@@ -56,6 +56,9 @@ class Behaviours:
     refused_events_keep_order: bool = _since(
         V0_8, "a message that a webhook refuses stays ahead of the later messages of its channel"
     )
+    offline_skips_hidden: bool = _since(
+        V0_8, "msg.offline leaves out blocked senders' messages, and deleted or expired ones"
+    )
     redirects_keep_body: bool = _since(
         V0_8, "webhooks and the datasource follow no redirect that would drop the request's body"
     )

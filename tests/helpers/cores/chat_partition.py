@@ -16,6 +16,7 @@ from zmqim.chat.machine.state import ChatState
 from zmqim.chat.notices import Notice
 from zmqim.chat.operations import Erased, Merge, Operation, Seal, Sealed, decode_send
 from zmqim.chat.queries import Query
+from zmqim.chat.reading.addressing import addressed
 from zmqim.chat.results import Result, decode_result
 from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.replicated.view import RowView, digest_of
@@ -86,8 +87,12 @@ class Partition:
     def _apply(self, index: int, hlc: int, body: bytes, operation: Operation | None) -> Result:
         result, notice = self.state.apply(index, 1, hlc, body, operation)
         if notice is not None:
-            self.notices.append((index, _notice.decode(notice)))
+            self.notices.append((index, _notice.decode(addressed(self.state, notice))))
         return decode_result(result)
+
+    def notice_again(self, index: int) -> bytes:
+        """Return the notice of an entry as a leader sends it late."""
+        return addressed(self.state, self.state.notice_again(index, *self.log[index - 1]), True)
 
     def seal(self, bytes_max: int, *, blocks_cleaned: int = 1 << 30) -> None:
         """Move messages into a segment, as the leader's log and every replica do. Then delete the

@@ -42,10 +42,12 @@ from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.outbound.command_acks import CommandAcks
 from zmqim.gateway.outbound.stream_events import Events
 from zmqim.limits import MB
+from zmqim.raft.entry import Entry
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.plan import Plan
 from zmqim.sim.world import SECOND
 from zmqim.storage.core import StorageCore
+from zmqim.storage.partition.partition import Partition
 
 
 class _ForgetfulStreams(Streams):
@@ -75,9 +77,12 @@ class _ShorteningRows(StreamRows):
         lane.last = last
 
 
-class _UnfilteredStreams(Streams):
-    def without_deleted(self, body: bytes) -> bytes:
-        return body
+class _UnaddressedPartition(Partition):
+    __slots__ = ()
+
+    def _late_notice(self, index: int, entry: Entry) -> bytes | None:
+        stored = self.state.notice_again(index, entry.hlc, entry.payload)
+        return stored or super()._late_notice(index, entry)
 
 
 class _SnapshotKeepingRows(StreamRows):
@@ -166,6 +171,7 @@ class _ForgetfulCommands(Commands):
 class _ReadingCore(StorageCore):
     """A storage core whose states can have parts of other classes."""
 
+    partition_class: type[Partition] = Partition
     state_class: type[ChatState] = ChatState
     messages_class: type[MessageRows] = MessageRows
     streams_class: type[Streams] = Streams
@@ -177,6 +183,7 @@ class _ReadingCore(StorageCore):
     def __init__(self, *arguments: Any, **more: Any) -> None:
         super().__init__(*arguments, **more)
         for group in self.partitions.values():
+            group.__class__ = self.partition_class
             self._change(group.state)
 
     def _change(self, state: ChatState) -> None:
@@ -210,7 +217,7 @@ class ForgetsTheLastWord(_ReadingCore):
 class SendsDeletedEvents(_ReadingCore):
     """Repeats the notices of events although their message was deleted meanwhile."""
 
-    streams_class = _UnfilteredStreams
+    partition_class = _UnaddressedPartition
 
 
 class KeepsDeletedSnapshots(_ReadingCore):

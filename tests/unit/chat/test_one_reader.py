@@ -14,7 +14,7 @@ MARKS = {
 }
 ANSWERING = ("chat/answers", "chat/reading", "chat/views", "storage/search", "storage/reads")
 ANSWERING += ("search", "gateway", "router", "http_api", "background")
-OWNERS = {"reader", "expiry", "streams", "threads", "unread", "counting", "followed"}
+OWNERS = {"reader", "expiry", "streams", "threads", "unread", "counting", "followed", "hearers"}
 FOR_NO_PERSON = {
     "chat/reading/changed_messages.py": {"clearing"},  # It tells webhooks of a clear.
     "chat/reading/leftovers.py": {"retention", "hidden history"},  # It serves the clean-up.
@@ -35,6 +35,17 @@ def test_no_other_code_that_answers_a_person_reads_a_mark():
             if not is_owner and (marks := marks_in(path.read_text())):
                 found[str(path.relative_to(ROOT / "zmqim"))] = marks
     assert found == FOR_NO_PERSON, "ask a Reader, or zmqim.chat.reading.expiry"
+
+
+def test_no_other_code_chooses_who_hears_of_a_message():
+    choice = re.compile(r"hidden_from=|\bnarrowed\(|\bof_channel\(\S*owned_from")
+    paths = (ROOT / "zmqim").rglob("*.py")
+    assert {path.name for path in paths if choice.search(path.read_text())} == {
+        "hearers.py",
+        "addressing.py",
+        "notices.py",  # It only encodes the names.
+        "events.py",  # Its rule for logs below version 8 must not change.
+    }
 
 
 def test_each_pattern_matches_the_source_so_no_renamed_mark_escapes():

@@ -71,12 +71,15 @@ class WebhookFollower:
         delivery: Delivery,
         partitions: int,
         behaviours: Behaviours | None = None,
+        *,
+        skips_blocked: bool = False,
     ) -> None:
         """`sharing` names all gateways of the topology that have the webhook, this one included."""
         self._port = port
         self._settings = settings
         self._behaviours = behaviours or Behaviours()
-        self._mutes = MuteReader() if self._behaviours.offline_skips_muted else None
+        reads_mutes = self._behaviours.offline_skips_muted
+        self._mutes = MuteReader(with_blocked=skips_blocked) if reads_mutes else None
         self._sharing = sharing
         self._retries = Retries(delivery, keeps_order=self._behaviours.refused_events_keep_order)
         self._asker = Asker(port, partitions)
@@ -185,7 +188,8 @@ class WebhookFollower:
         with_events = any(event in ANNOUNCED for event in self._settings.events)
         with_removals = with_changes and self._behaviours.updated_tells_removals
         wanted = with_changes, with_events, with_removals
-        query = FollowQuery(self._settings.name, after, FOLLOWED_MESSAGES_MAX, *wanted, until)
+        name, with_narrowed = self._settings.name, MESSAGE_OFFLINE in self._settings.events
+        query = FollowQuery(name, after, FOLLOWED_MESSAGES_MAX, *wanted, until, with_narrowed)
         page = await self._asker.try_read(query.at(cursor.partition))
         if page is None:
             raise Unanswered
@@ -212,7 +216,10 @@ class WebhookFollower:
     async def _tell(self, cursor: Cursor, after: int, page: FollowedPage) -> None:
         read_at, offline = monotonic(), None
         if MESSAGE_OFFLINE in self._settings.events:
-            offline = await offline_of(self._port, page.messages, self._mutes)
+            skips_gone, narrowed = self._behaviours.offline_skips_hidden, set(page.narrowed)
+            offline = await offline_of(
+                self._port, page.messages, self._mutes, narrowed, skips_gone=skips_gone
+            )
         if page.lost_upto:
             self._port.count("webhook_gaps")
         events = events_of(self._settings, cursor.partition, page, offline)

@@ -65,11 +65,18 @@ class WebhookListener:
             self._watch(
                 asyncio.create_task(poster.authorization.follow(self._port, context.logger))
             )
+        skips_blocked = behaviours.offline_skips_hidden and context.topology.me.hide_blocked
         if settings.follows_logs:
             sharing = sharing_of(context.topology, name)
             partitions = context.topology.partitions
             self._follower = WebhookFollower(
-                self._port, settings, sharing, delivery, partitions, behaviours
+                self._port,
+                settings,
+                sharing,
+                delivery,
+                partitions,
+                behaviours,
+                skips_blocked=skips_blocked,
             )
         if MESSAGE_OFFLINE in settings.events:
             transients = Transients(
@@ -77,6 +84,7 @@ class WebhookListener:
                 self._port,
                 skip_typing=settings.skip_typing,
                 skips_muted=behaviours.offline_skips_muted,
+                skips_blocked=skips_blocked,
             )
             self._port.watch_transients(transients.add)
             self._watch(asyncio.create_task(transients.run()))

@@ -1,10 +1,10 @@
-"""Leaves users out of msg.offline who have muted the conversation, as notifications do."""
+"""Reads what the recipients of msg.offline have chosen: their mutes and their blocks."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping, Sequence
 from time import monotonic
-from typing import Final
+from typing import Final, NamedTuple
 
 from zmqim.chat.features.overview.mentions import MENTION_MARK, MENTIONED_MAX, mention_in
 from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, Mutes, MutesQuery, MuteWanted
@@ -24,44 +24,60 @@ Muted = Mapping[str, str]
 """The users who have muted one conversation, each with the setting "none" or "mentions"."""
 
 
-class MuteReader:
-    """Reads the mutes for one webhook.
+class Choices(NamedTuple):
+    """The mutes by channel, and the packed blocks of each user who has some."""
 
-    A user whose partition is silent counts as not muted. Otherwise one partition without a leader
-    would stop the events of all other partitions.
+    muted: dict[Channel, dict[str, str]]
+    blocked: dict[str, bytes]
+
+
+class MuteReader:
+    """Reads the mutes for one webhook, and `with_blocked` the blocks in the same trip.
+
+    A user whose partition is silent counts as one without mutes and blocks. Otherwise one partition
+    without a leader would stop the events of all other partitions.
     """
 
-    def __init__(self, clock: Callable[[], float] = monotonic) -> None:
+    def __init__(
+        self, clock: Callable[[], float] = monotonic, *, with_blocked: bool = False
+    ) -> None:
         self._clock = clock
+        self._with_blocked = with_blocked
         self._silent_until: dict[int, float] = {}
 
-    async def read(
-        self, asker: Asker, uids: Mapping[Channel, Sequence[str]]
-    ) -> dict[Channel, Muted]:
-        """Return the users who have muted each channel."""
+    async def read(self, asker: Asker, uids: Mapping[Channel, Sequence[str]]) -> Choices:
+        """Return the choices of these users of each channel."""
         wanted = [MuteWanted(uid, *channel) for channel, some in uids.items() for uid in some]
-        found: dict[Channel, dict[str, str]] = {channel: {} for channel in uids}
+        found = Choices({channel: {} for channel in uids}, {})
         for first in range(0, len(wanted), MUTES_PER_TRIP_MAX):
-            for one, notify in await self._trip(asker, wanted[first : first + MUTES_PER_TRIP_MAX]):
-                if notify != DEFAULT_SETTINGS.notify:
-                    found[one.channel_type, one.channel_id][one.uid] = notify
-        return dict(found)
+            rest = wanted[first : first + MUTES_PER_TRIP_MAX]
+            while rest:
+                rest = await self._trip(asker, rest, found)
+        return found
 
-    async def _trip(self, asker: Asker, wanted: list[MuteWanted]) -> list[tuple[MuteWanted, str]]:
+    async def _trip(
+        self, asker: Asker, wanted: list[MuteWanted], found: Choices
+    ) -> list[MuteWanted]:
+        """Add the answers to `found`. Return the conversations for which they had no room."""
         began = self._clock()
         silent = {partition for partition, until in self._silent_until.items() if began < until}
         parts = split_by_user(
             wanted, lambda one: one.uid, asker.partition_count, HEADS_PER_QUERY_MAX
         )
         parts = [part for part in parts if asker.partition_of_user(part[0].uid) not in silent]
-        found: list[tuple[MuteWanted, str]] = []
-        for part, page in zip(parts, await asker.read_each(map(MutesQuery, parts)), strict=True):
-            if isinstance(page, Mutes):
-                found += zip(part, page.notify, strict=True)
-            else:
+        queries = [MutesQuery(part, self._with_blocked) for part in parts]
+        rest: list[MuteWanted] = []
+        for part, page in zip(parts, await asker.read_each(queries), strict=True):
+            if not isinstance(page, Mutes):
                 now, partition = self._clock(), asker.partition_of_user(part[0].uid)
                 self._silent_until[partition] = now + _PAUSE_PER_WAIT * (now - began)
-        return found
+                continue
+            for one, notify in zip(part, page.notify, strict=False):
+                if notify != DEFAULT_SETTINGS.notify:
+                    found.muted[one.channel_type, one.channel_id][one.uid] = notify
+            found.blocked.update(page.blocked)
+            rest += part[len(page.notify) :]
+        return rest
 
 
 def without_muted(uids: Sequence[str], muted: Muted, payload: bytes) -> list[str]:

@@ -1,22 +1,28 @@
 """Find the recipients of a message who are offline: no master device of the user is online, as in
 WuKongIM. A browser is usually a slave device, so the application can notify the phone of a user who
-only has a browser tab open."""
+only has a browser tab open.
+
+`zmqim.chat.reading.hearers` decides which of them may hear of the message.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Container, Iterator, Mapping, Sequence
 
-from zmqim.background.webhooks.mutes import Muted, MuteReader, without_muted
+from zmqim.background.webhooks.mutes import Choices, MuteReader, without_muted
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
-from zmqim.chat.codes import MASTER, ChannelType
+from zmqim.chat.codes import MASTER, ChannelType, MessageFlag
+from zmqim.chat.features.followers.model import HearersQuery
 from zmqim.chat.features.threads.model import ThreadFollowersQuery, root_in
-from zmqim.chat.operations import decode_send
+from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.queries import MembersQuery
+from zmqim.chat.reading.hearers import may_ring, rings_for
 from zmqim.chat.results import MessageRow
 from zmqim.errors import DeadlinePassed
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import GatewayPort
-from zmqim.limits import MEMBERS_PAGE_MAX
+from zmqim.limits import HEADS_PER_QUERY_MAX, MEMBERS_PAGE_MAX
+from zmqim.system.wall_clock import CLOCK
 
 WEBHOOK_OFFLINE_MEMBERS_MAX = 10_000
 """Maximum number of members of a channel for whose messages msg.offline is sent. When reached:
@@ -25,6 +31,10 @@ WEBHOOK_OFFLINE_UIDS_MAX = 1_000
 """Maximum number of uids per msg.offline. When reached: the other uids follow in another one."""
 
 _Name = tuple[int, str]
+_Log = tuple[int, str, bool]
+"""A channel, with True for its commands, which have sequences of their own."""
+_Followers = dict[int, dict[str, tuple[bytes, ...]]]
+"""By root and uid: the `added_by` of each follower."""
 
 
 class Unanswered(Exception):
@@ -32,28 +42,44 @@ class Unanswered(Exception):
 
 
 class Offline:
-    """The offline members of some channels."""
+    """The offline members of some channels, and the owners' answers about them."""
 
     def __init__(
         self,
         uids: Mapping[_Name, list[str]],
-        followers: Mapping[_Name, Mapping[int, Container[str]]],
-        muted: Mapping[_Name, Muted],
+        followers: Mapping[_Name, _Followers],
+        hidden_upto: Mapping[_Log, Mapping[str, int]],
+        choices: Choices,
+        gone: Container[int],
     ) -> None:
         self._uids = uids
         self._followers = followers
-        self._muted = muted
+        self._hidden_upto = hidden_upto
+        self._choices = choices
+        self._gone = gone
 
     def slices(self, row: MessageRow) -> Iterator[list[str]]:
         """Yield the offline recipients of a message, without its sender, in groups that fit into
         one event. A reply is only for the followers of its thread."""
+        if row.message_id in self._gone:
+            return
         message = decode_send(row.operation)
-        uids = self._uids[message.channel_type, message.channel_id]
+        name = message.channel_type, message.channel_id
+        uids = self._uids[name]
+        followers: Mapping[str, tuple[bytes, ...]] = {}
         if root := root_in(message.setting):
-            followers = self._followers[message.channel_type, message.channel_id][root]
+            followers = self._followers[name][root]
             uids = [uid for uid in uids if uid in followers]
-        if muted := self._muted.get((message.channel_type, message.channel_id)):
+        if hidden_upto := self._hidden_upto.get(_log_of(message)):
+            uids = [uid for uid in uids if hidden_upto.get(uid, 0) < row.sequence]
+        if muted := self._choices.muted.get(name):
             uids = without_muted(uids, muted, message.payload)
+        if blocked := self._choices.blocked:
+            uids = [
+                uid
+                for uid in uids
+                if uid not in blocked or rings_for(message, blocked[uid], followers.get(uid, ()))
+            ]
         if message.from_uid in uids:
             uids = [uid for uid in uids if uid != message.from_uid]
         for first in range(0, len(uids), WEBHOOK_OFFLINE_UIDS_MAX):
@@ -61,27 +87,60 @@ class Offline:
 
 
 async def offline_of(
-    port: GatewayPort, rows: Sequence[MessageRow], mutes: MuteReader | None = None
+    port: GatewayPort,
+    rows: Sequence[MessageRow],
+    mutes: MuteReader | None = None,
+    narrowed: Container[int] = (),
+    *,
+    skips_gone: bool = False,
 ) -> Offline:
     """Return the offline members of these messages' channels. With `mutes`, leave out those who
-    have muted them. Raise `Unanswered` if a partition or router does not answer."""
+    have muted them. `narrowed` is as in `FollowedPage`. Raise `Unanswered` if a partition or router
+    does not answer."""
     asker = Asker(port, port.context.topology.partitions)
     members: dict[_Name, list[str]] = {}
     roots: dict[_Name, set[int]] = {}
+    firsts: dict[_Log, int] = {}
+    gone = {row.message_id for row in rows if skips_gone and not may_ring(row, CLOCK.read())}
     for row in rows:
+        if row.message_id in gone:
+            continue
         message = decode_send(row.operation)
         name = (message.channel_type, message.channel_id)
         if name not in members:
             members[name] = await _members(asker, *name)
         if root := root_in(message.setting):
             roots.setdefault(name, set()).add(root)
+        if row.message_id in narrowed:
+            firsts.setdefault(_log_of(message), row.sequence)
     followers = {
         name: await _followers(asker, name, some, members[name]) for name, some in roots.items()
     }
     wanted = sorted({uid for uids in members.values() for uid in uids})
     online = await _online(port, wanted)
     offline = {name: [uid for uid in uids if uid not in online] for name, uids in members.items()}
-    return Offline(offline, followers, await mutes.read(asker, offline) if mutes else {})
+    hidden_upto = {
+        log: await _hidden_upto(asker, log, first, offline[log[:2]])
+        for log, first in firsts.items()
+    }
+    choices = await mutes.read(asker, offline) if mutes else Choices({}, {})
+    return Offline(offline, followers, hidden_upto, choices, gone)
+
+
+def _log_of(message: SendMessage) -> _Log:
+    return message.channel_type, message.channel_id, bool(message.flags & MessageFlag.SYNC_ONCE)
+
+
+async def _hidden_upto(asker: Asker, log: _Log, first: int, uids: list[str]) -> dict[str, int]:
+    found: dict[str, int] = {}
+    for start in range(0, len(uids), HEADS_PER_QUERY_MAX):
+        query = HearersQuery(*log, first, uids[start : start + HEADS_PER_QUERY_MAX])
+        page = await asker.try_read(query)
+        if page is None:
+            # Fallback for 0.7: if such a leader has taken over, the next page needs no query.
+            raise Unanswered
+        found.update(page.hidden_upto)
+    return found
 
 
 async def _members(asker: Asker, channel_type: int, channel_id: str) -> list[str]:
@@ -111,15 +170,17 @@ async def _members(asker: Asker, channel_type: int, channel_id: str) -> list[str
 
 async def _followers(
     asker: Asker, name: _Name, roots: set[int], members: Sequence[str]
-) -> dict[int, set[str]]:
-    found: dict[int, set[str]] = {root: set() for root in roots}
+) -> _Followers:
+    found: _Followers = {root: {} for root in roots}
     after, more = "", bool(members)
     while more:
         page = await asker.try_read(ThreadFollowersQuery(*name, sorted(roots), after))
         if page is None:
             raise Unanswered
         for root, uids in page.uids.items():
-            found[root].update(uids)
+            found[root].update(dict.fromkeys(uids, ()))
+        for root, uid, added_by in page.added_by:
+            found[root][uid] = added_by
         after, more = page.next_after, bool(page.next_after)
     return found
 

@@ -35,9 +35,10 @@ class Transients:
         *,
         skip_typing: bool = False,
         skips_muted: bool = False,
+        skips_blocked: bool = False,
     ) -> None:
         self._skip_typing = skip_typing
-        self._mutes = MuteReader() if skips_muted else None
+        self._mutes = MuteReader(with_blocked=skips_blocked) if skips_muted else None
         self._delivery = delivery
         self._port = port
         self._waiting: asyncio.Queue[TransientSent] = asyncio.Queue(WEBHOOK_TRANSIENTS_MAX)

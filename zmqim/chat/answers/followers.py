@@ -7,9 +7,12 @@ from typing import Final
 from zmqim.chat.features.followers.model import (
     FollowedPage,
     FollowQuery,
+    HearersQuery,
+    Unreached,
 )
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.hearers import Hearers
 
 
 def _position_of_follower(state: Tables, query: FollowQuery, hlc: int) -> FollowedPage:
@@ -21,4 +24,9 @@ def _position_of_follower(state: Tables, query: FollowQuery, hlc: int) -> Follow
     return FollowedPage(position, max(position, query.after))
 
 
-ANSWERS: Final[QueryRules] = {FollowQuery: _position_of_follower}
+def _unreached(state: Tables, query: HearersQuery, hlc: int) -> Unreached:
+    channel = state.heads.find(query.channel_type, query.channel_id, query.is_command)
+    return Unreached(Hearers(state, channel, query.sequence, hlc).unreached(query.uids))
+
+
+ANSWERS: Final[QueryRules] = {FollowQuery: _position_of_follower, HearersQuery: _unreached}

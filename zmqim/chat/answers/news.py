@@ -7,7 +7,6 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.devices.model import DEVICE_BYTES_MAX, DEVICES
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.features.groups.rows import group_of
@@ -27,13 +26,11 @@ from zmqim.chat.features.news.model import (
 )
 from zmqim.chat.features.overview.mentions import is_member
 from zmqim.chat.features.overview.model import SETTINGS, SETTINGS_MAX, Settings
-from zmqim.chat.features.profiles.blocks import packed_blocks
-from zmqim.chat.features.profiles.model import BLOCKED_MAX
 from zmqim.chat.features.threads.model import root_in
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import blocks_of
 from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.followed import FollowedThreads
 from zmqim.chat.reading.reader import Reader, message_at
@@ -46,7 +43,6 @@ PAGE_THREADS_MAX: Final = 2_000
 """Maximum number of unread threads in one answer to the notifier. When reached: it asks again for
 the other conversations, and the partition serves others meanwhile."""
 
-_PERSON: Final = int(ChannelType.PERSON)
 _NEVER: Final = 1 << 62
 _NOTHING: Final = Unread(0)
 _NO_MEMBER: Final = Unread(0, False)
@@ -89,11 +85,7 @@ def _receiver(
     quiet = [one for one in chosen if one[2] != "all"]
     user = state.users.find(uid)
     is_banned = user is not None and user.ban
-    blocked = b""
-    if with_blocked:
-        lists = state.heads.find(_PERSON, uid)
-        if lists.head.deny_count:
-            blocked = packed_blocks(state.sets.page(DENY_TAG, lists, "", BLOCKED_MAX).uids)
+    blocked = blocks_of(state, uid) if with_blocked else b""
     is_partial = only is not None
     return Receiver(devices_of(state, uid), is_banned, quiet, rows, following, blocked, is_partial)
 

@@ -15,6 +15,11 @@ from zmqim.chat.features.overview.model import (
 from zmqim.chat.features.overview.rows import decode_settings, settings_of
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import blocks_of
+
+BLOCKS_BYTES_MAX = 64_000
+"""Maximum size of the users' blocks in one answer about mutes. When reached: the webhook asks again
+for the other users."""
 
 
 def _page(state: Tables, query: SettingsQuery, hlc: int) -> SettingsPage:
@@ -29,10 +34,17 @@ def _page(state: Tables, query: SettingsQuery, hlc: int) -> SettingsPage:
 
 
 def _mutes(state: Tables, query: MutesQuery, hlc: int) -> Mutes:
-    found = [
-        settings_of(state, one.uid, one.channel_type, one.channel_id) for one in query.channels
-    ]
-    return Mutes([one.notify for one in found])
+    notify: list[str] = []
+    blocked: dict[str, bytes] = {}
+    size = 0
+    for one in query.channels:
+        notify.append(settings_of(state, one.uid, one.channel_type, one.channel_id).notify)
+        if query.with_blocked and one.uid not in blocked and (packed := blocks_of(state, one.uid)):
+            blocked[one.uid] = packed
+            size += len(packed)
+            if size >= BLOCKS_BYTES_MAX:
+                break
+    return Mutes(notify, blocked)
 
 
 ANSWERS: Final[QueryRules] = {SettingsQuery: _page, MutesQuery: _mutes}

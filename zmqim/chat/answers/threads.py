@@ -54,11 +54,14 @@ def _followers(state: Tables, query: ThreadFollowersQuery, hlc: int) -> ThreadFo
     channel = state.heads.find(query.channel_type, query.channel_id)
     rows = state.rows.scan(PARTICIPANT, (channel.chan16,), _PAGE_ROWS, (query.after,))
     uids: dict[int, list[str]] = {root: [] for root in query.roots}
+    added_by: list[tuple[int, str, tuple[bytes, ...]]] = []
     for key, body in rows:
-        for root in decode_participant(body).follows:
+        for root, following in decode_participant(body).follows.items():
             if root in uids:
                 uids[root].append(key[1])
-    return ThreadFollowers(uids, rows[-1][0][1] if len(rows) == _PAGE_ROWS else "")
+                if following.added_by:
+                    added_by.append((root, key[1], following.added_by))
+    return ThreadFollowers(uids, rows[-1][0][1] if len(rows) == _PAGE_ROWS else "", added_by)
 
 
 def _own_follows(state: Tables, query: OwnFollowsQuery, hlc: int) -> OwnFollowsPage:

@@ -208,8 +208,7 @@ class ChatState(Tables):
         """Return the notice of an applied entry again, or None if nothing is left to tell."""
         stored = self.view.get(self.keys.notice(index))
         if stored is not None:
-            has_deleted = self.deletions.count or self.sealed.sealing.erased
-            return self.streams.without_deleted(stored) if has_deleted else stored
+            return stored
         send, first = self._message_of(hlc, payload)
         if send is None or first is None:
             return None

@@ -113,7 +113,7 @@ class Tables:
         self.files = Files(self.rows, self.version)
         self.file_endings = FileEndings(self.rows, self.files, self.retention)
         self.followers = Followers(self.keys, view)
-        self.streams = Streams(self.keys, view, self.heads, self.sets, self.messages)
+        self.streams = Streams(self.keys, view, self.heads, self.sets, self.messages, self.version)
         self.notice_rows = self._numbers_of(self.keys.notice(0), self.keys.notice(NUMBER_MAX))
         """Log indexes of the rows `V`, ascending."""
         self.outbox_rows = self._numbers_of(self.keys.outbox(0), self.keys.outbox(NUMBER_MAX))

@@ -17,7 +17,10 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.emojis import reactions_of
 from zmqim.chat.features.history.senders import SENDERS_IN_HEAD
 from zmqim.chat.features.messages.model import MessageRow, decode_send
+from zmqim.chat.features.profiles.blocks import packed_blocks
+from zmqim.chat.features.profiles.model import BLOCKED_MAX
 from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.tables import Tables
 
 HIDDEN_REACTIONS_MAX = 2_000
@@ -28,6 +31,14 @@ REACTIONS_KEY: Final = encode("reactions")
 _PERSON: Final = int(ChannelType.PERSON)
 
 
+def blocks_of(state: Tables, uid: str) -> bytes:
+    """Return the blocks of a user. Only the user's partition has them."""
+    lists = state.heads.find(_PERSON, uid)
+    if not lists.head.deny_count:
+        return b""
+    return packed_blocks(state.sets.page(DENY_TAG, lists, "", BLOCKED_MAX).uids)
+
+
 def blocks_in(channel_type: int, blocked: bytes) -> bytes:
     """Return the blocks that hide messages in a channel. A chat of two keeps its history."""
     return b"" if channel_type == _PERSON else blocked
@@ -36,6 +47,12 @@ def blocks_in(channel_type: int, blocked: bytes) -> bytes:
 def is_blocked(blocked: bytes, uid: str) -> bool:
     """Return True if the packed blocks name this uid."""
     return bool(blocked) and xxh3_64_digest(uid.encode()) in blocked
+
+
+def is_added_by_blocked(added_by: tuple[bytes, ...], blocked: bytes) -> bool:
+    """Return True if only blocked people have made a user a follower. `added_by` is as in
+    `Following`."""
+    return bool(added_by) and all(by and by in blocked for by in added_by)
 
 
 def is_from_blocked(message: MessageRow, blocked: bytes) -> bool:

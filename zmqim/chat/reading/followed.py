@@ -16,6 +16,7 @@ from typing import Final
 from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.threads.model import COUNTED_REPLIES_MAX, Following, Reply, ThreadBadges
 from zmqim.chat.features.threads.rows import KnownReplies
+from zmqim.chat.reading.blocked import is_added_by_blocked
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.threads import first_shown, last_reply
 
@@ -32,7 +33,7 @@ class FollowedThreads:
         self.follows: dict[int, Following] = {
             root: one
             for root, one in state.threads.participant(channel, reader.person).follows.items()
-            if not one.added_by or any(not by or by not in blocked for by in one.added_by)
+            if not is_added_by_blocked(one.added_by, blocked)
         }
         self._state = state
         self._channel = channel

@@ -29,6 +29,7 @@ from zmqim.chat.features.receipts.model import (
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import DetailedEvent, EventNotice
+from zmqim.chat.reading.addressing import addressed
 from zmqim.chat.reading.reader import Reader
 
 _PERSON: Final = int(ChannelType.PERSON)
@@ -72,7 +73,7 @@ def _notices(state: Tables, reads: ChannelReads, hlc: int) -> list[bytes]:
         for uid in [reader, *authors]:
             event = encode(DetailedEvent(kind, name, [], READ_EVENT, hlc, body, uid, details))
             notices.append(encode(EventNotice(_PERSON, f"{uid}@{uid}", 0, event)))
-    return notices
+    return [addressed(state, one) for one in notices]
 
 
 def _authors_by_reader(

@@ -15,7 +15,7 @@ from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import EventNotice, decode_detailed
-from zmqim.releases import V0_5
+from zmqim.releases import V0_5, V0_8
 
 DETAILS_BYTES_MAX: Final = 8_192
 """Maximum size of the JSON of a change in its event. When reached: devices read the feed."""
@@ -24,21 +24,24 @@ DETAILS_BYTES_MAX: Final = 8_192
 def with_change(
     state: Tables, channel: Channel, sequence: int, notice: EventNotice, change: ChangeDetails
 ) -> EventNotice:
-    """Return the notice with the change, if every member may see the changed message."""
-    if state.version.number < V0_5.log_version or sequence <= _hidden_from_anybody(state, channel):
+    """Return the notice with the change. The leader removes a change that is not for all."""
+    version = state.version.number
+    if version < V0_5.log_version:
         return notice
-    if channel.head.channel_type == ChannelType.TEMPORARY:
-        return notice  # The message may have gone to an earlier list of receivers.
+    if version < V0_8.log_version and not _was_for_all(state, channel, sequence):
+        return notice
     details = msgspec.json.encode(change)
     if len(details) > DETAILS_BYTES_MAX:
         return notice
     return replace(notice, body=encode(replace(decode_detailed(notice.body), details=details)))
 
 
-def _hidden_from_anybody(state: Tables, channel: Channel) -> int:
-    """Return a sequence after which no message is hidden from any member."""
+def _was_for_all(state: Tables, channel: Channel, sequence: int) -> bool:
+    """Return True if the notice has the change in a log below version 8."""
+    if channel.head.channel_type == ChannelType.TEMPORARY:
+        return False
     starts = [state.hidden_upto(uid, channel) for uid in channel.head.floors]
-    return max([controls_of(channel).hidden_upto, *starts])
+    return sequence > max([controls_of(channel).hidden_upto, *starts])
 
 
 def counts_of(tally: dict[str, int]) -> list[ReactionCount]:

@@ -35,7 +35,7 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.refusal_codes import unknown_tag
 from zmqim.chat.rules.named_messages import message_at
 from zmqim.ids import expiry_of, is_over, ms_of
-from zmqim.releases import V0_6, V0_7
+from zmqim.releases import V0_6, V0_7, V0_8
 
 STAFF_FOLLOWERS_MAX: Final = 50
 """Maximum number of members who follow each thread of a visitor's channel. When reached: members
@@ -179,8 +179,10 @@ def note_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Deriv
         "thread_seq": root,
         "change_seq": state.changes.counter(chan16).change,
     }
-    hidden = threads.replies(chan16, root, root + 1, controls_of(channel).hidden_upto, False)
-    # All members get the same event. History has no summary for a root that is gone.
+    # From version 8 on, only the leader asks whether a reply is hidden from a member.
+    upto = controls_of(channel).hidden_upto if state.version.number < V0_8.log_version else 0
+    hidden = threads.replies(chan16, root, root + 1, upto, False)
+    # History has no summary for a root that is gone.
     if next(hidden, None) is None and root >= _first_for(state, channel, ""):
         body["thread"] = threads.summary(chan16, root, sequence)
     return [_event(channel, "", body), *events]

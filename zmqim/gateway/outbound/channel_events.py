@@ -2,6 +2,9 @@
 
 The gateway never repeats such an event, and routers can send one twice after a fault. So a client
 applies the change in an event only if its number is the next one, and otherwise reads the feed.
+
+The leader has decided who must not hear of an event's message (`zmqim.chat.reading.addressing`).
+Of a change, such a session gets only the number, and only if it follows the numbers.
 """
 
 from __future__ import annotations
@@ -15,10 +18,10 @@ from zmqim.chat.channels import peer_of
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.announcements.model import USER_UPDATED
 from zmqim.chat.features.changes.event_shapes import SkippedChange
-from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
+from zmqim.chat.features.changes.model import UPDATED_EVENT, UPDATED_KIND, Updated
 from zmqim.chat.features.receipts.model import READ_EVENT, READ_KIND, HasRead, ReadDetails
 from zmqim.chat.hints import EVERYTHING, PROFILE, Subject
-from zmqim.chat.notices import ChannelEvent, DetailedEvent
+from zmqim.chat.notices import ChannelEvent, DetailedEvent, NarrowedEvent
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.marks.listeners import ReadListeners
 from zmqim.gateway.outbound.event_rates import EventRates, Skipped
@@ -109,13 +112,15 @@ class ChannelEvents:
         """Give a mark to each session with `details` that shows it, and to all other sessions at a
         bounded rate. In a large channel the event names its receiver, and the others get none."""
         channel, listeners = (event.channel_type, event.channel_id), self.read_listeners
-        has_others = False
+        has_others, hidden = False, _hidden_from(event)
         # Only a logged event knows which authors still lack their ticks.
         for sleeper in self._tracker.sleepers_in(audience if read.details.is_logged else ()):
             if sleeper.uid in read.details.authors or read.details.earlier:
                 sleeper.miss(channel)
         for session in self._open_sessions(audience):
             if not session.wants_reads or (event.only and event.only != session.uid):
+                continue
+            if session.uid in hidden:
                 continue
             is_logged = read.details.is_logged
             needs_ticks = session.wants_details or session.record is not None
@@ -158,13 +163,17 @@ class ChannelEvents:
 
     def _send(self, event: ChannelEvent, audience: Collection[int], changes: Skipped) -> None:
         is_change, is_read = event.name == UPDATED_EVENT, event.name == READ_EVENT
-        packets: dict[tuple[str, int], Event | Recv] = {}
-        subject = _subject_of(event)
+        packets: dict[tuple[str, int, bool], Event | Recv] = {}
+        subject, hidden = _subject_of(event), _hidden_from(event)
+        hides_all = isinstance(event, NarrowedEvent) and event.is_hidden_from_all
         self._note_for_sleepers(event, audience)
         for session in self._open_sessions(audience):
             if event.only not in ("", session.uid):
                 continue
             if is_read and (session.wants_details or not session.wants_reads):
+                continue
+            is_hidden = session.uid in hidden
+            if is_hidden and not (is_change and session.wants_details):
                 continue
             as_command = is_change and not session.wants_changes
             if as_command and not self.sends_commands:
@@ -177,11 +186,26 @@ class ChannelEvents:
             form = _DETAILED if is_change and session.wants_details else _PLAIN
             if as_command:
                 form = _COMMAND
-            if (shown, form) not in packets:
-                packets[shown, form] = _packet_of(event, shown, form, changes)
+            key = shown, form, is_hidden or hides_all
+            if key not in packets and key[2]:
+                numbers = dict.fromkeys(changes, "")
+                packets[key] = _packet_of(_only_number(event), shown, form, numbers)
+            elif key not in packets:
+                packets[key] = _packet_of(event, shown, form, changes)
             self._counters.count("events_pushed")
-            self._sessions.tell(session, packets[shown, form])
+            self._sessions.tell(session, packets[key])
             self._tracker.told(session, subject)
+
+
+def _hidden_from(event: ChannelEvent) -> set[str]:
+    return set(event.hidden_from) if isinstance(event, NarrowedEvent) else set()
+
+
+def _only_number(event: ChannelEvent) -> ChannelEvent:
+    """Return the event of a change without its message and its user."""
+    change = _decode_change(event.body)
+    body = UPDATED_KIND.encode(Updated(change.kind, "0", "0", "0", change.change_seq))
+    return DetailedEvent(event.channel_type, event.channel_id, [], event.name, event.hlc, body)
 
 
 def _subject_of(event: ChannelEvent) -> Subject:
@@ -209,7 +233,7 @@ def _packet_of(event: ChannelEvent, channel_id: str, form: int, changes: Skipped
     if form == _DETAILED and isinstance(event, DetailedEvent):
         number = _decode_change(event.body).change_seq
         # After a fault, the last event of a period can be a repeat of an older one.
-        if number == max(changes):
+        if event.details and number == max(changes):
             fields["change"] = msgspec.Raw(event.details)
         if len(changes) > 1:
             skipped: list[SkippedChange] = [

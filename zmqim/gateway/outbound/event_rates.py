@@ -73,7 +73,9 @@ class EventRates:
             period.waiting, period.changes = None, {}
         else:
             # A recall may come during the wait, and no payload must follow it.
-            period.waiting = without_details(event) if subject[2] == "edit" else event, audience
+            waiting = without_details(event) if subject[2] == "edit" else event
+            # The list of a large channel gets the sessions of those who join during the wait.
+            period.waiting = waiting, list(audience)
             period.changes.update(changes)
             if len(period.changes) > SKIPPED_MAX:
                 del period.changes[min(period.changes)]

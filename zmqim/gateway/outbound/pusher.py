@@ -23,10 +23,10 @@ from zmqim.bus.messages import DirtyChannel, ItemKind
 from zmqim.chat.channels import peer_of, route_key_of_channel, shown_sender
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.owners.model import of_channel
 from zmqim.chat.operations import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.queries import MembershipQuery, MessagesQuery
 from zmqim.chat.reading.expiry import end_of_send
+from zmqim.chat.reading.hearers import is_for_erased_owner
 from zmqim.chat.results import Done, MessageRow, MessagesPage, decode_result
 from zmqim.errors import WireError
 from zmqim.gateway.counters import Counters
@@ -519,8 +519,8 @@ class Pusher:
 
 
 def _is_for_erased_owner(session: Session, message: Message) -> bool:
-    """Return True if the message is older than the last erasure of the session's uid."""
-    return message.hlc < of_channel(session.owned_from, message.channel_type, message.channel_id)
+    kind, name = message.channel_type, message.channel_id
+    return is_for_erased_owner(session.owned_from, kind, name, message.hlc)
 
 
 def _has_room(outbound: Outbound) -> bool:

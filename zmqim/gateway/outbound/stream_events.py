@@ -18,9 +18,8 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import PUBLIC, ChannelType, EventType, StreamStatus
-from zmqim.chat.features.history.rows import is_id_before
-from zmqim.chat.features.owners.model import of_channel
 from zmqim.chat.notices import PushedEvent, PushedEvents
+from zmqim.chat.reading.hearers import is_stream_for_erased_owner
 from zmqim.chat.reading.streams import key_shown
 from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.gateway.counters import Counters
@@ -98,10 +97,11 @@ class Events:
             shown = pushed.channel_id
             if pushed.channel_type == _PERSON:
                 shown = peer_of(shown, session.uid)
-            erased_at = of_channel(session.owned_from, pushed.channel_type, pushed.channel_id)
             for place, event in enumerate(pushed.events):
-                if erased_at and is_id_before(event.message_id, erased_at):
-                    continue  # The stream was for the erased owner of the uid.
+                if session.owned_from and is_stream_for_erased_owner(
+                    session.owned_from, pushed.channel_type, pushed.channel_id, event.message_id
+                ):
+                    continue
                 if hidden and (event.message_id, session.uid) in hidden:
                     continue
                 is_private = event.only not in ("", session.uid)

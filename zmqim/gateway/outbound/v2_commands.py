@@ -33,7 +33,9 @@ def command_of(event: ChannelEvent, change: Updated, channel_id: str) -> Recv:
         "channel_type": event.channel_type,
         "message_id": change.message_id,
     }
-    content = {"type": _COMMAND_TYPE, "cmd": _NAMES.get(change.kind, _USUAL_NAME), "param": param}
+    # Without the message's id, an app can only read all changes.
+    name = _USUAL_NAME if change.message_id == "0" else _NAMES.get(change.kind, _USUAL_NAME)
+    content = {"type": _COMMAND_TYPE, "cmd": name, "param": param}
     return Recv(
         message_id=event.hlc,
         message_seq=0,

@@ -20,7 +20,9 @@ from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import Operation, SendMessage, decode_logged
 from zmqim.chat.queries import FollowQuery, Query
+from zmqim.chat.reading.addressing import addressed
 from zmqim.chat.reading.changed_messages import ChangedMessages, events_in, removals_in
+from zmqim.chat.reading.hearers import narrowed_among
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import SegmentDamaged
@@ -211,6 +213,8 @@ class Partition(Replica):
                 results[index] = result  # The first attempt was undone.
             if notice is None and not is_quiet:
                 notice = hints_notice(state, operation or decode_logged(payload), is_last=True)
+            elif notice is not None and not is_quiet and type(operation) is not SendMessage:
+                notice = addressed(state, notice)
             if notice is not None:
                 notices.append(NoticeItem(index, notice))
         state.flush()
@@ -255,10 +259,7 @@ class Partition(Replica):
                 entry = decode_entry(body)
                 if entry.kind == OPERATION:
                     try:
-                        notice = self.state.notice_again(index, entry.hlc, entry.payload)
-                        if notice is None:
-                            logged = decode_logged(entry.payload)
-                            notice = hints_notice(self.state, logged, is_last=False)
+                        notice = self._late_notice(index, entry)
                     except SegmentDamaged:
                         # The gateways read this gap when the segment is repaired.
                         notices.skipped, notice = max(notices.skipped, index), None
@@ -270,6 +271,12 @@ class Partition(Replica):
                     if notice is not None:
                         items.append(NoticeItem(index, notice))
             notices.add_from_log(items, first + len(bodies) - 1, self.raft.applied)
+
+    def _late_notice(self, index: int, entry: Entry) -> bytes | None:
+        notice = self.state.notice_again(index, entry.hlc, entry.payload)
+        if notice is None:
+            return hints_notice(self.state, decode_logged(entry.payload), is_last=False)
+        return addressed(self.state, notice, True)
 
     @property
     def notices_readable(self) -> bool:
@@ -332,6 +339,7 @@ class Partition(Replica):
         changed = ChangedMessages(self.state)
         events: list[Announce] = []
         removals: list[Removal] = []
+        narrowed: list[int] = []
         last = min(after + entries_max, durable, query.until or durable)
         limit = max(1, min(query.limit, FOLLOWED_MESSAGES_MAX))
         if last > after:
@@ -351,6 +359,8 @@ class Partition(Replica):
                         removals += removals_in(self.state, entry.hlc, entry.payload)
                     if limit in (len(messages), len(events), len(removals)) or changed.is_full:
                         break
+            if query.with_narrowed:
+                narrowed = narrowed_among(self.state, messages, self.state.applied.hlc)
             self.state.heads.trim()
         is_cut = page.position + 1 < first
         return FollowedPage(
@@ -363,6 +373,7 @@ class Partition(Replica):
             changed.rows,
             events,
             removals,
+            narrowed,
         )
 
     def needed_here(self, *, past_followers: bool = False) -> int:

@@ -117,7 +117,7 @@ def test_a_silent_partition_does_not_delay_each_page():
 
     def muted():
         asker = Asker(gateway, gateway.context.topology.partitions)
-        return asyncio.run(reader.read(asker, {(2, "g"): ["bob"]}))[2, "g"]
+        return asyncio.run(reader.read(asker, {(2, "g"): ["bob"]})).muted[2, "g"]
 
     gateway.ask = timing_out
     assert ([muted() for _ in range(10)], now) == ([{}] * 10, [5])

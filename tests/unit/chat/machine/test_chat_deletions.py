@@ -146,14 +146,14 @@ def test_repeated_notices_have_no_events_of_deleted_messages(group: Partition) -
         group.apply(message(number, setting=STREAM_SETTING))
         word = b'{"delta":"%s words"}' % number.encode()
         group.apply(AppendEvent(2, "g", "ann", number, 0, "e1", EventType.DELTA, "main", word))
-        entries.append((len(group.log), *group.log[-1]))
-    kept = group.state.notice_again(*entries[1])
+        entries.append(len(group.log))
+    kept = group.notice_again(entries[1])
     group.apply(DeleteMessages(2, "g", [4]))
     for _ in ("with the row L", "with the marker"):
-        notice = group.state.notice_again(*entries[0])
+        notice = group.notice_again(entries[0])
         assert notice is not None
         assert b"words" not in notice
-        assert group.state.notice_again(*entries[1]) == kept
+        assert group.notice_again(entries[1]) == kept
         group.erase()
 
 
@@ -163,13 +163,13 @@ def test_a_repeated_notice_needs_no_segment_of_other_messages(group: Partition) 
     group.apply(message("new", setting=STREAM_SETTING))
     word = b'{"delta":"words"}'
     group.apply(AppendEvent(2, "g", "ann", "new", 0, "e1", EventType.DELTA, "main", word))
-    entry = (len(group.log), *group.log[-1])
-    notice = group.state.notice_again(*entry)
+    index = len(group.log)
+    notice = group.notice_again(index)
     group.apply(DeleteMessages(2, "g", [1]))
     files = group.segments.files
     for key, content in files.items():
         files[key] = content[:20] + bytes([content[20] ^ 1]) + content[21:]
-    assert group.state.notice_again(*entry) == notice
+    assert group.notice_again(index) == notice
 
 
 def test_a_replica_that_writes_a_segment_late_leaves_later_deletions_out(group: Partition) -> None:

@@ -184,4 +184,4 @@ def test_a_deleted_message_hides_no_stream_with_a_reused_client_msg_no(reused: P
 def test_an_event_under_a_reused_client_msg_no_is_in_a_repeated_notice(reused: Partition) -> None:
     index, notice = reused.notices[-1]
     reused.apply(DeleteMessages(GROUP, "g", [1]))
-    assert reused.state.notice_again(index, *reused.log[index - 1]) == encode(notice)
+    assert reused.notice_again(index) == encode(notice)

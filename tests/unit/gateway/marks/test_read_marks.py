@@ -322,8 +322,8 @@ def test_no_payload_follows_a_recall():
         ("edit", False),
     ]
     assert b"c2VjcmV0" in encode(notice)
-    assert b"c2VjcmV0" not in group.partition.state.notice_again(index, 0, b"")
-    assert b"revoker" in group.partition.state.notice_again(index + 1, 0, b"")
+    assert b"c2VjcmV0" not in group.partition.notice_again(index)
+    assert b"revoker" in group.partition.notice_again(index + 1)
 
 
 def test_an_event_has_no_change_of_a_message_that_a_member_cannot_see():

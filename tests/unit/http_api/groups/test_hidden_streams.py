@@ -6,9 +6,9 @@ from helpers.clients.group_rig import GroupRig
 
 from zmqim.chat.codes import EventType
 from zmqim.chat.features.controls.model import NEWCOMER
-from zmqim.chat.features.streams.events import STREAM_NEWCOMERS_MAX
 from zmqim.chat.features.streams.model import AppendEvent
-from zmqim.chat.notices import decode_pushed
+from zmqim.chat.notices import decode_notice, decode_pushed
+from zmqim.chat.reading.hearers import LEFT_OUT_MAX
 from zmqim.limits import STREAM_SILENCE_MS_MAX
 from zmqim.releases import CURRENT, V0_5
 
@@ -54,7 +54,7 @@ def test_each_event_names_those_who_have_joined_after_its_message(rig):
 
 def test_after_too_many_joins_only_the_sender_gets_the_events(rig):
     message_id = rig.say("owner")
-    uids = [f"user-{number}" for number in range(STREAM_NEWCOMERS_MAX + 1)]
+    uids = [f"user-{number}" for number in range(LEFT_OUT_MAX + 1)]
     rig.done("/channel/subscriber_add", **rig.group, subscribers=uids)
     (event,) = decode_pushed(pushed(rig, message_id)).events
     assert (event.only, event.hidden_from) == ("owner", ())
@@ -64,5 +64,8 @@ def test_after_too_many_joins_only_the_sender_gets_the_events(rig):
 def test_an_event_in_the_log_of_version_5_keeps_its_fields(rig):
     message_id = rig.say("owner")
     rig.done("/group/add", **rig.group, uids=["ann"])
-    tag, _, _, (event,) = msgspec.msgpack.decode(pushed(rig, message_id))
+    assert passed_over(rig, message_id) == [("ann",)]
+    partition = rig.port.partition
+    logged = partition.state.notice_again(len(partition.log), *partition.log[-1])
+    tag, _, _, (event,) = msgspec.msgpack.decode(decode_notice(logged).body)
     assert (tag, len(event)) == (41, 12)

@@ -237,7 +237,8 @@ class FirstAnswer(Value, frozen=True):
 class Updated(msgspec.Struct, omit_defaults=True):
     """A change of messages. `kind` is edit, recall, reaction, pin, delete, clear or erase.
 
-    The last three kinds read no message, so their `message_id` can be "0".
+    The last three kinds read no message, so their `message_id` can be "0". A change of a message
+    that the user may not see has only `kind` and `change_seq`, and "0" in the other fields.
     """
 
     kind: str
@@ -252,11 +253,6 @@ class Updated(msgspec.Struct, omit_defaults=True):
 UPDATED_KIND: Final = EventKind(
     UPDATED_EVENT, Updated, "A message was changed or deleted. The session needs `enabled`."
 )
-
-
-def details_have_content(body: bytes) -> bool:
-    """Return True if the details of this UPDATED_EVENT have a payload or an emoji."""
-    return msgspec.json.decode(body, type=Updated).kind in ("edit", "reaction")
 
 
 class Cursor(Value, frozen=True):

@@ -9,10 +9,10 @@ import msgspec
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.messages.model import MessageRow
-from zmqim.chat.schema.checks import check_name, no_check
+from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
-from zmqim.limits import FOLLOWER_NAME_BYTES_MAX
+from zmqim.limits import FOLLOWER_NAME_BYTES_MAX, HEADS_PER_QUERY_MAX
 
 FOLLOWER: Final = RowKind(
     b"Z", (Part.TEXT,), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT
@@ -74,6 +74,7 @@ class FollowQuery(Query["FollowedPage"], tag=40, frozen=True):
     until: int = 0
     """If not 0, the page ends at this index or earlier.
     Fallback for 0.7: its leader ignores this field."""
+    with_narrowed: bool = False
 
 
 class Removal(Value, frozen=True):
@@ -109,6 +110,29 @@ class FollowedPage(Result, tag=40, frozen=True):
     """For a query `with_events`: the events among these entries."""
     removals: list[Removal] = msgspec.field(default_factory=list)
     """For a query `with_removals`: the clears and erasures among these entries."""
+    narrowed: list[int] = msgspec.field(default_factory=list)
+    """For a query `with_narrowed`: the ids of the messages that some member must not hear of."""
+
+
+class HearersQuery(Query["Unreached"], tag=330, frozen=True):
+    """Find those of `uids` who must not hear of the message with this sequence."""
+
+    channel_type: int
+    channel_id: str
+    is_command: bool
+    sequence: int
+    uids: list[str]
+
+
+class Unreached(Result, tag=330, frozen=True):
+    """Each such user, with the last sequence from before the user's time. So the answer also holds
+    for the channel's later messages."""
+
+    hidden_upto: dict[str, int]
+
+
+def _check_hearers(query: HearersQuery) -> None:
+    check_count(query.uids, HEADS_PER_QUERY_MAX, "uids in one query")
 
 
 def _check(change: FollowerChange) -> None:
@@ -130,6 +154,9 @@ FEATURE: Final = Feature(
         ),
         OperationKind(Unfollow, Sender.GATEWAY, Route.ANY, Content.NONE, _check, log_version=0),
     ],
-    queries=[QueryKind(FollowQuery, Route.ANY, no_check, reads_log=True)],
-    results=[FollowedPage],
+    queries=[
+        QueryKind(FollowQuery, Route.ANY, no_check, reads_log=True),
+        QueryKind(HearersQuery, Route.CHANNEL, _check_hearers),
+    ],
+    results=[FollowedPage, Unreached],
 )

@@ -95,12 +95,15 @@ class MutesQuery(Query["Mutes"], tag=311, frozen=True):
     """Read the setting `notify` for conversations of the users of one partition."""
 
     channels: list[MuteWanted]
+    with_blocked: bool = False
 
 
 class Mutes(Result, tag=311, frozen=True):
-    """The `notify` of each conversation of the query."""
+    """The `notify` of each conversation of the query. With blocks, only of the first ones."""
 
     notify: list[str]
+    blocked: dict[str, bytes] = msgspec.field(default_factory=dict)
+    """For a query `with_blocked`: the packed blocks of each user who has some."""
 
 
 def _check_change(change: ChangeSettings) -> None:

@@ -11,6 +11,8 @@ that ended it. The event ids stay, so that a repeated event still gets its first
 **Silent lanes.** A lane without an event for STREAM_SILENCE_MS_MAX counts as broken. The next event
 for its message ends the lane with an error. An event that opens a stream also ends broken lanes of
 other messages in the channel.
+
+**Expired messages.** The next event for an expired message ends its stream, and is refused.
 """
 
 from __future__ import annotations
@@ -24,13 +26,13 @@ from xxhash import xxh3_64_intdigest
 from zmqim.chat.channels import members_channel
 from zmqim.chat.codes import PUBLIC, EventType, Reason, StreamStatus
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.changes.model import UPDATED_EVENT, details_have_content
 from zmqim.chat.features.controls.rows import hidden_from
 from zmqim.chat.features.history.rows import MessageRows
 from zmqim.chat.features.members.rows import MemberSets
 from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage, decode_send
 from zmqim.chat.features.messages.permissions import is_friend, judge
 from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.partition.rows import LogVersion
 from zmqim.chat.features.streams.model import (
     STOP_KEY,
     STOPPED_BY,
@@ -55,18 +57,10 @@ from zmqim.chat.features.streams.snapshots import ENDING, end_of, fault_of
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import Keys
-from zmqim.chat.notices import (
-    DetailedEvent,
-    EventNotice,
-    PushedEvent,
-    PushedEvents,
-    decode_notice,
-    decode_pushed,
-    encode_stream_events,
-    without_details,
-)
-from zmqim.ids import ms_of
+from zmqim.chat.notices import EventNotice, PushedEvent, encode_stream_events
+from zmqim.ids import expiry_of, is_over, ms_of
 from zmqim.limits import STREAM_BYTES_MAX, STREAM_EVENTS_MAX, STREAM_FOLD_EVENTS
+from zmqim.releases import V0_8
 from zmqim.replicated.view import RowView
 
 STREAM_LANES_MAX = 16
@@ -77,8 +71,8 @@ new stream is refused."""
 STREAMS_ENDED_MAX = 4
 """Maximum number of broken streams that one event ends in addition to its own."""
 STREAM_NEWCOMERS_MAX: Final = 200
-"""Maximum number of users who join a group with hidden history during one stream. All replicas must
-use the same. When exceeded: only the sender gets further events, and members read the history."""
+"""Maximum number of users whom a stream's event leaves out, in a log below version 8. All replicas
+must use the same. When exceeded: only the sender gets further events."""
 
 _FIRST: Final = struct.Struct(">QQB")
 """Body of a row `E i`: number of the event, digest of its content, and
@@ -110,8 +104,15 @@ class Streams:
     """Applies events to the rows of streams."""
 
     def __init__(
-        self, keys: Keys, view: RowView, heads: Heads, sets: MemberSets, messages: MessageRows
+        self,
+        keys: Keys,
+        view: RowView,
+        heads: Heads,
+        sets: MemberSets,
+        messages: MessageRows,
+        version: LogVersion,
     ) -> None:
+        self._version = version
         self._keys = keys
         self._view = view
         self._heads = heads
@@ -129,6 +130,9 @@ class Streams:
         channel = self._heads.find(event.channel_type, event.channel_id)
         stream = self._stream_of(channel, event)
         if stream is None:
+            return _UNKNOWN, None
+        if self._has_expired(channel, stream, hlc):
+            self._end_expired(Stamp(index, hlc), stream)
             return _UNKNOWN, None
         first = self._first_answer(stream, event)
         if first is not None:
@@ -182,13 +186,33 @@ class Streams:
     def look_ahead(self, event: AppendEvent) -> None:
         """Read the parts of segments that `append` needs. Raises `SegmentDamaged` if one is
         damaged, so that the event does not get into the log."""
-        self._stream_of(self._heads.find(event.channel_type, event.channel_id), event)
+        channel = self._heads.find(event.channel_type, event.channel_id)
+        stream = self._stream_of(channel, event)
+        if stream is not None:
+            self._has_expired(channel, stream, 0)
+
+    def _has_expired(self, channel: Channel, stream: Stream, hlc: int) -> bool:
+        if self._version.number < V0_8.log_version:
+            return False
+        message = self._messages.get(channel, stream.sequence)
+        return is_over(expiry_of(message.hlc, decode_send(message.operation).expire), ms_of(hlc))
+
+    def _end_expired(self, stamp: Stamp, stream: Stream) -> None:
+        """Cancel the open lanes, which frees the place among the channel's open streams. No reader
+        learns of this."""
+        row = stream.row
+        keys = [lane.event_key for lane in row.lanes if lane.status == _OPEN]
+        for key in keys:
+            self._add(stamp, stream, _ending_event(row, key, EventType.CANCEL, b""))
+        if keys:
+            self.rows.store(stream)
 
     def _addressed(
         self, channel: Channel, stream: Stream, events: list[PushedEvent]
     ) -> list[PushedEvent]:
-        """Return the events so that they pass over the members who cannot see their message."""
-        if not events or channel.head.controls is None:
+        """Return the events as a log below version 8 has them: with the members who cannot see
+        their message. In each version, the leader has the last word."""
+        if not events or channel.head.controls is None or self._version.number >= V0_8.log_version:
             return events
         uids = hidden_from(self._declared, channel, stream.sequence, STREAM_NEWCOMERS_MAX + 1)
         if len(uids) > STREAM_NEWCOMERS_MAX:
@@ -316,43 +340,6 @@ class Streams:
         for number, stored in self.rows.events(stream, 0, lane.last - 1):
             if stored.event_key == lane.event_key and stored.event_type not in ENDING:
                 self._view.delete(self._keys.event(stream.place, number))
-
-    # ---- notices that are sent late or again -----------------------------------------------------
-
-    def without_deleted(self, body: bytes) -> bytes:
-        """Return the encoded notice without the events of messages that are gone by now.
-
-        A notice without events is still sent, because its row `V` stays until an acknowledgement.
-        """
-        notice = decode_notice(body)
-        if not isinstance(notice, EventNotice):
-            return body
-        pushed = decode_pushed(notice.body)
-        assert isinstance(pushed, PushedEvents)
-        if isinstance(pushed, DetailedEvent):
-            if pushed.name != UPDATED_EVENT or not details_have_content(pushed.body):
-                return body
-            return encode(replace(notice, body=encode(without_details(pushed))))
-        channel = self._heads.find(pushed.channel_type, pushed.channel_id)
-        events = [one for one in pushed.events if self._has_message(channel, one)]
-        if len(events) == len(pushed.events):
-            return body
-        kept = encode_stream_events(pushed.channel_type, pushed.channel_id, events)
-        return encode(replace(notice, body=kept))
-
-    def _has_message(self, channel: Channel, event: PushedEvent) -> bool:
-        """Return True if the event's message is neither deleted nor too old."""
-        # A search by id would read other messages, whose segments can be damaged.
-        messages = self._messages
-        stream = self.rows.named(channel, event.client_msg_no, event.from_uid)
-        if stream is None or stream.row.from_uid != event.from_uid:
-            # The row with the name can have been erased with an older stream of the same name.
-            key = messages.first_key(channel, event.from_uid, event.client_msg_no)
-            sequence = messages.first_sequence(key) or 0
-            stream = self.rows.at(channel.chan16 + sequence.to_bytes(SEQUENCE_BYTES, "big"))
-        if stream is None or stream.row.message_id != event.message_id:
-            return False
-        return not messages.is_gone(stream.place)
 
     # ---- streams that were left open -------------------------------------------------------------
 

@@ -187,6 +187,8 @@ class ThreadFollowers(Result, tag=231, frozen=True):
 
     uids: dict[int, list[str]]
     next_after: str
+    added_by: list[tuple[int, str, tuple[bytes, ...]]] = msgspec.field(default_factory=list)
+    """The root, the uid and `Following.added_by` of each follower whom others have added."""
 
 
 class OwnFollowsQuery(Query["OwnFollowsPage"], tag=232, frozen=True):

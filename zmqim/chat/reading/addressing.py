@@ -1,0 +1,176 @@
+"""Fits the notice of an event to the `Hearers` of its message.
+
+The leader does this before each notice leaves, also for one that it reads from the log again. It
+stores nothing, so the answer may change in each release. Gateways only apply the names.
+
+| event | the users who are left out get | if the message is gone |
+|---|---|---|
+| a change | its number, if they follow the numbers | no content |
+| of a stream | nothing | nobody gets the event |
+| a read mark | nothing | no difference, because a mark is a position |
+| a reply | as all members, no summary | no summary |
+
+A `NarrowedEvent` has no content, whoever gets it. A notice that has lost all its events still
+leaves, because its row `V` stays until a router acknowledges it.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
+from zmqim.chat.features.receipts.model import READ_EVENT, HasRead, ReadDetails
+from zmqim.chat.features.streams.rows import Stream
+from zmqim.chat.features.threads.event_shapes import ThreadEvent
+from zmqim.chat.features.threads.model import THREAD_UPDATED
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import (
+    ChannelEvent,
+    DetailedEvent,
+    EventNotice,
+    PushedEvent,
+    PushedEvents,
+    decode_notice,
+    decode_pushed,
+    encode_stream_events,
+    narrowed,
+    without_details,
+)
+from zmqim.chat.reading.hearers import Hearers, hidden_from_anybody
+from zmqim.errors import SegmentDamaged
+
+_EVENT_TAG: Final = encode(EventNotice(0, "", 0, b""))[1]
+"""The second byte of an encoded notice is its tag."""
+_decode_change: Final = msgspec.json.Decoder(Updated).decode
+_decode_mark: Final = msgspec.json.Decoder(HasRead).decode
+_decode_thread: Final = msgspec.json.Decoder(ThreadEvent).decode
+_decode_read_details: Final = msgspec.msgpack.Decoder(ReadDetails).decode
+
+
+def addressed(state: Tables, body: bytes, is_late: bool = False) -> bytes:
+    """Return an encoded notice in the form in which it may leave. `is_late` says that the state has
+    later entries than the notice's own."""
+    if body[1] != _EVENT_TAG:
+        return body
+    notice = decode_notice(body)
+    assert isinstance(notice, EventNotice)
+    pushed = decode_pushed(notice.body)
+    assert isinstance(pushed, PushedEvents)
+    if not isinstance(pushed, ChannelEvent):
+        events = _of_streams(state, pushed)
+        if events == pushed.events:
+            return body
+        fitted = encode_stream_events(pushed.channel_type, pushed.channel_id, events)
+        return encode(replace(notice, body=fitted))
+    event = pushed
+    if pushed.name == UPDATED_EVENT:
+        event = _of_change(state, pushed, is_late)
+    elif pushed.name == READ_EVENT:
+        event = _of_mark(state, pushed)
+    elif pushed.name == THREAD_UPDATED.name and not pushed.only:
+        event = _of_reply(state, pushed)
+    return body if event is pushed else encode(replace(notice, body=encode(event)))
+
+
+def _channel_of(state: Tables, pushed: PushedEvents) -> Channel:
+    return state.heads.find(pushed.channel_type, pushed.channel_id)
+
+
+def _of_change(state: Tables, event: ChannelEvent, is_late: bool) -> ChannelEvent:
+    change = _decode_change(event.body)
+    if change.kind in ("clear", "erase"):
+        return event  # These name no message.
+    sequence = max([int(change.message_seq), *change.message_seqs])
+    hearers = Hearers(state, _channel_of(state, event), sequence, state.applied.hlc)
+    if isinstance(event, DetailedEvent) and not _keeps_details(state, hearers, change, is_late):
+        event = without_details(event)
+    left_out = hearers.left_out()
+    if left_out is None:
+        return narrowed(event, [], True)
+    return narrowed(event, left_out, False) if left_out else event
+
+
+def _keeps_details(state: Tables, hearers: Hearers, change: Updated, is_late: bool) -> bool:
+    if not hearers.may_tell_all:
+        return False
+    if not is_late or change.kind not in ("edit", "reaction"):
+        return True  # The rule has just found the message, or the details have no content.
+    # An erasure also removes a user's reactions to messages that stay.
+    return not (state.deletions.count or state.sealed.sealing.erased or hearers.is_gone)
+
+
+def _of_mark(state: Tables, event: ChannelEvent) -> ChannelEvent:
+    mark = _decode_mark(event.body)
+    hearers = Hearers(state, _channel_of(state, event), mark.read_seq, state.applied.hlc)
+    if hearers.is_for_all:
+        return event
+    left_out = list(hearers.unreached([event.only])) if event.only else hearers.left_out()
+    if left_out is None and isinstance(event, DetailedEvent):
+        # In so large a group, only authors show a mark.
+        left_out = list(hearers.unreached(list(_decode_read_details(event.details).authors)))
+    others = [uid for uid in left_out or [] if uid != mark.uid]
+    return narrowed(event, others, False) if others else event
+
+
+def _of_reply(state: Tables, event: ChannelEvent) -> ChannelEvent:
+    reply = _decode_thread(event.body)
+    summary = reply.get("thread")
+    if summary is None:
+        return event
+    channel, root = _channel_of(state, event), reply["thread_seq"]
+    upto = hidden_from_anybody(state, channel)
+    hidden = state.threads.replies(channel.chan16, root, root + 1, upto, False)
+    last = Hearers(state, channel, summary["last_message_seq"], state.applied.hlc)
+    if next(hidden, None) is None and not last.is_gone:
+        return event
+    reply.pop("thread")
+    return replace(event, body=THREAD_UPDATED.encode(reply))
+
+
+def _of_streams(state: Tables, pushed: PushedEvents) -> list[PushedEvent]:
+    channel = _channel_of(state, pushed)
+    left_out: dict[int, list[str] | None] = {}
+    gone: set[int] = set()
+    events: list[PushedEvent] = []
+    for event in pushed.events:
+        message_id = event.message_id
+        if message_id not in left_out and message_id not in gone:
+            hearers = _hearers_of_stream(state, channel, event)
+            if hearers is None or hearers.is_gone:
+                gone.add(message_id)
+            else:
+                left_out[message_id] = hearers.left_out()
+        if message_id in gone:
+            continue
+        uids = left_out[message_id]
+        if uids is None:
+            events.append(replace(event, only=event.from_uid))
+        else:
+            events.append(replace(event, hidden_from=tuple(uids)) if uids else event)
+    return events
+
+
+def _hearers_of_stream(state: Tables, channel: Channel, event: PushedEvent) -> Hearers | None:
+    try:
+        stream = _stream_of(state, channel, event)
+    except SegmentDamaged:
+        return None
+    if stream is None or stream.row.message_id != event.message_id:
+        return None
+    return Hearers(state, channel, stream.sequence, state.applied.hlc)
+
+
+def _stream_of(state: Tables, channel: Channel, event: PushedEvent) -> Stream | None:
+    # A search by id would read other messages, whose segments can be damaged.
+    rows, messages = state.streams.rows, state.messages
+    stream = rows.named(channel, event.client_msg_no, event.from_uid)
+    if stream is not None and stream.row.from_uid == event.from_uid:
+        return stream
+    # The row with the name can have been erased with an older stream of the same name.
+    key = messages.first_key(channel, event.from_uid, event.client_msg_no)
+    return rows.at(channel.chan16 + (messages.first_sequence(key) or 0).to_bytes(8, "big"))

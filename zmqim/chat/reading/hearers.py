@@ -1,0 +1,145 @@
+"""Decides who may hear of a message. It is the `Reader` turned round: the users for one message.
+
+A rule only states what has happened, and names the channel. The channel's members hear of it,
+except for those whom `Hearers` leaves out. A new message leaves nobody out, because it goes to the
+members of its own log entry. So a push costs no look-up here.
+
+| cause | who hears of the message |
+|---|---|
+| a removal | only members, whom routers and member lists know by the member version |
+| hidden history, an erased owner of the uid | nobody in `left_out` or `unreached` |
+| an erasure while a push is on its way | not the uid's next owner: `is_for_erased_owner` |
+| a recall, a deletion, a clear, an erasure, expiry, retention | nobody gets content: `is_gone` |
+| a block | an open app does, and hides the message; nothing rings: `rings_for` |
+
+`addressing.py` applies the answer to events, and `HearersQuery` takes it to `msg.offline`. The
+notifier asks the `Reader` of each user, because it also needs the user's counts.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.features.controls.model import HIDDEN
+from zmqim.chat.features.controls.rows import controls_of, hidden_from
+from zmqim.chat.features.history.rows import is_deleted, is_id_before
+from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
+from zmqim.chat.features.owners.model import of_channel
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import blocks_in, is_added_by_blocked, is_blocked
+from zmqim.chat.reading.expiry import has_expired
+from zmqim.chat.reading.reader import Reader
+from zmqim.errors import SegmentDamaged
+
+LEFT_OUT_MAX: Final = 200
+"""Maximum number of users whom one event leaves out by name. When reached: all members get only
+the number of a change, and only the sender gets the events of a stream."""
+
+_TEMPORARY: Final = int(ChannelType.TEMPORARY)
+_SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
+
+
+class Hearers:
+    """The members who may hear of one message at the stamp `hlc`."""
+
+    def __init__(self, state: Tables, channel: Channel, sequence: int, hlc: int) -> None:
+        self._state = state
+        self._channel = channel
+        self._sequence = sequence
+        self._hlc = hlc
+
+    @property
+    def is_gone(self) -> bool:
+        """True if nobody can read the message's content."""
+        try:
+            return Reader(self._state, self._channel, "", self._hlc).news(self._sequence) is None
+        except SegmentDamaged:
+            return True
+
+    @property
+    def is_for_all(self) -> bool:
+        """True if the message is from the time of each member. This reads no message."""
+        return self._sequence > hidden_from_anybody(self._state, self._channel)
+
+    @property
+    def may_tell_all(self) -> bool:
+        """True if an event for all members may carry the details of a change."""
+        # A message of a temporary channel may have gone to an earlier list of receivers.
+        return self._channel.head.channel_type != _TEMPORARY and self.is_for_all
+
+    def unreached(self, uids: list[str]) -> dict[str, int]:
+        """Return those of `uids` for whom the message is from before their time, each with the last
+        sequence that is."""
+        readers = [Reader(self._state, self._channel, uid, self._hlc) for uid in uids]
+        return {one.person: one.hidden_upto for one in readers if one.hidden_upto >= self._sequence}
+
+    def left_out(self) -> list[str] | None:
+        """Return the users from whom the message is hidden, or None if they are too many."""
+        if self.is_for_all:
+            return []
+        uids = list(self.unreached(list(self._channel.head.floors))) + self._newcomers()
+        return uids if len(uids) <= LEFT_OUT_MAX else None
+
+    def _newcomers(self) -> list[str]:
+        rows, channel, sequence = self._state.rows, self._channel, self._sequence
+        if sequence > controls_of(channel).hidden_upto:
+            return []
+        if channel.head.member_count > LEFT_OUT_MAX:
+            return hidden_from(rows, channel, sequence, LEFT_OUT_MAX + 1)
+        # The index that `hidden_from` reads lacks the users who joined before log version 6.
+        found = rows.scan(HIDDEN, (channel.chan16,), LEFT_OUT_MAX + 1)
+        if len(found) <= LEFT_OUT_MAX:
+            return [key[1] for key, body in found if int.from_bytes(body, "big") >= sequence]
+        # Most of these rows are those of former members.
+        members = self._state.sets.page(MEMBER_TAG, channel, "", LEFT_OUT_MAX)
+        return list(self.unreached(members.uids))
+
+
+def hidden_from_anybody(state: Tables, channel: Channel) -> int:
+    """Return a sequence after which no message is hidden from any member."""
+    head = channel.head
+    base = state.heads.find(head.channel_type, head.channel_id) if head.command else channel
+    upto = controls_of(channel).hidden_upto
+    for uid in base.head.floors:
+        upto = max(upto, state.hidden_upto(uid, channel))
+    return upto
+
+
+def narrowed_among(state: Tables, messages: list[MessageRow], hlc: int) -> list[int]:
+    """Return the ids of the messages that some member must not hear of."""
+    found: list[int] = []
+    for message in messages:
+        send = decode_send(message.operation)
+        is_command = bool(send.flags & _SYNC_ONCE)
+        channel = state.heads.find(send.channel_type, send.channel_id, is_command)
+        if not Hearers(state, channel, message.sequence, hlc).is_for_all:
+            found.append(message.message_id)
+    return found
+
+
+def is_for_erased_owner(owned_from: tuple[int, ...], kind: int, name: str, hlc: int) -> bool:
+    """Return True if a message with this stamp is older than the last erasure of a session's uid.
+    `owned_from` is as in `UserRow`. Only a gateway can ask this, because the push has left."""
+    return hlc < of_channel(owned_from, kind, name)
+
+
+def is_stream_for_erased_owner(
+    owned_from: tuple[int, ...], kind: int, name: str, message_id: int
+) -> bool:
+    """Do the same as `is_for_erased_owner` for an event, which has only its message's id."""
+    return is_id_before(message_id, of_channel(owned_from, kind, name))
+
+
+def may_ring(message: MessageRow, wall_ms: int) -> bool:
+    """Return False if a message from the log can ring for nobody, because it is gone."""
+    return not is_deleted(message) and not has_expired(message, wall_ms)
+
+
+def rings_for(send: SendMessage, blocked: bytes, added_by: tuple[bytes, ...]) -> bool:
+    """Return True if a message may ring for a user with these packed blocks. For a reply,
+    `added_by` is as in the user's `Following`."""
+    blocks = blocks_in(send.channel_type, blocked)
+    return not is_blocked(blocks, send.from_uid) and not is_added_by_blocked(added_by, blocks)
