@@ -1,10 +1,12 @@
-"""Says what the viewer must get from each reader. This follows the manual, for a topology
-with the defaults of 0.7, and shares no code with the product."""
+"""Says what the viewer must get from each reader and each sender. This follows the manual, and
+shares no code with the product. The readers have the defaults of 0.7."""
 
 from dataclasses import dataclass, field
+from itertools import product
 
 VIEWER, AUTHOR, OTHER = "viewer", "author", "other"
-KINDS = ("plain", "mention", "reply", "stream", "file")
+KINDS = ("plain", "mention", "reply", "stream", "file", "edited")
+SESSIONS, CHANGES = ("details", "events", "v2"), ("edit", "reaction", "pin")
 ROOT = 1
 """The viewer's first message, under which each reply stands."""
 
@@ -32,6 +34,11 @@ class Model:
     joined_at: int = 0
     hidden_upto: int = 0
     deleted_at: int = 0
+    defaults: str = "0.7"
+    marked_at: int = 0
+    """How far another member has read, after the cause."""
+    newest: Message | None = None
+    """The message that the author has sent last, after all changes and beside a command."""
 
     @property
     def last(self):
@@ -56,10 +63,14 @@ class Model:
         is_before_leaving = self.left_at is None or message.sequence <= self.left_at
         return message.exists and is_before_leaving and message.sequence > self.hidden_upto
 
+    def is_blocked(self, message):
+        hides = self.blocks_author and self.defaults and not self.is_chat_of_two
+        return hides and message.sender == AUTHOR
+
     def shows(self, message):
         """Return True if an app shows the message. In the history, the app does this hiding."""
-        is_blocked = self.blocks_author and message.sender == AUTHOR and not self.is_chat_of_two
-        return self.opens(message) and not is_blocked and message.sequence > self.deleted_at
+        is_listed = message.sequence > self.deleted_at
+        return self.opens(message) and not self.is_blocked(message) and is_listed
 
     def is_unread(self, message):
         is_new = self.left_at is None and message.sequence > self.joined_at
@@ -95,3 +106,38 @@ class Model:
     def expected_in_app(self):
         """Return the messages and the count that the JavaScript client shows."""
         return {"messages": self.those(self.shows), "unread": self.expected()["badge"]}
+
+    def expected_news(self):
+        """Return what the viewer hears after the cause: where, what, and of which message."""
+        if self.left_at is not None:
+            return set()
+        news = set()
+        for one in self.messages:
+            if one.sender == AUTHOR and one.exists and one is not self.newest:
+                news |= self._news_of_changes(one)
+            if one.sender != VIEWER and self._is_for_backend(one):
+                news.add(("webhook", "msg.offline", one.sequence))
+        if self.marked_at > self.hidden_upto:
+            news.add(("events", "receipt", self.marked_at))
+        if self.marked_at and not self.hidden_upto:
+            news.add(("details", "receipt", self.marked_at))  # This is the tick of the root.
+        if self.newest:
+            news |= set(product(SESSIONS, ["push"], [self.newest.sequence, "command"]))
+            if self._is_for_backend(self.newest):
+                news.add(("webhook", "msg.offline", "command"))
+            if self.is_unread(self.newest):
+                news.add(("phone", "notification", self.newest.sequence))
+        return news
+
+    def _news_of_changes(self, message):
+        """A block makes no difference here, because an open app does the hiding."""
+        kinds = ["stream"] if message.kind == "stream" else CHANGES
+        if self.opens(message):
+            content = [] if message.kind == "stream" else [("details", "content", message.sequence)]
+            return {*product(SESSIONS, kinds, [message.sequence]), *content}
+        return {("details", "number", kind) for kind in kinds if kind in CHANGES}
+
+    def _is_for_backend(self, message):
+        is_hidden = not message.exists or self.is_blocked(message)
+        skips_hidden = self.defaults not in ("", "0.7")
+        return message.sequence > self.hidden_upto and not (is_hidden and skips_hidden)

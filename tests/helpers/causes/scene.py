@@ -18,11 +18,16 @@ from zmqim.releases import CURRENT
 PERSON, GROUP, VISITOR = 1, 2, 10
 CHANNELS = {"person": PERSON, "group": GROUP, "visitor": VISITOR}
 LIFE_SECONDS = 60
+_FIRST_TEXTS = {"stream": "", "edited": "draft"}
 SETTINGS = f"""defaults = "0.7"
 partitions = 1
 search.fields = ["content"]
 notifications.webpush.contact = "mailto:ops@example.com"
 {ALL_FEATURES}"""
+
+
+def encoded(payload):
+    return base64.b64encode(json.dumps(payload).encode()).decode()
 
 
 class _Searching(SearchRig):
@@ -44,6 +49,9 @@ class Stage(FileRig, _Searching):
         """Run a coroutine in the gateway's event loop."""
         return self.run(lambda: coroutine)
 
+    def meter_of(self, uid):
+        return Meter(self.port, self.finish, uid)
+
     def now_ms(self):
         return self.partition.hlc >> 16
 
@@ -60,7 +68,7 @@ class Scene:
         self.model = Model(is_chat_of_two=channel == "person")
         self.ids, self.files = {}, {}
         stage.tokens[self.viewer] = stage.log_in(self.viewer)
-        self.meter = Meter(stage.port, stage.finish, self.viewer)
+        self.meter = stage.meter_of(self.viewer)
         if channel == "person":
             self.name = self.author
         elif channel == "group":
@@ -94,7 +102,7 @@ class Scene:
         sequence, sender = model.last + 1, self.uids[role]
         to = self.channel | ({"channel_id": self.viewer} if is_person and role == AUTHOR else {})
         message = to | {"from_uid": sender, "client_msg_no": f"number-{sequence}"}
-        payload = {"type": 1, "content": "" if kind == "stream" else f"word {sequence}"}
+        payload = {"type": 1, "content": _FIRST_TEXTS.get(kind, f"word {sequence}")}
         if kind == "mention":
             payload["mention"] = {"uids": [self.viewer]}
         elif kind == "reply":
@@ -105,7 +113,7 @@ class Scene:
         sent = stage.done(
             "/message/send",
             **message,
-            payload=base64.b64encode(json.dumps(payload).encode()).decode(),
+            payload=encoded(payload),
             header={"red_dot": 1},
             setting=2 * (kind == "stream"),
             expire=LIFE_SECONDS * (expires and kind != "reply"),
@@ -117,7 +125,12 @@ class Scene:
                 fields = {"event_id": event, "event_type": f"stream.{event}", "payload": content}
                 stage.done("/message/event", **message, **fields)
         self.ids[sequence] = sent["message_idstr"]
-        stage.done("/message/pin", **to, login_uid=sender, message_id=self.ids[sequence], on=True)
+        named = to | {"login_uid": sender, "message_id": self.ids[sequence]}
+        if kind == "edited":
+            edited = encoded({"type": 1, "content": f"word {sequence}"})
+            edit = {"payload": edited, "expected_version": "0", "request_id": f"edit-{sequence}"}
+            stage.done("/message/update", **named, **edit)
+        stage.done("/message/pin", **named, on=True)
         self._last_stamp = stage.partition.hlc
         model.messages.append(Message(sequence, role, kind, expires))
 

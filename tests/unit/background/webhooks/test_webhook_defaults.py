@@ -16,6 +16,7 @@ from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.overview.model import ChangeSettings, MutesQuery
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure
+from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.queries import Together, decode_query
 from zmqim.gateway.partitions.asker import Asker
@@ -87,6 +88,14 @@ def test_a_muted_chat_causes_no_event_also_for_an_unstored_message():
         gateway.world.send(private("ada", receiver, "1"))
         asyncio.run(transients.tell(TransientSent(encode(private("ada", receiver, "2")), 77, 0)))
     assert [body["to_uids"] for _, body in told(gateway)] == [["cid"], ["cid"]]
+
+
+def test_a_block_also_holds_for_an_unstored_message():
+    gateway = gateway_with("msg.offline")
+    gateway.world.write(route_key_of_user("bob"), Block(1, "bob", ["ada"], True))
+    transients = Transients(gateway, gateway, skips_muted=True, skips_blocked=True)
+    asyncio.run(transients.tell(TransientSent(encode(message("ada", "g", "1")), 77, 0)))
+    assert [body["to_uids"] for _, body in told(gateway)] == [["cid", "dan"]]
 
 
 def test_a_page_reads_the_mute_of_each_offline_member_once():
