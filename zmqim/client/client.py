@@ -175,6 +175,8 @@ class Client:
         self.open_streams = OpenStreams(self._read_again)
         """The streamed messages whose end a reader of this client awaits."""
         self._writers = StreamWriters(self.me)
+        self._writing: set[str] = set()
+        """The client_msg_no of each stream, from before its message is stored."""
         self._exchanges = Exchanges(
             self.me, exchange_messages_max, self._transmit, has_api=bool(api)
         )
@@ -443,7 +445,14 @@ class Client:
                 raise
             return sent if is_whole else Stopped(*sent)
 
-        sent = await self._numbered(channel, client_msg_no, write, is_stream=True)
+        async def write_noted(number: str, sent: Sent | None) -> Sent:
+            self._writing.add(number)
+            try:
+                return await write(number, sent)
+            finally:
+                self._writing.discard(number)
+
+        sent = await self._numbered(channel, client_msg_no, write_noted, is_stream=True)
         if not is_read:
             await close_iterator(pieces)
         return sent
@@ -555,7 +564,9 @@ class Client:
         application asks for the next one. Do not also iterate over the client itself.
         """
         if self._inbox is None:
-            self._inbox = Inbox(self, self.send, self._exchanges, has_api=bool(self._api))
+            self._inbox = Inbox(
+                self, self.send, self._exchanges, self._writing, has_api=bool(self._api)
+            )
         return self._inbox
 
     async def serve(
@@ -577,7 +588,9 @@ class Client:
             raise UsageError("This client already has a reader. Call `serve` or `messages`, once.")
         if answers_max < 1 or answer_seconds_max <= 0:
             raise UsageError("answers_max and answer_seconds_max must be above 0.")
-        self._inbox = Inbox(self, self.send, self._exchanges, has_api=True, is_served=True)
+        self._inbox = Inbox(
+            self, self.send, self._exchanges, self._writing, has_api=True, is_served=True
+        )
         await Conversations(self._inbox, answer, answers_max, answer_seconds_max).run()
 
     async def _read_again(self, message: Message) -> Message | None:

@@ -7,8 +7,8 @@ inbox can repeat a step that failed or was cancelled. A mark can pass a message 
 
 `Client.serve` works on several channels at once. So it tells its inbox when the work on a message
 begins and ends, and pauses a channel whose messages pile up. An open stream of a killed bot lies
-after the position, so the next inbox of `serve` comes across it. If the stream answers no message
-of its channel, no second try will finish it, so the inbox stops it.
+after the position, so the next inbox of `serve` comes across it, and stops it. But a second try may
+still finish an answer. So an open answer first waits in `serve` behind its question.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from __future__ import annotations
 import asyncio
 import logging
 from collections import deque
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Container
 from contextlib import suppress
 from secrets import token_hex
 from time import monotonic
@@ -32,6 +32,7 @@ from zmqim.client.me import Me
 from zmqim.client.messages import Channel, Message, Sender, message_of_row
 from zmqim.client.open_streams import OpenStreams
 from zmqim.client.postponed import Place, Postponed
+from zmqim.client.single_answers import is_answer_number
 from zmqim.errors import RefusedByServer, ZmqimError
 
 INBOX_MEMORY_MAX = 100_000
@@ -82,11 +83,14 @@ class Inbox:
         client: Session,
         send: Sender,
         exchanges: Exchanges,
+        writing: Container[str],
         *,
         has_api: bool,
         is_served: bool = False,
     ) -> None:
+        """`writing` has the client_msg_no of each stream that the client writes now."""
         self._client = client
+        self._writing = writing
         self._send = send
         self._exchanges = exchanges
         self._postponed = Postponed(client.me)
@@ -146,9 +150,16 @@ class Inbox:
         if channel not in self._marks or self._marks[channel] >= question.message_seq:
             self._postponed.add(question)
             await self._try(lambda: self._mark(channel, question.message_seq))
+            if channel not in self._marks:
+                # A server of 0.7 postpones nothing. With a mark, the next start finds the stream.
+                self._postponed.finish(question)
 
     async def skips(self, message: Message) -> bool:
-        """Return True if the message belongs to an exchange between bots that has ended."""
+        """Return True if the message belongs to an exchange between bots that has ended, or is an
+        answer of an earlier start. Stop such an answer if it is still open."""
+        if message.from_uid == self._client.uid:
+            await self._with_retries(lambda: self._stop_if_left(message))
+            return True
         return await self._exchanges.skips(message)
 
     async def begin(self, message: Message) -> None:
@@ -292,13 +303,16 @@ class Inbox:
                 await mark()
 
     async def _read_postponed(self, channel: Channel, sequence: int) -> None:
-        page = await self._call("/messages", channel, message_seqs=[sequence])
-        found = [message_of_row({**row, **_fields_of(channel)}) for row in page.get("messages", ())]
-        if found and self._is_wanted(found[0]):
-            self._postponed.add(found[0])
-            self._offer(found[0], was_missed=True)
+        found = await self._read_message(channel, sequence)
+        if found and self._is_wanted(found):
+            self._postponed.add(found)
+            self._offer(found, was_missed=True)
         else:
             await self._postponed.forget(channel, sequence)
+
+    async def _read_message(self, channel: Channel, sequence: int) -> Message | None:
+        rows = (await self._call("/messages", channel, message_seqs=[sequence])).get("messages")
+        return message_of_row({**rows[0], **_fields_of(channel)}) if rows else None
 
     def _release(self, whole: Message) -> None:
         """Offer a message whose stream has ended, unless it was deleted meanwhile."""
@@ -371,14 +385,23 @@ class Inbox:
             self._behind.append(channel)
 
     def _is_abandoned(self, message: Message) -> bool:
-        """Return True for an open stream of an earlier `serve` of this user."""
+        """Return True for an open stream of an earlier `serve` that answers nothing."""
+        return self._is_left_open(message) and message.client_msg_no.startswith(_SERVED)
+
+    def _is_left_open(self, message: Message) -> bool:
+        """Return True for an open stream of this user that this client does not write."""
         return (
             self._is_served
             and (message.is_streaming or message.has_broken_off)
             and message.from_uid == self._client.uid
-            and message.client_msg_no.startswith(_SERVED)
+            and message.client_msg_no not in self._writing
             and not message.client_msg_no.startswith(self._own_prefix)
         )
+
+    async def _stop_if_left(self, answer: Message) -> None:
+        present = await self._read_message(answer.channel, answer.message_seq)
+        if present and self._is_left_open(present):
+            await self._stop(present)
 
     async def _stop(self, message: Message) -> None:
         """Stop a stream. A server that cannot do so must not hold up the questions."""
@@ -398,6 +421,8 @@ class Inbox:
         if message.message_id in self._seen:
             return
         self._seen[message.message_id] = None
+        if self._is_left_open(message) and is_answer_number(message.client_msg_no):
+            self._ready.append(message)
         if not self._is_wanted(message):
             return
         if self._client.open_streams.hold(message):

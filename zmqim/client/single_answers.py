@@ -12,6 +12,7 @@ So the second try meets the message of the first try, and the state of that mess
 
 from __future__ import annotations
 
+import re
 from collections.abc import Awaitable, Callable
 from hashlib import blake2b
 from secrets import token_hex
@@ -29,6 +30,7 @@ ANSWER_TRIES_MAX = 8
 """Maximum number of failed answers to one question that a client looks at. When reached: the next
 answer gets a random client_msg_no."""
 _READ_SECONDS = 60
+_ANSWER_NUMBER = re.compile("re-[0-9a-f]+-[0-9]+-[0-9a-f]{16}")
 
 Send = Callable[[str, Sent | None], Awaitable[Sent]]
 """Sends the answer under a client_msg_no, or streams it into the message of an earlier try."""
@@ -37,6 +39,11 @@ Send = Callable[[str, Sent | None], Awaitable[Sent]]
 def new_number(question: Message) -> str:
     """Return a random client_msg_no for an answer."""
     return mark_of(question).of_answer().number(token_hex(8))
+
+
+def is_answer_number(number: str) -> bool:
+    """Return True if a client_msg_no has the form that this module gives to answers."""
+    return _ANSWER_NUMBER.fullmatch(number) is not None
 
 
 async def answer_once(

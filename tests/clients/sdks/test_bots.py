@@ -15,6 +15,7 @@ from helpers.real.webhook_application import Application, hooked
 from helpers.repository import ROOT
 
 from zmqim.client import Backend, Client, Lane, RefusedByServer, inbox, serving, text_payload
+from zmqim.client.postponed import Postponed
 
 pytestmark = [pytest.mark.slow, pytest.mark.compiled]
 
@@ -602,6 +603,28 @@ def test_a_restarted_bot_stops_its_abandoned_answer_and_no_other(cluster, is_fir
         old, foreign, *_ = await ada.me.history(uid, start=left.message_seq, upwards=True)
         assert (old.text, old.stopped_by, foreign.is_streaming) == ("half", uid, True)
 
+    play(cluster, scene)
+
+
+@pytest.mark.promise("P33")
+@pytest.mark.parametrize("why", ["the question is recalled", "the server postpones nothing"])
+def test_a_restarted_bot_stops_an_answer_that_no_second_try_finishes(cluster, monkeypatch, why):
+    async def refuse(*_, **__):
+        return False
+
+    async def scene(ada):
+        await ada.send("phoenix", "question")
+        async with served(cluster, "phoenix", lambda one: one.reply(stalling())) as bot:
+            await answer_when(ada, ["phoenix"], lambda one: one.text == "half")
+            cut_off(bot)
+        if "recalled" in why:
+            await ada.me.recall(await ada.me.message("phoenix", 1))
+        async with served(cluster, "phoenix", lambda one: one.reply("unasked")):
+            left = await answer_when(ada, ["phoenix"], lambda one: not one.is_streaming)
+        assert (left.message_seq, left.text, left.stopped_by) == (2, "half", "phoenix")
+
+    if "postpones" in why:
+        monkeypatch.setattr(Postponed, "_set", refuse)
     play(cluster, scene)
 
 
