@@ -7,7 +7,8 @@ Options:
   --as UID      The user. The command logs in as one more device.
   --count N     End after N messages.
   --json        Print one JSON object per line: message_id, message_seq, from_uid, channel_id,
-                channel_type, timestamp, client_msg_no, text, payload (base64), is_streaming.
+                channel_type, timestamp, client_msg_no, text, payload (base64), is_streaming,
+                has_broken_off.
   --whole       With --json: wait for the whole text of a streamed message.
   --data DIR    The data folder of the cluster [default: zmqim-data].
   --server URL  For a cluster on another machine: tcp://HOST:PORT. Several gateways are separated
@@ -105,6 +106,8 @@ def line_of(message: Message, api: str = "") -> str:
         text = "(deleted)"
     elif message.is_streaming:
         text = f"{text} (writing)".lstrip()
+    elif message.has_broken_off:
+        text = f"{text.rstrip()} (broken off)".lstrip()
     elif message.version:
         text += " (edited)"
     line = f"{where}{message.from_uid}: {text}"
@@ -137,6 +140,7 @@ def line_of_json(message: Message) -> str:
             "text": message.text,
             "payload": b64encode(message.payload).decode(),
             "is_streaming": message.is_streaming,
+            "has_broken_off": message.has_broken_off,
         },
         ensure_ascii=sys.stdout.encoding.lower() != "utf-8",  # An escape loses no character.
     )

@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from zmqim.client import Message
-from zmqim.commands.tail import line_of
+from zmqim.commands.tail import line_of, line_of_json
 
 
 def message(text: str, channel_type: int = 1) -> Message:
@@ -43,3 +43,9 @@ def test_a_file_shows_its_facts_and_a_whole_address() -> None:
     }
     for payload, line in lines.items():
         assert line_of(message(payload), "http://api/") == f"bob: {line}"
+
+
+def test_a_stream_whose_writer_has_died_does_not_look_complete():
+    broken = replace(message("half "), has_broken_off=True)
+    assert line_of(broken) == "bob: half (broken off)"
+    assert '"has_broken_off": true' in line_of_json(broken)
