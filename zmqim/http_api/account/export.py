@@ -52,6 +52,7 @@ class Export:
                 add("commands.json", data.messages(commands=True)),
                 add("reactions.json", data.reactions()),
                 add("threads.json", data.threads()),
+                add("postponed.json", data.postponed()),
                 add("reports.json", data.reports()),
                 add("resolved_reports.json", data.resolved_reports()),
                 self._files(),

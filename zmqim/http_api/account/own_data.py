@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncIterator
+from contextlib import suppress
 from datetime import UTC, datetime
 from typing import Any, Final, TypeVar
 
@@ -36,6 +37,7 @@ from zmqim.chat.features.last_seen.model import LastSeenQuery
 from zmqim.chat.features.members.model import ListQuery
 from zmqim.chat.features.messages.model import MessagesQuery, decode_send
 from zmqim.chat.features.overview.model import DEFAULT_SETTINGS, SettingsQuery
+from zmqim.chat.features.postponed.model import PostponedQuery
 from zmqim.chat.features.profiles.model import ProfilesQuery
 from zmqim.chat.features.reports.model import ReportsQuery
 from zmqim.chat.features.threads.model import OwnFollows, OwnFollowsQuery
@@ -165,6 +167,15 @@ class OwnData:
                 ]
                 if not (after := page.next_after):
                     break
+
+    async def postponed(self) -> AsyncIterator[list[Json]]:
+        with suppress(StorageTooOld):  # Nobody can postpone a message until the upgrade ends.
+            found = await self._read(PostponedQuery(self._uid))
+            yield [
+                {"channel_id": one.channel_id, "channel_type": one.channel_type}
+                | {"message_seq": one.sequence}
+                for one in found.messages
+            ]
 
     async def resolved_reports(self) -> AsyncIterator[list[Json]]:
         """Yield the outcomes and notes that the user has given as an admin. The rest of a report

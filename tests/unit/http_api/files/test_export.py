@@ -84,6 +84,7 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     code = rig.done("/group/link_create", **club, needs_approval=True)["code"]
     rig.done("/group/join", code=code, login_uid="ann")
     link = rig.done("/group/link_create", **TEAM, login_uid="ann")
+    rig.done("/conversations/postpone", **TEAM, login_uid="ann", message_seq=4)
 
     response = ask(rig)
     assert response.headers["content-type"] == "application/zip"
@@ -109,6 +110,7 @@ def test_an_export_has_all_own_data_and_nothing_of_others(rig):
     for name in ("commands", "reactions", "resolved_reports"):
         assert found.pop(f"{name}.json") == []
     assert found.pop("threads.json") == []
+    assert found.pop("postponed.json") == [{**TEAM, "message_seq": 4}]
     assert found == {f"files/{kept}/猫.txt": b"kept"}
 
 
