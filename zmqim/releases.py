@@ -226,7 +226,8 @@ V0_8: Final = Release(
     backup_format=6,
     topology_keys={
         "": "backup alerts",
-        "alerts": "format url_env secret_env heartbeat_env public_url minute_ms",
+        "alerts": "format url_env secret_env heartbeat_env public_url minute_ms url_file "
+        "secret_file heartbeat_file",
         "backup": "folder at keep restic restic_days site_files",
         "me": "exchange_messages_max",
         "before_send": "authorization_file",

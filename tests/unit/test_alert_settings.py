@@ -30,6 +30,8 @@ def test_the_table_names_secrets_and_restarts_no_process():
         ('url_env = "A"', "alerts"),
         ('url_env = "A"\nformat = "slak"', "alerts.format"),
         ('url_env = "https://hooks/secret"\nformat = "slack"', "alerts.url_env"),
+        ('url_file = "https://hooks/secret"\nformat = "slack"', "alerts.url_file"),
+        ('url_file = "a"\nformat = "slack"\nsecret_file = "b"', "alerts.secret_file"),
         ('url_env = "A"\nformat = "slack"\nsecret_env = "B"', "alerts.secret_env"),
         ('heartbeat_env = "A"\npublic_url = "http://chat.example.com"', "alerts.public_url"),
         ('heartbeat_env = "A"\npublic_url = "https://a:b"', "alerts.public_url"),

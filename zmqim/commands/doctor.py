@@ -33,7 +33,6 @@ These lines are only advice. The exit code is 0 only if nothing needs a change.
 
 from __future__ import annotations
 
-import os
 import time
 from collections.abc import Mapping
 from typing import Any, Final
@@ -41,12 +40,13 @@ from typing import Any, Final
 from zmqim.background.notifications.services.libraries import missing_library
 from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
-from zmqim.commands.parts.alert_checks import check_alerts, send_test, variables_of
+from zmqim.commands.parts.alert_checks import check_alerts, send_test, values_of
 from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.commands.parts.notification_checks import check_service_key, contact_fault, services_of
 from zmqim.commands.parts.public.checks import check_address
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
+from zmqim.node.alerts.receivers import read_values
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine
@@ -110,10 +110,10 @@ def run(arguments: Mapping[str, Any]) -> int:
 def _test_alert(arguments: Mapping[str, Any]) -> tuple[Topology, list[Check]]:
     if arguments["TOPOLOGY"]:
         topology = load(find(arguments["TOPOLOGY"]), key_needed=False)
-        return topology, [send_test(topology, arguments["--host"] or "", os.environ)]
+        return topology, [send_test(topology, arguments["--host"] or "", read_values(topology))]
     cluster = running_cluster(arguments["--data"] or DATA_FOLDER_DEFAULT)
     topology = cluster.topology()
-    return topology, [send_test(topology, cluster.host, variables_of(cluster) or {})]
+    return topology, [send_test(topology, cluster.host, values_of(cluster) or {})]
 
 
 def _public_address(arguments: Mapping[str, Any], topology: Topology) -> PublicAddress | None:
@@ -148,9 +148,7 @@ def _check_running(cluster: Running, topology: Topology) -> list[Check]:
         *check_public(topology),
         *check_evidence(topology),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
-        *check_alerts(
-            topology, variables_of(cluster), cluster.supervisor().get("alert_faults", ())
-        ),
+        *check_alerts(topology, values_of(cluster), cluster.supervisor().get("alert_faults", ())),
         _versions(found["processes"], build_text()),
         *_hosts(cluster, topology),
         Check(

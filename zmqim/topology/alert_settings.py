@@ -1,6 +1,7 @@
 """The table `[alerts]`. docs/reference/topology.md describes each key.
 
-An address for alerts lets anybody post to the channel, so the table names only its variable.
+An address for alerts lets anybody post to the channel, so the table names only its variable or
+its file.
 """
 
 from __future__ import annotations
@@ -25,7 +26,7 @@ class AlertSettings:
 
     format: str = ""
     url_env: str = ""
-    """The variable with the address for messages. Empty if there is only a heartbeat."""
+    """The variable with the address for messages."""
     secret_env: str = ""
     """The variable with the secret that signs the messages. Empty for no signature."""
     heartbeat_env: str = ""
@@ -33,19 +34,30 @@ class AlertSettings:
     """The address under which users reach `/me/`. Empty for the topology's domain."""
     minute_ms: int = MINUTE_MS
     """The length of a minute in all delays of alerts. Tests shorten it."""
+    url_file: str = ""
+    secret_file: str = ""
+    heartbeat_file: str = ""
+    """These files can change while `zmqim up` runs. A variable that is set wins over its file."""
+
+    @property
+    def has_messages(self) -> bool:
+        """False if there is only a heartbeat."""
+        return bool(self.url_env or self.url_file)
 
 
 def read_alerts(table: Table) -> AlertSettings:
     """Read the table `[alerts]`."""
     table.only(field.name for field in fields(AlertSettings))
-    if "url_env" not in table and "heartbeat_env" not in table:
+    has_messages = "url_env" in table or "url_file" in table
+    signing = [key for key in ("secret_env", "secret_file") if key in table]
+    if not (has_messages or "heartbeat_env" in table or "heartbeat_file" in table):
         table.fault("", 'needs url_env = "ALERT_URL", heartbeat_env = "HEARTBEAT_URL", or both')
-    chosen = table.text("format", None if "url_env" in table else "")
+    chosen = table.text("format", None if has_messages else "")
     if "format" in table and chosen not in FORMATS:
         advice = did_you_mean(chosen, FORMATS) or f"; choose from {', '.join(FORMATS)}"
         table.fault("format", f"there is no format {chosen!r}{advice}")
-    elif "secret_env" in table and chosen not in _SIGNED_FORMATS:
-        table.fault("secret_env", "only feishu and dingtalk sign messages: remove this key")
+    elif signing and chosen not in _SIGNED_FORMATS:
+        table.fault(signing[0], "only feishu and dingtalk sign messages: remove this key")
     return AlertSettings(
         chosen,
         _variable(table, "url_env"),
@@ -53,7 +65,17 @@ def read_alerts(table: Table) -> AlertSettings:
         _variable(table, "heartbeat_env"),
         _public_url(table),
         table.integer("minute_ms", MINUTE_MS, _SHORTEST_MINUTE_MS, MINUTE_MS),
+        _file(table, "url_file"),
+        _file(table, "secret_file"),
+        _file(table, "heartbeat_file"),
     )
+
+
+def _file(table: Table, key: str) -> str:
+    name = table.text(key, "")
+    if key in table and (not name or "://" in name or "\0" in name):
+        table.fault(key, "must be the name of a file, not its content")
+    return name
 
 
 def _variable(table: Table, key: str) -> str:

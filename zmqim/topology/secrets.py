@@ -154,15 +154,19 @@ WORDS: Final = SecretKind(
     may_be_blank=True,
 )
 ALERT_ADDRESS: Final = SecretKind(
-    "alert_url", "address for alerts", ("alerts.url_env",), False, "nobody hears of a problem"
+    "alert_url",
+    "address for alerts",
+    ("alerts.url_file", "alerts.url_env"),
+    False,
+    "nobody hears of a problem",
 )
 ALERT_SECRET: Final = SecretKind(
-    "alert_secret", "secret for alerts", ("alerts.secret_env",), False, "alerts are refused"
+    "alert_secret", "secret for alerts", _keys("alerts"), False, "alerts are refused"
 )
 HEARTBEAT_ADDRESS: Final = SecretKind(
     "heartbeat_url",
     "address for the heartbeat",
-    ("alerts.heartbeat_env",),
+    ("alerts.heartbeat_file", "alerts.heartbeat_env"),
     False,
     "no monitor notices a dead server",
 )
@@ -257,6 +261,19 @@ def secrets_in(topology: Topology, host: str = "") -> list[Secret]:
     return sorted(wanted, key=lambda one: KINDS.index(one.kind))
 
 
+def secrets_of_alerts(topology: Topology) -> Iterator[Secret]:
+    """Yield the secrets that `[alerts]` names."""
+    hosts = tuple([one.name for one in topology.hosts])
+    if alerts := topology.alerts:
+        for kind, file, variable in (
+            (ALERT_ADDRESS, alerts.url_file, alerts.url_env),
+            (ALERT_SECRET, alerts.secret_file, alerts.secret_env),
+            (HEARTBEAT_ADDRESS, alerts.heartbeat_file, alerts.heartbeat_env),
+        ):
+            if file or variable:  # The chat must also serve while nobody hears of its problems.
+                yield Secret(kind, hosts, file, variable, is_required=False)
+
+
 def _of_cluster(topology: Topology) -> Iterator[Secret]:
     hosts = tuple([one.name for one in topology.hosts])
     has_peers = len(hosts) > 1
@@ -265,14 +282,7 @@ def _of_cluster(topology: Topology) -> Iterator[Secret]:
     yield Secret(NAMED_KEYS, hosts, is_required=False)
     needs_bus_key = has_peers and topology.needs_bus_key
     yield Secret(BUS_KEY, hosts, "", BUS_KEY_VARIABLE, is_required=needs_bus_key)
-    if alerts := topology.alerts:
-        for kind, variable in (
-            (ALERT_ADDRESS, alerts.url_env),
-            (ALERT_SECRET, alerts.secret_env),
-            (HEARTBEAT_ADDRESS, alerts.heartbeat_env),
-        ):
-            if variable:  # The chat must also serve while nobody hears of its problems.
-                yield Secret(kind, hosts, variable=variable, is_required=False)
+    yield from secrets_of_alerts(topology)
     for gateway in topology.gateways:
         yield from _of_gateway(topology, gateway)
         for listener in gateway.listeners:

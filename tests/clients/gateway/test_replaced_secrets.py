@@ -29,6 +29,8 @@ def test_the_test_below_replaces_each_file_that_a_topology_can_name():
         if "_file" in key and not key.endswith("_bytes")
     } == {
         ("", "api_key_file"),
+        # test_alert_messages_of_a_server.py replaces a file, and one function reads all three.
+        *(("alerts", f"{name}_file") for name in ("url", "secret", "heartbeat")),
         ("backup", "site_files"),  # No process keeps these files.
         ("before_send", "secret_file"),
         ("before_send", "authorization_file"),

@@ -8,10 +8,13 @@ from contextlib import closing
 from helpers.real.alert_receiver import AlertReceiver
 from helpers.real.running_cluster import topology_text, wait_for, zmqim
 
+from zmqim.commands.parts.alert_checks import values_of
+from zmqim.node.cluster import running_cluster
+
 TABLE = """
 [alerts]
 format = "json"
-url_env = "ALERT_URL"
+url_file = "%s"
 heartbeat_env = "HEARTBEAT_URL"
 minute_ms = 1_500
 """
@@ -19,8 +22,11 @@ BY_LOAD = ("overloaded", "disk_slow")
 """Problems that a busy machine can cause."""
 
 
-def test_a_paused_storage_a_kill_and_lost_data_are_each_told_once(new_cluster, monkeypatch):
-    cluster = new_cluster(topology_text(extra='defaults = "0.8"\npartitions = 2') + TABLE)
+def test_a_paused_storage_a_kill_and_lost_data_are_each_told_once(
+    new_cluster, monkeypatch, tmp_path
+):
+    address = tmp_path / "alert_url"
+    cluster = new_cluster(topology_text(extra='defaults = "0.8"\npartitions = 2') + TABLE % address)
     data, expected = ("--data", str(cluster.data)), []
 
     def hears(*messages):
@@ -32,14 +38,17 @@ def test_a_paused_storage_a_kill_and_lost_data_are_each_told_once(new_cluster, m
         assert heard() == expected
 
     with closing(AlertReceiver()) as receiver:
-        monkeypatch.setenv("ALERT_URL", f"{receiver.url}/SECRET")
+        address.write_text("an old address")
         monkeypatch.setenv("HEARTBEAT_URL", f"{receiver.url}/SECRET")
         cluster.up()
         wait_for(lambda: receiver.beats, 30, "a heartbeat")
-        with monkeypatch.context() as shell:
-            shell.delenv("ALERT_URL")  # Only the service has the variable.
-            assert zmqim("doctor", "--test-alert", *data).returncode == 0
+        address.write_text(f"{receiver.url}/SECRET\n")  # The running server follows the file.
+        assert zmqim("doctor", "--test-alert", *data).returncode == 0
         hears("test ended")
+        with monkeypatch.context() as shell:
+            shell.delenv("HEARTBEAT_URL")  # Only the service has the variable.
+            values = values_of(running_cluster(cluster.data)).values()
+            assert list(values) == [f"{receiver.url}/SECRET"] * 2
 
         os.kill(cluster.pid("storage-1"), signal.SIGSTOP)
         hears("process_down began")

@@ -3,68 +3,77 @@
 from __future__ import annotations
 
 import os
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from typing import Final
 
 from zmqim.errors import DeadlinePassed, UsageError
+from zmqim.formats.saved_text import as_seen
 from zmqim.node.alerts.calls import post_message
 from zmqim.node.alerts.messages import TEST
-from zmqim.node.alerts.receivers import receiver_of, value_of
+from zmqim.node.alerts.receivers import Values, receiver_of
 from zmqim.node.cluster import Running
 from zmqim.node.host_secrets import SECRETS_QUESTION, secrets_in_answer
 from zmqim.node.machine_checks import Check
 from zmqim.topology import Topology
-from zmqim.topology.secrets import secrets_in
+from zmqim.topology.secrets import ALERT_SECRET, HEARTBEAT_ADDRESS, Secret, secrets_of_alerts
 
 _NAME: Final = "alerts"
 _PAGE: Final = "docs/operate/monitor.md"
 
 
-def variables_of(cluster: Running) -> dict[str, str] | None:
-    """Return the variables with secrets that `zmqim up` has, or None if it does not answer."""
+def values_of(cluster: Running) -> Values | None:
+    """Return the secrets of `[alerts]` that `zmqim up` has, or None if it does not answer."""
     try:
         found = secrets_in_answer(cluster.ask_supervisor(SECRETS_QUESTION))
     except (DeadlinePassed, UsageError):
         return None
-    names = {one.name: one.variable for one in secrets_in(cluster.topology(), cluster.host)}
-    return {names[one.name]: os.fsdecode(one.content) for one in found if names.get(one.name)}
+    texts = {one.name: as_seen(os.fsdecode(one.content)) for one in found}
+    wanted = secrets_of_alerts(cluster.topology())
+    return {one.kind: texts[one.name] for one in wanted if texts.get(one.name)}
 
 
 def check_alerts(
-    topology: Topology, variables: Mapping[str, str] | None, faults: Sequence[str] = ()
+    topology: Topology, values: Values | None, faults: Sequence[str] = ()
 ) -> list[Check]:
-    """Check the table and, unless they are None, the variables of `zmqim up`."""
+    """Check the table and, unless they are None, the secrets of `zmqim up`."""
     settings = topology.alerts
     if settings is None:
         # This is the operator's choice. A `change` would fail the scripts that watch the exit code.
         unless = "Prometheus reads the metrics" if topology.metrics else "you run `status --check`"
         return [Check(_NAME, f"nobody would hear of a problem, unless {unless}; see {_PAGE}")]
-    if variables is None:
+    if values is None:
         return [Check(_NAME, "not called; `zmqim doctor --test-alert` tries it")]
-    needed = [settings.url_env or settings.heartbeat_env, settings.secret_env]
-    if unset := [name for name in needed if name and not value_of(name, variables)]:
+    first, *others = secrets_of_alerts(topology)
+    needed = [first, *(one for one in others if one.kind is ALERT_SECRET)]
+    if unset := [one for one in needed if one.kind not in values]:
         return [Check(_NAME, "nobody would hear of a problem", _set(unset[0]))]
     if faults:
         return [Check(_NAME, "the last try has failed", f"{' '.join(faults)} See {_PAGE}")]
-    messages = f"messages go to {settings.format}" if settings.url_env else "no messages"
-    beats = value_of(settings.heartbeat_env, variables)
+    messages = f"messages go to {settings.format}" if settings.has_messages else "no messages"
+    beats = HEARTBEAT_ADDRESS in values
     heartbeat = "with a heartbeat" if beats else "but nobody would hear of a dead server"
     return [Check(_NAME, f"{messages}, {heartbeat}")]
 
 
-def send_test(topology: Topology, host: str, variables: Mapping[str, str]) -> Check:
+def send_test(topology: Topology, host: str, values: Values) -> Check:
     """Send a test message."""
     settings = topology.alerts
-    if settings is None or not settings.url_env:
+    if settings is None or not settings.has_messages:
         return Check(_NAME, "not sent", f"Add [alerts] with url_env to the topology: {_PAGE}")
-    receiver = receiver_of(topology, host, variables)
+    address = next(secrets_of_alerts(topology))
+    receiver = receiver_of(topology, host, values)
     if receiver is None:
-        return Check(_NAME, "not sent", _set(settings.url_env))
+        return Check(_NAME, "not sent", _set(address))
     if fault := post_message(receiver, TEST):
-        change = f"Check the address in {settings.url_env}, and format = {settings.format!r}."
+        place = " or ".join(filter(None, (address.variable, address.file)))
+        change = f"Check the address in {place}, and format = {settings.format!r}."
         return Check(_NAME, f"not sent: {fault}", change)
     return Check(_NAME, "the receiver has taken a test message")
 
 
-def _set(variable: str) -> str:
-    return f"Set the variable {variable}, for example in secrets.env, and restart `zmqim up`."
+def _set(secret: Secret) -> str:
+    if secret.file:
+        return f"Put the {secret.title} into {secret.file}, and let `zmqim up` read this file."
+    return (
+        f"Set the variable {secret.variable}, for example in secrets.env, and restart `zmqim up`."
+    )

@@ -1,25 +1,48 @@
-"""Finds the addresses of `[alerts]` in the variables that the table names."""
+"""Finds the addresses of `[alerts]` in the variables and files that the table names."""
 
 from __future__ import annotations
 
 import socket
 from collections.abc import Mapping
+from contextlib import suppress
+from pathlib import Path
 
-from zmqim.formats.saved_text import as_seen
+from zmqim.errors import UsageError
 from zmqim.node.alerts.messages import Receiver
 from zmqim.topology import Topology
+from zmqim.topology.secrets import (
+    ALERT_ADDRESS,
+    ALERT_SECRET,
+    Secret,
+    SecretKind,
+    secrets_of_alerts,
+)
+
+Values = Mapping[SecretKind, str]
+"""The secrets of `[alerts]`, without those that are empty, missing or unreadable."""
 
 
-def receiver_of(topology: Topology, host: str, variables: Mapping[str, str]) -> Receiver | None:
-    """Return the receiver of messages, or None if the topology or `variables` name none."""
-    settings = topology.alerts
-    if settings is None or not (url := value_of(settings.url_env, variables)):
+def read_values(topology: Topology) -> Values:
+    """Return the secrets that this process finds now."""
+    values = {}
+    for secret in secrets_of_alerts(topology):
+        with suppress(UsageError):
+            if value := secret.value(Path()):  # None of them is in the data folder.
+                values[secret.kind] = value
+    return values
+
+
+def receiver_of(topology: Topology, host: str, values: Values) -> Receiver | None:
+    """Return the receiver of messages, or None without an address."""
+    if topology.alerts is None or ALERT_ADDRESS not in values:
         return None
-    secret = value_of(settings.secret_env, variables)
     name = host or topology.domain or socket.gethostname()
-    return Receiver(settings.format, url, secret, topology.cluster, name)
+    url, secret = values[ALERT_ADDRESS], values.get(ALERT_SECRET, "")
+    return Receiver(topology.alerts.format, url, secret, topology.cluster, name)
 
 
-def value_of(name: str, variables: Mapping[str, str]) -> str:
-    """Return a variable without the white space around it."""
-    return as_seen(variables.get(name, "")) if name else ""
+def lack_of(secret: Secret) -> str:
+    """Return the words for a secret without a value."""
+    if secret.file:
+        return f"the file {secret.file!r} is empty, missing or unreadable"
+    return f"`zmqim up` has no variable {secret.variable}"

@@ -3,14 +3,13 @@ file lets only the first of these starts send a message. The next good start sen
 
 from __future__ import annotations
 
-import os
 import sys
 import time
 from typing import Final
 
 from zmqim.node.alerts.calls import post_message
 from zmqim.node.alerts.core import Alerter
-from zmqim.node.alerts.receivers import receiver_of
+from zmqim.node.alerts.receivers import read_values, receiver_of
 from zmqim.node.alerts.records import State
 from zmqim.node.alerts.state_file import StateFile
 from zmqim.node.disk_problems import disk_problems
@@ -24,7 +23,7 @@ PAUSES_SECONDS: Final = (0, 2, 5)
 
 def tell_refusal(topology: Topology, host: str, data: DataFolder, *, is_data_lost: bool) -> str:
     """Send the alert if it is due. Return why that has failed, or an empty string."""
-    receiver = receiver_of(topology, host, os.environ)
+    receiver = receiver_of(topology, host, read_values(topology))
     if topology.alerts is None or receiver is None:
         return ""
     file = StateFile(topology, data)

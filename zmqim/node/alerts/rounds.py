@@ -6,7 +6,6 @@ watcher's thread runs it.
 
 from __future__ import annotations
 
-import os
 import time
 from contextlib import suppress
 from typing import TYPE_CHECKING, Final
@@ -17,8 +16,9 @@ from zmqim.errors import ZmqimError
 from zmqim.node.alerts.calls import call_heartbeat, post_message
 from zmqim.node.alerts.core import LOOKS_PER_MINUTE, Alerter
 from zmqim.node.alerts.look import Look, Sighting, look_of
+from zmqim.node.alerts.messages import Receiver
 from zmqim.node.alerts.public_probe import PublicProbe
-from zmqim.node.alerts.receivers import receiver_of, value_of
+from zmqim.node.alerts.receivers import Values, lack_of, read_values, receiver_of
 from zmqim.node.alerts.records import Notice
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.board import Post
@@ -29,6 +29,7 @@ from zmqim.node.folders import DataFolder
 from zmqim.node.status.kinds import PUBLIC_ADDRESS_DOWN, SUPERVISOR_PROBLEM
 from zmqim.node.status.problem import Problem
 from zmqim.topology import Topology
+from zmqim.topology.secrets import ALERT_ADDRESS, HEARTBEAT_ADDRESS, secrets_of_alerts
 
 if TYPE_CHECKING:
     from zmqim.node.alerts.watcher import Watcher
@@ -50,22 +51,23 @@ class Rounds:
         self._data = data
         self._core = core
         self._watcher = watcher
-        self._receiver = receiver_of(topology, host, os.environ)
-        self._heartbeat = value_of(settings.heartbeat_env, os.environ)
+        self._host = host
+        self._values: Values = {}
+        self._receiver: Receiver | None = None
+        self._heartbeat = ""
         address = settings.public_url or topology.domain
         self._probe = PublicProbe(address, topology) if address else None
         self._boards = BoardClient()
         self._probed: list[Problem] = []
         self._probe_at = self._beat_at = 0
         core.minute_ms = settings.minute_ms
-        core.can_send, core.has_heartbeat = self._receiver is not None, bool(self._heartbeat)
-        is_unset = settings.url_env and self._receiver is None
-        watcher.note("Alerts", f"`zmqim up` has no variable {settings.url_env}" if is_unset else "")
+        watcher.note("Alerts", "")
         watcher.note("Heartbeats", "")
         watcher.show([])
 
     def run(self) -> None:
         """Make one round."""
+        self._read_secrets()
         # A round can be a little early, and must not then wait for a whole further round.
         minute_ms = self._core.minute_ms - self._core.minute_ms // LOOKS_PER_MINUTE // 2
         began = _now()
@@ -92,6 +94,24 @@ class Rounds:
 
     def close(self) -> None:
         self._boards.close()
+
+    def _read_secrets(self) -> None:
+        """Take over the changed files. If a file has lost its value, the old value stays in use."""
+        found = read_values(self.topology)
+        if found.get(ALERT_ADDRESS) not in (None, self._values.get(ALERT_ADDRESS)):
+            self._watcher.note("Alerts", "")
+        self._values = {**self._values, **found}
+        lacks = []
+        for secret in secrets_of_alerts(self.topology):
+            if secret.kind is ALERT_ADDRESS and secret.kind not in self._values:
+                self._watcher.note("Alerts", lack_of(secret))
+            elif secret.file and secret.kind not in found:
+                lacks.append(lack_of(secret))
+        self._watcher.note("Reads of the files of [alerts]", "; ".join(lacks))
+        self._receiver = receiver_of(self.topology, self._host, self._values)
+        self._heartbeat = self._values.get(HEARTBEAT_ADDRESS, "")
+        self._core.can_send = self._receiver is not None
+        self._core.has_heartbeat = bool(self._heartbeat)
 
     def _is_reachable(self) -> bool:
         return all(one.kind is not PUBLIC_ADDRESS_DOWN for one in self._probed)
