@@ -17,6 +17,7 @@ const FOLDERS = ["client", "components"];
 /** The addresses that pages import. Each has the path of its source. */
 const ENTRIES = [
   ...[
+    "bots",
     "index",
     "internal",
     "notifications",

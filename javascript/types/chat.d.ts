@@ -23,6 +23,8 @@ export class Chat {
         edit: number;
         recall: number;
     };
+    /** The number of messages after which bots stop answering each other, or 0. */
+    get exchangeMessagesMax(): number;
     /** The server's rules for files, or null if it stores none. */
     get files(): {
         bytesMax: number;

@@ -82,11 +82,12 @@ export class Conversation {
     /**
      * Put a message into the outbox, and return it. Its `state` later becomes "sent" or "failed".
      * @param {string | Payload} content
-     * @param {{replyTo?: Message, mention?: string[] | "all"}} [options]
+     * @param {{replyTo?: Message, mention?: string[] | "all", number?: string}} [options]
      */
-    send(content: string | Payload, { replyTo, mention }?: {
+    send(content: string | Payload, { replyTo, mention, number }?: {
         replyTo?: Message;
         mention?: string[] | "all";
+        number?: string;
     }): import("./message.js").Message & Partial<import("./message.js").Message>;
     /**
      * Upload a file, and then send it. Return the message at once: it has the `progress`.

@@ -96,6 +96,11 @@ export class Chat {
     return this.#session.api.timeLimits;
   }
 
+  /** The number of messages after which bots stop answering each other, or 0. */
+  get exchangeMessagesMax() {
+    return this.#session.api.exchangeMessagesMax;
+  }
+
   /** The server's rules for files, or null if it stores none. */
   get files() {
     return this.#session.api.files;

@@ -304,13 +304,13 @@ export class Conversation {
   /**
    * Put a message into the outbox, and return it. Its `state` later becomes "sent" or "failed".
    * @param {string | Payload} content
-   * @param {{replyTo?: Message, mention?: string[] | "all"}} [options]
+   * @param {{replyTo?: Message, mention?: string[] | "all", number?: string}} [options]
    */
-  send(content, { replyTo, mention = [] } = {}) {
+  send(content, { replyTo, mention = [], number } = {}) {
     /** @type {Payload} */
     const payload = typeof content === "string" ? { type: TEXT, content } : { ...content };
     if (mention.length) payload.mention = mention === "all" ? { all: 1 } : { uids: mention };
-    return this.#add(payload, null, replyTo);
+    return this.#add(payload, null, replyTo, number);
   }
 
   /**
@@ -342,7 +342,7 @@ export class Conversation {
    * @param {import("./files/uploads.js").Job | null} job
    * @param {Message} [replyTo]
    */
-  #add(given, job, replyTo) {
+  #add(given, job, replyTo, number = randomDigits()) {
     const sender = this.#session.api.uid;
     if (!sender) throw new ChatError("not_ready", "await chat.ready before the first message");
     // The app can change its objects while the message waits.
@@ -352,7 +352,7 @@ export class Conversation {
     const threadRoot = isReply ? this.find(payload.thread)?.threadRoot || payload.thread : 0;
     if (!isReply) this.showNewest();
     const message = newMessage({
-      number: randomDigits(),
+      number,
       sender,
       time: Date.now(),
       payload,

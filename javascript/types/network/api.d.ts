@@ -19,6 +19,7 @@ export class Api {
         edit: number;
         recall: number;
     };
+    exchangeMessagesMax: number;
     /** @type {{bytesMax: number, isPrivate: boolean} | null} */
     files: {
         bytesMax: number;

@@ -1,9 +1,11 @@
 """The bound on bots that answer each other, with the marks and counts of the SDK."""
 
 import asyncio
+import re
 from random import Random
 
 import pytest
+from helpers.repository import ROOT
 
 from zmqim.client import Client, Me, Message, Sent, UsageError, text_payload
 from zmqim.client.exchanges import NOT_SENT, Exchanges, Mark, counts_in, is_full, mark_of
@@ -57,6 +59,28 @@ def test_forged_marks_and_many_answers_to_a_person_stop_no_other_bot():
     assert may_answer(channel, "translator", answer)
     post(channel, "translator", new_number(question))
     assert may_answer(channel, "translator", answer)
+
+
+@pytest.mark.parametrize("sdk_bots", ["", "b"])
+def test_the_manuals_bot_of_a_backend_stops_beside_its_like_and_beside_the_sdk(sdk_bots):
+    section = (ROOT / "docs/build/webhooks.md").read_text().partition("## A bot in your")[2]
+    manual, channel = {}, []
+    exec(re.search(r"```python\n(.*?)```", section, re.DOTALL)[1], manual)
+    post(channel, "ada")
+    for question in channel:
+        assert len(channel) <= 11
+        event = {"from_uid": question.from_uid, "client_msg_no": question.client_msg_no}
+        event |= {"message_id": question.message_id, "message_idstr": str(question.message_id)}
+        for uid in "ab":
+            if uid not in sdk_bots:
+                number = manual["number_of_answer"](uid, event)
+            else:
+                is_due = question.from_uid != uid and may_answer(channel, uid, question)
+                number = is_due and new_number(question)
+            if number:
+                post(channel, uid, number)
+    assert len(channel) >= 9
+    assert {mark_of(one).origin for one in channel} == {channel[0].message_id}
 
 
 def exchange(bound, *, number=None):

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{N as o}from"./parts/chunk-45ADAMXY.js";export{o as threads};
+import{O as o}from"./parts/chunk-T6I3CBST.js";export{o as threads};

@@ -31,6 +31,7 @@ export class Api {
   /** @type {string[]} */
   features = [];
   timeLimits = { edit: Infinity, recall: Infinity };
+  exchangeMessagesMax = 0;
   /** @type {{bytesMax: number, isPrivate: boolean} | null} */
   files = null;
   /** While this is true, each call fails. */
@@ -107,6 +108,7 @@ export class Api {
       const found = await this.#request("/login", body, "");
       this.features = found.features ?? [];
       this.timeLimits = { edit: found.edit_seconds, recall: found.recall_seconds };
+      this.exchangeMessagesMax = found.exchange_messages_max ?? 0;
       const { files } = found;
       this.files = files ? { bytesMax: files.bytes_max, isPrivate: files.private } : null;
       this.#route = found;
