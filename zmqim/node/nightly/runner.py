@@ -139,6 +139,7 @@ class BackupRunner:
         self._knows_birth = False
         self._child: _Child | None = None
         self._look_at = 0.0
+        self._was_calm = False
         self._asked: dict[str, _Asked] = {}
         self._waiting: _Asked | None = None
         self._serving: _Asked | None = None
@@ -157,9 +158,10 @@ class BackupRunner:
         now = Now(time.time(), time.monotonic())
         settings = None if is_stopping else topology.backup
         has_ended = self._child is not None and self._child.process.poll() is not None
-        if now.steady < self._look_at and settings == self._settings and not has_ended:
+        has_news = has_ended or (settings, is_calm) != (self._settings, self._was_calm)
+        if now.steady < self._look_at and not has_news:
             return
-        self._settings = settings
+        self._settings, self._was_calm = settings, is_calm
         if self._child is not None:
             self._follow(now, self._child)
         if self._child is None and settings is not None:
