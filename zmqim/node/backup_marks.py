@@ -24,6 +24,7 @@ NIGHT_SECONDS: Final = 30 * 3_600
 """Time in which a host with a nightly backup makes one. The alert rules have the same time."""
 EXTERNAL: Final = "backup.external"
 """The operator creates this file in ``run/`` if another tool saves the host's data or backups."""
+_ON_DATA_DISK: Final = b"on the data disk\n"
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,10 +45,10 @@ def mark_backup(data: DataFolder, *, is_whole: bool) -> None:
         _renew(data, "made")
 
 
-def mark_sent(data: DataFolder, *, is_whole: bool) -> None:
-    """Note a try to send a backup to restic."""
+def mark_sent(data: DataFolder, *, is_whole: bool, is_data_disk: bool = False) -> None:
+    """Note a try to send a backup to restic, whose repository may be on the disk of the data."""
     if is_whole or not os.path.exists(data.run / "backup.sent"):
-        _renew(data, "sent")
+        _renew(data, "sent", _ON_DATA_DISK if is_data_disk else b"")
 
 
 def unmark_sent(data: DataFolder) -> None:
@@ -61,9 +62,9 @@ def mark_disk(data: DataFolder, *, is_data_disk: bool) -> None:
     _renew(data, "beside" if is_data_disk else "away")
 
 
-def _renew(data: DataFolder, step: str) -> None:
+def _renew(data: DataFolder, step: str, content: bytes = b"") -> None:
     with suppress(ZmqimError):  # A backup must also work with a full or read-only data folder.
-        write_whole(data.run / f"backup.{step}", b"")
+        write_whole(data.run / f"backup.{step}", content)
 
 
 def backup_ages(data: DataFolder) -> dict[str, float]:
@@ -79,7 +80,7 @@ def backup_state(data: DataFolder, *, has_storages: bool) -> BackupState:
         return BackupState(ages, is_missing=False, is_on_data_disk=False)
     beside, away = _age(data.run / "backup.beside"), _age(data.run / "backup.away")
     # A site may make one backup on each disk. A stale "sent" is reported by its age.
-    is_copied = "sent" in ages or (away is not None and away <= (beside or 0) + NIGHT_SECONDS)
+    is_copied = _is_sent_away(data) or (away is not None and away <= (beside or 0) + NIGHT_SECONDS)
     # The first `zmqim up` creates the lock, and nobody writes into it.
     host_age = _age(data.run / "lock") or 0
     return BackupState(
@@ -87,6 +88,13 @@ def backup_state(data: DataFolder, *, has_storages: bool) -> BackupState:
         is_missing=not ages and host_age > NIGHT_SECONDS,
         is_on_data_disk=beside is not None and not is_copied,
     )
+
+
+def _is_sent_away(data: DataFolder) -> bool:
+    path = data.run / "backup.sent"
+    with suppress(OSError):
+        return path.read_bytes() != _ON_DATA_DISK
+    return os.path.exists(path)  # The script of another user may keep the mark.
 
 
 def _age(path: Path) -> float | None:

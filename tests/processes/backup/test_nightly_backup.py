@@ -67,7 +67,9 @@ def test_a_missed_night_reaches_restic_and_comes_back_on_another_machine(tmp_pat
         run = backup("run", "--drill", "--data", cluster.data)
         assert states(run) == {}
         assert "from restic has 1 message in 1 channel" in run["steps"][-1]["text"]
-        assert not any(one.startswith("backup") for one in alerts_of(cluster))
+        # The repository is on the disk of the data too, so it protects against no broken disk.
+        left = {one for one in alerts_of(cluster) if one.startswith("backup")}
+        assert left == {"backup_on_data_disk"}
         assert PASSWORD not in cluster.output() + json.dumps(cluster.log("supervisor"))
     finally:
         cluster.close()

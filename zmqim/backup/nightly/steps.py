@@ -237,7 +237,9 @@ class Steps:
             # A new link changes a file's ctime. Without the option, restic reads all files again.
             options = "--ignore-ctime", *self._sender.options(own)
             self._restic.run("backup", *options, ".", folder=copy)
-            mark_sent(self._running.folder, is_whole=is_whole(copy, self._running.host))
+            data, place = self._running.folder, self._restic.folder
+            is_beside = place is not None and is_on_disk_of(place, data)
+            mark_sent(data, is_whole=is_whole(copy, self._running.host), is_data_disk=is_beside)
         self._is_unsent = False
         return f"{text}The backup is in the repository of restic, as {self._sender.source}."
 

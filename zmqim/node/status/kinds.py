@@ -37,6 +37,7 @@ BACKUP_DISK_FILLING: Final = Kind(
     "The disk of the backups is filling up.",
     "Make room on that disk, or lower `keep` in [backup].",
     causes=(DISK_FULL,),
+    is_partial=True,  # Backups can fit on such a disk for months, and fail for other reasons.
 )
 DISK_SLOW: Final = Kind(
     "disk_slow",
@@ -388,7 +389,7 @@ BACKUP_MISSING: Final = Kind(
 BACKUP_ON_DATA_DISK: Final = Kind(
     "backup_on_data_disk",
     "The backups are on the disk of the data, so one broken disk loses both.",
-    "Use another disk, or restic: docs/operate/backup.md",
+    "Use another disk, or a repository of restic elsewhere: docs/operate/backup.md",
     minutes=4,
     causes=BACKUP_OLD.causes,
     fails_check=never,

@@ -47,6 +47,7 @@ def host():
     return Host()
 
 
+@pytest.mark.promise("P34")
 @pytest.mark.parametrize("name", sorted(KINDS.keys() - {"unclean_stop"}))
 def test_each_lasting_problem_is_told_within_five_minutes_and_so_is_its_end(host, name):
     assert host.run(4.5, name, serves=False) == [f"{name} began"]
@@ -61,6 +62,7 @@ def test_a_short_problem_is_not_told(host):
     assert host.run(0.75, "disk_full") + host.run(10) == []
 
 
+@pytest.mark.promise("P34")
 def test_a_problem_is_told_again_each_day_also_across_restarts(host):
     assert host.run(5, "disk_full") == ["disk_full began"]
     host.restart()
@@ -92,6 +94,13 @@ def test_a_process_that_has_been_down_for_long_hides_no_new_problem(host):
     assert host.run(5, first, "webhook_failing", "process_down router-1") == [
         "process_down lasts gateway-1 router-1"
     ]
+
+
+def test_a_backup_disk_with_little_room_hides_no_later_failure(host):
+    filling = "backup_disk_filling"
+    assert host.run(5, filling, "backup_failed") == [f"{filling} began"]
+    assert host.run(60, filling) == []
+    assert host.run(5, filling, "backup_not_sent") == ["backup_not_sent began"]
 
 
 def test_short_outages_do_not_hide_that_a_process_dies_again_and_again(host):
