@@ -37,7 +37,7 @@ from zmqim.bus.keys import NO_KEY
 from zmqim.bus.messages import Role
 from zmqim.commands.output.printer import Printer
 from zmqim.commands.parts.browser_link import local_listener, new_link
-from zmqim.commands.parts.cluster_contact import ask_cluster, wait_for_own_name
+from zmqim.commands.parts.cluster_contact import ask_cluster, has_running_peer, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.lost_data import ALLOW_EMPTY, LostData, check_lost_data, check_lost_keys
 from zmqim.commands.parts.notification_checks import library_warnings
@@ -272,7 +272,8 @@ def _tell_refusal(topology: Topology, host: str, data: DataFolder, *, is_data_lo
     if topology.alerts is None:
         with suppress(ZmqimError):  # `zmqim apply` may have added the table from another file.
             topology = load(data.topology, key_needed=False)
-    if topology.alerts is None:
+    # Hosts that run tell of a missing host themselves.
+    if topology.alerts is None or has_running_peer(topology, host):
         return
     # The HTTP client is large, and only a topology with alerts needs it here.
     from zmqim.node.alerts.refused_start import tell_refusal  # noqa: PLC0415

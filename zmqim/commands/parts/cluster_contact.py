@@ -1,5 +1,5 @@
-"""The two things that `zmqim up` needs from the network: its own address, and on an empty disk the
-description of the cluster."""
+"""What `zmqim up` needs from the network: its own address, on an empty disk the description of the
+cluster, and after a refused start whether other hosts run."""
 
 from __future__ import annotations
 
@@ -66,6 +66,11 @@ def ask_cluster(topology: Topology, host: str, data: DataFolder) -> Introduction
         found = bus.ask("join", seconds=ANSWER_S_MAX).values()
     answers = [msgspec.convert(one, Introduction) for one in found]
     return max(answers, key=lambda one: one.version, default=Introduction())
+
+
+def has_running_peer(topology: Topology, host: str) -> bool:
+    """Return True if another host listens on the bus. This needs no key."""
+    return len(topology.hosts) > 1 and bool(_contacts(topology, host))
 
 
 def _contacts(topology: Topology, host: str) -> dict[NodeName, str]:

@@ -28,8 +28,8 @@ def tell_refusal(topology: Topology, host: str, data: DataFolder, *, is_data_los
         return ""
     file = StateFile(topology, data)
     state = file.load()
-    # A person sees a first start and a start at a terminal. Other hosts tell of a missing host.
-    is_seen = state is None or sys.stderr.isatty() or len(topology.hosts) > 1
+    # A person sees a first start and a start at a terminal.
+    is_seen = state is None or sys.stderr.isatty()
     if is_seen and not is_data_lost:
         return ""
     disks = disk_problems(topology, data.path, {"host": host, "alerts": []})

@@ -188,6 +188,7 @@ FAULTS = (
 )
 
 
+@pytest.mark.promise("P34")
 @pytest.mark.parametrize("fault", FAULTS)
 def test_the_receiver_hears_once_of_each_problem_and_of_its_end(fault):
     for seed in SEEDS:

@@ -1,0 +1,44 @@
+"""Who tells that one of several hosts cannot start."""
+
+import socket
+from contextlib import closing
+
+import pytest
+from helpers.real.alert_receiver import AlertReceiver
+
+from zmqim.cli import main
+from zmqim.node.alerts.records import State
+from zmqim.node.alerts.state_file import StateFile
+from zmqim.node.folders import DataFolder
+from zmqim.topology import load
+
+TOPOLOGY = """
+cluster = "test"
+insecure_bus = true
+bus_port = {port}
+host = [{{ name = "a", address = "127.0.0.1" }}, {{ name = "b", address = "127.0.0.2" }}]
+gateway = [{{ name = "gateway-1", host = "b", listeners = ["ws://127.0.0.2:5200"] }}]
+router = [{{ name = "router-1", host = "a" }}]
+storage = [{{ name = "storage-1", host = "b" }}]
+alerts = {{ format = "json", url_env = "ALERT_URL" }}
+"""
+
+
+@pytest.mark.promise("P34")
+@pytest.mark.parametrize("problem", ["data_lost", "start_failed"])
+def test_a_host_tells_of_its_refused_start_only_if_no_other_host_would(
+    problem, tmp_path, monkeypatch
+):
+    witness, path, data = tmp_path / "had-data", tmp_path / "topology.toml", tmp_path / "data"
+    monkeypatch.setenv("ZMQIM_WITNESS", str(witness))
+    monkeypatch.delenv("ZMQIM_API_KEY", raising=False)  # No host of several starts without it.
+    if problem == "data_lost":
+        witness.touch()
+    with closing(AlertReceiver()) as receiver:
+        monkeypatch.setenv("ALERT_URL", receiver.url)
+        up = ["up", str(path), "--host", "b", "--data", str(data)]
+        with socket.create_server(("127.0.0.1", 0)) as other_host:
+            path.write_text(TOPOLOGY.format(port=other_host.getsockname()[1]))
+            StateFile(load(path, key_needed=False), DataFolder(data)).save(State())
+            assert (main(up), receiver.heard()) == (2, [])
+        assert (main(up), main(up), receiver.heard()) == (2, 2, [f"{problem} began"])
