@@ -116,8 +116,11 @@ export class Conversation {
     /**
      * @param {Message} message
      * @param {string | Payload} content A new text, or a whole new payload.
+     * @param {{mention?: string[] | "all"}} [options] `mention` replaces the payload's mentions.
      */
-    edit(message: Message, content: string | Payload): Promise<void>;
+    edit(message: Message, content: string | Payload, { mention }?: {
+        mention?: string[] | "all";
+    }): Promise<void>;
     /** @param {Message} message */
     recall(message: Message): Promise<void>;
     /**

@@ -40,8 +40,8 @@ def wait_count(page, selector, count):
     page.wait(f"deep.querySelectorAll('{selector}').length === {count}")
 
 
-def tabs_of(new_cluster, chromium, features, names):
-    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text())
+def tabs_of(new_cluster, chromium, features, names, top=""):
+    text = top + re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text())
     cluster = new_cluster(f"{text}[me]\nfeatures = {json.dumps(list(features))}\n").up()
     for uid, name in names.items():
         other = "ben" if uid == "ann" else "ann"
@@ -61,7 +61,7 @@ def create_group(page):
 
 def test_three_tabs_play_names_groups_settings_and_blocks(new_cluster, chromium, tmp_path):
     names = {"ann": "Ann Lee", "ben": "Ben", "cy": "<b>Cy</b>"}
-    ann, ben, cy = tabs_of(new_cluster, chromium, UserFeature, names)
+    ann, ben, cy = tabs_of(new_cluster, chromium, UserFeature, names, 'defaults = "0.8"\n')
     create_group(ann)
     assert "/me/group/create" in ann.run(PATHS)
     for page in (ben, cy):
@@ -89,6 +89,14 @@ def test_three_tabs_play_names_groups_settings_and_blocks(new_cluster, chromium,
     cy.wait_text("@ 2", "#conversations li:first-child")
     cy.wait_text("Ann Lee: @cy", "#conversations")
     cy.screenshot(tmp_path / "mention.png")
+    for text, badge in (("Ben, do you?", "2"), ("@cy, or you?", "@ 2"), ("@cy, and you?", "@ 2")):
+        ann.press("ArrowUp")
+        ann.run("deep.querySelector('#text').select()")
+        ann.call("Input.insertText", text=text)
+        ann.press("Enter")
+        ann.wait("deep.querySelector('#text').value === ''")
+        cy.wait_text(text, "#conversations")
+        cy.wait_text(badge, ".unread:not(.quiet)" if "@" in badge else ".unread.quiet")
 
     ann.click("#show-details")
     select(ann, "#role-demo-ben", "admin")

@@ -22,7 +22,7 @@ class Value(msgspec.Struct, array_like=True, frozen=True, gc=False):
 encode: Final = msgspec.msgpack.Encoder().encode
 
 
-def encode_extended(row: Value, old_count: int) -> bytes:
+def encode_extended(row: msgspec.Struct, old_count: int) -> bytes:
     """Encode a row that had `old_count` fields in an earlier release. While its later fields are
     empty, the row has the same bytes as on a replica of that release."""
     fields = msgspec.structs.astuple(row)

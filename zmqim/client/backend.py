@@ -29,6 +29,7 @@ from zmqim.client.messages import (
     Payload,
     Sent,
     message_of_row,
+    object_in,
     payload_bytes,
     text_payload,
 )
@@ -377,11 +378,13 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
 
     async def edit(self, uid: str, message: Message, payload: Payload) -> Message:
         """Replace the payload of a message, and return the edited message. A str becomes a text
-        message that every SDK shows.
+        message that every SDK shows, and keeps the mentions.
 
         Raise `RefusedByServer` with the code "version_conflict" if `message` is out of date.
         """
         content = text_payload(payload) if isinstance(payload, str) else payload_bytes(payload)
+        if isinstance(payload, str) and "mention" in message.json:
+            content = payload_bytes({**object_in(content), "mention": message.json["mention"]})
         body = {
             **_target(uid, message),
             "expected_version": str(message.version),

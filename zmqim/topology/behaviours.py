@@ -59,6 +59,7 @@ class Behaviours:
     offline_skips_hidden: bool = _since(
         V0_8, "msg.offline leaves out blocked senders' messages, and deleted or expired ones"
     )
+    edits_move_mentions: bool = _since(V0_8, "an edit adds and removes mentions")
     redirects_keep_body: bool = _since(
         V0_8, "webhooks and the datasource follow no redirect that would drop the request's body"
     )

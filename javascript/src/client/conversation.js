@@ -309,7 +309,7 @@ export class Conversation {
   send(content, { replyTo, mention = [], number } = {}) {
     /** @type {Payload} */
     const payload = typeof content === "string" ? { type: TEXT, content } : { ...content };
-    if (mention.length) payload.mention = mention === "all" ? { all: 1 } : { uids: mention };
+    if (mention.length) payload.mention = mentionField(mention);
     return this.#add(payload, null, replyTo, number);
   }
 
@@ -409,10 +409,14 @@ export class Conversation {
   /**
    * @param {Message} message
    * @param {string | Payload} content A new text, or a whole new payload.
+   * @param {{mention?: string[] | "all"}} [options] `mention` replaces the payload's mentions.
    */
-  edit(message, content) {
+  edit(message, content, { mention } = {}) {
+    /** @type {Payload} */
+    const payload = typeof content === "string" ? { ...message.payload, content } : { ...content };
+    if (mention) payload.mention = mentionField(mention);
     return this.#change("update", message, {
-      payload: encoded(typeof content === "string" ? { ...message.payload, content } : content),
+      payload: encoded(payload),
       expected_version: String(message.version),
       expected_content_epoch: this.#session.api.epoch?.toString(),
       request_id: randomDigits(),
@@ -591,4 +595,10 @@ export class Conversation {
     });
     await ((await changes.reach(data.change_seq)) ? history.catchUp() : history.pull());
   }
+}
+
+/** @param {string[] | "all"} mention Return a payload's field `mention`, or undefined for nobody. */
+function mentionField(mention) {
+  if (mention === "all") return { all: 1 };
+  return mention.length ? { uids: mention } : undefined;
 }

@@ -85,7 +85,8 @@ export class Message {
   /** @param {string} uid */
   mentions(uid) {
     const { all, uids } = Object(this.payload.mention);
-    return all === 1 || (Array.isArray(uids) && uids.includes(uid));
+    const isForAll = all === true || (Number.isInteger(all) && all !== 0);
+    return isForAll || (Array.isArray(uids) && uids.includes(uid));
   }
 }
 

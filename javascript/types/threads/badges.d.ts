@@ -26,7 +26,7 @@ export class Badges {
      */
     has(badge: "unread" | "mentioned", root: number, seenTo?: number): boolean;
     /** @param {import("../message.js").Message} reply */
-    takeReply({ threadRoot: root, sequence, sender, payload, expiresAt }: import("../message.js").Message): void;
+    takeReply(reply: import("../message.js").Message): void;
     /** @param {Json} event A `thread.updated`. */
     takeEvent({ kind, thread_seq: root, read_seq: read, finished }: Json): void;
     /** Drop the news that the room's new row has. */

@@ -216,7 +216,7 @@ def test_badges_and_the_copy_lose_what_is_gone(project, new_cluster, tmp_path, m
     (folder / "aging").mkdir(parents=True)
     (folder / "aging/sitecustomize.py").write_text(FAST_TIME)
     monkeypatch.setenv("PYTHONPATH", str(folder / "aging"), prepend=":")
-    extra = 'defaults = "0.7"\npartitions = 2'
+    extra = 'defaults = "0.8"\npartitions = 2'
     server = new_cluster(topology(tmp_path, UserFeature, "[retention]\ndays = 1\n", extra=extra))
     run(folder, *NODE, "../counts.mjs", env=environment(server.up()))
 

@@ -46,7 +46,8 @@ def test_each_change_reaches_the_other_user(full_cluster, uids):
             assert (await anext(ben.events())).name == "message_read"
             assert (await ann.receipts(first)).readers == [ben.uid]
 
-            edited = await ann.edit(await ann.edit(first, "second"), "third")
+            edited = await ann.edit(await ann.edit(first, {"mention": {"all": 1}}), "third")
+            assert edited.json["mention"] == {"all": 1}
             assert await code_of(ann.edit(first, "late")) == "version_conflict"
             event = await anext(ben.events())
             assert (event.name, event.channel_id) == ("message_updated", ann.uid)

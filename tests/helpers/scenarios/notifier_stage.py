@@ -14,6 +14,7 @@ from zmqim.chat.channels import canonical_channel_id, route_key_of_user
 from zmqim.chat.features.devices.model import DeviceRow
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.operations import SendMessage
+from zmqim.http_api.conversations.marking import store_read
 from zmqim.http_api.notifications.registration import register_device
 from zmqim.ring.partitions import partition_of
 from zmqim.sim.notifications.phones import committing
@@ -70,6 +71,14 @@ class NotifierStage(Stage):
             DeviceRow(service, token, **fields),
         )
         self._finish(handling(register_device(calls, uid, device, 0)))
+
+    def read(self, uid, upto):
+        calls = partition_calls(self._random, self.plan.partitions)
+        self._finish(handling(store_read(calls, uid, (GROUP, self.group), upto)))
+
+    def conversation(self, uid):
+        state = self.state(partition_of(route_key_of_user(uid), self.plan.partitions))
+        return state.conversations.get(uid, GROUP, self.group)
 
     def say(self, text, to="", kind=GROUP, sender="ann", flags=RED_DOT, **more):
         name = canonical_channel_id(kind, to or self.group, sender)

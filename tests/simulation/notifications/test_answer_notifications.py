@@ -5,6 +5,7 @@ import json
 import pytest
 from helpers.scenarios.notifier_stage import RED_DOT, NotifierStage
 from helpers.scenarios.push_stage import GROUP, Phone
+from msgspec.structs import replace
 
 from zmqim.background.notifications import answers, telling
 from zmqim.background.notifications.services.values import Answer, Outcome
@@ -14,7 +15,8 @@ from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.messages.model import STREAM_SETTING
 from zmqim.chat.features.news.model import AWAITED_STREAM, NOTIFIER
 from zmqim.chat.features.streams.model import AppendEvent, StopStream
-from zmqim.chat.operations import MoveCursor, SendMessage, SetUser
+from zmqim.chat.operations import SendMessage, SetUser
+from zmqim.chat.reading.stream_ends import place_of, stream_news
 from zmqim.wkproto.packets import Ping
 
 pytestmark = pytest.mark.promise("P20")
@@ -56,11 +58,15 @@ class Bot:
         self.stage.commit(StopStream(*self.channel, self.stage.far, self.sent.message_id))
 
     def mark_read(self):
-        self.stage.commit(MoveCursor(self.stage.near, *self.channel, self.sent.sequence))
+        self.stage.read(self.stage.near, self.sent.sequence)
 
 
 def texts(stage, seconds=2):
     return [text for _, text, _ in stage.got(seconds) if text]
+
+
+def place_in(stage, bot):
+    return place_of(stage.state(stage.partition).heads.find(*bot.channel), bot.sent.sequence)
 
 
 def awaited(stage):
@@ -78,6 +84,54 @@ def test_each_kind_of_end_notifies_once_with_the_text(stage):
         assert stage.got(1) == [("phone", TEXT, number)]
         bot.add(EventType.FINISH)
     assert (texts(stage, 3), awaited(stage)) == ([], 0)
+
+
+@pytest.mark.parametrize("end", [EventType.CLOSE, EventType.ERROR, EventType.FINISH, None])
+def test_an_answer_in_another_lane_notifies_once(stage, end, monkeypatch):
+    monkeypatch.setattr(telling, "NEXT_LANE_WAIT_MS_MAX", 1_000)
+    bot = Bot(stage)
+    for lane, visibility in (("status", ""), ("thoughts", "private")):
+        bot.add(EventType.SNAPSHOT, lane, visibility, text="Searching")
+        bot.add(EventType.CLOSE, lane)
+    assert texts(stage) == []
+    bot.add(EventType.DELTA, "answer", delta=TEXT)
+    bot.stop() if end is None else bot.add(end, "answer")
+    assert texts(stage) == [TEXT]
+    bot.add(EventType.FINISH)
+    assert (texts(stage, 3), awaited(stage)) == ([], 0)
+
+
+@pytest.mark.parametrize("pause", [0.1, 1.6, 5])
+@pytest.mark.parametrize("lane", ["main", "answer", "in the finish"])
+def test_the_answer_after_an_ended_lane_is_not_lost(stage, lane, pause, monkeypatch):
+    monkeypatch.setattr(telling, "NEXT_LANE_WAIT_MS_MAX", 1_000)
+    bot = Bot(stage)
+    bot.add(EventType.CLOSE, "plan", snapshot={"text": "Look it up"})
+    assert texts(stage, pause) == (["Look it up"] if pause > 1 else [])
+    if lane == "in the finish":
+        bot.add(EventType.FINISH, snapshot={"text": TEXT})
+    else:
+        bot.add(EventType.DELTA, lane, delta=TEXT)
+        bot.add(EventType.CLOSE, lane)
+    assert (texts(stage, 5), awaited(stage)) == ([TEXT], 0)
+
+
+@pytest.mark.parametrize("ahead", ["reader", "writer"])
+def test_no_clock_decides_whether_the_end_was_read(stage, ahead):
+    stage.plugin.kill()
+    bot = Bot(stage)
+    bot.mark_read()
+    bot.finish()
+    row = stage.conversation(stage.near)
+    news = stream_news(stage.state(stage.partition), place_in(stage, bot))
+    skew_ms = 3_600_000 if ahead == "writer" else -3_600_000
+    run = replace(news.run, last_ms=news.last_ms + skew_ms)
+    assert telling.tells_read_answer(run, row)
+    bot.mark_read()
+    assert not telling.tells_read_answer(run, stage.conversation(stage.near))
+    row = stage.conversation(stage.near)
+    bot.mark_read()
+    assert stage.conversation(stage.near) == row
 
 
 def test_a_beginning_with_words_notifies_too_and_a_private_lane_stays_private(stage):

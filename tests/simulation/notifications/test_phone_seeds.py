@@ -11,6 +11,7 @@ from zmqim.background.notifications.answers import Answers
 from zmqim.background.notifications.follower import Follower
 from zmqim.background.notifications.stages import delivery, plans, pushes
 from zmqim.background.notifications.stages.delivery import Delivery
+from zmqim.ids import ms_of
 from zmqim.sim.run import run
 from zmqim.sim.users.people.clients import Manners
 from zmqim.sim.world import SECOND
@@ -24,7 +25,7 @@ PLAN = replace(
     readers=False,
     rivals=False,
     phones=10,
-    skew_ms=0,
+    skew_ms=2_000,
     faults=("kill_gateway", "kill_gateway", "kill_storage", "cut_one_way"),
     fault_pause_ms=(2_000, 5_000),
     safety_us=12 * SECOND,
@@ -67,6 +68,11 @@ def test_each_phone_is_notified_and_ends_with_the_right_badge(seed):
         pytest.param(
             (telling, "tells_read_answer", lambda *_: False),
             id="an early read mark swallows the answer",
+            marks=pytest.mark.soak,
+        ),
+        pytest.param(
+            (telling, "covers_end", lambda run, row: ms_of(row.hlc) > run.last_ms),
+            id="clocks decide whether the end was read",
             marks=pytest.mark.soak,
         ),
         pytest.param(changed_pushes(may_be_stored=True), id="a badge displaces the stored alert"),

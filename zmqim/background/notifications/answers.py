@@ -31,6 +31,8 @@ class _Answer:
     may_be_stored: bool
     taken_at: float | None = None
     """The `taken_at` of the work item for the end, or None while the stream grows."""
+    taken_event: int = 0
+    """The event that this work item has as the end."""
 
 
 class Answers:
@@ -55,9 +57,14 @@ class Answers:
         for stream in streams:
             known = self._answers.get(stream.place)
             if known is not None:
+                if stream.is_new and _last_event(stream) != known.taken_event:
+                    known.taken_at = None
                 known.stream = stream
             elif stream.is_new or (are_stored and stream.place not in self._finished):
-                self._answers[stream.place] = _Answer(stream, are_stored, are_stored)
+                # An answer that ends again may still have the row of its first end.
+                has_row = are_stored or stream.place in self._finished
+                self._finished.pop(stream.place, None)
+                self._answers[stream.place] = _Answer(stream, are_stored, has_row)
 
     def take_due(self, now: float, fresh: Container[bytes], wall_ms: int) -> list[tuple[Name, Run]]:
         """Return a run for each answer whose time has come. Only the state of the streams in
@@ -68,10 +75,10 @@ class Answers:
             stream = one.stream
             is_due = stream.place in fresh and telling.is_answer_due(stream, wall_ms)
             if is_due or number < len(growing) - AWAITED_STREAMS_MAX:
-                one.taken_at = now
+                one.taken_at, one.taken_event = now, _last_event(stream)
                 if stream.run is not None:
                     end_ms = stream.last_ms
-                    if not stream.has_ended:
+                    if not (stream.has_ended or stream.is_resting):
                         end_ms = min(wall_ms, end_ms + telling.ANSWER_WAIT_MS_MAX)
                     runs.append((stream.channel, replace(stream.run, last_ms=end_ms)))
         return runs
@@ -107,4 +114,8 @@ class Answers:
             if place in self._answers:
                 self._answers[place].is_stored = True
         for place in change.ended:
-            del self._finished[place]
+            self._finished.pop(place, None)
+
+
+def _last_event(stream: StreamNews) -> int:
+    return 0 if stream.run is None or stream.run.end is None else stream.run.end.event

@@ -16,6 +16,7 @@ from zmqim.background.notifications.work_items import Name, WorkItem
 from zmqim.chat.features.news.model import (
     NEWS_STREAMS_MAX,
     NOTIFIER,
+    EditNews,
     NewsPage,
     NewsQuery,
     Run,
@@ -58,6 +59,7 @@ class Follower:
         uids: dict[str, None] = {}
         reads: dict[str, set[Name]] = {}
         streams: set[bytes] = set()
+        edits: list[EditNews] = []
         read_count = 0
         before = self._cursor.upto
         for _ in range(BACKLOG_PAGES_MAX):
@@ -67,6 +69,7 @@ class Follower:
             for kind, channel_id, run in page.runs:
                 runs[kind, channel_id] = joined(runs.get((kind, channel_id), run), run)
             streams.update(one.place for one in page.awaited + page.streams)
+            edits += page.edits
             channels.update(dict.fromkeys(page.channels))
             uids.update(dict.fromkeys(page.uids))
             for uid, kind, channel_id in page.conversations:
@@ -74,7 +77,7 @@ class Follower:
                 read_count += (kind, channel_id) not in names
                 names.add((kind, channel_id))
             size = len(runs) + len(channels) + len(streams) + max(len(uids), read_count)
-            if not page.more or size >= BACKLOG_NAMES_MAX:
+            if not page.more or size + len(edits) >= BACKLOG_NAMES_MAX:
                 break
         now = asyncio.get_running_loop().time()
         for name, run in self._answers.take_due(now, streams, self._tools.wall_ms()):
@@ -86,8 +89,19 @@ class Follower:
         recount = WorkItem(now, recounts=True, is_bulk=len(uids) > BULK_MEMBERS_MIN)
         for uid in uids:
             self._audience.users.add(uid, recount._replace(reads=frozenset(reads.get(uid, ()))))
+        for edit in edits:
+            self._pass_on_edit(edit, now)
         if self._cursor.upto > before:
             self._steps.append((now, self._cursor.upto))
+
+    def _pass_on_edit(self, edit: EditNews, now: float) -> None:
+        """A mention can change the badge, end a notification, or cause the message's first one."""
+        runs = {} if edit.run is None else {edit.channel: edit.run}
+        work_item = WorkItem(now, runs, recounts=True)
+        if edit.uid is None:
+            self._audience.add(edit.channel, work_item)
+        else:
+            self._audience.users.add(edit.uid, work_item)
 
     async def _next_page(self) -> NewsPage | None:
         cursor, reads, sweeps = self._cursor, self._tools.reads, self._delivery.sweeps

@@ -30,6 +30,7 @@ class Shown(NamedTuple):
     has_text: bool
     was_read: bool = False
     """True for an answer whose message the user had marked as read before its end."""
+    is_of_edit: bool = False
 
 
 @dataclass(slots=True)

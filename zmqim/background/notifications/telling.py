@@ -13,6 +13,7 @@ from __future__ import annotations
 from enum import Enum, auto
 
 from zmqim.background.notifications.records import NotificationState as State
+from zmqim.background.notifications.screens import Shown
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.messages.model import DELETED_FLAG, SendMessage
 from zmqim.chat.features.news.model import Run, StreamNews, may_notify
@@ -28,6 +29,9 @@ from zmqim.limits import STREAM_SILENCE_MS_MAX
 ANSWER_WAIT_MS_MAX = STREAM_SILENCE_MS_MAX
 """Maximum time for which the notifier waits for the next event of a stream. When reached: devices
 get the text so far. Readers see the stream as failed from the same moment."""
+NEXT_LANE_WAIT_MS_MAX = 5_000
+"""Maximum time for which the notifier waits for the next lane of a stream without `main` whose
+lanes have all ended. When reached: devices get the text so far."""
 
 
 class Step(Enum):
@@ -53,7 +57,8 @@ def never_told(uid: str, send: SendMessage, *, counts_all: bool) -> State | None
 
 def is_answer_due(stream: StreamNews, wall_ms: int) -> bool:
     """Return True if a stream has ended, or if its sender has abandoned it."""
-    return stream.has_ended or wall_ms - stream.last_ms > ANSWER_WAIT_MS_MAX
+    wait_ms = NEXT_LANE_WAIT_MS_MAX if stream.is_resting else ANSWER_WAIT_MS_MAX
+    return stream.has_ended or wall_ms - stream.last_ms > wait_ms
 
 
 def informed_sender(run: Run, *, has_threads: bool) -> str:
@@ -84,13 +89,34 @@ def before_count(notify: str, *, is_banned: bool) -> State | None:
     return State.MUTED if notify == "none" else None
 
 
+def has_heard(run: Run, notify: str) -> bool:
+    """Return True if a run brings only a mention, of a message that had its turn before."""
+    return run.is_only_mention and notify == "all"
+
+
+def is_repeat(run: Run, sequence: int, shown: Shown | None) -> bool:
+    """Return True if a device shows this message, and an edit would make it ring again. The turn
+    of a message can come after its edit, and then the message has the new mention."""
+    if shown is None or shown.sequence != sequence or run.end is not None:
+        return False
+    return run.is_of_edit or shown.is_of_edit
+
+
 def tells_read_answer(run: Run, row: ConversationRow) -> bool:
     """Return True if the run's last message notifies although the user may have marked it as read.
     That needs an end of its stream that the user has seen nowhere."""
     if run.end is None or run.end.is_seen or run.is_acknowledged:
         return False
-    was_read_later = row.read >= run.last and ms_of(row.hlc) > run.last_ms
-    return row.joined < run.last and not was_read_later
+    return row.joined < run.last and not (row.read >= run.last and covers_end(run, row))
+
+
+def covers_end(run: Run, row: ConversationRow) -> bool:
+    """Return True if the user's read mark is from after the end of the run's stream."""
+    if run.end is not None and run.end.log_index:
+        return row.ends_upto >= run.end.log_index
+    # An abandoned stream has not changed for half an hour, so the clocks of hosts are good enough.
+    # They also decide until an upgrade from 0.7 is finished.
+    return ms_of(row.hlc) > run.last_ms
 
 
 def without_message(run: Run, *, is_member: bool, needs_mention: bool) -> State:

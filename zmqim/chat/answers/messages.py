@@ -10,6 +10,7 @@ from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.look_up import messages_by
 from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.stream_ends import ends_upto
 from zmqim.chat.reading.threads import ThreadPages
 from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
@@ -40,7 +41,8 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
     else:
         found = state.messages.run(channel, first, last, down=not upwards, bytes_max=PULL_BYTES_MAX)
     if not found:
-        return MessagesPage([], False, visible, first_sequence=kept, epoch=state.changes.epoch)
+        ends = ends_upto(state, channel) if query.for_mark else 0
+        return MessagesPage([], False, visible, [], kept, state.changes.epoch, ends)
     found, streams = reader.shown(found, 0 if query.command else query.streams, not upwards)
     more = found[-1].sequence < bound if upwards else found[0].sequence > bound
     return MessagesPage(found, more, visible, streams, kept, state.changes.epoch)

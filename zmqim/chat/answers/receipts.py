@@ -19,15 +19,18 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.counting import Counting
 from zmqim.chat.reading.read_events import announce_read, announce_reads, prepare_mark
 from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.stream_ends import ends_upto
 from zmqim.chat.reading.unread import UnreadMessages
 
 
 def _readable(state: Tables, query: ReadableQuery, hlc: int) -> Positions:
     sequences: list[int] = []
+    ends: list[int] = []
     for mark in query.marks:
         reader = Reader(state, state.heads.find(mark.channel_type, mark.channel_id), mark.uid, hlc)
         sequences.append(0 if reader.is_stranger or not mark.uid else reader.last)
-    return Positions(sequences)
+        ends.append(ends_upto(state, reader.channel))
+    return Positions(sequences, ends_upto=ends)
 
 
 def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:

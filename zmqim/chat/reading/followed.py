@@ -76,8 +76,10 @@ class FollowedThreads:
         return 0
 
     def last_mention(self, root: int) -> int:
-        """Return the last unread reply that mentions the member, or 0."""
-        for sequence in self.follows[root].mentions:
+        """Return the last unread reply that mentions the member or everybody, or 0."""
+        thread = self._state.threads.get(self._channel.chan16, root)
+        of_all = () if thread is None else thread.mentions_of_all
+        for sequence in sorted([*self.follows[root].mentions, *of_all], reverse=True):
             is_unread = self.read_upto(root) < sequence <= self._last(root)
             if is_unread and self._is_shown(root, sequence):
                 return sequence

@@ -4,13 +4,13 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.changes.model import EditMessage, RecallMessage
 from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.leftovers.model import DropConversations
 from zmqim.chat.features.messages.model import STREAM_SETTING, SendMessage, decode_send
-from zmqim.chat.features.news.model import NewsPage, NewsQuery, Run, joined, may_notify
+from zmqim.chat.features.news.model import EditNews, NewsPage, NewsQuery, Run, joined, may_notify
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.receipts.model import MarkRead
@@ -20,8 +20,16 @@ from zmqim.chat.features.threads.model import FollowThread, ReadThread, root_in
 from zmqim.chat.machine.state import ChatState
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.reading.changed_counts import ChangedCounts
+from zmqim.chat.reading.edited_mentions import news_of_edit
 from zmqim.chat.reading.reader import message_at
-from zmqim.chat.reading.stream_ends import is_blank, place_named, place_of, run_of, stream_news
+from zmqim.chat.reading.stream_ends import (
+    ends_again,
+    is_blank,
+    place_named,
+    place_of,
+    run_of,
+    stream_news,
+)
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import Content
 from zmqim.errors import SegmentDamaged
@@ -37,13 +45,14 @@ class News:
         self._hides_blocked = query.hides_blocked
         self._awaits = query.streams is not None
         self._streams = dict.fromkeys(query.streams or (), False)
-        """The places of streams, with True for those that begin in these entries."""
+        """The places of streams, with True for those that begin or end again in these entries."""
         self._changed = ChangedCounts(state)
         self._runs: dict[tuple[int, str], Run] = {}
         self._senders: dict[tuple[int, str], str] = {}
         self._channels: dict[tuple[int, str], None] = {}
         self._uids: dict[str, None] = {}
         self._conversations: dict[tuple[str, int, str], None] = {}
+        self._edits: list[EditNews] = []
         self._has_content = False
         self._last_ms = 0
 
@@ -54,12 +63,15 @@ class News:
         if OPERATIONS[type(operation)].content is not Content.NONE:
             self._has_content = True
         self._changed.add(operation)
-        if isinstance(operation, (SendMessage, AppendEvent, StopStream)):
+        if isinstance(operation, (SendMessage, EditMessage, AppendEvent, StopStream)):
             try:
                 if isinstance(operation, SendMessage):
                     self._add_message(hlc, payload, operation)
+                elif isinstance(operation, EditMessage):
+                    if operation.moves_mentions:
+                        self._edits += news_of_edit(self._state, operation, hlc)
                 else:
-                    self._add_event(operation)
+                    self._add_event(hlc, operation)
             except SegmentDamaged as fault:
                 if not self._state.sealed.is_known(fault):
                     raise
@@ -103,10 +115,13 @@ class News:
         run = run_of(send, sequence, self._last_ms)
         self._runs[name] = joined(self._runs[name], run) if name in self._runs else run
 
-    def _add_event(self, event: AppendEvent | StopStream) -> None:
+    def _add_event(self, hlc: int, event: AppendEvent | StopStream) -> None:
         may_end = isinstance(event, StopStream) or event.event_type in ENDING
         if self._awaits and may_end and (place := place_named(self._state, event)):
-            self._streams.setdefault(place, False)
+            is_new = self._streams.get(place, False)
+            self._streams[place] = is_new or ends_again(
+                self._state, place, event, hlc, self._counts_all
+            )
 
     def _sender_before(self, name: tuple[int, str], sequence: int) -> str:
         if name in self._senders:
@@ -127,6 +142,7 @@ class News:
             uids=list(self._uids),
             conversations=list(self._conversations),
             changed=self._changed.all(),
+            edits=self._edits,
             streams=[
                 replace(stream_news(self._state, place), is_new=is_new)
                 for place, is_new in self._streams.items()

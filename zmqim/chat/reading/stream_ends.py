@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Final, NamedTuple
 
 import msgspec
 
-from zmqim.chat.codes import StreamStatus
+from zmqim.chat.codes import PUBLIC, EventType, StreamStatus
 from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import (
+    STREAM_SETTING,
     MessageRow,
     SendMessage,
     StreamView,
@@ -22,9 +23,11 @@ from zmqim.chat.features.news.model import (
     Run,
     StreamEnd,
     StreamNews,
+    may_notify,
 )
-from zmqim.chat.features.streams.model import MAIN_KEY, AppendEvent, StopStream
-from zmqim.chat.features.streams.snapshots import text_in_snapshot
+from zmqim.chat.features.streams.model import MAIN_KEY, STREAM, AppendEvent, LaneRow, StopStream
+from zmqim.chat.features.streams.rows import Stream, has_open_lane
+from zmqim.chat.features.streams.snapshots import snapshot_after, text_in_snapshot
 from zmqim.chat.features.threads.model import root_in
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
@@ -33,8 +36,25 @@ from zmqim.chat.reading.streams import last_event_hlc
 from zmqim.chat.schema.row_kinds import CHAN_BYTES
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import ms_of
+from zmqim.releases import V0_8
+
+MARKED_STREAMS_MAX: Final = 4
+"""Maximum number of a channel's newest streams whose ends a read mark looks at. When reached: an
+older stream that has ended after all of these can notify although its user has read the end."""
 
 _OPEN: Final = int(StreamStatus.OPEN)
+_SIDE_KEYS: Final = ("status", "sources")
+"""Apps show these lanes beside an answer."""
+
+
+class _End(NamedTuple):
+    """The event that ends an answer: its number, its log index, and its stamp if that is known."""
+
+    event: int
+    log_index: int
+    hlc: int
+    may_go_on: bool = False
+    """True if all lanes are closed, but the writer may still open the next one."""
 
 
 class _Beginning(msgspec.Struct):
@@ -105,18 +125,86 @@ def _stream_news(state: Tables, place: bytes) -> StreamNews | None:
     if message is None or is_deleted(message):
         return None
     stream = state.streams.rows.at(place)
-    stamp, has_ended, event = message.hlc, False, 1
-    if stream is not None:
-        row, main = stream.row, stream.lane(MAIN_KEY)
-        if main is not None and main.status != _OPEN:
-            stamp, has_ended, event = main.hlc, True, main.last
-        else:
-            # No connection has got the end of a stream that has none.
-            has_ended, event = row.finished, row.last if row.finished else row.last + 1
-            stamp = max(stamp, last_event_hlc(state, channel, [message]))
+    end = None if stream is None else _end_of(state, stream)
+    stamp = (0 if end is None else end.hlc) or last_event_hlc(state, channel, [message])
+    if end is None:
+        # No connection has got the end of a stream that has none.
+        named = StreamEnd(message.message_id, 1 if stream is None else stream.row.last + 1)
+    else:
+        named = StreamEnd(message.message_id, end.event, False, _for_marks(state, end.log_index))
     run = run_of(decode_send(message.operation), sequence, ms_of(message.hlc))
-    run = msgspec.structs.replace(run, end=StreamEnd(message.message_id, event))
-    return StreamNews(place, (head.channel_type, head.channel_id), run, has_ended, ms_of(stamp))
+    return StreamNews(
+        place,
+        (head.channel_type, head.channel_id),
+        msgspec.structs.replace(run, end=named),
+        has_ended=end is not None and not end.may_go_on,
+        last_ms=ms_of(max(stamp, message.hlc)),
+        is_resting=end is not None and end.may_go_on,
+    )
+
+
+def _end_of(state: Tables, stream: Stream) -> _End | None:
+    """An answer ends with its lane `main`. Without that lane, it ends with the last open lane."""
+    row, main = stream.row, stream.lane(MAIN_KEY)
+    if main is not None and main.status != _OPEN:
+        return _End(main.last, main.index, main.hlc)
+    if has_open_lane(row):
+        return None
+    finish = state.streams.rows.finish_of(stream)
+    last = max(row.lanes, key=lambda lane: lane.last, default=None)
+    if last is not None and any(_may_be_answer(lane) for lane in row.lanes):
+        if finish is None:
+            return _End(last.last, last.index, last.hlc, may_go_on=True)
+        has_text = bool(snapshot_after(b"", [(finish.event_type, finish.payload)]))
+        if last.index < finish.index and not has_text:
+            return _End(last.last, last.index, last.hlc)  # The FINISH adds nothing.
+    if finish is None:
+        return None
+    is_of_finish = last is not None and last.index == finish.index
+    return _End(row.last, finish.index, last.hlc if last is not None and is_of_finish else 0)
+
+
+def _may_be_answer(lane: LaneRow) -> bool:
+    return lane.visibility == PUBLIC and lane.event_key not in _SIDE_KEYS
+
+
+def ends_again(
+    state: Tables, place: bytes, event: AppendEvent | StopStream, hlc: int, counts_all: bool
+) -> bool:
+    """Return True if this applied entry ends an answer that may have notified before, because its
+    writer has paused between two lanes."""
+    stream = state.streams.rows.at(place)
+    end = None if stream is None else _end_of(state, stream)
+    if stream is None or end is None:
+        return False
+    is_finish = isinstance(event, AppendEvent) and event.event_type == EventType.FINISH
+    is_the_end = end.hlc == hlc if end.hlc else is_finish
+    earlier = [lane for lane in stream.row.lanes if lane.index < end.log_index]
+    if not is_the_end or not any(_may_be_answer(lane) for lane in earlier):
+        return False
+    channel = state.heads.find(event.channel_type, event.channel_id)
+    message = message_at(state, channel, stream.sequence, 0)
+    send = None if message is None else decode_send(message.operation)
+    return send is not None and send.setting & STREAM_SETTING > 0 and may_notify(send, counts_all)
+
+
+def ends_upto(state: Tables, channel: Channel) -> int:
+    """Return `ConversationRow.ends_upto` for a person who reads the channel now. The result changes
+    only when an answer ends, so a repeated mark needs no log entry."""
+    if not channel.exists:
+        return 0
+    newest = 0
+    for key, _ in state.rows.last(STREAM, (channel.chan16,), MARKED_STREAMS_MAX):
+        stream = state.streams.rows.at(place_of(channel, key[1]))
+        end = None if stream is None else _end_of(state, stream)
+        if end is not None:
+            newest = max(newest, end.log_index)
+    return _for_marks(state, newest)
+
+
+def _for_marks(state: Tables, log_index: int) -> int:
+    """Return 0 while processes may run whose read marks name no end."""
+    return log_index if state.version.number >= V0_8.log_version else 0
 
 
 def has_written_since(state: Tables, channel: Channel, uid: str, message: MessageRow) -> bool:
@@ -131,9 +219,12 @@ def has_written_since(state: Tables, channel: Channel, uid: str, message: Messag
 
 
 def answer_in(view: StreamView) -> str:
-    """Return the text of the lane `main`. One character more than a notification shows says that
-    the text goes on."""
-    for lane in view.lanes:
-        if lane.event_key == MAIN_KEY:
-            return text_in_snapshot(lane.snapshot).strip()[: NOTIFICATION_CHARACTERS_MAX + 1]
+    """Return the text of the lane `main`, or else that of the last lane with a text. One character
+    more than a notification shows says that the text goes on."""
+    lanes = [lane for lane in view.lanes if lane.event_key not in _SIDE_KEYS]
+    lanes.sort(key=lambda lane: (lane.event_key == MAIN_KEY, lane.last), reverse=True)
+    for lane in lanes:
+        text = text_in_snapshot(lane.snapshot).strip()
+        if text:
+            return text[: NOTIFICATION_CHARACTERS_MAX + 1]
     return ""

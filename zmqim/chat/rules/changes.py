@@ -42,13 +42,15 @@ from zmqim.chat.features.files.model import BY_MESSAGE
 from zmqim.chat.features.groups.rows import group_of, lacks_right, moderates
 from zmqim.chat.features.history.rows import RED_DOT, announces_stream, is_deleted
 from zmqim.chat.features.messages.model import MessageRow, decode_send
+from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.change_details import counts_of, with_change
+from zmqim.chat.rules.edited_mentions import adds_mention_of_all, move_mentions
 from zmqim.chat.rules.named_messages import message_at
 from zmqim.ids import ms_of
-from zmqim.releases import V0_4, V0_7
+from zmqim.releases import V0_4, V0_7, V0_8
 
 _decode_edit: Final = msgspec.msgpack.Decoder(EditRow).decode
 _decode_first: Final = msgspec.msgpack.Decoder(FirstAnswer).decode
@@ -105,6 +107,7 @@ def _announced(
     change: MessageChange,
     kind: str,
     details: ChangeDetails,
+    events: list[Derived] | None = None,
 ) -> Change:
     """Return the result and the event of a change that is in the feed."""
     state.changes.trim(channel.chan16, state.messages.first_kept(channel))
@@ -113,7 +116,7 @@ def _announced(
         kind, str(change.message_id), str(sequence), str(result.version), result.change, change.uid
     )
     notice = state.event(channel, UPDATED_KIND, body)
-    return Change(with_change(state, channel, sequence, notice, details), result=result)
+    return Change(with_change(state, channel, sequence, notice, details), events or [], result)
 
 
 def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
@@ -137,6 +140,13 @@ def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
         return _refused(Refusal.VERSION, f"the message has the version {row.version}")
     if row.version >= EDITS_MAX:
         return _refused(Refusal.EDITS, f"a message can be edited at most {EDITS_MAX} times")
+    events: list[Derived] = []
+    if edit.moves_mentions and state.version.number >= V0_8.log_version:
+        old = _present_payload(state, chan16, message)
+        needs_right = edit.actor != Actor.BACKEND and adds_mention_of_all(old, edit.payload)
+        if needs_right and lacks_right(state, channel, edit.uid, controls.MENTION_ALL):
+            return _refused(Refusal.ROLE, "only owners and admins mention all in this group")
+        events = move_mentions(state, channel, message, old, edit.payload)
     if edit.frees_files and state.version.number >= V0_7.log_version:
         _free_files(state, chan16, message, edit.payload)
     audience = state.heads.find(*members_channel(edit.channel_type, edit.channel_id))
@@ -150,7 +160,13 @@ def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
     first = FirstAnswer(edit.digest, _present(state, channel, sequence))
     state.rows.put(EDIT_REQUEST, (chan16, sequence, edit.edit_id), encode(first))
     details: ChangeDetails = {"payload": edit.payload, "updated_at_ms": ms_of(hlc)}
-    return _announced(state, channel, sequence, edit, "edit", details)
+    return _announced(state, channel, sequence, edit, "edit", details, events)
+
+
+def _present_payload(state: Tables, chan16: bytes, message: MessageRow) -> bytes:
+    for _, body in state.rows.scan(EDIT, (chan16, message.sequence), 1):  # The newest edit.
+        return _decode_edit(body).payload
+    return decode_send(message.operation).payload
 
 
 def _free_files(state: Tables, chan16: bytes, message: MessageRow, payload: bytes) -> None:
@@ -162,9 +178,7 @@ def _free_files(state: Tables, chan16: bytes, message: MessageRow, payload: byte
     missing = [row for row in files if row.file_id.encode() not in payload]
     if not missing:
         return
-    earlier = [decode_send(message.operation).payload]
-    for _, body in state.rows.scan(EDIT, (chan16, message.sequence), 1):  # The newest edit.
-        earlier.append(_decode_edit(body).payload)
+    earlier = [decode_send(message.operation).payload, _present_payload(state, chan16, message)]
     for row in missing:
         if any(row.file_id.encode() in one for one in earlier):
             state.file_endings.end_unless_held(row, state.applied.hlc)

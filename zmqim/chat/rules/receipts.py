@@ -30,7 +30,7 @@ def moves_nothing(
     if isinstance(operation, MarkRead):
         for mark in operation.marks:
             markable = _markable_row(state, mark)
-            if markable is None or markable.read < mark.sequence:
+            if markable is None or _moves(state, markable, mark.sequence, mark.ends_upto):
                 return False
         return True
     if not isinstance(operation, MoveCursor) or operation.listed or operation.deleted:
@@ -40,10 +40,16 @@ def moves_nothing(
     if operation.marked_count == 0 and not (has_ticket and operation.read):
         return False
     row = state.conversations.get(operation.uid, operation.channel_type, operation.channel_id)
-    if operation.read > row.read or operation.marked_count > 0 or row.marked_count:
+    if operation.marked_count > 0 or row.marked_count:
+        return False
+    if _moves(state, row, operation.read, operation.ends_upto):
         return False
     uid = operation.uid
     return not any(isinstance(one, MoveCursor) and one.uid == uid for one in pending)
+
+
+def _moves(state: Tables, row: ConversationRow, read: int, ends_upto: int) -> bool:
+    return read > row.read or state.conversations.ends_after(row, read, ends_upto) > row.ends_upto
 
 
 def _notes_before(note: NoteRead, pending: Iterable[Operation]) -> list[NoteRead]:
@@ -72,10 +78,12 @@ def _mark(state: Tables, operation: MarkRead) -> Change:
         row = _markable_row(state, mark)
         if row is None:
             refused.append(place)
-        elif mark.sequence > row.read:
-            move = MoveCursor(mark.uid, mark.channel_type, mark.channel_id, mark.sequence)
+        elif _moves(state, row, mark.sequence, mark.ends_upto):
+            kind, name = mark.channel_type, mark.channel_id
+            move = MoveCursor(mark.uid, kind, name, mark.sequence, ends_upto=mark.ends_upto)
             state.conversations.move(state.applied.hlc, move)
-            moves.append(move)
+            if mark.sequence > row.read:
+                moves.append(move)
     return Change(None, read_reports(state, moves), Marked(refused))
 
 

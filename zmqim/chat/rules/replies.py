@@ -17,7 +17,7 @@ from zmqim.chat.features.announcements.model import announcement
 from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.features.history.rows import RED_DOT, is_deleted
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
-from zmqim.chat.features.overview.mentions import MENTION_MARK, MENTIONED_MAX, is_member, mention_in
+from zmqim.chat.features.overview.mentions import is_member, mentioned_in, with_mention
 from zmqim.chat.features.partition.model import Derived, Rejected
 from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.features.threads.event_shapes import ThreadEvent
@@ -47,8 +47,7 @@ _OF_CLIENTS: Final[int] = 0xFF & ~REPLY_SETTING
 _OF_LEADER: Final[int] = ~_OF_CLIENTS
 _BEYOND_ALL: Final = 1 << 48
 """A sequence that no channel reaches."""
-_MENTIONS_KEPT: Final = 4
-"""An earlier mention shows again after the recall of a later one."""
+_ADDERS_KEPT: Final = 4
 _decode: Final = msgspec.json.Decoder(Replying).decode
 
 
@@ -156,13 +155,18 @@ def put_reply(state: Tables, channel: Channel, send: SendMessage) -> list[Derive
     if author != sender and is_member(state, channel, author):
         added_by = packed_blocks([sender]), packed_blocks([author])
         events += set_following(state, channel, author, root, Following(root, (), added_by))
-        events.append(_event(channel, author, {"kind": "follow", "thread_seq": root, "on": True}))
+        events.append(follow_event(channel, author, root))
     events += _follow_addressed(state, channel, send)
-    events += _follow_mentioned(state, channel, send)
+    mentioned = mentioned_in(send.payload)
+    for uid in mentioned:
+        if uid is not None and is_member(state, channel, uid):
+            events += follow_mentioned(state, channel, uid, send, sequence)
     if is_member(state, channel, sender):
         events += set_following(state, channel, sender, root, Following(sequence))
     threads.note_reply(channel, sender)
     threads.add(chan16, root, Reply(sequence, sender, hlc), until_ms)
+    if None in mentioned and state.version.number >= V0_8.log_version:
+        set_mention_of_all(state, channel, root, sequence, True)
     threads.note_changed(chan16, root, hlc)
     threads.trim(chan16, first_kept)
     state.changes.trim(chan16, first_kept)
@@ -215,7 +219,7 @@ def _follow_addressed(state: Tables, channel: Channel, send: SendMessage) -> lis
         if new != old:
             events += set_following(state, channel, uid, root, new)
         if old is None:
-            events.append(_event(channel, uid, {"kind": "follow", "thread_seq": root, "on": True}))
+            events.append(follow_event(channel, uid, root))
     return events
 
 
@@ -225,25 +229,26 @@ def _added(old: Following | None, sequence: int, sender: bytes) -> Following:
         return Following(sequence - 1, (), (sender,))
     if not old.added_by or sender in old.added_by:
         return old
-    added_by = [*old.added_by[: _MENTIONS_KEPT - 1], sender]
+    added_by = [*old.added_by[: _ADDERS_KEPT - 1], sender]
     return Following(old.read, old.mentions, tuple(added_by))
 
 
-def _follow_mentioned(state: Tables, channel: Channel, send: SendMessage) -> list[Derived]:
-    mention = mention_in(send.payload) if MENTION_MARK in send.payload else None
-    if mention is None:
-        return []
-    sequence, root = channel.head.last_sequence, root_in(send.setting)
-    sender = packed_blocks([send.from_uid])
-    events: list[Derived] = []
-    for uid in dict.fromkeys((mention.uids or [])[:MENTIONED_MAX]):
-        if is_member(state, channel, uid):
-            follows = state.threads.participant(channel, uid).follows
-            old = _added(follows.get(root), sequence, sender)
-            mentions = [sequence, *old.mentions][:_MENTIONS_KEPT]
-            new = Following(old.read, tuple(mentions), old.added_by)
-            events += set_following(state, channel, uid, root, new)
-    return events
+def follow_mentioned(
+    state: Tables, channel: Channel, uid: str, send: SendMessage, sequence: int
+) -> list[Derived]:
+    """Let a member follow the thread of a reply that mentions the member."""
+    root, follows = root_in(send.setting), state.threads.participant(channel, uid).follows
+    old = _added(follows.get(root), sequence, packed_blocks([send.from_uid]))
+    new = replace(old, mentions=tuple(with_mention(old.mentions, sequence, True)))
+    return set_following(state, channel, uid, root, new)
+
+
+def set_mention_of_all(state: Tables, channel: Channel, root: int, sequence: int, on: bool) -> None:
+    """Note whether a reply mentions everybody. That counts for the followers, and adds none."""
+    thread = state.threads.get(channel.chan16, root)
+    if thread is not None:
+        sequences = with_mention(thread.mentions_of_all, sequence, on)
+        state.threads.set_mentions_of_all(channel.chan16, root, sequences)
 
 
 def set_following(
@@ -253,6 +258,11 @@ def set_following(
     replaced = state.threads.follow(channel, uid, {root: new})
     body: ThreadEvent = {"kind": "follow", "thread_seq": replaced, "on": False}
     return [_event(channel, uid, body)] if replaced else []
+
+
+def follow_event(channel: Channel, uid: str, root: int) -> Derived:
+    """Return the event that tells a user of a thread that the user now follows."""
+    return _event(channel, uid, {"kind": "follow", "thread_seq": root, "on": True})
 
 
 def _event(channel: Channel, only: str, body: ThreadEvent) -> Derived:

@@ -161,11 +161,14 @@ class MarkGatherer:
 
     def _checked(self, now: int, marks: list[_OpenMark], result: Positions | Problem) -> None:
         bounds = result.sequences if isinstance(result, Positions) else []
+        ends = result.ends_upto if isinstance(result, Positions) else []
         if not self._unstored:
             self._wheel.add(now, self._store, None)
         for place, one in enumerate(marks):
             if place < len(bounds) and bounds[place]:
-                one.mark = replace(one.mark, sequence=min(one.mark.sequence, bounds[place]))
+                sequence = min(one.mark.sequence, bounds[place])
+                ends_upto = ends[place] if ends else 0  # Fallback for 0.7: it names no ends.
+                one.mark = replace(one.mark, sequence=sequence, ends_upto=ends_upto)
                 self._unstored.append(one)
             else:
                 self._answer(now, one, False)

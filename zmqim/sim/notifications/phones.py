@@ -22,7 +22,7 @@ from zmqim.background.notifications.services.values import (
     Notification,
     Outcome,
 )
-from zmqim.background.notifications.shift import Shift
+from zmqim.background.notifications.shift import MARK_SECONDS, Shift
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType, EventType, MessageFlag
 from zmqim.chat.encoding import Operation
@@ -31,10 +31,12 @@ from zmqim.chat.features.devices.model import DeviceRow
 from zmqim.chat.features.messages.model import STREAM_SETTING
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.streams.model import MAIN_KEY, AppendEvent, StopStream
-from zmqim.chat.operations import AddMembers, MoveCursor, SendMessage, UpsertChannel
+from zmqim.chat.operations import AddMembers, SendMessage, UpsertChannel
 from zmqim.chat.results import Result, Sent
 from zmqim.chat.schema.catalog import route_key_of
+from zmqim.http_api.conversations.marking import store_read
 from zmqim.http_api.notifications.registration import register_device
+from zmqim.limits import WEBHOOK_BOOK_MS
 from zmqim.sim.checks.history import History, Phone
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.notifications.plugin import SimulatedPlugin
@@ -68,7 +70,6 @@ class Phones:
         self.calls = Calls(world, gateways)
         self.is_quiet = False
         self._count = plan.phones
-        self._clocks_apart_ms = 2 * plan.skew_ms
         self._world = world
         self._history = history
         self._random = world.fork()
@@ -79,6 +80,8 @@ class Phones:
         self._shifts: list[Shift | None] = []
         self._stored: dict[str, tuple[str, int]] = {}
         """The notification that APNs would keep for each phone."""
+        self._unreachable = ""
+        """The phone for which its service fails until the notifier has crashed."""
         self._watch_notifiers()
 
     def live(self) -> None:
@@ -126,7 +129,7 @@ class Phones:
             delay = self._random.randint(2 * SECOND, 8 * SECOND)
             for plugin in self._plugins:
                 self._world.after(delay, plugin.crash)
-        is_away = now < self._away_until[device.service]
+        is_away = now < self._away_until[device.service] or device.token == self._unreachable
         fails_alone = not is_away and 0.1 <= dice < 0.15
         if not (is_away or fails_alone):
             self._receive(device.token, what)
@@ -148,6 +151,8 @@ class Phones:
         for owner in (seller, uid):
             calls, device = partition_calls(random, self._partitions), DeviceRow(service, uid)
             yield from handling(register_device(calls, owner, device, 0))
+        if uid == "phone-0":
+            yield from self._wait_through_crash(uid)
         # A user's last message is the one that a lost notification cannot hide behind.
         for number in range(random.choice((2, 4, 8, 25))):
             if self.is_quiet:
@@ -173,7 +178,7 @@ class Phones:
             yield random.choice((0, 300, 1_500, 3_000)) * MS
             dice = random.random()
             if dice < 0.25:
-                yield from committing(MoveCursor(uid, kind, name, sent.sequence))
+                yield from self._read(uid, (kind, name), sent.sequence)
                 phone.read(shown)
             elif dice < 0.4 and unread:
                 yield from committing(
@@ -185,29 +190,49 @@ class Phones:
                 kind, other = (_GROUP, group) if shown == FRIEND else (_PERSON, FRIEND)
                 if earlier := phone.unread.get(other):
                     name = canonical_channel_id(kind, other, uid)
-                    yield from committing(MoveCursor(uid, kind, name, earlier[-1]))
+                    yield from self._read(uid, (kind, name), earlier[-1])
                     phone.read(other)
+
+    def _read(self, uid: str, channel: tuple[int, str], upto: int) -> Steps:
+        calls = partition_calls(self._random, self._partitions)
+        yield from handling(store_read(calls, uid, channel, upto))
+
+    def _crash(self) -> None:
+        for plugin in self._plugins:
+            plugin.crash()
+
+    def _wait_through_crash(self, uid: str) -> Steps:
+        """Send the only message of a conversation, so that no other hides its loss. The notifier
+        crashes after it could store its position, and before the device's row notes the debt."""
+        phone, sender = self._history.phones[uid], f"{uid}-seller"
+        name = canonical_channel_id(_PERSON, sender, uid)
+        self._unreachable = uid
+        send = SendMessage(_PERSON, name, sender, "only", b"{}", 0, int(MessageFlag.RED_DOT))
+        sent = yield from committing(send)
+        assert isinstance(sent, Sent), sent
+        phone.unread[sender] = [sent.sequence]
+        phone.allowed.add((uid, sender, sent.sequence))
+        yield self._random.randint(3 * WEBHOOK_BOOK_MS, int(MARK_SECONDS * 1_000)) * MS
+        self._crash()
+        self._unreachable = ""
 
     def _stream(self, uid: str, shown: str, send: SendMessage, sent: Sent) -> Steps:
         """Write the answer, and end it in one of the ways in which a stream can end."""
         random, phone = self._random, self._history.phones[uid]
         channel = send.channel_type, send.channel_id
         if random.randrange(2):
-            yield from committing(MoveCursor(uid, *channel, sent.sequence))
+            yield from self._read(uid, channel, sent.sequence)
             phone.read(shown)
             phone.read_early.add((shown, sent.sequence))
-        thinking_ms = random.choice((300, 3_000))
-        yield thinking_ms * MS
+        yield random.choice((300, 3_000)) * MS
         if random.randrange(8) == 0 and not self.is_quiet:
-            for plugin in self._plugins:
-                plugin.crash()
+            self._crash()
+        lane = random.choice((MAIN_KEY, MAIN_KEY, "answer"))
         words = b'{"delta":"%s"}' % _ANSWER.encode()
-        delta = AppendEvent(*channel, FRIEND, "", sent.message_id, "1", EventType.DELTA, MAIN_KEY)
+        delta = AppendEvent(*channel, FRIEND, "", sent.message_id, "1", EventType.DELTA, lane)
         yield from committing(replace(delta, payload=words))
         if end := random.choice(_ENDS):
             yield from committing(replace(delta, event_id="2", event_type=end))
         else:
             yield from committing(StopStream(*channel, FRIEND, sent.message_id))
-        # Two hosts stamp the mark and the end, so a skew can make the mark look like the later one.
-        if (shown, sent.sequence) not in phone.read_early or thinking_ms > self._clocks_apart_ms:
-            phone.answers[shown] = sent.sequence
+        phone.answers[shown] = sent.sequence

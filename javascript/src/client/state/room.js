@@ -223,8 +223,21 @@ export class Room {
     const newest = this.preview?.sequence ?? 0;
     if (this.preview && sequence === newest) applyChange(this.preview, event, api.uid);
     const isCounted = event.kind !== "recall" || this.unread.remove(sequence);
-    if (sequence > newest || !isCounted) rooms.readSoon(this);
+    if (sequence > newest || !isCounted || this.#mayMoveMention(event)) rooms.readSoon(this);
     this.history.takeChange(event);
+  }
+
+  /**
+   * Only the server knows whether its marks follow an edit.
+   * @param {Json} event
+   */
+  #mayMoveMention(event) {
+    if (event.kind !== "edit") return false;
+    const { uid } = this.#session.api;
+    const edited = newMessage({});
+    applyChange(edited, event, uid);
+    const inThreads = this.threaded?.badges.row.mentioned ?? this.row.threads?.mentioned;
+    return edited.mentions(uid) || this.unread.isMentioned || inThreads?.length > 0;
   }
 
   /**

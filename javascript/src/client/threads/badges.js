@@ -91,20 +91,22 @@ export class Badges {
   }
 
   /** @param {import("../message.js").Message} reply */
-  takeReply({ threadRoot: root, sequence, sender, payload, expiresAt }) {
+  takeReply(reply) {
+    const { threadRoot: root, sequence, sender, payload, expiresAt } = reply;
     if (this.#room.hides(sender)) return;
     const { uid } = this.#session.api;
     const { uids } = Object(payload.mention);
-    const isMention = Array.isArray(uids) && uids.includes(uid);
+    // A mention of everybody adds no follower.
+    const isNamed = Array.isArray(uids) && uids.includes(uid);
     const news = this.#newsOf(root);
-    if (sender === uid || isMention) {
+    if (sender === uid || isNamed) {
       news.joined = Math.max(news.joined, sequence);
       news.firstJoined = Math.min(news.firstJoined, sequence);
     }
     if (sender === uid) news.read = Math.max(news.read, sequence);
     else {
       news.other = Math.max(news.other, sequence);
-      if (isMention) news.mention = Math.max(news.mention, sequence);
+      if (reply.mentions(uid)) news.mention = Math.max(news.mention, sequence);
     }
     news.expiresAt ||= expiresAt;
     if (this.#news.size > NEWS_MAX) this.#readRow();

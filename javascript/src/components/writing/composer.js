@@ -9,7 +9,7 @@ import { describe, isNotice, nameFor, wordsOf } from "../messages/summaries.js";
 import { Drafts } from "./drafts.js";
 import { isComposing } from "./keys.js";
 import { MemberOffers } from "./member_offers.js";
-import { mentionsIn } from "./mentions.js";
+import { mentionsAfterEdit, mentionsIn, uidsMentionedBy } from "./mentions.js";
 import { Recorder } from "./recorder.js";
 import { isPicture, Tray } from "./tray.js";
 
@@ -32,9 +32,9 @@ export class Composer {
     this.#ui = ui;
     this.#field = ui.part("text");
     this.#drafts = new Drafts(ui.chat);
-    this.#offers = new MemberOffers(ui, this.#field, ui.part("offers"), (uids) =>
-      this.#drafts.setMentioned(this.#place, uids),
-    );
+    this.#offers = new MemberOffers(ui, this.#field, ui.part("offers"), (uids) => {
+      if (!this.#subject?.isEdit) this.#drafts.setMentioned(this.#place, uids);
+    });
     this.#tray = new Tray(ui, ui.part("tray"), () => this.#focus());
     this.#recorder = new Recorder(ui, () => this.draw());
     this.#sent = sent;
@@ -66,7 +66,6 @@ export class Composer {
     const place = thread ?? conversation;
     this.#conversation = conversation;
     this.#place = place;
-    this.#offers.open(conversation, this.#drafts.mentioned(place));
     this.#tray.open(place);
     this.#recorder.open(place);
     this.#show(null);
@@ -155,6 +154,10 @@ export class Composer {
 
   #show(subject) {
     this.#subject = subject;
+    this.#offers.open(
+      this.#conversation,
+      subject?.isEdit ? uidsMentionedBy(subject.message) : this.#drafts.mentioned(this.#place),
+    );
     this.#field.value = subject?.isEdit ? wordsOf(subject.message) : this.#drafts.get(this.#place);
     this.draw();
   }
@@ -175,7 +178,6 @@ export class Composer {
     const isCaption = files.some(isPicture);
     this.#drafts.set(place, "");
     this.#drafts.setMentioned(place, []);
-    this.#offers.open(this.#conversation, []);
     this.#show(null);
     if (content && !isCaption) place.send(content, { replyTo, mention });
     this.#sendFiles(files, replyTo, isCaption ? captionFields(content, mention) : {}).catch(
@@ -198,9 +200,11 @@ export class Composer {
   async #save(subject, content) {
     if (this.#field.readOnly) return;
     const { message } = subject;
+    const before = wordsOf(message);
+    const mention = mentionsAfterEdit(this.#ui, message, before, content, this.#offers.members);
     this.#field.readOnly = true;
     try {
-      if (content !== wordsOf(message)) await this.#conversation.edit(message, content);
+      if (content !== before) await this.#conversation.edit(message, content, { mention });
       if (this.#subject === subject) this.#show(null);
     } finally {
       this.#field.readOnly = false;

@@ -3,6 +3,8 @@
 
 /** A Chinese input method can write the wide sign. In a mail address, the sign follows a letter. */
 export const AT = /(?<!\w)[@＠]/g;
+/** The server counts no further uids. */
+const MENTIONED_MAX = 50;
 const EVERYBODY = ["all", "所有人"];
 
 const namesOf = (ui, uid) => [ui.personName(uid), ui.handleOf(uid), uid];
@@ -27,6 +29,25 @@ export function mentionsIn(ui, text, members) {
       return fitting.filter(({ name }) => name.length === longest).map(({ uid }) => uid);
     });
   return uids.includes(null) ? "all" : [...new Set(uids)];
+}
+
+/** Return the uids in a message's payload. Another app may have written anything there. */
+export function uidsMentionedBy(message) {
+  const { uids } = Object(message.payload.mention);
+  return Array.isArray(uids)
+    ? uids.filter((uid) => typeof uid === "string").slice(0, MENTIONED_MAX)
+    : [];
+}
+
+/** Return the mentions of a message after its text changes from `before` to `after`, or undefined
+ * if they stay. A mention that `before` does not show stays, as that of a renamed member. */
+export function mentionsAfterEdit(ui, message, before, after, members) {
+  const [old, now] = [before, after].map((text) => mentionsIn(ui, text, members));
+  if (JSON.stringify(old) === JSON.stringify(now)) return undefined;
+  if (now === "all") return now;
+  if (old !== "all" && Object(message.payload.mention).all) return undefined;
+  const unseen = uidsMentionedBy(message).filter((uid) => old === "all" || !old.includes(uid));
+  return [...new Set([...now, ...unseen])];
 }
 
 /** Return a name that mentions only this member. */

@@ -1,4 +1,4 @@
-// node counts.mjs: with the defaults of 0.7, each badge leads to a message.
+// node counts.mjs: with the defaults of 0.8, each badge leads to a message.
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { offlineCopy } from "zmqim/offline";
@@ -37,6 +37,21 @@ const BADGES = {
   deletion: lowers(async (message) => (await backend("/message/delete", { ...message, message_seqs: [message.message_seq] }), 2)),
   clear: lowers(async (message) => (await backend("/channel/clear", message), 1)),
   expiry: lowers(() => 2, { expire: 4 }),
+
+  async edits(uid) {
+    await groupOf(uid);
+    const [reader, writer] = await Promise.all([online(uid), online("ben")]);
+    const [hers, his] = [reader.group(uid), writer.group(uid)];
+    await his.open();
+    for (const text of ["keys?", "root"]) his.send(text);
+    await becomes(() => [badgeOf(hers), his.find(2)?.text], [[2, false], "root"]);
+    for (const [mention, isMentioned] of [[[uid], true], [undefined, true], [[], false], ["all", true]]) {
+      await his.edit(his.find(1), `keys? ${mention}`, { mention });
+      assert.equal(his.find(1).mentions(uid), isMentioned);
+      await becomes(() => badgeOf(hers), [2, isMentioned]);
+    }
+    for (const chat of [reader, writer]) chat.close();
+  },
 
   async mentionWithoutDot(uid) {
     const { write } = await groupOf(uid);

@@ -66,6 +66,8 @@ await runCases({
     await becomes(() => [tablet.unread, ann.unread, hers.find(1).thread.count], [1, 1, 3]);
     hers.threads.markRead();
     await becomes(() => tablet.unread, 0);
+    his.thread(1).send("five", { mention: "all" });
+    await becomes(() => hers.thread(1).isMentioned, true);
   },
 
   async single_messages(name) {

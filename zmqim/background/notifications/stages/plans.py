@@ -257,6 +257,13 @@ class Planner:
         if receiver is None or claim is None:
             plan.postpone()
             return []
+        quiet = {(kind, name): notify for kind, name, notify in receiver.quiet}
+        runs = {
+            name: run
+            for name, run in plan.work_item.runs.items()
+            if not telling.has_heard(run, quiet.get(name, "all"))
+        }
+        plan.work_item = plan.work_item._replace(runs=runs)
         target, work_item = plan.target, plan.work_item
         found = [one for one in receiver.devices if key_of(one.service, one.token) == target.key]
         if not found:
@@ -269,7 +276,6 @@ class Planner:
                 plan.postpone()
             return []
         plan.is_banned = receiver.is_banned
-        quiet = {(kind, name): notify for kind, name, notify in receiver.quiet}
         has_news = work_item.recounts or bool(work_item.gaps)
         for name, run in work_item.runs.items():
             if state := telling.before_count(quiet.get(name, "all"), is_banned=plan.is_banned):
@@ -445,7 +451,7 @@ class Planner:
         if telling.is_too_old(run, message.sequence, ms, oldest_ms):
             self._tools.skip(plan.target, NotificationState.TOO_OLD, name, run)
             plan.work_item = plan.work_item._replace(recounts=True)
-        else:
+        elif not telling.is_repeat(run, message.sequence, plan.screen.shown.get(name)):
             plan.due.append(Due(name, run, message, decode_send(message.operation), unread))
 
 

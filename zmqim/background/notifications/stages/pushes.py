@@ -61,7 +61,9 @@ def screen_after(
         has_text = with_content and not push.is_recalled
         due = due_of(plan, payload)
         was_read = due is not None and due.unread.is_read
-        screen.show(payload.name, Shown(push.message_seq, push.message_id, has_text, was_read))
+        is_of_edit = due is not None and due.run.is_of_edit
+        shown = Shown(push.message_seq, push.message_id, has_text, was_read, is_of_edit)
+        screen.show(payload.name, shown)
         if push.may_be_stored:
             screen.stored = payload.name
     assert plan.row is not None

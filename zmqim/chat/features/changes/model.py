@@ -171,6 +171,8 @@ class EditMessage(MessageChange, tag=90, frozen=True):
     actor: int = 0
     frees_files: bool = False
     """From log version 7 on: end the message's files that only earlier payloads name."""
+    moves_mentions: bool = False
+    """From log version 8 on: the marks of mentions follow the new payload."""
 
 
 class RecallMessage(MessageChange, tag=91, frozen=True):

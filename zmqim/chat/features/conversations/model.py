@@ -59,6 +59,9 @@ class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
     """True if the person gets the channel's commands without being a member."""
     taken: list[tuple[int, int]] = msgspec.field(default_factory=list)
     """Runs (first, last) of received commands above `read_commands`, ascending."""
+    ends_upto: int = 0
+    """A log index in the channel's partition. A stream with a later end may have been unfinished
+    when the person read it. No clock can tell that: two hosts stamp the mark and the end."""
 
 
 decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
@@ -98,6 +101,8 @@ class MoveCursor(Operation[Done], tag=41, frozen=True):
     marked_count: int = -1
     listed: bool = False
     request_id: bytes = b""
+    ends_upto: int = 0
+    """From log version 8 on: as in `ConversationRow`."""
 
 
 class ConversationsQuery(Query["ConversationsPage"], tag=20, frozen=True):

@@ -18,7 +18,7 @@ from msgspec import Raw
 from msgspec.structs import replace
 
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in, route_key_of_user
-from zmqim.chat.encoding import encode
+from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.conversations.model import (
     CONVERSATION,
     LIST_TYPE,
@@ -35,12 +35,14 @@ from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel, Heads
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES, Keys, channel_digest, probes
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+from zmqim.releases import V0_8
 from zmqim.replicated.view import RowView
 from zmqim.ring.partitions import partition_of
 
 TAKEN_RUNS_MAX: Final = 64
 """Maximum number of runs (first, last) of received commands that are stored for a person in a
 channel. When reached: the lowest run is forgotten, and its commands are shown once more."""
+_FIELDS_OF_0_7: Final = 14
 
 
 class Conversations:
@@ -162,8 +164,15 @@ class Conversations:
                 marked_count=count,
                 marked_at=at,
                 hlc=hlc,
+                ends_upto=self.ends_after(row, operation.read, operation.ends_upto),
             ),
         )
+
+    def ends_after(self, row: ConversationRow, read: int, ends_upto: int) -> int:
+        """Return the row's `ends_upto` after a mark. A mark below the row's says nothing of the
+        streams between both."""
+        has_rule = self._version is None or self._version.number >= V0_8.log_version
+        return max(row.ends_upto, ends_upto) if has_rule and read >= row.read else row.ends_upto
 
     def take_commands(
         self, uid: str, channel_type: int, channel_id: str, sequences: Iterable[int]
@@ -185,7 +194,7 @@ class Conversations:
         if read > row.read_commands or taken != row.taken:
             if not _is_parked(key):
                 self.uncache(uid)
-            self._view.put(key, encode(replace(row, read_commands=read, taken=taken)))
+            self._view.put(key, _encoded(replace(row, read_commands=read, taken=taken)))
 
     def bind(self, operation: BindCommands) -> None:
         key, row = self._find(operation.uid, operation.channel_type, operation.channel_id)
@@ -199,7 +208,7 @@ class Conversations:
         if not _is_parked(key):
             self.uncache(uid)
             self._view.delete(key)
-            self._view.put(_parked_key(key), encode(row))
+            self._view.put(_parked_key(key), _encoded(row))
 
     def unpark(self, hlc: int, uid: str, channel_id: str) -> None:
         """Bring the row of a list back. The row counts as changed, because the client's `version`
@@ -220,7 +229,7 @@ class Conversations:
         if _is_parked(key):
             self._view.delete(key)
             key = self._keys.conversation(uid, self._keys.place_of_conversation(key))
-        self._view.put(key, encode(row))
+        self._view.put(key, _encoded(row))
 
     def _find(self, uid: str, channel_type: int, channel_id: str) -> tuple[bytes, ConversationRow]:
         """Return the key and the row that the person has for the
@@ -243,6 +252,10 @@ class Conversations:
             if (row.channel_type, row.channel_id) == (channel_type, channel_id):
                 return key, row
         raise AssertionError("probes have no end")
+
+
+def _encoded(row: ConversationRow) -> bytes:
+    return encode_extended(row, _FIELDS_OF_0_7)
 
 
 def _parked_key(key: bytes) -> bytes:

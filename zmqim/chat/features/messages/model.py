@@ -136,6 +136,8 @@ class MessagesQuery(Query["MessagesPage"], tag=6, frozen=True):
     deleted: int = 0
     """With `roots_only`: the reader has deleted the conversation up to this sequence, and so lacks
     these roots."""
+    for_mark: bool = False
+    """True if the page needs `ends_upto`."""
 
     def packed(self) -> Directed[PackedMessages]:
         """Return this query for a reader who wants the messages still encoded."""
@@ -227,6 +229,8 @@ class MessagesPage(Result, tag=8, frozen=True):
     """Sequence of the channel's oldest message, or the next sequence if there is none."""
     epoch: int = 0
     """The content epoch (`zmqim.chat.features.changes.model.EPOCH`)."""
+    ends_upto: int = 0
+    """As in `ConversationRow`, if the query is `for_mark`."""
 
 
 class PackedMessages(Result, tag=8, frozen=True):

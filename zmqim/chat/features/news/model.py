@@ -73,6 +73,9 @@ class StreamEnd(Value, frozen=True):
     event: int
     is_seen: bool = False
     """The notifier sets this if another device of the user got the event."""
+    log_index: int = 0
+    """The entry of the event, for `ConversationRow.ends_upto`. 0 if the stream has no end, and
+    before log version 8."""
 
 
 class Run(Value, frozen=True):
@@ -91,6 +94,10 @@ class Run(Value, frozen=True):
     """Only if the last message is news because its stream has ended, at `last_ms`."""
     is_acknowledged: bool = False
     """The notifier sets this if a device has all these messages."""
+    is_of_edit: bool = False
+    """True if an edit has made an earlier message mention the user."""
+    is_only_mention: bool = False
+    """True if a user who wants all notifications has heard of this message before."""
 
 
 def joined(one: Run, other: Run) -> Run:
@@ -106,6 +113,8 @@ def joined(one: Run, other: Run) -> Run:
         ),
         has_replies=one.has_replies or other.has_replies,
         is_acknowledged=one.is_acknowledged and other.is_acknowledged,
+        is_of_edit=one.is_of_edit or other.is_of_edit,
+        is_only_mention=one.is_only_mention and other.is_only_mention,
     )
 
 
@@ -119,7 +128,18 @@ class StreamNews(Value, frozen=True):
     has_ended: bool
     last_ms: int
     is_new: bool = False
-    """True if the page has the entry of its message."""
+    """True if the page has the entry of its message, or of a further end."""
+    is_resting: bool = False
+    """True if the stream has no lane `main` and no open lane, but is not finished."""
+
+
+class EditNews(Value, frozen=True):
+    """An edit has added or removed the mention of a member, or with None that of everybody."""
+
+    channel: tuple[int, str]
+    uid: str | None
+    run: Run | None
+    """The message, if it mentions these people for the first time."""
 
 
 class Changed(Value, frozen=True):
@@ -160,6 +180,7 @@ class NewsPage(Result, tag=120, frozen=True):
     """The streams that may have begun or ended, and those that the query names."""
     awaited: list[StreamNews] = msgspec.field(default_factory=list)
     """The streams with a row AWAITED_STREAM, if the page begins at the stored position."""
+    edits: list[EditNews] = msgspec.field(default_factory=list)
 
 
 class ReceiversQuery(Query["Receivers"], tag=119, frozen=True):

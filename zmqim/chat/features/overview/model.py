@@ -33,6 +33,32 @@ MENTIONS: Final = RowKind(
 MENTIONS_OF_ALL: Final = RowKind(
     b"va", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
 )
+EDITED_MENTION: Final = RowKind(
+    b"ve",
+    (Part.CHANNEL, Part.SEQUENCE, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.DELETED,
+)
+"""An `EditedMention`, by message and by the member whose mention an edit has added or removed."""
+EDITED_MENTION_OF_ALL: Final = RowKind(
+    b"vf",
+    (Part.CHANNEL, Part.SEQUENCE),
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.KEPT,
+)
+
+
+class EditedMention(Value, frozen=True):
+    """Rows `ve` and `vf`: the stamps of two edits, by which the notifier finds their effects."""
+
+    changed: int
+    """The last edit that has added or removed this mention."""
+    first: int = 0
+    """The edit that has added the mention, if no earlier payload had mentioned these people."""
+    adds_follower: bool = False
+    """True if this edit has made the member follow the thread of the message."""
 
 
 class Mention(msgspec.Struct):
@@ -126,7 +152,7 @@ def _check_mutes(query: MutesQuery) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[SETTINGS, MENTIONS, MENTIONS_OF_ALL],
+    rows=[SETTINGS, MENTIONS, MENTIONS_OF_ALL, EDITED_MENTION, EDITED_MENTION_OF_ALL],
     operations=[
         OperationKind(
             ChangeSettings, Sender.GATEWAY, Route.USER, Content.NONE, _check_change, log_version=4

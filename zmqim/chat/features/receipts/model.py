@@ -84,6 +84,9 @@ class ReadMark(Value, frozen=True):
     sequence: int
     owner: int = -1
     """As in `SendMessage`."""
+    ends_upto: int = 0
+    """As in `MoveCursor`. The mark of a pushed message has none, because its gateway tells the
+    notifier whether the session got the end."""
 
 
 class Marked(Result, tag=170, frozen=True):
@@ -128,6 +131,8 @@ class Positions(Result, tag=100, frozen=True):
     (`zmqim.chat.reading.unread`)."""
     hidden: list[int] = msgspec.field(default_factory=list)
     """With `in_channel`, for each uid: the last sequence that was for an erased owner."""
+    ends_upto: list[int] = msgspec.field(default_factory=list)
+    """For each mark of a `ReadableQuery`: as in `ConversationRow`."""
 
 
 class ChannelReads(Value, frozen=True):

@@ -77,6 +77,8 @@ class ThreadRow(Value, frozen=True):
     count: int
     last: Reply
     until_ms: int
+    mentions_of_all: tuple[int, ...] = ()
+    """From log version 8 on: the last replies that mention everybody, newest first."""
 
 
 class ReplyRun(Value, frozen=True):

@@ -162,7 +162,8 @@ class Threads:
         """Put the newest message of a channel into a thread."""
         self.are_used = True
         rows, sequence, thread = self._rows, reply.sequence, self.get(chan16, root)
-        self._put(chan16, root, ThreadRow(thread.count + 1 if thread else 1, reply, until_ms))
+        count, of_all = (thread.count, thread.mentions_of_all) if thread else (0, ())
+        self._put(chan16, root, ThreadRow(count + 1, reply, until_ms, of_all))
         rows.put(REPLY, (chan16, root, sequence), encode(reply))
         rows.put(ROOT_OF, (chan16, sequence, reply.uid), body_of_number(root))
         start, roots = sequence, [root]
@@ -171,6 +172,11 @@ class Threads:
             if run.last == sequence - 1 and len(run.roots) < RUN_THREADS_MAX:
                 start, roots = key[1], sorted({root, *run.roots})
         rows.put(REPLY_RUN, (chan16, start), encode(ReplyRun(sequence, roots)))
+
+    def set_mentions_of_all(self, chan16: bytes, root: int, sequences: list[int]) -> None:
+        thread = self.get(chan16, root)
+        if thread is not None:
+            self._put(chan16, root, replace(thread, mentions_of_all=tuple(sequences)))
 
     def trim(self, chan16: bytes, first_kept: int) -> None:
         """Delete some runs whose replies are too old to exist."""
@@ -195,7 +201,7 @@ class Threads:
             thread, left = self.get(*place), rows.last(REPLY, place, 1)
             if thread is not None and left:
                 last = _decode_reply(left[0][1])
-                self._put(*place, ThreadRow(thread.count - count, last, thread.until_ms))
+                self._put(*place, replace(thread, count=thread.count - count, last=last))
             else:
                 self._cached[place] = None
                 self._known.pop(place, None)
@@ -236,7 +242,7 @@ class Threads:
     def _put(self, chan16: bytes, root: int, thread: ThreadRow) -> None:
         self._cached[chan16, root] = thread
         self._known.pop((chan16, root), None)
-        self._rows.put(THREAD, (chan16, root), encode(thread))
+        self._rows.put(THREAD, (chan16, root), encode_extended(thread, 3))
 
     def participant(self, channel: Channel, uid: str) -> Participant:
         """Return the user's row in a channel, or an empty row."""

@@ -73,7 +73,8 @@ _CHANGED: Final = {
 async def update_message(data: EditRequest, caller: GivenCaller) -> ChangeAnswer:
     """Edit a message. The new payload replaces the whole old one. Unread counts and the order of
     conversations stay. Commands and messages with a stream get status 422. With the defaults of
-    0.7, a file of the message ends if its address is no longer in the payload."""
+    0.7, a file of the message ends if its address is no longer in the payload. With those of
+    0.8, the message mentions those whom the new payload mentions."""
     payload, epoch = payload_of(data.payload), data.expected_content_epoch
     edit = EditMessage(
         *_target(data),
@@ -83,6 +84,7 @@ async def update_message(data: EditRequest, caller: GivenCaller) -> ChangeAnswer
         xxh3_64_intdigest(payload),
         ANY_EPOCH if epoch is None else int(epoch),
         frees_files=caller.topology.behaviours.edits_free_files,
+        moves_mentions=caller.topology.behaviours.edits_move_mentions,
     )
     return await _change(caller, await approved_edit(caller, edit))
 

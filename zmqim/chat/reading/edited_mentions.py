@@ -1,0 +1,49 @@
+"""The mentions that an edit has added or removed, as the notifier needs them."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.features.changes.model import EditMessage
+from zmqim.chat.features.messages.model import decode_send
+from zmqim.chat.features.news.model import EditNews
+from zmqim.chat.features.overview.model import (
+    EDITED_MENTION,
+    EDITED_MENTION_OF_ALL,
+    EditedMention,
+)
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.reader import message_at
+from zmqim.chat.reading.stream_ends import run_of
+from zmqim.ids import ms_of
+
+_decode: Final = msgspec.msgpack.Decoder(EditedMention).decode
+
+
+def news_of_edit(state: Tables, edit: EditMessage, hlc: int) -> list[EditNews]:
+    """Return the effects of the applied edit with the stamp `hlc`. Most edits have none."""
+    name = edit.channel_type, edit.channel_id
+    channel = state.heads.find(*name)
+    sequence = state.sequence_of(channel, edit.message_id) if channel.exists else None
+    if sequence is None:
+        return []
+    place = channel.chan16, sequence
+    rows: list[tuple[str | None, bytes]] = [
+        (key[2], body) for key, body in state.rows.scan(EDITED_MENTION, place, None)
+    ]
+    if of_all := state.rows.get(EDITED_MENTION_OF_ALL, place):
+        rows.append((None, of_all))
+    found: list[EditNews] = []
+    for uid, body in rows:
+        row = _decode(body)
+        message = message_at(state, channel, sequence, 0) if row.first == hlc else None
+        if message is not None:
+            run = run_of(decode_send(message.operation), sequence, ms_of(message.hlc))
+            run = replace(run, is_of_edit=True, is_only_mention=not row.adds_follower)
+            found.append(EditNews(name, uid, run))
+        elif row.changed == hlc:
+            found.append(EditNews(name, uid, None))
+    return found

@@ -1,0 +1,114 @@
+"""Moves the marks of mentions after an edit, and notes for the notifier whom the edit concerns."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
+from zmqim.chat.features.overview.mentions import (
+    is_member,
+    mentioned_in,
+    set_mention,
+    with_mention,
+)
+from zmqim.chat.features.overview.model import (
+    EDITED_MENTION,
+    EDITED_MENTION_OF_ALL,
+    EditedMention,
+)
+from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.machine.rows.declared import KeyValues
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.replies import follow_event, follow_mentioned, set_mention_of_all
+
+_decode: Final = msgspec.msgpack.Decoder(EditedMention).decode
+
+
+def adds_mention_of_all(old: bytes, new: bytes) -> bool:
+    """Return True if only the second of these payloads mentions everybody."""
+    return None in mentioned_in(new) and None not in mentioned_in(old)
+
+
+def move_mentions(
+    state: Tables, channel: Channel, message: MessageRow, old: bytes, new: bytes
+) -> list[Derived]:
+    """Follow an edit from the payload `old` to `new`, and return the events for new followers."""
+    send, sequence, chan16 = decode_send(message.operation), message.sequence, channel.chan16
+    at_first, before, after = mentioned_in(send.payload), mentioned_in(old), mentioned_in(new)
+    added = [uid for uid in after if uid not in before]
+    # An edit without the defaults of 0.8 has left the marks of the first payload.
+    for uid in dict.fromkeys([*before, *at_first]):
+        if uid in after or not (uid is None or _gets(state, channel, uid, sequence)):
+            continue
+        if uid in before or _noted(state, chan16, sequence, uid) is None:
+            _remove(state, channel, uid, send, sequence)
+            _note(state, chan16, sequence, uid, False, False)
+    if not added:
+        return []
+    had_all = None in at_first or _noted(state, chan16, sequence, None) is not None
+    had_any = bool(at_first or state.rows.scan(EDITED_MENTION, (chan16, sequence), 1))
+    root = root_in(send.setting)
+    events: list[Derived] = []
+    for uid in added:
+        if uid is None:
+            if root:
+                set_mention_of_all(state, channel, root, sequence, True)
+            else:
+                set_mention(state, channel, None, sequence, True)
+            _note(state, chan16, sequence, None, not (had_all or had_any), False)
+        elif uid != send.from_uid and _gets(state, channel, uid, sequence):
+            adds_follower = root > 0 and root not in state.threads.participant(channel, uid).follows
+            if root:
+                events += follow_mentioned(state, channel, uid, send, sequence)
+            else:
+                set_mention(state, channel, uid, sequence, True)
+            if adds_follower:
+                events.append(follow_event(channel, uid, root))
+            is_first = uid not in at_first and (adds_follower or not had_all)
+            _note(state, chan16, sequence, uid, is_first, adds_follower)
+    return events
+
+
+def _gets(state: Tables, channel: Channel, uid: str, sequence: int) -> bool:
+    return is_member(state, channel, uid) and sequence > state.hidden_upto(uid, channel)
+
+
+def _remove(
+    state: Tables, channel: Channel, uid: str | None, send: SendMessage, sequence: int
+) -> None:
+    root = root_in(send.setting)
+    if not root:
+        set_mention(state, channel, uid, sequence, False)
+    elif uid is None:
+        set_mention_of_all(state, channel, root, sequence, False)
+    else:
+        old = state.threads.participant(channel, uid).follows.get(root)
+        if old is not None and sequence in old.mentions:
+            mentions = tuple(with_mention(old.mentions, sequence, False))
+            state.threads.follow(channel, uid, {root: replace(old, mentions=mentions)})
+
+
+def _key(chan16: bytes, sequence: int, uid: str | None) -> KeyValues:
+    return (chan16, sequence) if uid is None else (chan16, sequence, uid)
+
+
+def _noted(state: Tables, chan16: bytes, sequence: int, uid: str | None) -> EditedMention | None:
+    kind = EDITED_MENTION_OF_ALL if uid is None else EDITED_MENTION
+    body = state.rows.get(kind, _key(chan16, sequence, uid))
+    return None if body is None else _decode(body)
+
+
+def _note(
+    state: Tables, chan16: bytes, sequence: int, uid: str | None, is_first: bool, follows: bool
+) -> None:
+    hlc, old = state.applied.hlc, _noted(state, chan16, sequence, uid)
+    new = EditedMention(hlc, hlc if is_first else 0, follows)
+    kind = EDITED_MENTION_OF_ALL if uid is None else EDITED_MENTION
+    row = new if old is None else replace(old, changed=hlc)
+    state.rows.put(kind, _key(chan16, sequence, uid), encode(row))
