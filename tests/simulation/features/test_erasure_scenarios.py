@@ -282,15 +282,20 @@ def a_backend_uses_an_old_number(chat):
 
 
 def a_stream_to_the_erased_user_is_still_open(chat):
+    def stream(number, name):
+        event = {"event_id": name, "event_type": "stream.delta", "client_msg_no": number}
+        delta = {"kind": "text", "delta": name}
+        chat.done("/message/event", **WITH_ANN, **event, from_uid="bob", payload=delta)
+
     chat.send("bob", "old", **WITH_ANN, client_msg_no="old", is_stream=1)
+    # The router has just started and holds this event back, so only the gateway can stop it.
+    stream("old", "on its way")
     chat.erase()
     new = chat.log_in("ann")
     chat.send("bob", "new", **WITH_ANN, client_msg_no="new", is_stream=1)
     chat.wait(3_000)
     for name in ("old", "new"):
-        event = {"event_id": name, "event_type": "stream.delta", "client_msg_no": name}
-        delta = {"kind": "text", "delta": name}
-        chat.done("/message/event", **WITH_ANN, **event, from_uid="bob", payload=delta)
+        stream(name, name)
     chat.wait(500)
     assert [one.event_id for one in new.got(Event)] == ["new"]
 
