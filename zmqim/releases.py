@@ -225,7 +225,8 @@ V0_8: Final = Release(
     disk_mark=10,
     backup_format=6,
     topology_keys={
-        "": "backup alerts",
+        "": "backup alerts reminders",
+        "reminders": "after_seconds members_max",
         "alerts": "format url_env secret_env heartbeat_env public_url minute_ms url_file "
         "secret_file heartbeat_file",
         "backup": "folder at keep restic restic_days site_files",
@@ -234,6 +235,7 @@ V0_8: Final = Release(
         "datasource": "authorization_file",
         "listeners": "authorization_file",
     },
+    topology_values={"listeners.events": "user.unread"},
     advised=(
         Advice(
             "me", "exchange_messages_max", 10, "bots stop answering each other after 10 messages"

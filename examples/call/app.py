@@ -10,6 +10,7 @@ from flask import Flask, request
 
 app = Flask(__name__)
 app.add_url_rule("/", "page", lambda: app.send_static_file("index.html"))
+app.add_url_rule("/unread", "unread", lambda: "", methods=["POST"])  # Calls need no reminders.
 
 
 @app.post("/login")

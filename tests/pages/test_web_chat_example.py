@@ -2,18 +2,24 @@
 
 from __future__ import annotations
 
+import base64
 import json
 import os
 import shutil
 import signal
 import subprocess
 import sys
+import urllib.error
+import urllib.request
 from collections.abc import Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
+from aiosmtpd.controller import Controller
+from aiosmtpd.handlers import Message
+from helpers.clients.http_calls import Api
 from helpers.real.chromium import Chromium, Page
 from helpers.real.running_cluster import ClusterMaker, RunningCluster, wait_for
 from helpers.repository import ROOT
@@ -23,6 +29,31 @@ from zmqim.client import BlockingBackend
 
 EXAMPLE = ROOT / "examples" / "web-chat"
 PORTS = ("5100", "5200", "5001", "5002", "8000")
+
+
+class Mailbox(Message):
+    """Keeps the mails of an SMTP server."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.mails = []
+
+    def handle_message(self, message) -> None:
+        self.mails.append(message)
+
+    def texts_for(self, address: str) -> list[str]:
+        mails = [one for one in self.mails if one["X-RcptTo"] == address]
+        return [one.get_payload(decode=True).decode().strip() for one in mails]
+
+
+@pytest.fixture
+def mailbox(monkeypatch) -> Iterator[Mailbox]:
+    box, port = Mailbox(), free_port()
+    server = Controller(box, hostname="127.0.0.1", port=port, server_hostname="localhost")
+    server.start()
+    monkeypatch.setenv("CHAT_SMTP", f"127.0.0.1:{port}")
+    yield box
+    server.stop()
 
 
 @dataclass
@@ -40,12 +71,14 @@ class WebChat:
 
 
 @pytest.fixture
-def web_chat(new_cluster: ClusterMaker, tmp_path: Path, monkeypatch) -> Iterator[WebChat]:
+def web_chat(new_cluster: ClusterMaker, tmp_path: Path, monkeypatch, mailbox) -> Iterator[WebChat]:
     monkeypatch.setenv("CHAT_JWT_SECRET", "a secret of more than thirty-two bytes")
     folder = tmp_path / "web-chat"
     shutil.copytree(EXAMPLE, folder, ignore=shutil.ignore_patterns("zmqim-data"))
     ports = dict(zip(PORTS, free_ports(len(PORTS)), strict=True))
-    text = (folder / "topology.toml").read_text()
+    text = (
+        (folder / "topology.toml").read_text().replace("after_seconds = 600", "after_seconds = 2")
+    )
     for wanted, free in ports.items():
         text = text.replace(f":{wanted}", f":{free}")
     bus = free_port()  # Each of the three processes takes two ports from here on.
@@ -93,8 +126,24 @@ def start_chat(page: Page, names: str) -> None:
     page.wait("!deep.querySelector('dialog')")
 
 
+def check_mail(web_chat: WebChat, mailbox: Mailbox) -> None:
+    payload = base64.b64encode('{"type": 1, "content": "Is the bike <b>还在</b>?"}'.encode())
+    question = {"header": {"red_dot": 1}, "payload": payload.decode()}
+    api = Api(web_chat.cluster.http, web_chat.cluster.api_key)
+    api.done("/message/send", from_uid="ada", channel_id="dan", channel_type=1, **question)
+    wait_for(lambda: mailbox.texts_for("dan@example.com"), 30, "Dan gets no mail")
+    assert mailbox.texts_for("dan@example.com") == ["Ada: Is the bike <b>还在</b>?"]
+    forged = {"X-Zmqim-Timestamp": "1", "X-Zmqim-Signature": "0" * 64}
+    request = urllib.request.Request(f"http://127.0.0.1:{web_chat.port}/unread", b"{}", forged)
+    with pytest.raises(urllib.error.HTTPError, match="403") as refusal:
+        urllib.request.urlopen(request)
+    refusal.value.close()
+
+
 @pytest.mark.needs_chromium
-def test_people_log_in_chat_and_log_out(web_chat: WebChat, chromium: Chromium, tmp_path) -> None:
+def test_people_log_in_chat_get_mail_and_log_out(
+    web_chat: WebChat, chromium: Chromium, mailbox: Mailbox, tmp_path
+) -> None:
     ada, cy = (web_chat.page(chromium, "127.0.0.1") for _ in range(2))
     bob = web_chat.page(chromium, "localhost")
     for page, name in ((ada, "Ada"), (bob, "Bob"), (cy, "Cy")):
@@ -128,3 +177,4 @@ def test_people_log_in_chat_and_log_out(web_chat: WebChat, chromium: Chromium, t
         ada.click("text=Log out")
     ada.wait("document.querySelector('form').checkVisibility()")
     wait_for(lambda: not web_chat.is_online("ada"), 30, "Ada stays online")
+    check_mail(web_chat, mailbox)

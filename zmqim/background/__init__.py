@@ -1,4 +1,4 @@
-"""Work for which no client waits: webhooks, notifications, erasure jobs and the clean-up.
+"""Work for which no client waits: webhooks, notifications, reminders, erasures and the clean-up.
 
 These jobs run in a gateway's process, and reach the cluster through its `GatewayPort`. The
 partitions store their progress, so another gateway goes on after a crash.

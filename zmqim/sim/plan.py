@@ -140,6 +140,8 @@ class Plan:
     """Number of users who upload files, and end their messages."""
     reporters: bool = False
     """True if users report messages whose senders recall them or are erased."""
+    absentees: int = 0
+    """Number of users who seldom read, and get reminders."""
     phones: int = 0
     """Number of users with a closed app that gets notifications."""
     transients: bool = False

@@ -34,6 +34,7 @@ from zmqim.sim.checks.disks import contents_on, words_on
 from zmqim.sim.checks.history import Gauge, History
 from zmqim.sim.checks.notifications import phones_are_notified
 from zmqim.sim.checks.promises import check
+from zmqim.sim.checks.reminders import absent_users_are_reminded
 from zmqim.sim.cluster.absences import Absences
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.faults import Nemesis, has_majorities, is_whole
@@ -53,6 +54,7 @@ from zmqim.sim.cluster.nodes import (
 from zmqim.sim.cluster.operator import Operator
 from zmqim.sim.cluster.seals import SealingOperator, note_snapshots
 from zmqim.sim.mix import mix
+from zmqim.sim.notifications.absentees import Absentees
 from zmqim.sim.notifications.phones import Phones
 from zmqim.sim.plan import CALM, Plan
 from zmqim.sim.users.applications.backend import Backend
@@ -253,6 +255,7 @@ class Simulation:
         self.erasure_asker: ErasureAsker | None = None
         self.sealing: SealingOperator | None = None
         self.webhook: Webhook | None = None
+        self.absentees: Absentees | None = None
         self.phones: Phones | None = None
         self.list_keeper: ListKeeper | None = None
         self.callers: list[Editor | Markers | Subscriber | ListReceiver] = []
@@ -379,6 +382,7 @@ class Simulation:
         self._heal()
         self._end_apps()
         self._end_notifications()
+        self._end_reminders()
         self._clean_up_files()
         self._list_reports()
         self._seal()
@@ -579,9 +583,11 @@ class Simulation:
             client.connect()
         if self.plan.phones:
             self.phones = Phones(self.world, self.history, self.gateways, self.plan)
+        if self.plan.absentees:
+            self.absentees = Absentees(self.world, self.history, self.gateways, self.plan)
         actors: list[Actor | None] = [*self.clients[self.plan.listeners :], self.backend]
         actors += [self.deleter, self.sealing, self.backups, self.onlookers, self.phones]
-        actors += [*self.phone_changers, self.apps, self.discussers]
+        actors += [*self.phone_changers, self.apps, self.discussers, self.absentees]
         actors += self.audience.actors if self.audience else []
         self._let_act(actors, 0, self.plan.safety_us)
         self._let_act(self._make_rush(), *self.plan.rush_us or (0, self.plan.safety_us))
@@ -706,6 +712,13 @@ class Simulation:
             self.world.run_until(self.world.now + WEBHOOK_US)
             self._wait(NOTIFIED_US_MAX, lambda: not any(phones_are_notified(self.history)))
             phones.end()
+
+    def _end_reminders(self) -> None:
+        if (users := self.absentees) is not None:
+            self._must("the absent users end", ANSWERS_US_MAX, lambda: not users.calls.waiting)
+            self.world.run_until(self.world.now + WEBHOOK_US)
+            self._wait(NOTIFIED_US_MAX, lambda: not any(absent_users_are_reminded(self.history)))
+            users.end()
 
     def _seal(self) -> None:
         """Run `zmqim segment seal` until it reports no open work, and note what the disks keep."""

@@ -41,6 +41,7 @@ from zmqim.topology.listeners import (
 )
 from zmqim.topology.notification_settings import read_notifications
 from zmqim.topology.public_settings import read_public
+from zmqim.topology.reminder_settings import read_reminders
 from zmqim.topology.user_settings import read_jwt, read_me
 from zmqim.topology.values import (
     CHANNEL_TYPES,
@@ -78,7 +79,7 @@ _TOP_KEYS = (
 )  # fmt: skip
 _TABLES = (
     "data", "host", "gateway", "router", "storage", "limits", "retention", "before_send", "chat",
-    "backup", "alerts",
+    "backup", "alerts", "reminders",
     TABLE, "datasource", "search", "me", "jwt", "files", "notifications", "public",
 )  # fmt: skip
 
@@ -160,6 +161,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
         jwt=read_jwt(root.table("jwt"), read_http_url) if "jwt" in root else None,
         files=read_files(root.table("files"), len(hosts), read_http_url) if has_files else None,
         notifications=read_notifications(root, read_http_url),
+        reminders=read_reminders(root.table("reminders")) if "reminders" in root else None,
         public=read_public(root.table("public"), CHANNEL_TYPES) if "public" in root else None,
         check_tokens=root.flag("check_tokens", True),
         datasource=datasource,
@@ -170,6 +172,7 @@ def _topology(root: Table, schemes: AbstractSet[str] | None, api_key_given: bool
     _check_names(readers)
     _check_ports(root, readers, topology)
     _check_webhooks(readers, topology)
+    _check_reminders(root, readers[Role.GATEWAY], topology)
     _check_proxies(readers, topology)
     _check_notifiers(root, readers[Role.GATEWAY], topology)
     for sentence in faults_of_domain(topology):
@@ -525,6 +528,23 @@ def _check_webhooks(readers: dict[Role, list[_ProcessReader]], topology: Topolog
                 )
                 reader.table.document.fault(path, sentence, line=line)
             names.add(name)
+
+
+def _check_reminders(root: Table, gateways: list[_ProcessReader], topology: Topology) -> None:
+    """Check that `[reminders]` and exactly one webhook with its event come together."""
+    event = webhook_settings.USER_UNREAD
+    names: set[str] = set()
+    for reader, gateway in zip(gateways, topology.gateways, strict=True):
+        for settings in (dict(one.settings) for one in gateway.listeners if one.connects):
+            if event in settings.get("events", "").split(","):
+                names.add(settings["name"])
+                if topology.reminders is None:
+                    reader.table.fault("listeners", f"the event {event} needs a table [reminders]")
+    if topology.reminders is not None and len(names) != 1:
+        root.fault(
+            "reminders",
+            f'needs exactly one webhook with "{event}" in its events, but {len(names)} have it',
+        )
 
 
 def _check_proxies(readers: dict[Role, list[_ProcessReader]], topology: Topology) -> None:

@@ -25,6 +25,7 @@ from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.file_settings import FileSettings
 from zmqim.topology.notification_settings import NotificationSettings
 from zmqim.topology.public_settings import PublicSettings
+from zmqim.topology.reminder_settings import ReminderSettings
 from zmqim.topology.user_settings import JwtSettings, MeSettings
 
 _ANY_IPV4: Final = re.compile(r"(0x)?0+(\.(0x)?0+){0,3}", re.IGNORECASE)
@@ -269,6 +270,7 @@ class Topology:
     me: MeSettings = field(default_factory=MeSettings)
     jwt: JwtSettings | None = None
     notifications: NotificationSettings | None = None
+    reminders: ReminderSettings | None = None
     alerts: AlertSettings | None = None
     backup: BackupSettings | None = None
     files: FileSettings | None = None

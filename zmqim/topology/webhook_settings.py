@@ -41,7 +41,8 @@ ANNOUNCED = (
     "stream.stopped",
 )
 """The events that rules announce (`zmqim.chat.features.announcements`)."""
-ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED, *ANNOUNCED)
+USER_UNREAD = "user.unread"
+ALL_EVENTS = (*EVENTS, MESSAGE_UPDATED, *ANNOUNCED, USER_UNREAD)
 GAP = "webhook.gap"
 """The event that reports messages which the webhook missed. `events` cannot switch it off."""
 AUTHORIZATION = "authorization_file"
@@ -111,7 +112,7 @@ class WebhookSettings:
     @property
     def follows_logs(self) -> bool:
         """True if the webhook reports messages or changes, which it reads from the logs."""
-        return any(event != USER_ONLINE for event in self.events)
+        return any(event not in (USER_ONLINE, USER_UNREAD) for event in self.events)
 
 
 @dataclass(frozen=True, slots=True)

@@ -37,7 +37,9 @@ def application():
 def cluster(tmp_path, application):
     text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra=SETTINGS))
     text = hooked(tmp_path, application, text, f", events = {json.dumps(ALL_EVENTS)}")
-    with closing(RunningCluster(tmp_path, text + "\n[public]\n")) as running:
+    with closing(
+        RunningCluster(tmp_path, text + "\n[public]\n[reminders]\nafter_seconds = 1\n")
+    ) as running:
         yield running.up()
 
 
@@ -93,6 +95,7 @@ def refused_event(cluster, api):
 def test_a_cluster_sends_each_declared_event_and_webhook(cluster, application):
     api = Api(cluster.http, cluster.api_key)
     token_for(api, "bob")
+    token_for(api, "dan")
     with connect(cluster.ws, open_timeout=DEADLINE_SECONDS) as socket:
         ann = Listener(socket)
         ann.login("ann", token_for(api, "ann", WEB))
@@ -112,5 +115,7 @@ def test_a_cluster_sends_each_declared_event_and_webhook(cluster, application):
         ann.types.add(refused_event(cluster, api))
         ann.hear(*(one.name for one in SESSION_EVENTS))
         assert ann.told("recv")["fromUid"] == "ann"
+    unread = {"channel_id": "dan", "channel_type": 1, "header": {"red_dot": 1}, "payload": "e30="}
+    api.done("/message/send", from_uid="bob", **unread)
     api.done("/user/erase", uid="cid")
     wait_for(lambda: {name for name, _ in application.told} == set(ALL_EVENTS), 60, "each webhook")

@@ -41,6 +41,7 @@ from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.postponed.model import Postpone
 from zmqim.chat.features.profiles import model as profiles
 from zmqim.chat.features.receipts.model import MarkRead, NoteRead, ReadMark
+from zmqim.chat.features.reminders.model import ChangePlan, EndReminders, Plan, Reminded, Span
 from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.streams.model import StopStream
@@ -157,6 +158,12 @@ OPERATIONS = [
     ops.AppendEvent(GROUP, "g", "ada", "first", 0, FRESH, EventType.OPEN, "main"),
     StopStream(GROUP, "g", "ada", 1),
     Postpone("ada", GROUP, "g", 1),
+    ChangePlan(
+        "ada",
+        Plan(0, 1, [Span(GROUP, "g", 1, 0, 1)], [Span(GROUP, "h", 1, 1, 1)], "a"),
+        [(GROUP, "g", Reminded(1, 1, 1, "a"))],
+    ),
+    EndReminders(),
 ]
 OF_LEADERS = {one.struct for one in catalog.OPERATIONS.values() if one.sender is Sender.LEADER}
 SESSION = entry(1, "ada", level=1)

@@ -17,6 +17,7 @@ from helpers.disks.old_cluster import (
 )
 
 from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.reminders.model import REMINDERS
 from zmqim.chat.operations import Follow, FollowerMoved
 from zmqim.ring.partitions import partition_of
 from zmqim.storage.stores import open_stores
@@ -72,3 +73,16 @@ def test_a_later_moment_has_the_gap_until_the_webhook_has_passed_it(
     old.do(KEY, FollowerMoved("behind", old.cut[HOME] - lacking))
     old.archive(tmp_path, "1")
     assert gaps_in(tmp_path, 1, old.now_ms) == gaps
+
+
+def test_a_restore_reminds_nobody_of_earlier_messages(tmp_path: Path) -> None:
+    old = OldCluster()
+    old.add("ann")
+    for number in ALL:
+        old.apply(number, Follow("behind"))
+        old.apply(number, Follow(REMINDERS))
+    old.send("ann", "unread")
+    write_backup(tmp_path, old.save(tmp_path, *ALL))
+    (state,) = restored(tmp_path, 1).states
+    positions = state.followers.positions
+    assert positions["behind"] < positions[REMINDERS] == state.applied.index

@@ -11,6 +11,7 @@ from typing import Annotated, Any, Final
 import msgspec
 from msgspec import Meta
 
+from zmqim.background.reminders.event import UNREAD_KIND
 from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.followers.model import Removal
 from zmqim.chat.operations import decode_send
@@ -67,7 +68,8 @@ STATUSES_KIND: Final = EventKind(
 )
 GAP_KIND: Final = EventKind(names.GAP, WebhookGap, "The webhook has missed messages.")
 _KINDS: Final[dict[str, EventKind[Any]]] = EVENTS | {
-    one.name: one for one in (STORED_KIND, REMOVED_KIND, OFFLINE_KIND, STATUSES_KIND, GAP_KIND)
+    one.name: one
+    for one in (STORED_KIND, REMOVED_KIND, OFFLINE_KIND, STATUSES_KIND, GAP_KIND, UNREAD_KIND)
 }
 WEBHOOK_KINDS: Final = [_KINDS[name] for name in (*names.ALL_EVENTS, names.GAP)]
 """All events that a topology can name. A name without a declaration fails the import."""

@@ -43,6 +43,14 @@ from zmqim.topology.webhook_settings import (
 )
 
 
+def belongs_here(port: GatewayPort, sharing: Sequence[NodeName], partition: int) -> bool:
+    """Return True if, among the gateways `sharing`, this one works for the partition now."""
+    live = set(map(gateway_of, port.view().gateways))
+    me = gateway_of(port.name)
+    able = [name for name in sharing if name in live or name == me]
+    return owner_of(PartitionId(partition), able) == me
+
+
 class Cursor(LogCursor):
     """The webhook's position in one partition, while the partition belongs to this gateway."""
 
@@ -108,10 +116,7 @@ class WebhookFollower:
 
     def is_mine(self, partition: int) -> bool:
         """Return True if the partition belongs to this gateway now."""
-        live = set(map(gateway_of, self._port.view().gateways))
-        me = gateway_of(self._port.name)
-        able = [name for name in self._sharing if name in live or name == me]
-        return owner_of(PartitionId(partition), able) == me
+        return belongs_here(self._port, self._sharing, partition)
 
     async def _follow(self, cursor: Cursor) -> None:
         loop = asyncio.get_running_loop()

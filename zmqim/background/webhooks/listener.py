@@ -7,21 +7,25 @@ from collections.abc import Mapping
 from functools import partial
 from typing import Final
 
+from zmqim.background.reminders.rounds import end_former_reminders, loops_of
+from zmqim.background.reminders.tools import Tools
 from zmqim.background.webhooks.check_socket import serve_checks
 from zmqim.background.webhooks.delivery import Delivery
-from zmqim.background.webhooks.follower import WebhookFollower
+from zmqim.background.webhooks.follower import WebhookFollower, belongs_here
 from zmqim.background.webhooks.letters import DeadLetters, letters_of
 from zmqim.background.webhooks.posters import AnyPoster, new_poster
 from zmqim.background.webhooks.redaction import keep_redacted, redacted
 from zmqim.background.webhooks.statuses import Statuses
 from zmqim.background.webhooks.transients import Transients
 from zmqim.gateway.application.http_post import Poster
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.secret_files import watch_of
 from zmqim.gateway.workers.locks import WorkerLock
 from zmqim.ids import NodeName, gateway_of
+from zmqim.system.wall_clock import wall_ms
 from zmqim.topology.values import Topology
-from zmqim.topology.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, settings_of
+from zmqim.topology.webhook_settings import MESSAGE_OFFLINE, USER_ONLINE, USER_UNREAD, settings_of
 
 TAKE_OVER_SECONDS: Final = 0.2
 """Interval at which a worker looks whether the worker that posts stored messages has ended."""
@@ -113,6 +117,17 @@ class WebhookListener:
         self._watch(asyncio.create_task(delivery.watch_letters()))
         for task in self._follower.tasks() if self._follower is not None else ():
             self._watch(task)
+        self._begin_reminders()
+
+    def _begin_reminders(self) -> None:
+        assert self._poster is not None
+        port, name, topology = self._port, self._settings.name, self._port.context.topology
+        if topology.reminders is None:
+            self._watch(asyncio.create_task(end_former_reminders(Asker(port, topology.partitions))))
+        elif USER_UNREAD in self._settings.events:
+            is_mine = partial(belongs_here, port, sharing_of(topology, name))
+            for loop in loops_of(Tools(port, name, self._poster.post, wall_ms), is_mine):
+                self._watch(asyncio.create_task(loop))
 
     def _watch(self, task: asyncio.Task[None]) -> None:
         self._tasks.append(task)

@@ -35,6 +35,7 @@ from zmqim.chat.features.owners.model import OWNER
 from zmqim.chat.features.owners.rows import decode_owner
 from zmqim.chat.features.partition.model import APPLIED, OUTBOX, VERSION, OutboxRow
 from zmqim.chat.features.partition.rows import LogVersion
+from zmqim.chat.features.reminders.model import REMINDERS
 from zmqim.chat.features.sealing.rows import name_of
 from zmqim.chat.features.streams.rows import StreamRows
 from zmqim.chat.features.threads.rows import remove_restored
@@ -163,13 +164,14 @@ class Distribution:
             self._new.partitions, logs, self.followers, strict=True
         ):
             for name in names:
-                stamp = followers.get(name)
+                # A restore reminds nobody of earlier messages.
+                stamp = None if name == REMINDERS else followers.get(name)
                 unconfirmed = 0
                 if stamp is not None:
                     unconfirmed = len(log) - bisect_left(log, (stamp, b""))
                 # The last entry has no payload. If nothing is unconfirmed, it counts as confirmed.
                 position = last - unconfirmed - 1 if unconfirmed else last
-                if name in self._gaps[partition.number]:
+                if name in self._gaps[partition.number] and name != REMINDERS:
                     # The next entry is the one before the log, so the leader reports a gap.
                     position = last - len(log) - 2
                 key = partition.keys.follower(name)

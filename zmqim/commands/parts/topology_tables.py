@@ -26,6 +26,7 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
         "public": _public(topology.public) if topology.public else None,
         "backup": asdict(topology.backup) if topology.backup else None,
         "alerts": asdict(topology.alerts) if topology.alerts else None,
+        "reminders": asdict(topology.reminders) if topology.reminders else None,
         "jwt": asdict(jwt) if jwt else None,
         "before_send": asdict(hook) if hook else None,
         "datasource": {"url": topology.datasource} if topology.datasource else None,

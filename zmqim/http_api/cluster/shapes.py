@@ -163,6 +163,15 @@ class GatewayPush(Struct):
     ]
 
 
+class ReminderReport(msgspec.Struct):
+    """Whether a user was reminded of a message."""
+
+    uid: str
+    state: Annotated[str, about("sent, planned, retrying or none.")]
+    time_ms: Annotated[int, about("When the reminder went out, or when it is due. Else 0.")]
+    reminder_id: Annotated[str, about("As in the event user.unread, or empty.")]
+
+
 class TraceAnswer(Struct):
     """Answer of /cluster/message. `message_seq` is 0 if the message is not in the history."""
 
@@ -206,6 +215,10 @@ class TraceAnswer(Struct):
         list[DeviceReport], about("For each device: its notification, or the reason for none.")
     ] = msgspec.field(default_factory=list)
     notifications_note: Annotated[str, about("The reason why devices are missing, or empty.")] = ""
+    reminders: Annotated[
+        list[ReminderReport], about("With [reminders]: the reminder of each receiver.")
+    ] = msgspec.field(default_factory=list)
+    reminders_note: Annotated[str, about("The reason why receivers are missing, or empty.")] = ""
     silent: list[str] = msgspec.field(default_factory=list)
     """The gateways that did not answer."""
 

@@ -27,6 +27,7 @@ from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.cluster.gateways import ask_others
+from zmqim.http_api.cluster.reminder_reports import reminder_reports
 from zmqim.http_api.cluster.shapes import (
     GatewayPush,
     GatewaySend,
@@ -120,6 +121,8 @@ async def trace_here(data: TraceHereRequest, gateway: GivenGateway) -> MessageTr
             "offline": [],
             "notifications": [],
             "notifications_note": "",
+            "reminders": [],
+            "reminders_note": "",
             "silent": [],
         },
         "The way of the message. `message_seq` 0 means that it is not in the history, which "
@@ -165,6 +168,7 @@ async def trace_message(
     if row is not None:
         reports = await message_reports(caller, port, row, data.receiver)
         found.notifications, found.notifications_note = reports
+        found.reminders, found.reminders_note = await reminder_reports(caller, row, data.receiver)
     return found
 
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from zmqim.background.reminders.rounds import end_reminders
 from zmqim.chat.features.news.model import NOTIFIER
+from zmqim.chat.features.reminders.model import REMINDERS
 from zmqim.chat.operations import Unfollow
 from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.problems import bad_request
@@ -32,11 +34,20 @@ async def forget_webhook(data: WebhookForgetRequest, caller: GivenCaller) -> Web
             "[notifications] is still in the topology",
             "remove it there, and restart the gateways first",
         )
+    if data.name == REMINDERS and topology.reminders is not None:
+        raise bad_request(
+            "[reminders] is still in the topology",
+            "remove it there, and restart the gateways first",
+        )
     for gateway in topology.gateways:
         if any(dict(one.settings).get("name") == data.name for one in gateway.listeners):
             raise bad_request(
                 f"webhook {data.name[:64]!r} is still in the topology",
                 "remove it there, and restart the gateways first",
             )
+    # The forgotten webhook may have been the one for reminders.
+    had_reminders = topology.reminders is None and await end_reminders(caller)
     results = [await caller.write(Unfollow(data.name).at(one)) for one in caller.partitions]
-    return WebhookForgetAnswer(200, was_known=any(done.log_index for done in results))
+    return WebhookForgetAnswer(
+        200, was_known=had_reminders or any(done.log_index for done in results)
+    )

@@ -195,6 +195,10 @@ def _other_changes(before: Topology, after: Topology) -> Iterator[str]:
         yield f"notifications go out over {', '.join(after.notifications.services)}"
     elif before.notifications and not after.notifications:
         yield "[notifications] is switched off: devices stay registered, but get nothing"
+    if after.reminders and after.reminders != before.reminders:
+        yield f"new messages that stay unread for {after.reminders.after_seconds} s cause reminders"
+    elif before.reminders and not after.reminders:
+        yield "[reminders] is removed: the waiting reminders are dropped"
     yield from _file_changes(before.files, after.files)
     if after.public != before.public:
         yield "users get the limits of the new [public]" if after.public else "[public] is removed"

@@ -80,6 +80,7 @@ def _settings(topology: Topology, process: Process) -> tuple[object, ...]:
         return (
             process.listeners,
             topology.before_send,
+            topology.reminders,
             topology.chat,
             topology.search_fields,
             topology.check_tokens,

@@ -8,6 +8,7 @@ import { cutOf, device, field, fill, go, link, silentOf, table, time } from "./t
 
 const SUCCESS = 1;
 const LOOKS = { acknowledged: "good", waiting: "warn", behind: "warn" };
+const REMINDERS = { sent: "reminderSent", planned: "reminderPlanned", retrying: "reminderRetrying", none: "reminderNone" };
 
 export function showMessage(place, [id, type, channel, receiver]) {
   const form = element(
@@ -45,7 +46,7 @@ async function read(id, type, channel, receiver) {
   const found = await wayOf(id, channel ? { channel_id: channel, channel_type: type, receiver } : { receiver });
   if (!found.channel_id) return [element("p", { class: "card" }, say("needsChannel")), ...silentOf(found)];
   return [
-    element("ol", { class: "way card" }, sent(found), stored(found), pushed(found), notified(found)),
+    element("ol", { class: "way card" }, sent(found), stored(found), pushed(found), notified(found), reminded(found)),
     ...silentOf(found),
   ];
 }
@@ -112,6 +113,18 @@ function pushed(found) {
         time(one.acknowledged_ms),
       ]),
     ),
+  );
+}
+
+function reminded({ reminders = [], reminders_note: note }) {
+  if (!reminders.length && !note) return null;
+  const has = (state) => reminders.some((one) => one.state === state);
+  return step(
+    has("retrying") ? "warn" : has("sent") ? "good" : "",
+    "send",
+    say("reminders"),
+    note ? element("p", { class: "muted" }, note) : null,
+    reminders.map((one) => element("p", {}, say(REMINDERS[one.state], { uid: one.uid, time: time(one.time_ms) }))),
   );
 }
 

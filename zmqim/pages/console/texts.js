@@ -353,6 +353,11 @@ export const say = textsOf({
   notifiedAnswer: ["Answer or reason", "应答或原因"],
   noDevices: ["This user has registered no device for notifications.", "此用户未注册接收通知的设备。"],
   haveNoDevices: ["Without a registered device: {uids}", "未注册设备：{uids}"],
+  reminders: ["Reminders", "未读提醒"],
+  reminderSent: ["The application accepted a reminder for {uid}: {time}", "应用已接收给 {uid} 的提醒：{time}"],
+  reminderPlanned: ["A reminder for {uid} is due if the message stays unread: {time}", "若消息仍未读，将提醒 {uid}：{time}"],
+  reminderRetrying: ["The application has not accepted the reminder for {uid}. Next try: {time}", "应用尚未接收给 {uid} 的提醒。下次重试：{time}"],
+  reminderNone: ["No reminder for {uid} is known or planned.", "没有给 {uid} 的已知或计划中的提醒。"],
   testDevices: ["Send a test", "发送测试通知"],
   aboutTestDevices: ["Each device of {uid} will show a notification.", "{uid} 的每台设备都会显示一条通知。"],
 

@@ -514,6 +514,29 @@ class Phone:
         self.answers.pop(channel, None)
 
 
+class Mail(NamedTuple):
+    """A reminder that has reached the application. `conversations` has the channel, the last
+    sequence and the messages of each conversation."""
+
+    at: int
+    reminder_id: str
+    conversations: list[tuple[str, int, list[int]]]
+    is_kept: bool
+
+
+@dataclass
+class Absentee:
+    """The messages of a user who seldom reads, and the user's reminders."""
+
+    after_us: int
+    sent: dict[tuple[str, int], int] = field(default_factory=dict)
+    """By channel and sequence: the time before the send, for each message that may remind."""
+    reads: list[tuple[str, int, int]] = field(default_factory=list)
+    """The channel, the sequence and the time of each acknowledged read mark."""
+    recalls: dict[tuple[str, int], int] = field(default_factory=dict)
+    mails: list[Mail] = field(default_factory=list)
+
+
 @dataclass
 class History:
     """Everything from one run that the checks need."""
@@ -593,6 +616,7 @@ class History:
     reported: list[Reported] | None = None
     """The pages of the webhook, or None if the run has no webhook at its end."""
     posts: Posts | None = None
+    absentees: dict[str, Absentee] = field(default_factory=dict)
     phones: dict[str, Phone] = field(default_factory=dict)
     may_have_gaps: bool = False
     """True if the webhook may lose log entries."""

@@ -48,6 +48,7 @@ from zmqim.sim.checks.reading import (
     counted_as_the_formula_says,
     streams_are_whole,
 )
+from zmqim.sim.checks.reminders import absent_users_are_reminded
 from zmqim.sim.checks.reports import report_complaints
 from zmqim.sim.checks.threads import wrong_threads
 from zmqim.sim.checks.webhooks import only_own_channel_waits, webhook_reports_everything
@@ -462,6 +463,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-34": devices_catch_up,
     "I-75": marks_are_true,
     "I-60": phones_are_notified,
+    "I-61": absent_users_are_reminded,
     "I-70": reports_stay,
     "I-80": apps_hear_of_changes,
     "I-81": threads_are_right,

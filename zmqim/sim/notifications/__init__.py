@@ -1,1 +1,1 @@
-"""The real notifier in the simulated gateways, and the phones that it notifies."""
+"""The real notifier and the real reminders in the simulated gateways, and those whom they tell."""

@@ -1,10 +1,12 @@
-"""Runs the real notifier in each life of a simulated gateway."""
+"""Runs the real notifier and the real reminders in each life of a simulated gateway."""
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Sequence
+from abc import ABC, abstractmethod
+from collections.abc import Coroutine, Sequence
 from dataclasses import replace
+from functools import partial
 from types import SimpleNamespace
 from typing import Any, cast
 
@@ -12,24 +14,30 @@ from zmqim.background.notifications.notifier import Notifier
 from zmqim.background.notifications.port import NotifierPort
 from zmqim.background.notifications.services import values
 from zmqim.background.notifications.tools import Send, Tools
+from zmqim.background.reminders import tools as reminders
+from zmqim.background.reminders.rounds import loops_of
+from zmqim.background.webhooks.follower import belongs_here
 from zmqim.bus.effects import View
 from zmqim.bus.messages import ItemKind, OnlineSession
 from zmqim.errors import DeadlinePassed
+from zmqim.gateway.application.http_post import Verdict
 from zmqim.gateway.budgets.port import BudgetPort
-from zmqim.gateway.plugin import Answer
+from zmqim.gateway.plugin import Answer, GatewayPort
+from zmqim.ids import NodeName
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.notifications.loop import VirtualLoop
 from zmqim.topology.notification_settings import NotificationSettings
+from zmqim.topology.reminder_settings import ReminderSettings
+from zmqim.topology.values import Topology
 
 
-class SimulatedPlugin:
-    """The notifier of one gateway, and its port."""
+class _Plugin(ABC):
+    """A background job of one gateway, and its port."""
 
-    def __init__(self, node: GatewayNode, settings: NotificationSettings, send: Send) -> None:
+    def __init__(self, node: GatewayNode, topology: Topology) -> None:
         self.name = node.name
-        self.context = SimpleNamespace(topology=replace(node.topology, notifications=settings))
+        self.context = SimpleNamespace(topology=topology)
         self._node = node
-        self._service = send
         self._loop = VirtualLoop(node.world, lambda: node.is_alive and node.sockets.is_stopped)
         self._task: asyncio.Task[None] | None = None
         node.on_start.append(self.start)
@@ -37,14 +45,15 @@ class SimulatedPlugin:
         self.start()
 
     def start(self) -> None:
-        self._node.core.remember_receipts()
-        # The notifier uses no other part of a gateway.
-        self.notifier = Notifier(Tools(cast(NotifierPort, self), self._send, self._node.wall))
-        self._task = self._loop.create_task(self.notifier.run())
+        self._task = self._loop.create_task(self._job())
         self._task.add_done_callback(lambda task: task.cancelled() or task.result())
 
+    @abstractmethod
+    def _job(self) -> Coroutine[None, None, None]:
+        """Return the work of a new life."""
+
     def crash(self) -> None:
-        """Let the notifier lose its memory, while its gateway goes on."""
+        """Let the job lose its memory, while its gateway goes on."""
         if self._task is not None:
             self.kill()
             self.start()
@@ -54,19 +63,12 @@ class SimulatedPlugin:
         self.kill()
 
     def kill(self) -> None:
-        """End the notifier at once. Its last callbacks reach nobody."""
+        """End the job at once. Its last callbacks reach nobody."""
         task, self._task = self._task, None
         if task is not None:
             self._loop.run_ready()
             task.cancel()
             self._loop.run_ready()
-
-    async def _send(
-        self, device: values.Device, what: values.Notification | values.BadgeUpdate
-    ) -> values.Answer:
-        if self._task is None:
-            await self._loop.create_future()
-        return await self._service(device, what)
 
     @property
     def ready(self) -> bool:
@@ -108,3 +110,53 @@ class SimulatedPlugin:
                 future.set_result(Answer(code, result))
 
         return self._node.token_for(answered), future
+
+
+class SimulatedPlugin(_Plugin):
+    """The notifier of one gateway."""
+
+    def __init__(self, node: GatewayNode, settings: NotificationSettings, send: Send) -> None:
+        self._service = send
+        super().__init__(node, replace(node.topology, notifications=settings))
+
+    def _job(self) -> Coroutine[None, None, None]:
+        self._node.core.remember_receipts()
+        # The notifier uses no other part of a gateway.
+        self.notifier = Notifier(Tools(cast(NotifierPort, self), self._send, self._node.wall))
+        return self.notifier.run()
+
+    async def _send(
+        self, device: values.Device, what: values.Notification | values.BadgeUpdate
+    ) -> values.Answer:
+        if self._task is None:
+            await self._loop.create_future()
+        return await self._service(device, what)
+
+
+class SimulatedReminders(_Plugin):
+    """The reminders of one gateway. The gateways `sharing` have the webhook."""
+
+    def __init__(
+        self,
+        node: GatewayNode,
+        settings: ReminderSettings,
+        sharing: Sequence[NodeName],
+        post: reminders.Post,
+    ) -> None:
+        self.problems: dict[str, str] = {}
+        self._sharing = sharing
+        self._application = post
+        super().__init__(node, replace(node.topology, reminders=settings))
+
+    def report(self, source: str, sentence: str) -> None:
+        self.problems[source] = sentence
+
+    async def _job(self) -> None:
+        port = cast(GatewayPort, self)  # Reminders use no other part of a gateway.
+        tools = reminders.Tools(port, "mail", self._post, self._node.wall)
+        await asyncio.gather(*loops_of(tools, partial(belongs_here, port, self._sharing)))
+
+    async def _post(self, event: str, body: bytes) -> Verdict:
+        if self._task is None:
+            await self._loop.create_future()
+        return await self._application(event, body)

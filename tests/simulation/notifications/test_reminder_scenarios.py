@@ -1,0 +1,221 @@
+"""Who is reminded, of what and when, on a calm simulated cluster with the real reminders."""
+
+import json
+from dataclasses import replace
+from itertools import count
+from random import Random
+
+import msgspec
+import pytest
+from helpers.scenarios.push_stage import GROUP, Stage
+
+from zmqim.background.reminders import plans
+from zmqim.background.reminders.rounds import end_reminders
+from zmqim.chat.channels import canonical_channel_id
+from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.overview.model import ChangeSettings
+from zmqim.chat.features.profiles.model import Block
+from zmqim.chat.features.reminders.model import PLAN, PLAN_DUE, REMINDERS
+from zmqim.chat.operations import AddMembers, MoveCursor, RemoveMembers, SendMessage, SetUser
+from zmqim.gateway.application.http_post import Taken, Verdict
+from zmqim.sim.notifications.phones import committing
+from zmqim.sim.notifications.plugin import SimulatedReminders
+from zmqim.sim.users.calls import Calls, handling, partition_calls
+from zmqim.sim.world import SECOND
+from zmqim.topology.reminder_settings import ReminderSettings
+
+pytestmark = [pytest.mark.slow, pytest.mark.promise("P35")]
+
+PERSON, RED_DOT, AFTER = 1, 2, 4
+
+
+class ReminderStage(Stage):
+    """All tests share one cluster, each with users of its own."""
+
+    def __init__(self):
+        super().__init__(hosts=1)
+        self.posts, self.verdicts = [], {}
+        self._calls, self._numbers = Calls(self.world, self.gateways), count()
+        gateway = self.gateways[0]
+        me = replace(gateway.topology.me, hide_blocked=True)
+        gateway.topology = replace(gateway.topology, me=me)
+        self.say("early", "before the switch")
+        self.switch_on()
+
+    def switch_on(self):
+        gateway, settings = self.gateways[0], ReminderSettings(AFTER, members_max=3)
+        self.plugin = SimulatedReminders(gateway, settings, [gateway.name], self._serve)
+        self.wait(1)
+
+    async def _serve(self, event, body):
+        self.posts.append(json.loads(body))
+        return self.verdicts.get(self.posts[-1]["uid"], Verdict(Taken.YES))
+
+    def finish(self, steps):
+        results = []
+
+        def program():
+            results.append((yield from steps))
+
+        self._calls.run(program())
+        assert self.world.run_until(self.world.now + 20 * SECOND, lambda: bool(results))
+        return results[0]
+
+    def commit(self, operation):
+        return self.finish(committing(operation))
+
+    def say(self, to, text, kind=PERSON, sender="ann", expire=0, **more):
+        payload = json.dumps({"type": 1, "content": text, **more}).encode()
+        name, number = canonical_channel_id(kind, to, sender), str(next(self._numbers))
+        send = SendMessage(kind, name, sender, number, payload, 0, RED_DOT)
+        return self.commit(msgspec.structs.replace(send, expire=expire))
+
+    def read(self, uid, sent):
+        self.commit(MoveCursor(uid, *chat(uid), sent.sequence))
+
+    def texts(self, uid):
+        """Return the texts of each conversation in each POST for a user."""
+        return [
+            [[message["text"] for message in one["messages"]] for one in post["conversations"]]
+            for post in self.posts
+            if post["uid"] == uid
+        ]
+
+    def states(self):
+        return [one.state for one in self.storages[0].core.partitions.values()]
+
+    def rows(self, kind):
+        return [row for state in self.states() for row in state.rows.scan(kind, (), None)]
+
+    def problems(self):
+        return [one for one in self.plugin.problems.values() if one]
+
+
+def chat(uid, other="ann"):
+    return PERSON, canonical_channel_id(PERSON, uid, other)
+
+
+@pytest.fixture(scope="module")
+def stage():
+    made = ReminderStage()
+    yield made
+    made.plugin.end()
+
+
+def test_one_reminder_has_the_newest_messages_that_are_still_unread(stage):
+    stage.say("early", "after the switch")
+    for number in range(7):
+        stage.say("bob", f"m{number}")
+    for uid in ("reads", "mutes", "banned"):
+        sent = stage.say(uid, "hello")
+    recalled = stage.say("recall", "oops")
+    stage.say("expiry", "soon gone", expire=3)
+    stage.say("spammed", "spam", sender="spammer")
+    stage.commit(AddMembers(GROUP, "small", ["ann", "stays", "leaves"]))
+    stage.commit(AddMembers(GROUP, "large", ["ann", "named", "unnamed", "fourth"]))
+    stage.commit(AddMembers(GROUP, "pair", ["ann", "blocks"]))
+    stage.say("pair", "rude", GROUP)
+    stage.say("small", "for all", GROUP)
+    stage.say("large", "for you", GROUP, mention={"uids": ["named", "", "x" * 999]})
+    stage.say("large", "noise", GROUP)
+    stage.wait(2.5)
+    assert (len(stage.rows(PLAN)), stage.posts) == (12, [])
+    stage.read("reads", sent)
+    stage.commit(ChangeSettings("mutes", *chat("mutes"), "none"))
+    stage.commit(Block(PERSON, "blocks", ["ann"], on=True))
+    stage.write(*(SetUser(uid, ban=True, send_ban=False) for uid in ("banned", "spammer")))
+    stage.commit(RecallMessage(*chat("recall"), uid="ann", message_id=recalled.message_id))
+    stage.commit(RemoveMembers(GROUP, "small", ["leaves"]))
+    stage.plugin.crash()
+    stage.wait(3)
+    assert {one["uid"]: stage.texts(one["uid"]) for one in stage.posts} == {
+        "early": [[["after the switch"]]],
+        "bob": [[["m2", "m3", "m4", "m5", "m6"]]],
+        "stays": [[["for all"]]],
+        "named": [[["for you"]]],
+    }
+    (found,) = next(one for one in stage.posts if one["uid"] == "bob")["conversations"]
+    assert [found[key] for key in ("channel_id", "title", "unread", "upto_seq")] == [
+        "ann",
+        "ann",
+        7,
+        7,
+    ]
+    assert stage.rows(PLAN) == stage.rows(PLAN_DUE) == []
+
+
+def test_people_who_chat_cause_no_write_and_later_messages_cause_no_second_one(stage):
+    versions = set()
+    for _ in range(6):
+        stage.read("cy", stage.say("cy", "hi"))
+        stage.say("ann", "ho", sender="dan")
+        stage.read("dan", stage.say("dan", "hu"))
+        stage.say("away", "anybody there?")
+        stage.wait(0.5)
+        versions.update((key[0], body) for key, body in stage.rows(PLAN))
+    assert [uid for uid, _ in versions] == ["away"]
+    stage.wait(2.5)
+    assert len(stage.texts("away")) == 1
+
+
+def test_a_conversation_reminds_again_only_after_a_read_or_a_day(stage, monkeypatch):
+    first = stage.say("eve", "one")
+    stage.say("fay", "one")
+    stage.wait(AFTER + 1.5)
+    stage.read("eve", first)
+    for uid in ("eve", "fay"):
+        stage.say(uid, "two")
+    stage.wait(AFTER + 1.5)
+    assert (stage.texts("eve"), stage.texts("fay")) == ([[["one"]], [["two"]]], [[["one"]]])
+    monkeypatch.setattr(plans, "REMIND_AGAIN_MS", 3_000)
+    stage.say("fay", "three")
+    stage.wait(AFTER + 1.5)
+    assert stage.texts("fay") == [[["one"]], [["three"]]]
+
+
+def test_a_read_restarts_the_time_and_an_eleventh_conversation_follows_later(stage):
+    first = stage.say("gil", "old")
+    for number in range(11):
+        stage.say("hal", "hi", sender=f"buyer-{number}")
+    stage.wait(3)
+    stage.read("gil", first)
+    stage.say("gil", "new")
+    stage.wait(2.5)
+    assert (stage.texts("gil"), [len(one) for one in stage.texts("hal")]) == ([], [10])
+    stage.wait(AFTER + 1)
+    assert (stage.texts("gil"), [len(one) for one in stage.texts("hal")]) == ([[["new"]]], [10, 1])
+
+
+def test_a_retry_keeps_its_id_and_reads_again_while_other_users_go_on(stage):
+    stage.verdicts["ida"] = Verdict(Taken.LATER, "HTTP status 500")
+    stage.say("ida", "kept")
+    recalled = stage.say("ida", "recalled")
+    stage.say("jo", "hi")
+    assert stage.world.run_until(stage.world.now + 9 * SECOND, lambda: bool(stage.texts("ida")))
+    stage.commit(RecallMessage(*chat("ida"), uid="ann", message_id=recalled.message_id))
+    later = stage.say("ida", "too late for this id")
+    stage.wait(2.5)
+    assert stage.texts("ida")[:2] == [[["kept", "recalled"]], [["kept"]]]
+    assert len({one["reminder_id"] for one in stage.posts if one["uid"] == "ida"}) == 1
+    assert stage.texts("jo") == [[["hi"]]]
+    assert stage.problems() == [
+        "webhook mail: the application does not accept user.unread: HTTP status 500"
+    ]
+    stage.read("ida", later)
+    stage.wait(4)
+    assert stage.problems() == stage.rows(PLAN) == []
+
+
+def test_a_switch_off_drops_the_plans_and_lets_the_logs_go(stage):
+    stage.say("kim", "planned")
+    stage.wait(2.5)
+    stage.plugin.end()
+    stage.say("lee", "while it is off")
+    caller = partition_calls(Random(0), stage.plan.partitions)
+    assert stage.rows(PLAN)
+    assert stage.finish(handling(end_reminders(caller)))
+    assert stage.rows(PLAN) == stage.rows(PLAN_DUE) == []
+    assert {state.followers.position(REMINDERS) for state in stage.states()} == {None}
+    stage.switch_on()
+    stage.wait(AFTER + 1)
+    assert stage.texts("kim") == stage.texts("lee") == []

@@ -1,0 +1,184 @@
+"""Answers the queries of reminders. `Reader` and `UnreadMessages` say what a user has missed."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.features.groups.rows import group_of
+from zmqim.chat.features.history.rows import size_of_messages
+from zmqim.chat.features.messages.model import STREAM_SETTING, MessageRow, decode_send
+from zmqim.chat.features.reminders.model import (
+    PLAN_DUE,
+    REMINDED_MESSAGES_MAX,
+    REMINDER_ITEMS_MAX,
+    DueQuery,
+    DueUsers,
+    Missed,
+    MissedPage,
+    MissedQuery,
+    MissedWanted,
+    Plans,
+    PlansQuery,
+    UserPlan,
+)
+from zmqim.chat.features.reminders.rows import plan_of, reminded_key, reminded_of
+from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.machine.rules import QueryRules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.counting import Counting
+from zmqim.chat.reading.followed import FollowedThreads
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.stream_ends import answer_in
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS
+from zmqim.chat.reading.unread import UnreadMessages
+from zmqim.ids import ms_of
+from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX, KB
+
+MISSED_LOOKS_MAX: Final = 500
+"""Maximum number of messages at each end of a conversation's unread part among which a partition
+looks for those of a reminder. When reached: the reminder lacks the messages in between."""
+REMINDED_BYTES_MAX: Final = 64 * KB
+"""Maximum size of a conversation's messages in a reminder. When reached: it has fewer messages, but
+at least one."""
+_SPAN_BYTES: Final = 32
+_PAGE_LOOKS: Final = 1_000
+"""Number of read messages or rows at which an answer ends. The gateway asks again for the rest."""
+
+
+def _plans(state: Tables, query: PlansQuery, hlc: int) -> Plans:
+    found: list[UserPlan] = []
+    size = looks = 0
+    for uid, names in query.users:
+        plan = plan_of(state, uid)
+        reminded = [reminded_of(state, reminded_key(uid, kind, name)) for kind, name in names]
+        found.append(UserPlan(plan, reminded))
+        size += sum([_SPAN_BYTES + len(one.channel_id) for one in plan.waiting + plan.leaving])
+        looks += 1 + len(names)
+        if size >= FOLLOWED_PAGE_BYTES_MAX or looks >= _PAGE_LOOKS:
+            break
+    return Plans(found)
+
+
+def _due(state: Tables, query: DueQuery, hlc: int) -> DueUsers:
+    first = state.rows.scan(PLAN_DUE, (), 1)
+    if not first or first[0][0][0] > query.ms:
+        return DueUsers([])
+    rows = state.rows.scan(PLAN_DUE, (), REMINDER_ITEMS_MAX)
+    return DueUsers([key[1] for key, _ in rows if key[0] <= query.ms])
+
+
+def _missed_page(state: Tables, query: MissedQuery, hlc: int) -> MissedPage:
+    found: list[Missed] = []
+    size = looks = 0
+    for wanted in query.wanted:
+        search = _Search(state, query, wanted, hlc)
+        missed = search.missed()
+        found.append(missed)
+        looks += search.looks
+        size += sum([size_of_messages([one]) + len(text) for one, text in missed.messages])
+        if size >= FOLLOWED_PAGE_BYTES_MAX or looks >= _PAGE_LOOKS:
+            break
+    return MissedPage(found)
+
+
+class _Search:
+    """The search for the unread messages of one span."""
+
+    def __init__(self, state: Tables, query: MissedQuery, wanted: MissedWanted, hlc: int) -> None:
+        span = wanted.span
+        channel = state.heads.find(span.channel_type, span.channel_id)
+        reader = Reader(state, channel, wanted.uid, hlc, False, wanted.blocked)
+        rules = Counting(query.counts_all, query.only_openable)
+        self.looks = 0
+        self._query = query
+        self._wanted = wanted
+        self._reader = reader
+        self._unread = UnreadMessages(reader, rules, wanted.floor, wanted.deleted, wanted.joined)
+        self._first = max(span.first, wanted.reminded + 1, self._unread.seen + 1, reader.first)
+        self._last = min(span.last or reader.last, reader.last)
+
+    def missed(self) -> Missed:
+        reader, wanted = self._reader, self._wanted
+        if self._first > self._last or not reader.is_member:
+            return Missed()
+        # Nobody knows whether the user's app shows threads.
+        threads = self._unread.threads(ends_with_channel=True)
+        needs_mention = wanted.needs_mention or self._is_large()
+        count = self._unread.count()
+        if needs_mention:
+            sequences = [self._unread.mention()]
+            sequences += [threads.last_mention(root) for root in threads.follows]
+        else:
+            sequences = self._ends() if count else []
+            sequences += [threads.last_unread(root, self._last) for root in threads.follows]
+        inside = sorted({one for one in sequences if self._first <= one <= self._last})
+        self.looks += len(inside)
+        messages = [one for one in [reader.news(one) for one in inside] if one is not None]
+        if not messages:
+            return Missed()
+        oldest, newest = messages[0], messages[-1]
+        missed = Missed(
+            oldest.sequence,
+            newest.sequence,
+            ms_of(oldest.hlc),
+            ms_of(newest.hlc),
+            self._has_read(wanted.span.first, threads),
+            self._has_read(wanted.reminded, threads),
+            count + len([root for root in threads.follows if threads.last_unread(root)]),
+        )
+        if not self._query.with_messages:
+            return missed
+        group = group_of(reader.state, reader.channel)
+        title = "" if group is None else group.profile.name
+        return replace(missed, title=title, messages=self._shown(messages))
+
+    def _is_large(self) -> bool:
+        span = self._wanted.span
+        if self._wanted.uid in named_in(span.channel_type, span.channel_id):
+            return False
+        kind, name = members_channel(span.channel_type, span.channel_id)
+        return self._reader.state.heads.find(kind, name).head.member_count > self._query.members_max
+
+    def _ends(self) -> list[int]:
+        """Return the newest unread messages and the oldest one."""
+        first, last = self._first, self._last
+        count = REMINDED_MESSAGES_MAX if self._query.with_messages else 1
+        newest = self._unread_among(range(last, max(first - 1, last - MISSED_LOOKS_MAX), -1), count)
+        end = min(first + MISSED_LOOKS_MAX, newest[-1] if newest else last + 1)
+        return newest + self._unread_among(range(first, end), 1)
+
+    def _unread_among(self, sequences: range, count: int) -> list[int]:
+        found: list[int] = []
+        for sequence in sequences:
+            self.looks += 1
+            message = self._unread.newest(sequence, sequence)
+            if message is not None and not root_in(decode_send(message.operation).setting):
+                found.append(sequence)
+                if len(found) == count:
+                    break
+        return found
+
+    def _has_read(self, sequence: int, threads: FollowedThreads) -> bool:
+        if sequence <= self._unread.seen:
+            return True
+        message = self._reader.message(sequence) if threads.follows else None
+        root = 0 if message is None else root_in(decode_send(message.operation).setting)
+        return root in threads.follows and threads.read_upto(root) >= sequence
+
+    def _shown(self, messages: list[MessageRow]) -> list[tuple[MessageRow, str]]:
+        found: list[tuple[MessageRow, str]] = []
+        size = 0
+        for message in messages[::-1][:REMINDED_MESSAGES_MAX]:
+            is_stream = decode_send(message.operation).setting & STREAM_SETTING
+            shown, views = self._reader.shown([message], WITH_SNAPSHOTS if is_stream else 0)
+            size += size_of_messages(shown)
+            if found and size > REMINDED_BYTES_MAX:
+                break
+            found.append((shown[0], answer_in(views[0]) if views else ""))
+        return found[::-1]
+
+
+ANSWERS: Final[QueryRules] = {PlansQuery: _plans, DueQuery: _due, MissedQuery: _missed_page}

@@ -1,0 +1,32 @@
+"""Reads the rows of reminders."""
+
+from __future__ import annotations
+
+from typing import Final
+
+import msgspec
+
+from zmqim.chat.features.reminders.model import PLAN, REMINDED, Plan, Reminded
+from zmqim.chat.machine.rows.keys import channel_digest
+from zmqim.chat.machine.tables import Tables
+
+_decode_plan: Final = msgspec.msgpack.Decoder(Plan).decode
+_decode_reminded: Final = msgspec.msgpack.Decoder(list[Reminded]).decode
+
+
+def plan_of(state: Tables, uid: str) -> Plan:
+    """Return the user's plan. The version of an empty plan changes with each erasure, so a gateway
+    that has read before the erasure stores nothing after it."""
+    body = state.rows.get(PLAN, (uid,))
+    return Plan(-state.owners.owner(uid).number) if body is None else _decode_plan(body)
+
+
+def reminded_key(uid: str, channel_type: int, channel_id: str) -> tuple[str, bytes]:
+    """Return the key of a row REMINDED. It does not show the uid of the other person in a chat."""
+    return uid, channel_digest(channel_type, channel_id, False)
+
+
+def reminded_of(state: Tables, key: tuple[str, bytes]) -> list[Reminded]:
+    """Return the last reminders of a conversation, newest first."""
+    body = state.rows.get(REMINDED, key)
+    return [] if body is None else _decode_reminded(body)

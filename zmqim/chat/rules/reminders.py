@@ -1,0 +1,58 @@
+"""The rules of the plans for reminders."""
+
+from __future__ import annotations
+
+from typing import Final
+
+from msgspec.structs import replace
+
+from zmqim.chat.encoding import Done, encode
+from zmqim.chat.features.followers.model import Unfollow
+from zmqim.chat.features.reminders.model import (
+    PLAN,
+    PLAN_DUE,
+    REMINDED,
+    REMINDERS,
+    ChangePlan,
+    EndReminders,
+)
+from zmqim.chat.features.reminders.rows import plan_of, reminded_key, reminded_of
+from zmqim.chat.machine.rules import Rules
+from zmqim.chat.machine.tables import Tables
+
+_REMINDED_KEPT: Final = 4
+"""Number of a conversation's reminders that "Where is my message?" knows."""
+_ROWS_PER_ENTRY: Final = 500
+
+
+def _change(state: Tables, change: ChangePlan) -> Done:
+    uid, plan, rows = change.uid, change.plan, state.rows
+    if plan_of(state, uid).version != plan.version:
+        return Done()
+    _delete_plan(state, uid)
+    if plan.waiting or plan.leaving:
+        rows.put(PLAN, (uid,), encode(replace(plan, version=state.applied.index)))
+        rows.put(PLAN_DUE, (plan.due_ms, uid), b"")
+    for channel_type, channel_id, reminded in change.reminded:
+        key = reminded_key(uid, channel_type, channel_id)
+        earlier = reminded_of(state, key)
+        rows.put(REMINDED, key, encode([reminded, *earlier[: _REMINDED_KEPT - 1]]))
+    return Done(state.applied.index)
+
+
+def _end(state: Tables, operation: EndReminders) -> None:
+    due = state.rows.scan(PLAN_DUE, (), _ROWS_PER_ENTRY)
+    for key, _ in due:
+        _delete_plan(state, key[1])
+    if len(due) < _ROWS_PER_ENTRY:
+        state.followers.apply(state.applied.index, Unfollow(REMINDERS))
+
+
+def _delete_plan(state: Tables, uid: str) -> None:
+    # An erasure deletes the two rows in separate entries, so one of them can be alone.
+    for key in state.rows.keys_naming(uid, PLAN_DUE, (), _ROWS_PER_ENTRY):
+        state.rows.delete_one(PLAN_DUE, tuple(key))
+    state.rows.delete_one(PLAN, (uid,))
+
+
+RULES: Final[Rules] = Rules(operations={ChangePlan: _change, EndReminders: _end})

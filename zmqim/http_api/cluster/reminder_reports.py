@@ -1,0 +1,50 @@
+"""Says for "Where is my message?" whether reminders of a message went out."""
+
+from __future__ import annotations
+
+from zmqim.chat.channels import members_channel, named_in
+from zmqim.chat.features.members.model import MembersQuery
+from zmqim.chat.features.messages.model import MessageRow, decode_send
+from zmqim.chat.features.reminders.model import PlansQuery, UserPlan
+from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.cluster.shapes import ReminderReport
+from zmqim.http_api.notifications.reports import TRACED_MEMBERS_MAX
+from zmqim.http_api.partitions.caller import Caller
+
+
+async def reminder_reports(
+    caller: Caller, message: MessageRow, receiver: str
+) -> tuple[list[ReminderReport], str]:
+    """Return a report for each receiver, and a sentence about missing reports."""
+    if caller.topology.reminders is None:
+        return [], ""
+    send = decode_send(message.operation)
+    name, uids, note = (send.channel_type, send.channel_id), [receiver], ""
+    try:
+        if not receiver:
+            query = MembersQuery(*members_channel(*name), limit=TRACED_MEMBERS_MAX)
+            page = await caller.members(query)
+            members = dict.fromkeys([*named_in(*name), *page.uids])
+            uids = [uid for uid in members if uid != send.from_uid]
+            note = f"These are the first {TRACED_MEMBERS_MAX} members." if page.more else ""
+        answers = await caller.read_all(
+            PlansQuery([(uid, [name])]).at(caller.partition_of_user(uid)) for uid in uids
+        )
+    except Problem as problem:
+        return [], f"The reminders are unknown: {problem.msg}."
+    pairs = zip(uids, answers, strict=True)
+    return [_report(uid, one.rows[0], name, message.sequence) for uid, one in pairs], note
+
+
+def _report(uid: str, stored: UserPlan, name: tuple[int, str], sequence: int) -> ReminderReport:
+    for one in stored.reminded[0]:
+        if one.first <= sequence <= one.last:
+            return ReminderReport(uid, "sent", one.ms, one.reminder_id)
+    plan = stored.plan
+    for span in (*plan.leaving, *plan.waiting):
+        is_inside = span.first <= sequence <= (span.last or sequence)
+        if is_inside and (span.channel_type, span.channel_id) == name:
+            if span.last and plan.failures:
+                return ReminderReport(uid, "retrying", plan.due_ms, plan.reminder_id)
+            return ReminderReport(uid, "planned", plan.due_ms, "")
+    return ReminderReport(uid, "none", 0, "")
