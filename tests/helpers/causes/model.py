@@ -1,11 +1,13 @@
 """Says what the viewer must get from each reader and each sender. This follows the manual, and
-shares no code with the product. The readers have the defaults of 0.7."""
+shares no code with the product. The readers have the defaults of 0.8."""
 
 from dataclasses import dataclass, field
 from itertools import product
 
 VIEWER, AUTHOR, OTHER = "viewer", "author", "other"
-KINDS = ("plain", "mention", "reply", "stream", "file", "edited")
+KINDS = ("plain", "mention", "reply", "stream", "file", "edited", "late mention")
+"""The edit of "edited" removes a mention, and that of "late mention" adds one.
+A reply mentions everybody."""
 SESSIONS, CHANGES = ("details", "events", "v2"), ("edit", "reaction", "pin")
 ROOT = 1
 """The viewer's first message, under which each reply stands."""
@@ -34,7 +36,7 @@ class Model:
     joined_at: int = 0
     hidden_upto: int = 0
     deleted_at: int = 0
-    defaults: str = "0.7"
+    defaults: str = "0.8"
     marked_at: int = 0
     """How far another member has read, after the cause."""
     newest: Message | None = None
@@ -85,6 +87,7 @@ class Model:
         opened = self.those(self.opens)
         unread = self.those(self.is_unread, set(KINDS) - {"reply"})
         threads = int(bool(self.those(self.is_unread, ["reply"])))
+        is_mentioned = bool(self.those(self.is_unread, ["mention", "late mention"]))
         return {
             "history": opened,
             "look-up": opened,
@@ -93,7 +96,8 @@ class Model:
             "files": self.those(self.opens, ["file"]),
             "pins": opened if self.left_at is None else [],
             "export": self.those(lambda one: one.exists and one.sender == AUTHOR),
-            "overview": (len(unread), bool(self.those(self.is_unread, ["mention"])), threads),
+            "overview": (len(unread), is_mentioned, threads),
+            "mentioned threads": [ROOT] * threads,
             "list of v2": len(unread),
             "list of v3": len(unread),
             "hidden previews": [],

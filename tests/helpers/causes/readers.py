@@ -91,6 +91,7 @@ def read_all(scene):
         "overview": tuple(
             overview.get(name, 0) for name in ("unread", "mentioned", "unread_threads")
         ),
+        "mentioned threads": overview.get("threads", {}).get("mentioned", []),
         "list of v2": of_v2.get("unread", 0),
         "list of v3": of_v3.get("unread", 0),
         "hidden previews": [

@@ -18,8 +18,8 @@ from zmqim.releases import CURRENT
 PERSON, GROUP, VISITOR = 1, 2, 10
 CHANNELS = {"person": PERSON, "group": GROUP, "visitor": VISITOR}
 LIFE_SECONDS = 60
-_FIRST_TEXTS = {"stream": "", "edited": "draft"}
-SETTINGS = f"""defaults = "0.7"
+_FIRST_TEXTS = {"stream": "", "edited": "draft", "late mention": "draft"}
+SETTINGS = f"""defaults = "0.8"
 partitions = 1
 search.fields = ["content"]
 notifications.webpush.contact = "mailto:ops@example.com"
@@ -103,10 +103,11 @@ class Scene:
         to = self.channel | ({"channel_id": self.viewer} if is_person and role == AUTHOR else {})
         message = to | {"from_uid": sender, "client_msg_no": f"number-{sequence}"}
         payload = {"type": 1, "content": _FIRST_TEXTS.get(kind, f"word {sequence}")}
-        if kind == "mention":
-            payload["mention"] = {"uids": [self.viewer]}
+        mention = {"uids": [self.viewer]}
+        if kind in ("mention", "edited"):
+            payload["mention"] = mention
         elif kind == "reply":
-            payload["thread"] = ROOT
+            payload |= {"thread": ROOT, "mention": {"all": 1}}
         elif kind == "file":
             self.files[sequence] = payload["url"] = stage.stored(by="", **message)["url"]
         expires = self.is_expiring and (role != OTHER or kind == "reply")
@@ -126,8 +127,9 @@ class Scene:
                 stage.done("/message/event", **message, **fields)
         self.ids[sequence] = sent["message_idstr"]
         named = to | {"login_uid": sender, "message_id": self.ids[sequence]}
-        if kind == "edited":
-            edited = encoded({"type": 1, "content": f"word {sequence}"})
+        if kind in ("edited", "late mention"):
+            added = {"mention": mention} if kind == "late mention" else {}
+            edited = encoded({"type": 1, "content": f"word {sequence}", **added})
             edit = {"payload": edited, "expected_version": "0", "request_id": f"edit-{sequence}"}
             stage.done("/message/update", **named, **edit)
         stage.done("/message/pin", **named, on=True)
