@@ -8,7 +8,7 @@
 #             libfaketime, promtool, SeaweedFS, restic, coturn, receivers of notifications, and the
 #             schemas of files for deploying
 #   generated what `make test-generated` needs: Java, Maven, Go and Node.js
-#   deploy    what `make test-deploy` needs: Podman, Compose, Kubernetes and Chromium
+#   deploy    what `make test-deploy` needs: Podman, qemu, Kubernetes and Chromium
 # As root the script installs the Debian packages that are missing. Another user gets the line that
 # installs them.
 set -euo pipefail
@@ -126,6 +126,9 @@ look() {
                 need "$program" command -v "$program"
             done
             need iproute2 command -v ip
+            need e2fsprogs command -v mkfs.ext4
+            need qemu-system-x86 command -v qemu-system-x86_64
+            need qemu-utils command -v qemu-img
             need libnss3-tools command -v certutil
             need netavark test -x /usr/lib/podman/netavark
             need aardvark-dns test -x /usr/lib/podman/aardvark-dns
@@ -196,13 +199,13 @@ install_deploy_programs() {
     local folder=${XDG_CACHE_HOME:-$HOME/.cache}/zmqim-test-deploy/programs
     [ ! -e "$folder/.installed" ] || return 0
     if ! command -v micromamba >/dev/null; then
-        echo "\`make test-deploy\` takes Docker Compose and Kubernetes from conda-forge." \
+        echo "\`make test-deploy\` takes Kubernetes from conda-forge." \
             "Install micromamba, and put it on the PATH." >&2
         exit 1
     fi
-    echo "Installing Docker Compose and Kubernetes into $folder ..."
+    echo "Installing Kubernetes into $folder ..."
     quietly micromamba create -y -p "$folder" --override-channels -c conda-forge \
-        docker-cli docker-compose etcd kubernetes-client kubernetes-server
+        etcd kubernetes-client kubernetes-server
     touch "$folder/.installed"
 }
 

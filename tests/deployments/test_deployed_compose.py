@@ -1,8 +1,8 @@
-"""A site of 0.6 with Docker Compose follows the manual: upgrade, backup, lost volume, restore."""
+"""A site of the last release follows the page on Compose: upgrade, backup, lost volume, restore."""
 
 import pytest
 from helpers.deployments.backend import history, send
-from helpers.deployments.cache import RELEASED, TODAY
+from helpers.deployments.cache import RELEASE, RELEASED, TODAY
 from helpers.deployments.machine import LOWER_LIMITS
 from helpers.deployments.manual import commands, examples, table_commands
 from helpers.real.running_cluster import wait_for
@@ -21,7 +21,7 @@ def server(new_machine):
     return machine
 
 
-def test_a_site_of_0_6_upgrades_and_survives_the_loss_of_its_volume(server, tmp_path):
+def test_a_site_of_the_last_release_upgrades_and_survives_the_loss_of_its_volume(server, tmp_path):
     render, change_folder, up = commands(PAGE, COMPOSE)
 
     def run(command):
@@ -30,12 +30,12 @@ def test_a_site_of_0_6_upgrades_and_survives_the_loss_of_its_volume(server, tmp_
     def version():
         return run("docker compose exec zmqim zmqim --version")
 
-    released = f"export PYTHONPATH={export('0.6', tmp_path / 'released')}"
+    released = f"export PYTHONPATH={export(RELEASE, tmp_path / 'released')}"
     server.run(f"{released}\n{INIT}\n{render.replace('IMAGE', RELEASED)}")
     override = server.home / "compose/compose.override.yaml"
     override.write_text(LOWER_LIMITS)
     run(up)
-    assert "0.6" in version()
+    assert RELEASE in version()
     key = run("docker compose exec zmqim cat zmqim-data/secrets/api_key")
     assert send(server, key) == 1
 
@@ -43,6 +43,7 @@ def test_a_site_of_0_6_upgrades_and_survives_the_loss_of_its_volume(server, tmp_
     run(f"docker compose {table_commands(PAGE, COMPOSE, 'upgrade')[-1]}")
     assert version() == server.run("zmqim --version")
     assert send(server, key) == 2
+    assert (server.home / "compose/witness/had-data").exists()
 
     make_folder, back_up, *restore = commands(PAGE, BACKUPS)
     run(make_folder)

@@ -8,7 +8,7 @@ import re
 import secrets
 
 import pytest
-from helpers.deployments.manual import commands, examples
+from helpers.deployments.manual import commands, examples, table_commands
 from helpers.machine.patience import stretched
 from helpers.real.running_cluster import wait_for
 from helpers.real.two_builds import export
@@ -88,6 +88,21 @@ def site(new_machine):
     return Site(new_machine("operator"))
 
 
+def check_the_witness(site, pod):
+    """`rollout.sh` creates the witness only if the pods serve, so the test calls that function."""
+    assert site.machine.attempt("kubectl get configmap shop-witness")[0] == 1
+    function = "sed -n '/^note_data()/,/^}/p' kubernetes/rollout.sh"
+    assert "Warning" not in site.machine.run(
+        f'name=shop; eval "$({function})"; note_data; note_data'
+    )
+    (file,) = site.get("configmap shop-witness")["data"]
+    volumes, (container,) = pod["spec"]["volumes"], pod["spec"]["containers"]
+    (volume,) = (one for one in volumes if one.get("configMap", {}).get("name") == "shop-witness")
+    (mount,) = (one for one in container["volumeMounts"] if one["name"] == volume["name"])
+    assert {"name": "ZMQIM_WITNESS", "value": f"{mount['mountPath']}/{file}"} in container["env"]
+    site.machine.run(table_commands("operate/lost-data", "Start an empty chat", "Kubernetes")[-1])
+
+
 def test_a_wrong_first_image_is_replaced_and_the_choices_stay(site):
     site.machine.run(INIT)
     site.follow("", "zmqim:typo")
@@ -103,6 +118,8 @@ def test_a_wrong_first_image_is_replaced_and_the_choices_stay(site):
     pods = site.pods("zmqim:0.8.0")
     assert [one["spec"]["imagePullSecrets"] for one in pods] == [[{"name": "registry"}]] * 3
     assert site.choices() == ("LoadBalancer", "100Gi")
+
+    check_the_witness(site, pods[0])
 
     site.follow("Volumes")
     assert site.choices() == ("LoadBalancer", "200Gi")

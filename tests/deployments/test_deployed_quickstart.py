@@ -5,7 +5,7 @@ import re
 import pytest
 from helpers.deployments.backend import call, send
 from helpers.deployments.cache import CLONE, RELEASED, TODAY
-from helpers.deployments.manual import commands, section
+from helpers.deployments.manual import commands, section, table_commands
 from helpers.deployments.outside import reached_ports
 from helpers.real.chromium import Chromium
 from helpers.real.running_cluster import wait_for
@@ -86,6 +86,13 @@ def test_compose_builds_serves_and_keeps_the_data_for_other_ports(laptop, open_p
     script = f"import urllib.request as r; print(r.urlopen({request}).read())"
     run = f"docker run --rm --network zmqim-quickstart_default --entrypoint python3 {TODAY}"
     assert re.search(r'"tcp_addr":"10\.[\d.]+:5100"', laptop.run(f'{run} -c "{script}"'))
+
+    laptop.run(f"cd {CLONE}; docker compose down && docker volume rm zmqim-quickstart_data")
+    assert "but it has had data there" in laptop.attempt(up)[1]
+    (forget,) = table_commands("operate/lost-data", "Start an empty chat", "the quickstart")[1:]
+    laptop.run(f"cd {CLONE}; {forget}")
+    printed_link(laptop.start(up))
+    assert send(laptop, laptop.run(show_key)) == 1
 
 
 def test_docker_run_serves_published_ports(laptop, open_ports, browser):

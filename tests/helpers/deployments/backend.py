@@ -5,9 +5,14 @@ import json
 MESSAGE = {"from_uid": "ada", "channel_id": "bob", "channel_type": 1, "payload": "aGk="}
 
 
-def call(machine, key, url, body=None):
+def request(key, url, body=None):
+    """Return the command for one call."""
     data = f"-H 'content-type: application/json' -d '{json.dumps(body)}'" if body else ""
-    return json.loads(machine.run(f"curl -sS --fail-with-body -H 'token: {key}' {data} '{url}'"))
+    return f"curl -sS --fail-with-body -H 'token: {key}' {data} '{url}'"
+
+
+def call(machine, key, url, body=None):
+    return json.loads(machine.run(request(key, url, body)))
 
 
 def send(machine, key, port=5001):

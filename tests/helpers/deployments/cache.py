@@ -1,4 +1,4 @@
-"""Builds the images of `make test-deploy`, and keeps them between runs.
+"""Builds the images and the disk of `make test-deploy`, and keeps them between runs.
 
 Only this step uses the machine's network, for Debian's and PyPI's packages. It pulls no image.
 """
@@ -17,22 +17,21 @@ from helpers.repository import ROOT
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "zmqim-test-deploy"
 PROGRAMS = CACHE / "programs"
 """tools/setup.sh installs the programs from conda-forge here."""
+DEBIAN_PROGRAMS = CACHE / "debian"
+"""The files of Debian 13's packages of Compose, of Docker's client, and of restic."""
 STORE = CACHE / "images"
+GUEST = CACHE / "guest"
+GUEST_DISK, GUEST_KERNEL = GUEST / "disk.img", GUEST / "vmlinuz"
 CLONE = CACHE / "clone"
 """The source of today's image. The tests build it again offline, so it must not change."""
-TODAY, RELEASED = "localhost/zmqim:today", "localhost/zmqim:0.6"
+RELEASE = "0.7"
+RELEASED_CLONE = CACHE / f"clone-{RELEASE}"
+TODAY, RELEASED = "localhost/zmqim:today", f"localhost/zmqim:{RELEASE}"
 CADDY = "docker.io/library/caddy:2"
 PLAIN = "--build-arg=ZMQIM_COMPILE=0"
 LAYERS_MAX = 100
 """A build adds about 12 layers. When reached: the next build installs the libraries again."""
-CADDY_DOCKERFILE = """
-FROM debian:13-slim
-RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends ca-certificates caddy
-ENV XDG_CONFIG_HOME=/config XDG_DATA_HOME=/data
-RUN mkdir -p /config/caddy /data/caddy
-CMD ["caddy", "run", "--config", "/etc/caddy/Caddyfile", "--adapter", "caddyfile"]
-"""
-"""Debian's Caddy stands for the official image, with the same folders and command."""
+HERE = Path(__file__).parent
 
 
 def copy_source():
@@ -53,16 +52,45 @@ def build_today(images):
     images.add(TODAY, CLONE, PLAIN)
 
 
-def build_others(images):
-    if not images.has(CADDY):
-        with tempfile.TemporaryDirectory() as folder:
-            Path(folder, "Dockerfile").write_text(CADDY_DOCKERFILE)
-            images.add(CADDY, folder)
-    if not images.has(RELEASED):
-        with tempfile.TemporaryDirectory() as folder:
-            source = subprocess.check_output(["git", "-C", ROOT, "archive", RELEASES["0.6"]])
-            subprocess.run(["tar", "-x", "-C", folder], input=source, check=True)
-            images.add(RELEASED, folder, PLAIN)
+def build_released(images):
+    if not (images.has(RELEASED) and RELEASED_CLONE.exists()):
+        RELEASED_CLONE.mkdir(exist_ok=True)
+        source = subprocess.check_output(["git", "-C", ROOT, "archive", RELEASES[RELEASE]])
+        subprocess.run(["tar", "-x", "-C", RELEASED_CLONE], input=source, check=True)
+        images.add(RELEASED, RELEASED_CLONE, PLAIN)
+
+
+def build_from_debian(images):
+    """Build the targets of the Dockerfile in this folder."""
+    with tempfile.TemporaryDirectory() as name:
+        folder = Path(name)
+        shutil.copytree(HERE / "guest", folder / "guest")
+        (folder / "deploy").mkdir()
+        for path in ("setup.cfg", "deploy/constraints.txt"):
+            shutil.copy(ROOT / path, folder / path)
+        shutil.copy(HERE / "Dockerfile", folder)
+        images.add(CADDY, folder, "--target=caddy")
+        for target, place, export in (
+            ("programs", DEBIAN_PROGRAMS, _copy_programs),
+            ("guest", GUEST, _make_disk),
+        ):
+            image = images.add(f"localhost/{target}", folder, f"--target={target}")
+            if not (stamp := place / image).exists():
+                shutil.rmtree(place, ignore_errors=True)
+                export(images.mount(image))
+                stamp.touch()
+
+
+def _copy_programs(root):
+    shutil.copytree(root / "programs", DEBIAN_PROGRAMS, symlinks=True)
+
+
+def _make_disk(root):
+    GUEST.mkdir()
+    shutil.copy(root / "vmlinuz", GUEST_KERNEL)
+    # debootstrap has copied the real machine's file.
+    (root / "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
+    subprocess.run(["mkfs.ext4", "-q", "-d", root, GUEST_DISK, "6G"], check=True)
 
 
 def main():
@@ -71,7 +99,10 @@ def main():
     images.close()  # An interrupted build leaves a container, which holds its layers.
     images.prune_above(LAYERS_MAX)
     with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda build: build(images), (build_today, build_others)))
+        list(
+            pool.map(lambda build: build(images), (build_today, build_released, build_from_debian))
+        )
+    images.close()
 
 
 if __name__ == "__main__":

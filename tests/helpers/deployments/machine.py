@@ -1,18 +1,20 @@
 """A machine for the commands of the manual: its own network, mounts, processes and host name.
 
-A machine has no route to the real network. Its /srv and /var/backups are folders of the test.
-`close` ends all of its processes, because the kernel ends a namespace of processes with its first.
+A machine has no route to the real network. What it writes to /etc, /opt, /srv, /usr and /var stays
+in the folder of the test. `close` ends all of its processes at once, because the kernel ends a
+namespace of processes with its first.
 """
 
 import ctypes
 import os
+import select
 import subprocess
 import sys
-import time
 from contextlib import contextmanager
 from pathlib import Path
 
-from helpers.deployments.cache import PROGRAMS, STORE
+from helpers.deployments.cache import DEBIAN_PROGRAMS, PROGRAMS, STORE
+from helpers.deployments.shell import Shell
 from helpers.machine.patience import stretched
 from helpers.real.running_cluster import wait_for
 
@@ -24,9 +26,16 @@ hostname "$1"
 ip link set lo up
 mount -t tmpfs tmpfs /run
 mount -t tmpfs tmpfs /dev/shm
-for path in /srv /var/backups /var/lib/containers /etc/hosts /etc/resolv.conf; do
-    [ -e $path ] || mkdir $path
-    mount --bind "$2$path" $path
+cd "$2"
+for name in etc opt usr var; do
+    mkdir -p $name work/$name
+    mount -t overlay -o lowerdir=/$name,upperdir=$name,workdir=work/$name overlay /$name
+done
+mkdir -p disk
+[ ! -e disk.img ] || mount -o loop disk.img disk
+for path in /srv /var/backups /var/lib/containers; do
+    mkdir -p disk$path $path
+    mount --bind disk$path $path
 done
 # crun refuses a mix of both versions of cgroups. The real machine keeps its mount.
 ! mountpoint -q /sys/fs/cgroup/unified || umount /sys/fs/cgroup/unified
@@ -70,22 +79,32 @@ while sleep 2; do
     done
 done
 """
+START_AFTER_BOOT = "podman start --all --filter restart-policy=unless-stopped"
+"""Docker's engine does this by itself."""
 
 
-class Machine:
-    """A machine whose files are in `folder`. Its commands start in `home`."""
+class Machine(Shell):
+    """A machine whose files are in `folder`. Its commands start in `home`.
 
-    def __init__(self, folder, name, hosts=""):
+    With `disk_bytes`, its /srv, /var/backups and containers share a file system of that size. A
+    machine with the same folder and name has the files of the earlier one, as after a reboot.
+    """
+
+    def __init__(self, folder, name, hosts="", disk_bytes=0):
+        self.name = name
         self.root = folder / name
         self.home = self.root / "home"
-        for path in ("home", "srv", "var/backups", "var/lib/containers", "etc"):
-            (self.root / path).mkdir(parents=True)
-        self.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {name}\n{hosts}\n")
-        self.write("/etc/resolv.conf", "nameserver 127.0.0.1\n")
+        for path in (self.home, self.root / "etc"):
+            path.mkdir(parents=True, exist_ok=True)
+        (self.root / "etc/hosts").write_text(f"127.0.0.1 localhost\n127.0.1.1 {name}\n{hosts}\n")
+        (self.root / "etc/resolv.conf").write_text("nameserver 127.0.0.1\n")
+        if disk_bytes and not (disk := self.root / "disk.img").exists():
+            subprocess.run(["mkfs.ext4", "-q", disk, f"{disk_bytes >> 10}k"], check=True)
+        programs = f"{DEBIAN_PROGRAMS}/usr/bin:{PROGRAMS}/bin:{Path(sys.executable).parent}"
         self.environment = {
             "HOME": str(self.home),
             "LANG": "C.UTF-8",
-            "PATH": f"{PROGRAMS}/bin:{Path(sys.executable).parent}:/usr/sbin:/usr/bin:/sbin:/bin",
+            "PATH": f"{programs}:/usr/sbin:/usr/bin:/sbin:/bin",
         }
         self._started = []
         unshare = ["unshare", *NAMESPACES, "--kill-child", "--mount-proc"]
@@ -96,12 +115,7 @@ class Machine:
         with self._first.stdout as output:
             assert output.readline() == b"booted\n"
         self.pid = int(Path(f"/proc/{self._first.pid}/task/{self._first.pid}/children").read_text())
-
-    def write(self, path, text):
-        """Write a file below /srv, /var/backups or another path that the machine has for itself."""
-        file = self.root / path.lstrip("/")
-        file.parent.mkdir(parents=True, exist_ok=True)
-        file.write_text(text)
+        self._first_ends = os.pidfd_open(self.pid)
 
     def start(self, command):
         """Start a shell command without a terminal. Return the file that gets its output."""
@@ -116,40 +130,29 @@ class Machine:
             )  # fmt: skip
         return output
 
-    def attempt(self, command):
-        """Run a shell command. Return its exit code and all of its output."""
-        began = time.monotonic()
+    def execute(self, command):
         output = self.start(command)
         try:
-            code = self._started[-1].wait(stretched(COMMAND_SECONDS_MAX))
+            return self._started[-1].wait(stretched(COMMAND_SECONDS_MAX)), output.read_text()
         except subprocess.TimeoutExpired:
             raise AssertionError(f"{command} does not end:\n{output.read_text()}") from None
-        text = output.read_text()
-        print(f"{self.root.name}$ {command}\n{text}[exit {code}, {time.monotonic() - began:.0f} s]")
-        return code, text
-
-    def run(self, command):
-        """Run a shell command that must succeed, and return its output."""
-        code, text = self.attempt(command)
-        assert code == 0, f"{command}\n{text}"
-        return text.strip()
 
     def start_engine(self):
-        """Start Podman, so that the real clients `docker` and `docker compose` work."""
+        """Start Podman, so that Debian 13's clients `docker` and `docker compose` work."""
         self.write("/etc/containers.conf", CONTAINERS_CONF)
         self.write("/etc/storage.conf", STORAGE_CONF)
-        plugins = self.home / ".docker/cli-plugins"
-        plugins.mkdir(parents=True)
-        (plugins / "docker-compose").symlink_to(PROGRAMS / "bin/docker-compose")
+        plugins = DEBIAN_PROGRAMS / "usr/libexec/docker/cli-plugins"
+        self.run(f"mkdir -p .docker && ln -sfn {plugins} .docker/")
         self.environment |= {
-            "CONTAINERS_CONF": str(self.root / "etc/containers.conf"),
-            "CONTAINERS_STORAGE_CONF": str(self.root / "etc/storage.conf"),
+            "CONTAINERS_CONF": "/etc/containers.conf",
+            "CONTAINERS_STORAGE_CONF": "/etc/storage.conf",
             "DOCKER_HOST": "unix:///run/podman.sock",
             "DOCKER_BUILDKIT": "0",  # Podman has no BuildKit.
         }
         output = self.start('exec podman system service --time=0 "$DOCKER_HOST"')
         wait_for(Path(f"/proc/{self.pid}/root/run/podman.sock").exists, 60, output.read_text)
-        self.run("docker version")
+        self.run("docker compose version")
+        self.run(START_AFTER_BOOT)
         self.start(HEALTH_CHECKS)
 
     def connect(self, address, other, other_address):
@@ -171,7 +174,11 @@ class Machine:
                 _enter(before)
 
     def close(self):
+        if self._first.returncode is not None:
+            return
         self._first.kill()
+        select.select([self._first_ends], [], [])  # The first process ends after all others.
+        os.close(self._first_ends)
         for process in (self._first, *self._started):
             process.wait()
 

@@ -30,5 +30,5 @@ def commands(page, heading=""):
 
 def table_commands(page, heading, task):
     """Return the words in backticks from the row of a table that begins with `task`."""
-    (row,) = re.findall(rf"(?m)^\| {re.escape(task)} \|(.*)", section(page, heading))
+    (row,) = re.findall(rf"(?m)^\| {re.escape(task)}[^|]*\|(.*)", section(page, heading))
     return re.findall("`(.*?)`", row)

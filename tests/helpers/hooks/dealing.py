@@ -6,6 +6,7 @@ import pytest
 from xdist.scheduler import LoadFileScheduling
 
 LONGEST = (
+    "tests/deployments/test_deployed_year.py",
     "tests/processes/upgrades/test_rolling_upgrade.py",
     "tests/processes/hosts/",
     "tests/processes/damage/test_power_cut_states.py",
@@ -17,7 +18,11 @@ LONGEST = (
 )
 """The places with the longest files. They come first and in this order, so that at the end no
 worker has a long file while the others have nothing to do."""
-ONE_BY_ONE = ("tests/simulation/", "tests/unit/storage/audit/test_damages_everywhere.py")
+ONE_BY_ONE = (
+    "tests/deployments/test_deployed_year.py",
+    "tests/simulation/",
+    "tests/unit/storage/audit/test_damages_everywhere.py",
+)
 """The tests in these places are distributed one by one. They share nothing, and a whole file would
 take one worker several minutes."""
 

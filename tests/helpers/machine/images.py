@@ -48,9 +48,13 @@ class Images:
         return name in self._buildah("images", "--format={{.Name}}:{{.Tag}}").split()
 
     def add(self, name, source, *options):
-        """Build the Dockerfile in the folder `source`, and give the image a name."""
+        """Build the Dockerfile in the folder `source`, give the image a name, and return its id."""
         how = ["--pull-never", "--isolation=chroot", "--format=docker", "--layers", *options]
-        self._buildah("build", *how, "--tag", name, source)
+        return self._buildah("build", *how, "--tag", name, source).split()[-1]
+
+    def mount(self, image):
+        """Return the root folder of a new container. `close` removes it."""
+        return Path(self._buildah("mount", self._buildah("from", "--pull-never", image)))
 
     def prune_above(self, layers_max):
         """If the store has more layers, remove those that no image with a name needs."""
