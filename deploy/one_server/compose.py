@@ -142,7 +142,9 @@ class ComposeServer(Server):
             self._compose("stop", "caddy")
         with self.starting():
             # The orphan is the service `backup` of 0.7.
-            self._compose("up", "-d", "--wait", "--remove-orphans", seconds_max=START_SECONDS_MAX)
+            self._compose("up", "-d", "--remove-orphans", seconds_max=START_SECONDS_MAX)
+            # After `go-back` that service exists again, and Debian 13's Compose cannot wait for it.
+            self._compose("up", "-d", "--wait", "zmqim", "caddy", seconds_max=START_SECONDS_MAX)
         self.mark_caddy()
 
     def show_log(self) -> None:
@@ -167,7 +169,9 @@ class ComposeServer(Server):
         return self._compose(*_RUN, *words, captures=True).stdout
 
     def _compose(self, *words: str | Path, **options: Any) -> Done:
-        return run("docker", "compose", *words, folder=self.site, **options)
+        # Until `start` removes an orphan, each `run` would ask the operator to do so.
+        quiet = {"COMPOSE_IGNORE_ORPHANS": "true"} if words[0] == "run" else {}
+        return run("docker", "compose", *words, folder=self.site, variables=quiet, **options)
 
     def _mounts(self, folders: Sequence[Path]) -> list[str]:
         """Return the options that mount those folders which the service does not have."""

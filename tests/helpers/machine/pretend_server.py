@@ -163,8 +163,10 @@ class PretendServer:
             case ["run", *_]:
                 _, image, *rest = words[words.index("--entrypoint") + 1 :]
                 return self._zmqim(self._images[image], rest)
-            case ["compose", "up", *_]:
-                return self._start(release)
+            case ["compose", "up", *_] if "--wait" in words:
+                # Debian 13's Compose fails if it must wait for a service without a health check.
+                is_refused = "zmqim" not in words and "  backup:\n" in self.places.file.read_text()
+                return self._start(release) or int(is_refused)
             case ["compose", "stop", "zmqim"]:
                 self.running = ""
             case ["compose", "exec", _, _, _, *rest]:
