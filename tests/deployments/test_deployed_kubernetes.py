@@ -8,6 +8,7 @@ import re
 import secrets
 
 import pytest
+from helpers.deployments.cache import RELEASE
 from helpers.deployments.manual import commands, examples, table_commands
 from helpers.machine.patience import stretched
 from helpers.real.running_cluster import wait_for
@@ -125,6 +126,23 @@ def test_a_wrong_first_image_is_replaced_and_the_choices_stay(site):
     assert site.choices() == ("LoadBalancer", "200Gi")
     same = [one["metadata"]["uid"] for one in site.pods("zmqim:0.8.0")]
     assert same == [one["metadata"]["uid"] for one in pods]
+
+
+def test_an_upgrade_from_the_last_release_keeps_the_choices(site, tmp_path):
+    released = f"export PYTHONPATH={export(RELEASE, tmp_path / 'released')}\n"
+    assert RELEASE in site.machine.run(f"{released}zmqim --version")
+    render, *start = commands(PAGE)[:3]
+    site.machine.run(f"{released}{INIT}\n{render.replace('IMAGE', 'zmqim:released')}")
+    (example,) = examples(PAGE, "Your choices", "yaml")
+    (site.machine.home / "kubernetes/Kustomization").write_text(example)
+    site.machine.run("\n".join(start))
+    site.pods("zmqim:released")
+
+    site.follow("Upgrade", "zmqim:0.8.0")
+    pods = site.pods("zmqim:0.8.0")
+    assert [one["spec"]["imagePullSecrets"] for one in pods] == [[{"name": "registry"}]] * 3
+    assert site.choices() == ("LoadBalancer", "100Gi")
+    check_the_witness(site, pods[0])
 
 
 def test_an_upgrade_from_0_6_keeps_the_edits_that_its_manual_advised(site, tmp_path):

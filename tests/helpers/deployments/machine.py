@@ -79,6 +79,19 @@ while sleep 2; do
     done
 done
 """
+DOCKER = f"""#!/bin/bash
+docker={DEBIAN_PROGRAMS}/usr/bin/docker label=once=$$-$RANDOM words=("$@")
+for ((at = 1; at < $#; at++)); do
+    if [ "${{words[at - 1]}} ${{words[at]}}" = "run --rm" ]; then
+        words[at]=--label=$label
+        trap '$docker ps -aq --filter label=$label | xargs -r $docker rm -fv > /dev/null' EXIT
+        break
+    fi
+done
+$docker "${{words[@]}}"
+"""
+"""Podman 4.3 tells Docker's clients the exit code 0 for each container of `run --rm`. So this
+script calls the client without `--rm`, and then removes the container."""
 START_AFTER_BOOT = "podman start --all --filter restart-policy=unless-stopped"
 """Docker's engine does this by itself."""
 
@@ -141,9 +154,12 @@ class Machine(Shell):
         """Start Podman, so that Debian 13's clients `docker` and `docker compose` work."""
         self.write("/etc/containers.conf", CONTAINERS_CONF)
         self.write("/etc/storage.conf", STORAGE_CONF)
+        self.write("/run/programs/docker", DOCKER)
+        self.run("chmod +x /run/programs/docker")
         plugins = DEBIAN_PROGRAMS / "usr/libexec/docker/cli-plugins"
         self.run(f"mkdir -p .docker && ln -sfn {plugins} .docker/")
         self.environment |= {
+            "PATH": f"/run/programs:{self.environment['PATH']}",
             "CONTAINERS_CONF": "/etc/containers.conf",
             "CONTAINERS_STORAGE_CONF": "/etc/storage.conf",
             "DOCKER_HOST": "unix:///run/podman.sock",

@@ -40,7 +40,7 @@ class VirtualMachine(Shell):
         with neighbour.network():
             self._qemu = subprocess.Popen(
                 ["setpriv", "--pdeathsig=KILL", "qemu-system-x86_64", "-nodefaults", "-no-reboot",
-                 "-accel", "tcg", "-cpu", "Westmere", "-smp", "2", "-m", "3072",
+                 "-accel", "tcg", "-cpu", "Westmere", "-m", "3072",
                  "-display", "none", "-serial", f"file:{self._console}",
                  "-kernel", GUEST_KERNEL, "-append", f"{KERNEL_OPTIONS} systemd.hostname={name}",
                  "-drive", f"file={disk},if=none,id=disk", "-device", "nvme,drive=disk,serial=1",
