@@ -66,7 +66,8 @@ def _is_of(path: Path, server: Server) -> bool:
 
 
 def _is_generated(path: Path, server: Server) -> bool:
-    return path in (server.topology, server.witness, server.caddy_mark, *server.written_files())
+    files = (server.topology, server.caddy_mark, *server.written_files())
+    return path in files or path.is_relative_to(server.witness.parent)
 
 
 def _is_only_a_default(place: Path, server: Server) -> bool:

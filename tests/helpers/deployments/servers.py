@@ -26,6 +26,7 @@ class Server(Shell):
     """What the script needs before `install` and `restore`."""
     caddy_inside: str
     """The path under which Caddy sees its folder."""
+    witness_folder: str
     apply_seconds: int
     """Time that `zmqim apply` may need."""
     ports_of_the_test: tuple[int, ...] = ()
@@ -107,6 +108,7 @@ class ComposeServer(Server):
         "/srv/chat/compose.override.yaml": f"{LOWER_LIMITS}    volumes: [{TRUSTED}:{TRUSTED}:ro]\n"
     }
     caddy_inside, apply_seconds = "/etc/caddy", 10
+    witness_folder = "/srv/chat/witness"
     COMPOSE = "docker compose -p chat"
 
     def _boot(self):
@@ -144,6 +146,7 @@ class SystemdServer(Server):
 
     column, option = 1, "--systemd "
     caddy_inside, apply_seconds = "/etc/zmqim/systemd/caddy", 30
+    witness_folder = "/var/lib/zmqim-witness"
     ports_of_the_test = (SHELL_PORT,)
     own_files = {  # noqa: RUF012
         "/etc/systemd/system/zmqim.service.d/override.conf": "[Service]\nNice=1\n"

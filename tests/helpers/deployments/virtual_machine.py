@@ -18,7 +18,10 @@ BOOT_SECONDS_MAX = 180
 COMMAND_SECONDS_MAX = 900
 SHELL_PORT = 22
 """guest/etc/systemd/system/shell.socket listens here. It stands for sshd, which is much slower."""
-KERNEL_OPTIONS = "root=/dev/nvme0n1 rw console=ttyS0 quiet panic=-1 mitigations=off"
+KERNEL_OPTIONS = (
+    "root=/dev/nvme0n1 rw console=ttyS0 quiet panic=-1 mitigations=off init_on_alloc=0 norandmaps"
+)
+"""The last three options save work for the emulator."""
 
 
 class VirtualMachine(Shell):
