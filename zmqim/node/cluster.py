@@ -23,7 +23,7 @@ from zmqim.node.changes.board import Post, View, board_routers, view_in
 from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.disk_problems import disk_problems
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
-from zmqim.node.nightly.record import read_record
+from zmqim.node.nightly.record import UNSAVED, read_record
 from zmqim.node.status.backup_problems import backup_problems
 from zmqim.node.status.problem import add_named, add_problems
 from zmqim.node.status.reach_problems import with_reach_problems
@@ -240,7 +240,7 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     board = cluster.board(seen_alive(answers)) if is_whole else None
     topology = cluster.topology()  # Read last, so that the supervisor has had time to follow.
     found = merged(topology, cluster.host, supervisor, answers, silent, elsewhere, board)
-    record = read_record(cluster.folder) if topology.backup else None
+    record = read_record(cluster.folder, supervisor.get(UNSAVED, "")) if topology.backup else None
     of_backups = backup_problems(cluster.backups(topology), record, time.time())
     add_problems(found, topology.behaviours, of_backups)
     key = "problems" if topology.behaviours.dangers_are_problems else "notes"

@@ -56,12 +56,16 @@ def test_a_missed_night_reaches_restic_and_comes_back_on_another_machine(tmp_pat
         upload.rename(tmp_path / "upload")
         repository.rename(tmp_path / "away")
         (folder / ".scratch/host/drill").mkdir()
+        # The record cannot be written either, as on a full disk.
+        (record := data.run / "backup.json").unlink()
+        record.mkdir()
         run = backup("run", "--data", cluster.data, code=1)
         assert states(run) == {"make": "failed", "send": "failed", "forget": "skipped"}
         assert (first.exists(), repository.exists()) == (True, False)
         assert not (folder / ".scratch/host/drill").exists()
         assert {"backup_failed", "backup_not_sent"} <= alerts_of(cluster)
 
+        record.rmdir()
         (tmp_path / "upload").rename(upload)
         (tmp_path / "away").rename(repository)
         run = backup("run", "--drill", "--data", cluster.data)

@@ -18,6 +18,8 @@ from zmqim.errors import ZmqimError
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.topology.backup_settings import BackupSettings
 
+UNSAVED: Final = "unsaved_backup_record"
+"""The key of the supervisor's status with a record that the disk has refused."""
 _NAME: Final = "backup.json"
 _LOGIN: Final = re.compile(r"://.*@")
 
@@ -83,10 +85,10 @@ class Record(msgspec.Struct):
     faults: dict[Step, Outcome] = {}
 
 
-def read_record(data: DataFolder) -> Record | None:
-    """Return the record, or None if it is missing or damaged."""
+def read_record(data: DataFolder, unsaved: str = "") -> Record | None:
+    """Return the record, or None if it is missing or damaged. `unsaved` replaces the file."""
     with suppress(OSError, msgspec.MsgspecError, UnicodeError):
-        return msgspec.json.decode((data.run / _NAME).read_bytes(), type=Record)
+        return msgspec.json.decode(unsaved or (data.run / _NAME).read_bytes(), type=Record)
     return None
 
 

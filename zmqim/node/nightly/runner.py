@@ -22,6 +22,7 @@ from zmqim.errors import ZmqimError
 from zmqim.node.backup_marks import backup_ages, unmark_sent
 from zmqim.node.folders import DataFolder
 from zmqim.node.nightly.record import (
+    UNSAVED,
     Job,
     Outcome,
     Record,
@@ -171,6 +172,14 @@ class BackupRunner:
         self._save()
         self._look_at = now.steady + (_BUSY_SECONDS if self._child else _IDLE_SECONDS)
 
+    def status(self) -> dict[str, object]:
+        """Return the runner's part of the supervisor's status: the record, if its file is older.
+
+        A full disk fails the backup, and also keeps that fault out of the file.
+        """
+        body = self._body()
+        return {} if body == self._saved else {UNSAVED: body.decode()}
+
     def answer(self, words: str) -> Mapping[str, object]:
         """Answer `QUESTION`."""
         verb, *rest = words.split(" ")
@@ -305,10 +314,14 @@ class BackupRunner:
         self._schedule.end()
 
     def _save(self) -> None:
-        if self._schedule is not None:
-            body = msgspec.json.encode(self._schedule.record, order="deterministic")
-            if body != self._saved and write_record(self._data, body):
-                self._saved = body
+        body = self._body()
+        if body != self._saved and write_record(self._data, body):
+            self._saved = body
+
+    def _body(self) -> bytes:
+        if self._schedule is None:
+            return b""
+        return msgspec.json.encode(self._schedule.record, order="deterministic")
 
 
 def _targets(settings: BackupSettings | None) -> tuple[str, bool] | None:

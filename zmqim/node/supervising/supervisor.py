@@ -661,6 +661,7 @@ class Supervisor:
             "stopping": self._core.stopping,
             **self._rollout.status(_now()),
             **self._alerts.status(),
+            **self._backups.status(),
             "version": self._version,
             "key_problems": self._key_problems(),
             "processes": {
