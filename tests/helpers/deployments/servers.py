@@ -2,6 +2,7 @@
 boot."""
 
 import shutil
+import time
 from abc import abstractmethod
 
 from helpers.deployments.cache import CLONE, RELEASED, RELEASED_CLONE, TODAY
@@ -27,8 +28,6 @@ class Server(Shell):
     caddy_inside: str
     """The path under which Caddy sees its folder."""
     witness_folder: str
-    apply_seconds: int
-    """Time that `zmqim apply` may need."""
     ports_of_the_test: tuple[int, ...] = ()
     own_files: dict[str, str]
     """The site's settings of Compose or systemd."""
@@ -56,6 +55,13 @@ class Server(Shell):
     def apply(self):
         paths = [*table_commands(PAGE, "Install", "its path for"), self.topology]
         self.run(self.command(f"apply {paths[self.column]} --yes"))
+
+    def time(self):
+        """Return the time of the server's clock, in seconds."""
+        return int(self.execute("date +%s")[1])
+
+    def set_clock(self):
+        """Stands for a time server. A container has the clock of the test."""
 
     def take_clone(self, version):
         """Stands for `scp` and `rsync` of the manual."""
@@ -107,8 +113,7 @@ class ComposeServer(Server):
     own_files = {  # noqa: RUF012
         "/srv/chat/compose.override.yaml": f"{LOWER_LIMITS}    volumes: [{TRUSTED}:{TRUSTED}:ro]\n"
     }
-    caddy_inside, apply_seconds = "/etc/caddy", 10
-    witness_folder = "/srv/chat/witness"
+    caddy_inside, witness_folder = "/etc/caddy", "/srv/chat/witness"
     COMPOSE = "docker compose -p chat"
 
     def _boot(self):
@@ -145,8 +150,7 @@ class SystemdServer(Server):
     """A virtual machine."""
 
     column, option = 1, "--systemd "
-    caddy_inside, apply_seconds = "/etc/zmqim/systemd/caddy", 30
-    witness_folder = "/var/lib/zmqim-witness"
+    caddy_inside, witness_folder = "/etc/zmqim/systemd/caddy", "/var/lib/zmqim-witness"
     ports_of_the_test = (SHELL_PORT,)
     own_files = {  # noqa: RUF012
         "/etc/systemd/system/zmqim.service.d/override.conf": "[Service]\nNice=1\n"
@@ -156,6 +160,10 @@ class SystemdServer(Server):
         home = self._copy_clones(self.folder / "clones")
         self.machine = VirtualMachine(self.folder, self.name, home, self.internet)
         self.machine.connect(ADDRESS)
+        self.set_clock()
+
+    def set_clock(self):
+        self.run(f"date --set @{time.time():.0f}")
 
     def lose_data(self):
         self.run("systemctl stop zmqim && find /var/lib/zmqim -mindepth 1 -delete")

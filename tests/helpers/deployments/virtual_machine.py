@@ -2,6 +2,9 @@
 
 qemu emulates the processor, so the tests need no KVM. It runs in the network of another machine of
 the test, and its network card is a cable to that machine alone.
+
+While the guest works, its clock counts instructions (`-icount`). So the guest sees a processor of
+the usual speed, and a busy test machine causes no timeout or alert there. Its clock falls behind.
 """
 
 import socket
@@ -14,8 +17,8 @@ from helpers.real.running_cluster import wait_for
 
 ADDRESS = "192.0.2.1"
 """guest/usr/local/sbin/plug-in sets it."""
-BOOT_SECONDS_MAX = 180
-COMMAND_SECONDS_MAX = 900
+BOOT_SECONDS_MAX = 300
+COMMAND_SECONDS_MAX = 1_200
 SHELL_PORT = 22
 """guest/etc/systemd/system/shell.socket listens here. It stands for sshd, which is much slower."""
 KERNEL_OPTIONS = (
@@ -43,7 +46,7 @@ class VirtualMachine(Shell):
         with neighbour.network():
             self._qemu = subprocess.Popen(
                 ["setpriv", "--pdeathsig=KILL", "qemu-system-x86_64", "-nodefaults", "-no-reboot",
-                 "-accel", "tcg", "-cpu", "Westmere", "-m", "3072",
+                 "-accel", "tcg", "-icount", "shift=0", "-cpu", "Westmere", "-m", "3072",
                  "-display", "none", "-serial", f"file:{self._console}",
                  "-kernel", GUEST_KERNEL, "-append", f"{KERNEL_OPTIONS} systemd.hostname={name}",
                  "-drive", f"file={disk},if=none,id=disk", "-device", "nvme,drive=disk,serial=1",

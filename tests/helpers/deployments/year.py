@@ -56,6 +56,7 @@ pki {{
 OTHER_SITES = f"www.example.com {{\n\treverse_proxy {outside.ADDRESS}:{outside.SITE_PORT}\n}}\n"
 ALERT_SECONDS_MAX = 5 * 60
 """The manual promises this time."""
+APPLY_SECONDS = 10
 QUIET_SECONDS = 150
 """A failed backup would send its message within this time."""
 FILL = """
@@ -142,6 +143,7 @@ class Year:
         self._send("report", url=notes.upload_url)
 
         self.internet.start_site(notes.secret)
+        server.set_clock()
         with self.internet.visit("ann") as ann, self.internet.visit("ben") as ben:
             ann.click("#new-chat")
             ann.write("#people", "ben")
@@ -201,7 +203,9 @@ class Year:
         snapshots = self.internet.snapshots()
         night = self._move_the_night()
         self._wait_for_snapshot(snapshots)
-        assert time.time() >= night
+        assert self.server.time() >= night
+        logs = self.server.logs
+        wait_for(lambda: "A trial restore of backup" in logs(), 600, logs)
 
     def fill_the_disk(self):
         """The night's backup fails too, which must cause no message of its own."""
@@ -210,7 +214,7 @@ class Year:
         server.run(FILL)
         self._wait_for_alert("disk_full", "began")
         assert server.attempt(self._sending("on a full disk"))[0] != 0
-        time.sleep(max(night + QUIET_SECONDS - time.time(), 0))
+        self._wait_until(night + QUIET_SECONDS)
         server.run("rm /var/backups/filler-*")
         self._wait_for_alert("disk_full", "ended")
         self._wait_for_snapshot(snapshots)
@@ -245,7 +249,7 @@ class Year:
         self._wait_for_alert("data_lost", "began")
         heartbeats = len(self.receiver.heartbeats)
         server.try_to_start()
-        time.sleep(30)  # The engine of containers tries again and again.
+        self._wait_until(server.time() + 30)  # The engine of containers tries again and again.
         assert len(self.receiver.heartbeats) == heartbeats
         assert self._alerts() == self._expected
 
@@ -272,6 +276,7 @@ class Year:
         for path, text in self._site_files().items():
             assert server.execute(f"cat {path}") == (0, text)
         self._wait_until_it_serves()
+        server.set_clock()
         with self.internet.visit("ann") as ann, self.internet.visit("ben") as ben:
             _open_chat(ann, "Ben")
             ann.wait_text("Until six.", "#messages")
@@ -333,7 +338,7 @@ class Year:
 
     def _move_the_night(self):
         """Let the night's backup be due soon, and return that time. Both servers have UTC."""
-        night = (time.time() + stretched(self.server.apply_seconds)) // 60 * 60 + 60
+        night = (self.server.time() + stretched(APPLY_SECONDS)) // 60 * 60 + 60
         at = time.strftime("%H:%M", time.gmtime(night))
         self.server.run(f"""sed -i 's/^at = "[0-9:]*"/at = "{at}"/' {self.server.topology}""")
         self.server.apply()
@@ -343,6 +348,10 @@ class Year:
         snapshots = self.internet.snapshots()
         self.server.zmqim("backup run")
         assert self.internet.snapshots() - snapshots
+
+    def _wait_until(self, moment):
+        while (seconds := moment - self.server.time()) > 0:
+            time.sleep(seconds)
 
     def _wait_for_snapshot(self, before):
         wait_for(lambda: self.internet.snapshots() - before, 600, "a new snapshot")
