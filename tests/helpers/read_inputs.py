@@ -17,8 +17,10 @@ class Reading:
         report = Report()
         self.records = list(Inputs(Choices(**choices), report).records(files, members, mapping))
         self.lines = [one.line for one in self.records]
+        self.partial_lines = [one.line for one in self.records if one.is_partial]
         for one in self.records:
-            one.source, one.line = "", 0
+            one.source, one.line, one.is_partial = "", 0, False
+        self.ledger = report.ledger
         self.faults = report.faults
         self.notes = report.notes
         self.note_counts = report.note_counts

@@ -2,19 +2,24 @@
 
 Usage:
   zmqim import FILE... --topology FILE (--data FOLDER | --dry-run [--data FOLDER])
-               [--members FILE]... [--column PAIR]... [--also DIR]... [options]
+               [--members FILE]... [--column PAIR]... [--also DIR]... [--accept NAMES]...
+               [options]
 
 Options:
   --topology FILE     The topology of the new cluster.
   --data FOLDER       An empty folder, which becomes the data folder. A failure leaves it empty.
   --dry-run           Check and count everything, but write no cluster.
+  --strict            Import nothing if content would be left out, or if somebody could read more
+                      than before. Without it, the last lines only warn.
+  --accept NAMES      The reasons that you accept, as the notes name them: file-links,details.
   --map FILE          A table with the header old,new, which gives users and groups new ids. An
                       e-mail address needs one, because ids cannot have @ # &.
   --notes FILE        Write each fault and note into this new file. The output has only the first.
   --accept-retention  Go on although the topology's retention will remove imported messages.
   --json              For programs: {"imported", "counts", "known", "disk_bytes", "fault_count",
-                      "faults": [{"file", "line", "text"}], "notes": [{"kind", "count",
-                      "examples": [{"file", "line", "text"}]}]}.
+                      "faults": [{"file", "line", "text"}], "notes": [{"kind", "name", "count",
+                      "examples": [{"file", "line", "text"}]}], "unaccepted": [NAME], "sums":
+                      {"files", "records": {"read", "imported", "in_part", "left_out"}}}.
 
 Options for times and encodings:
   --timezone ZONE     The zone of times without an offset, such as Europe/Berlin, UTC or +08:00.
@@ -38,10 +43,10 @@ Options for adding to a cluster:
   --reuse-files       Take over the uploaded files in the bucket or folder that [files] names. The
                       old cluster must never run again.
 
-Faults in the input give exit code 2, each with its file and line.
+Faults in the input give exit code 2, each with its file and line. So does a stop by --strict.
 
 Example:
-  zmqim import messages.csv members.csv --column text=body --topology cluster.toml --data NEW
+  zmqim import messages.csv members.csv --strict --topology cluster.toml --data NEW
 """
 
 from __future__ import annotations
@@ -56,13 +61,20 @@ from zmqim.commands.output.progress import after_interruption
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.commands.parts.history.onto import ChosenBackup
-from zmqim.commands.parts.history.options import choices_of, input_paths
-from zmqim.commands.parts.history.output import print_facts, print_faults, print_report, writing_to
+from zmqim.commands.parts.history.options import accepted_of, choices_of, input_paths
+from zmqim.commands.parts.history.output import (
+    print_facts,
+    print_faults,
+    print_report,
+    print_warning,
+    writing_to,
+)
 from zmqim.commands.parts.wukongim.importing import shown_progress
 from zmqim.errors import EXIT_OK
+from zmqim.importing.notes import RETENTION
 from zmqim.importing.options import Options
 from zmqim.importing.readers.inputs import Inputs
-from zmqim.importing.report import FaultyInput, Report
+from zmqim.importing.report import FaultyInput, NotAccepted, Report
 from zmqim.importing.writer import import_history
 from zmqim.node.folders import DataFolder
 from zmqim.topology import find, load, without_layout
@@ -71,7 +83,7 @@ from zmqim.topology import find, load, without_layout
 def run(arguments: Mapping[str, Any]) -> int:
     """Run `zmqim import`, and return the exit code."""
     os.umask(0o077)
-    choices = choices_of(arguments)
+    choices, accepted = choices_of(arguments), accepted_of(arguments)
     files, members, mapping = input_paths(arguments)
     given = load(find(arguments["--topology"]), key_needed=False)
     topology = without_layout(given)
@@ -89,20 +101,30 @@ def run(arguments: Mapping[str, Any]) -> int:
             ):
                 report = Report(progress, listener)
                 records = Inputs(choices, report).records(files, members, mapping)
-                options = Options(is_dry, onto, arguments["--accept-retention"])
+                options = Options(
+                    is_dry,
+                    onto,
+                    accepts_retention=RETENTION in accepted,
+                    is_strict=arguments["--strict"],
+                    accepted=accepted,
+                )
                 import_history(records, topology, data, options, report)
-        except FaultyInput:
+        except (FaultyInput, NotAccepted):
             if arguments["--json"]:
-                print_facts(report, is_imported=False)
-            else:
+                print_facts(report, accepted, is_imported=False)
+            elif report.fault_count:
                 print_faults(report, notes)
+            else:
+                print_report(report, "Without --strict, the import would bring:", is_dry, notes)
             raise
     if arguments["--json"]:
-        print_facts(report, is_imported=not is_dry)
+        print_facts(report, accepted, is_imported=not is_dry)
         return EXIT_OK
-    print_report(report, is_dry, notes)
+    title = "This is a dry run. The import would bring:" if is_dry else "Imported:"
+    print_report(report, title, is_dry, notes)
     if backup and not is_dry:
         backup.print_next_steps()
     elif not is_dry:
         print_first_start(topology, arguments["--topology"], data.path)
+    print_warning(report, accepted)
     return EXIT_OK

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from zmqim.backup.folder import BackupSet
+from zmqim.importing.notes import Reason
 from zmqim.topology import Topology
 
 
@@ -32,3 +33,8 @@ class Options(NamedTuple):
     onto: Onto | None = None
     accepts_retention: bool = False
     """True if the topology's retention may remove imported messages. Otherwise that is a fault."""
+    is_strict: bool = False
+    """True to import nothing if a reason needs consent, and is not among `accepted`."""
+    accepted: frozenset[Reason] = frozenset()
+    applies_changes: bool = False
+    """True if the input's edits, deletions and lists of members replace those of the backup."""

@@ -27,7 +27,12 @@ class Attached(NamedTuple):
     If the channel has a new name, the file gets a new id, which replaces this id in the payload."""
 
 
-class _Record(msgspec.Struct, array_like=True, tag=True, gc=False):
+class _Counted(msgspec.Struct, array_like=True, tag=True, gc=False, kw_only=True):
+    is_partial: bool = False
+    """True if a note tells of something that the record has lost."""
+
+
+class _Record(_Counted):
     source: str
     """The input file, as the operator knows it."""
     line: int

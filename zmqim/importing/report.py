@@ -1,18 +1,26 @@
-"""Counts what an import brings, and collects its faults and notes."""
+"""Counts what an import brings, and collects its faults and notes.
+
+A reader passes its entries through `Report.entries`, so each entry must give a record, a `skip` or
+a fault. The writer ends each record with `took`, or with a `note` whose reason leaves it out.
+"""
 
 from __future__ import annotations
 
 from collections import Counter
-from collections.abc import Callable
-from typing import Final, NamedTuple
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from typing import Final, NamedTuple, TypeVar
 
 from zmqim.errors import UsageError
+from zmqim.importing.ledger import Ledger
+from zmqim.importing.notes import Effect, Reason
+from zmqim.importing.records import Record
 
 FAULTS_KEPT_MAX: Final = 50
 """Maximum number of faults of an import in memory. When reached: further ones are only counted."""
 NOTES_KEPT_MAX: Final = 3
 """Maximum number of notes in memory per kind. When reached: further ones are only counted."""
 _PROGRESS_RECORDS: Final = 10_000
+_T = TypeVar("_T")
 
 
 class Remark(NamedTuple):
@@ -32,6 +40,10 @@ class Remark(NamedTuple):
 
 class FaultyInput(UsageError):
     """The input has faults, which the `Report` lists. Nothing was imported."""
+
+
+class NotAccepted(UsageError):
+    """A strict import has notes that the operator has not accepted. Nothing was imported."""
 
 
 class Steps:
@@ -73,25 +85,86 @@ class Report(Steps):
         """The records that the backup already has, under the names of `counts`."""
         self.fault_count = 0
         self.faults: list[Remark] = []
-        self.note_counts: Counter[str] = Counter()
-        self.notes: dict[str, list[Remark]] = {}
+        self.note_counts: Counter[Reason] = Counter()
+        self.notes: dict[Reason, list[Remark]] = {}
         """The first notes of each kind."""
         self.disk_bytes = 0
         """Estimate of the disk space that the import needs."""
+        self.ledger = Ledger()
         self._listener = listener
+        self._ends = 0
+        """Number of the entries that have ended without a record."""
+        self._has_lost_part = False
+
+    def open_file(self, source: str) -> None:
+        """Count a file that a reader reads."""
+        self.ledger.is_whole.setdefault(source, True)
+
+    def skip_file(self, reason: Reason, source: str, text: str) -> None:
+        """Count a file that no reader reads."""
+        self.ledger.files_left_out += 1
+        self.tell(reason, source, 0, text)
+
+    def entries(
+        self, entries: Iterable[tuple[int, _T]], convert: Callable[[int, _T], Sequence[Record]]
+    ) -> Iterator[Record]:
+        """Yield the records that `convert` makes of each line and its entry. A note about a lost
+        part concerns the entry's first record."""
+        for line, entry in entries:
+            ends, self._has_lost_part = self._ends, False
+            records = convert(line, entry)
+            if not records:
+                assert self._ends > ends, f"a reader has dropped the entry in line {line}"
+            elif self._has_lost_part:
+                records[0].is_partial = True
+            yield from records
+
+    def skip(self, reason: Reason, source: str, line: int, text: str) -> None:
+        """Count a record that a reader leaves out."""
+        assert reason.effect is Effect.LEFT_OUT
+        self._ends += 1
+        self.ledger.read += 1
+        self.note(reason, source, line, text)
+
+    def used(self) -> None:
+        """Count an entry that is only for the reader, such as the version of the format."""
+        self._ends += 1
+        self.ledger.read += 1
+        self.ledger.imported += 1
+
+    def took(self, record: Record) -> None:
+        """Count a record that the new cluster has."""
+        if record.is_partial:
+            self.ledger.in_part += 1
+        else:
+            self.ledger.imported += 1
+
+    def unaccepted(self, accepted: Collection[Reason]) -> list[Reason]:
+        """Return the reasons so far that need the operator's consent, and lack it."""
+        return [one for one in self.notes if one.needs_consent and one not in accepted]
 
     def fault(self, source: str, line: int, text: str) -> None:
         """Report a record that the operator must correct. The import goes on to find the other
         faults, and then fails."""
         remark = Remark("", source, line, text)
         self.fault_count += 1
+        self._ends += 1
         if len(self.faults) < FAULTS_KEPT_MAX:
             self.faults.append(remark)
         self._listener(remark)
 
-    def note(self, kind: str, source: str, line: int, text: str) -> None:
-        """Report a record that the import changes or leaves out. `kind` is a constant heading,
-        such as "Left out: reactions to unknown messages"."""
+    def note(self, reason: Reason, source: str, line: int, text: str) -> None:
+        """Report a record that the import changes or leaves out."""
+        if reason.effect is Effect.LEFT_OUT:
+            self.ledger.left_out += 1
+        elif reason.effect is Effect.IN_PART:
+            self._has_lost_part = True
+        if reason.effect is not Effect.NONE and source in self.ledger.is_whole:
+            self.ledger.is_whole[source] = False
+        self.tell(reason, source, line, text)
+
+    def tell(self, kind: Reason, source: str, line: int, text: str) -> None:
+        """Report something that is no record of the input."""
         remark = Remark(kind, source, line, text)
         self.note_counts[kind] += 1
         kept = self.notes.setdefault(kind, [])

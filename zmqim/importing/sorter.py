@@ -80,6 +80,7 @@ class SortedRecords:
         size = 0
         for record in records:
             report.advance()
+            report.ledger.read += 1
             name = checks.channel_of(record)
             if name is None:
                 continue
@@ -166,6 +167,7 @@ class SortedRecords:
                 body = _encode(replace(first, deleted=True))
                 update = "UPDATE records SET has_files = 0, body = ? WHERE rowid = ?"
                 scratch.execute(update, (body, first_serial))
+                self._report.took(repeat)
             else:
                 note_repeat(self._report, first, repeat, f"The message {repeat.id[:80]!r}")
             self.count -= 1
@@ -178,7 +180,9 @@ class SortedRecords:
 
 def note_repeat(report: Report, first: Record, repeat: Record, subject: str) -> None:
     """Note that the import leaves out `repeat`, and whether it differs from `first`."""
-    is_same = replace(repeat, source=first.source, line=first.line) == first
+    is_same = (
+        replace(repeat, source=first.source, line=first.line, is_partial=first.is_partial) == first
+    )
     place = f"{first.source}, line {first.line}" if first.line else first.source
     kind = notes.REPEAT if is_same else notes.OTHER_VERSION
     report.note(kind, repeat.source, repeat.line, f"{subject} is also in {place}.")

@@ -28,7 +28,7 @@ from zmqim.formats.words import amount
 from zmqim.importing import notes
 from zmqim.importing.options import Options
 from zmqim.importing.records import Record
-from zmqim.importing.report import FaultyInput, Report
+from zmqim.importing.report import FaultyInput, NotAccepted, Report
 from zmqim.importing.scratch import open_scratch
 from zmqim.importing.sorter import SortedRecords
 from zmqim.importing.writing.channel_import import Job
@@ -57,7 +57,8 @@ def import_history(
     """Write the folders of all storages of the topology into the empty folder `data`, or nothing.
 
     Read `records` once, and put the counts, faults and notes into `report`. Raise `FaultyInput` if
-    the report has a fault at the end, also in a dry run. A dry run never touches `data`.
+    the report has a fault at the end, also in a dry run. Raise `NotAccepted` if a strict
+    import lacks a consent. A dry run never touches `data`.
     """
     if options.onto is not None:
         check_complete(options.onto.backup)
@@ -72,7 +73,8 @@ def import_history(
             run.records.fill(records, topology, options.accepts_retention)
             scratch.commit()
             report.disk_bytes = _SCRATCH_COPIES * scratch_path.stat().st_size
-            if options.is_dry:
+            # An import that will stop only rehearses, to find the writer's reasons too.
+            if options.is_dry or (run.lacking() and not report.fault_count):
                 run.rehearse()
             else:
                 run.write(data)
@@ -88,8 +90,14 @@ class _Run:
         self._topology = topology
         self._place = place
         self._scratch = scratch
+        self._options = options
         self._onto = options.onto
         self._report = report
+
+    def lacking(self) -> list[notes.Reason]:
+        """Return the reasons so far that stop a strict import."""
+        options = self._options
+        return self._report.unaccepted(options.accepted) if options.is_strict else []
 
     def rehearse(self) -> None:
         """Write the storages into the temporary folder. The topology's file store gets no call."""
@@ -160,6 +168,13 @@ class _Run:
         position = target.end()
         report.disk_bytes += target.disk_bytes + files.stored_bytes
         self._check_faults()
+        report.ledger.check()
+        if names := ",".join([one.name for one in self.lacking()]):
+            raise NotAccepted(
+                "--strict has stopped the import, because it would lose content or let somebody"
+                " read more. Nothing was imported.",
+                hint=f"Read the notes. Correct the input, or add --accept {names}",
+            )
         return position
 
     def _check_faults(self) -> None:

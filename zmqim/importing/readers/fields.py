@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from operator import attrgetter
 from pathlib import Path, PurePosixPath
 from typing import Annotated, Final
 
@@ -10,6 +11,7 @@ import msgspec
 from zmqim.chat.channels import CHANNEL_TYPE_MAX
 from zmqim.chat.roles import GROUP_TYPE, MEMBER
 from zmqim.formats.toml_tables import did_you_mean
+from zmqim.importing.notes import FIELDS_LEFT_OUT, LINKS_LEFT_OUT
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadValue, shown
 from zmqim.importing.readers.local_files import file_below, is_address
@@ -19,7 +21,6 @@ from zmqim.importing.report import Report
 
 FORMAT_VERSION: Final = 1
 KINDS: Final = ("message", "member", "user", "group", "reaction", "read")
-LINKS_LEFT_OUT: Final = "Left out: links to files, because an import fetches nothing"
 NO_JSON: Final = msgspec.Raw(b"null")
 
 Id = str | int | None
@@ -68,6 +69,25 @@ class Fields(msgspec.Struct, forbid_unknown_fields=True, gc=False):
     emoji: str | None = None
 
 
+_PROFILE: Final = {"name", "avatar", "extra"}
+_PLACE: Final = {"channel", "channel_type", "to", "id", "uid"}
+_OWN_FIELDS: Final = {
+    "user": {"uid", *_PROFILE},
+    "group": {"channel", "channel_type", *_PROFILE},
+    "member": {"channel", "channel_type", "uid", "role"},
+    "message": {*Fields.__struct_fields__} - {"version", "role", "emoji", *_PROFILE},
+    "reaction": {*_PLACE, "emoji"},
+    "read": _PLACE,
+}
+_FOREIGN_FIELDS: Final = {
+    kind: [name for name in Fields.__struct_fields__ if name not in {"kind", *own}]
+    for kind, own in _OWN_FIELDS.items()
+}
+_GET_FOREIGN: Final = {kind: attrgetter(*names) for kind, names in _FOREIGN_FIELDS.items()}
+_UNSET: Final = {kind: get(Fields(kind)) for kind, get in _GET_FOREIGN.items()}
+_EMPTY: Final = (None, NO_JSON, "", False)
+
+
 class RecordMaker:
     """Makes the records of one file."""
 
@@ -76,9 +96,18 @@ class RecordMaker:
         self.times = TimeReader(choices)
         self._folder = path.absolute().parent.resolve()
         self._report = report
+        report.open_file(self.source)
 
     def record_of(self, fields: Fields, line: int) -> Record:
         """Return the record of a line. Raise `BadValue` if a field is missing or wrong."""
+        record, kind = self._record_of(fields, line), fields.kind
+        if _GET_FOREIGN[kind](fields) != _UNSET[kind]:
+            for name in _FOREIGN_FIELDS[kind]:
+                if getattr(fields, name) not in _EMPTY:
+                    self._report.note(FIELDS_LEFT_OUT, self.source, line, f"`{name}` of a {kind}")
+        return record
+
+    def _record_of(self, fields: Fields, line: int) -> Record:
         kind, source = fields.kind, self.source
         channel_type = fields.channel_type or GROUP_TYPE
         if kind == "message":

@@ -5,7 +5,6 @@ from __future__ import annotations
 import json
 import re
 from collections.abc import Iterator
-from operator import attrgetter
 from pathlib import Path
 from typing import Final
 
@@ -14,29 +13,11 @@ import msgspec
 from zmqim.formats.toml_tables import did_you_mean
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
-from zmqim.importing.readers.fields import FORMAT_VERSION, NO_JSON, Fields, RecordMaker
+from zmqim.importing.readers.fields import FORMAT_VERSION, Fields, RecordMaker
 from zmqim.importing.readers.text_files import lines_of, whole_characters
 from zmqim.importing.records import Record
 from zmqim.importing.report import Report
 
-FIELDS_LEFT_OUT: Final = "Left out: fields that belong to another kind of line"
-_PROFILE: Final = {"name", "avatar", "extra"}
-_PLACE: Final = {"channel", "channel_type", "to", "id", "uid"}
-_OWN_FIELDS: Final = {
-    "user": {"uid", *_PROFILE},
-    "group": {"channel", "channel_type", *_PROFILE},
-    "member": {"channel", "channel_type", "uid", "role"},
-    "message": {*Fields.__struct_fields__} - {"version", "role", "emoji", *_PROFILE},
-    "reaction": {*_PLACE, "emoji"},
-    "read": _PLACE,
-}
-_FOREIGN_FIELDS: Final = {
-    kind: [name for name in Fields.__struct_fields__ if name not in {"kind", *own}]
-    for kind, own in _OWN_FIELDS.items()
-}
-_GET_FOREIGN: Final = {kind: attrgetter(*names) for kind, names in _FOREIGN_FIELDS.items()}
-_UNSET: Final = {kind: get(Fields(kind)) for kind, get in _GET_FOREIGN.items()}
-_EMPTY: Final = (None, NO_JSON, "", False)
 _AROUND: Final = " \t\n\ufeff\x1a\x1e"
 """Joined files have a byte-order mark inside, and DOS ends a file with Ctrl-Z."""
 _HALF_PAIR: Final = re.compile(r"\\u[dD][89a-fA-F]")
@@ -47,13 +28,11 @@ _decode: Final = msgspec.json.Decoder(Fields).decode
 def read_json_lines(
     path: Path, encoding: str, choices: Choices, report: Report
 ) -> Iterator[Record]:
-    """Yield the records of a file, and report its wrong lines. Raise `BadFile` if the file has
+    """Return the records of a file, and report its wrong lines. Raise `BadFile` if the file has
     another format."""
     maker = RecordMaker(path, choices, report)
-    for number, line in enumerate(lines_of(path, encoding), 1):
-        line = line.strip(_AROUND)
-        if not line:
-            continue
+
+    def records_of(number: int, line: str) -> list[Record]:
         if line[0] == "[" or line == "{":
             raise BadFile(
                 "This is JSON, but not JSON Lines. Write each object on one line, as"
@@ -63,15 +42,17 @@ def read_json_lines(
         try:
             fields = _fields_of(line)
             if fields.kind != "format":
-                record = maker.record_of(fields, number)
-                for name in _foreign_names(fields):
-                    text = f"`{name}` of a {fields.kind}"
-                    report.note(FIELDS_LEFT_OUT, maker.source, number, text)
-                yield record
-            elif fields.version != FORMAT_VERSION:
+                return [maker.record_of(fields, number)]
+            if fields.version != FORMAT_VERSION:
                 raise BadFile(_sentence_of_version(fields.version), number)
+            report.used()
         except BadValue as fault:
             report.fault(maker.source, number, str(fault))
+        return []
+
+    lines = enumerate(lines_of(path, encoding), 1)
+    filled = ((number, text) for number, line in lines if (text := line.strip(_AROUND)))
+    return report.entries(filled, records_of)
 
 
 def _fields_of(line: str) -> Fields:
@@ -89,14 +70,6 @@ def _fields_of(line: str) -> Fields:
         raise BadValue(f"The line does not fit the format: {error}.") from None
     except (ValueError, RecursionError, msgspec.DecodeError) as error:
         raise BadValue(f"The line is no JSON object: {error}.") from None
-
-
-def _foreign_names(fields: Fields) -> list[str]:
-    """Return the names of the fields that have a value, but belong to another kind of line."""
-    kind = fields.kind
-    if _GET_FOREIGN[kind](fields) == _UNSET[kind]:
-        return []
-    return [name for name in _FOREIGN_FIELDS[kind] if getattr(fields, name) not in _EMPTY]
 
 
 def _sentence_of_version(version: int | None) -> str:

@@ -12,6 +12,7 @@ from zmqim.chat.channels import fault_of_name, is_valid_uid
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.overview.mentions import MENTION_MARK, mention_in
 from zmqim.chat.roles import GROUP_TYPE
+from zmqim.importing.notes import MERGED
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
 from zmqim.importing.readers.fields import name_of
 from zmqim.importing.readers.tables.damage import IdColumn
@@ -22,7 +23,6 @@ from zmqim.importing.report import Report
 
 MAPPED_IDS_MAX: Final = 1_000_000
 """Maximum number of rows in the mapping of an import. When reached: a fault ends the file."""
-MERGED: Final = "Check: several old ids get one new id"
 _TYPES_OF_TWO: Final = (ChannelType.PERSON, ChannelType.AGENT)
 _decode_members: Final = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
 
@@ -59,7 +59,7 @@ class Mapping:
             raise BadFile("A mapping needs the header old,new or old,new,kind.", table.header_line)
         fault = partial(report.fault, name_of(path))
         olds, news = IdColumn("old"), IdColumn("new")
-        for count, (line, cells) in enumerate(table.rows(fault)):
+        for count, (line, cells) in enumerate(table.rows(fault, lambda line: None)):
             if count >= MAPPED_IDS_MAX:
                 raise BadFile(f"The mapping has more than {MAPPED_IDS_MAX:,} rows.", line)
             row = {name: cell.strip() for name, cell in zip(table.names, cells, strict=False)}

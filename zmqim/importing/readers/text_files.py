@@ -56,10 +56,15 @@ def encoding_of(path: Path, named: str) -> str:
     return named if named and not _is_utf8(path) else "utf-8"
 
 
-def lines_of(path: Path, encoding: str) -> Iterator[str]:
+def lines_of(path: Path, encoding: str, *, keeps_cr: bool = False) -> Iterator[str]:
     """Yield each line with LF at its end, whichever line ends the file has. Raise `BadFile` for a
-    line that is too long, or that has bytes outside of the encoding."""
-    with path.open(encoding=encoding, errors=_MARK_BAD_BYTES) as file:
+    line that is too long, or that has bytes outside of the encoding. With `keeps_cr`, a lone CR is
+    text, unless the file's start has no LF."""
+    if keeps_cr:
+        with path.open(encoding=encoding, errors=_MARK_BAD_BYTES, newline="") as file:
+            keeps_cr = "\n" in file.read(_START_BYTES)
+    newline = "\n" if keeps_cr else None
+    with path.open(encoding=encoding, errors=_MARK_BAD_BYTES, newline=newline) as file:
         for number, line in enumerate(iter(partial(file.readline, LINE_CHARACTERS_MAX), ""), 1):
             if len(line) >= LINE_CHARACTERS_MAX:
                 raise BadFile(
@@ -69,7 +74,7 @@ def lines_of(path: Path, encoding: str) -> Iterator[str]:
                 )
             if not line.isascii() and _SURROGATE.search(line):
                 raise BadFile(_sentence_of_bad_bytes(path, encoding), number)
-            yield line
+            yield line.replace("\r\n", "\n") if keeps_cr else line
 
 
 def whole_characters(text: str) -> str:

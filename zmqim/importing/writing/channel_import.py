@@ -62,23 +62,24 @@ class ChannelImport:
         self._has_erased = any(map(job.users.is_erased, named_in(*name)))
         self._has_old_numbers = False
 
-    def note(self, kind: str, record: Record, text: str) -> None:
+    def note(self, kind: notes.Reason, record: Record, text: str) -> None:
         """Note a record. `text` continues with the channel's name."""
+        record.is_partial |= kind.effect is notes.Effect.IN_PART
         self.job.report.note(kind, record.source, record.line, f"{text} in {self.name[1]!r}.")
 
-    def obstacle(self, uid: str) -> str:
-        """Return the note for each new record of `uid` if the channel takes none, or ""."""
+    def obstacle(self, uid: str) -> notes.Reason | None:
+        """Return the note for each new record of `uid` if the channel takes none."""
         if self._has_erased or self.job.users.is_erased(uid):
             return notes.ERASED
-        return notes.DISBANDED if self._is_disbanded else ""
+        return notes.DISBANDED if self._is_disbanded else None
 
-    def obstacle_of(self, message: Message) -> str:
-        """Return the note for a new message that the channel cannot take, or ""."""
+    def obstacle_of(self, message: Message) -> notes.Reason | None:
+        """Return the note for a new message that the channel cannot take."""
         if found := self.obstacle(message.uid):
             return found
         if message.time_ms <= self._expired_ms:
             return notes.EXPIRED
-        return notes.TOO_EARLY if self.old_hlc and message.time_ms < ms_of(self.old_hlc) else ""
+        return notes.TOO_EARLY if self.old_hlc and message.time_ms < ms_of(self.old_hlc) else None
 
     def stored_sequence(self, message: Message) -> int:
         """Return the sequence under which the channel has a message or its marker, or 0."""

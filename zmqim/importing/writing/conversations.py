@@ -40,6 +40,8 @@ class ConversationWriter:
             sequence = work.sequence_of(mark.id) if mark.id else 0
             if obstacle := work.obstacle(mark.uid):
                 work.note(obstacle, mark, subject)
+            elif work.name[0] in TYPES_WITHOUT_CONVERSATION:
+                work.note(notes.NO_CONVERSATION, mark, subject)
             elif not is_member(work.tables, work.log.channel, mark.uid):
                 work.note(notes.NO_MEMBER, mark, subject)
             elif mark.id and not sequence:
@@ -50,6 +52,7 @@ class ConversationWriter:
                     " ON CONFLICT (uid) DO UPDATE SET sequence = max(sequence, excluded.sequence)",
                     (mark.uid, sequence),
                 )
+                work.job.report.took(mark)
 
     def write(self) -> None:
         """List the channel for its new people, and move the marks of all."""

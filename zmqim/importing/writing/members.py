@@ -27,17 +27,10 @@ def write_group(work: ChannelImport, groups: Iterator[Group]) -> None:
         note_repeat(work.job.report, first, repeat, f"The group {repeat.channel!r}")
     if work.is_new:
         target.apply(tables, UpsertChannel(*work.name))
-    patch = patch_of(first)
-    if patch == NO_PATCH:
-        return
-    group = group_of(tables, work.log.channel) or GroupRow()
-    profile = group.profile
-    if obstacle := work.obstacle(""):
-        work.note(obstacle, first, "The profile")
-    elif profile == NO_PROFILE and not group.version:  # A change may have emptied it.
-        target.apply(tables, ChangeGroup(*work.name, "", "update", patch=patch))
-    elif patch.applied_to(profile) != profile:
-        work.note(notes.CHANGED_SINCE, first, "The profile")
+    if problem := _write_profile(work, first):
+        work.note(problem, first, "The profile")
+    else:
+        work.job.report.took(first)
 
 
 def write_members(work: ChannelImport, members: Iterator[Member]) -> None:
@@ -60,6 +53,7 @@ def write_members(work: ChannelImport, members: Iterator[Member]) -> None:
                 work.note(notes.NEW_READERS, member, f"The member {member.uid!r}")
             if member.role != MEMBER:
                 _set_role(work, member)
+            work.job.report.took(member)
 
 
 def end_group(work: ChannelImport) -> None:
@@ -67,6 +61,20 @@ def end_group(work: ChannelImport) -> None:
     channel = work.log.channel
     if work.is_new and work.name[0] == GROUP_TYPE and channel.exists:
         put_group(work.tables, channel, group_of(work.tables, channel) or GroupRow())
+
+
+def _write_profile(work: ChannelImport, record: Group) -> notes.Reason | None:
+    """Store the profile, or return why the channel does not take it."""
+    patch = patch_of(record)
+    if patch == NO_PATCH:
+        return None
+    if obstacle := work.obstacle(""):
+        return obstacle
+    group = group_of(work.tables, work.log.channel) or GroupRow()
+    if group.profile == NO_PROFILE and not group.version:  # A change may have emptied it.
+        work.job.target.apply(work.tables, ChangeGroup(*work.name, "", "update", patch=patch))
+        return None
+    return None if patch.applied_to(group.profile) == group.profile else notes.CHANGED_SINCE
 
 
 def _is_addable(work: ChannelImport, member: Member) -> bool:
@@ -80,6 +88,8 @@ def _is_addable(work: ChannelImport, member: Member) -> bool:
         work.job.report.known["members"] += 1
         if member.role != (group_of(tables, channel) or GroupRow()).roles.get(uid, MEMBER):
             work.note(notes.CHANGED_SINCE, member, f"The role of {uid!r}")
+        else:
+            work.job.report.took(member)
     elif obstacle := work.obstacle(uid):
         work.note(obstacle, member, subject)
     elif old is not None or (not work.is_new and tables.sets.holds(DENY_TAG, channel, uid)):

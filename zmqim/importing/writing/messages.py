@@ -51,6 +51,7 @@ class MessageWriter:
                 work.note(obstacle, message, _subject(message))
             else:
                 self._append(message)
+                self._report.took(message)
 
     def react(self, reactions: Iterable[Reaction]) -> None:
         """Set the reactions, at the time of the channel's last message or change."""
@@ -60,10 +61,12 @@ class MessageWriter:
                 work.note(
                     problem, reaction, f"The reaction of {reaction.uid!r} to {reaction.id[:80]!r}"
                 )
+            else:
+                self._report.took(reaction)
             work.job.target.wrote(_REACTION_BYTES)
 
-    def _react(self, reaction: Reaction) -> str:
-        """Set a reaction. Return the heading of its note, or ""."""
+    def _react(self, reaction: Reaction) -> notes.Reason | None:
+        """Set a reaction. Return why the message does not take it, or None."""
         work, tables = self._work, self._tables
         sequence, channel = work.sequence_of(reaction.id), work.log.channel
         if not sequence or is_deleted(tables.messages.get(channel, sequence)):
@@ -81,7 +84,7 @@ class MessageWriter:
             return notes.REPEAT
         else:
             self._report.known["reactions"] += 1
-        return ""
+        return None
 
     def _may_be_removed(self, reaction: Reaction, sequence: int) -> bool:
         """Return True if the message lacks the reaction, and has changed before this import. A
@@ -153,15 +156,18 @@ class MessageWriter:
         self._report.known["messages"] += 1
         channel = work.log.channel
         row = self._tables.messages.get(channel, sequence)
-        if is_deleted(row):
-            return
-        if message.deleted:
-            work.note(notes.CHANGED_SINCE, message, f"The deletion of {message.id[:80]!r}")
-        elif not message.files:  # A payload with files has their random ids.
+        change = ""
+        if message.deleted and not is_deleted(row):
+            change = "deletion"
+        elif not (message.files or is_deleted(row)):  # A payload with files has their random ids.
             edited, _ = self._tables.changes.shown(channel.chan16, row, "", 0)
             first, last = decode_send(row.operation), decode_send(edited.operation)
             if payload_of(message, root_in(first.setting), []) not in (first.payload, last.payload):
-                work.note(notes.CHANGED_SINCE, message, f"The text of {message.id[:80]!r}")
+                change = "text"
+        if change:
+            work.note(notes.CHANGED_SINCE, message, f"The {change} of {message.id[:80]!r}")
+        else:
+            self._report.took(message)
 
 
 def _subject(message: Message) -> str:

@@ -29,26 +29,37 @@ class UserWriter:
 
     def write(self, users: Iterable[User]) -> None:
         """Store the users. The cluster keeps each profile that it has."""
-        target, report = self._target, self._report
+        report = self._report
         for user in users:
             report.advance()
-            uid, tables = user.uid, target.of_user(user.uid)
-            if self._is_erased(uid):
-                report.note(notes.ERASED, user.source, user.line, f"The user {uid!r}.")
-                continue
-            is_known = tables.users.find(uid) is not None
-            (report.known if is_known else report.counts)["users"] += 1
-            tables.users.add(target.index, uid)
-            target.wrote()
-            patch = patch_of(user)
-            if patch == NO_PATCH:
-                continue
-            old = profile_row_of(tables, uid)
-            if old.profile == NO_PROFILE and not old.is_chosen:
-                # The name in a later login must replace this one, or a renamed user would keep it.
-                target.apply(tables, SetProfile(uid, patch, is_from_login=True))
-            elif patch.applied_to(old.profile) != old.profile:
-                report.note(notes.CHANGED_SINCE, user.source, user.line, f"The profile of {uid!r}.")
+            reason = self._write(user)
+            if reason is not None:
+                # A user without a source has no record: only other records name the uid.
+                note = report.note if user.source else report.tell
+                subject = "The user" if reason is notes.ERASED else "The profile of"
+                note(reason, user.source, user.line, f"{subject} {user.uid!r}.")
+            elif user.source:
+                report.took(user)
+
+    def _write(self, user: User) -> notes.Reason | None:
+        """Store a user, or return why the cluster does not take the record."""
+        target, report, uid = self._target, self._report, user.uid
+        tables = target.of_user(uid)
+        if self._is_erased(uid):
+            return notes.ERASED
+        is_known = tables.users.find(uid) is not None
+        (report.known if is_known else report.counts)["users"] += 1
+        tables.users.add(target.index, uid)
+        target.wrote()
+        patch = patch_of(user)
+        if patch == NO_PATCH:
+            return None
+        old = profile_row_of(tables, uid)
+        if old.profile == NO_PROFILE and not old.is_chosen:
+            # The name in a later login must replace this one, or a renamed user would keep it.
+            target.apply(tables, SetProfile(uid, patch, is_from_login=True))
+            return None
+        return None if patch.applied_to(old.profile) == old.profile else notes.CHANGED_SINCE
 
     def _is_erased(self, uid: str) -> bool:
         tables = self._target.of_user(uid)

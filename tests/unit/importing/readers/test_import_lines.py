@@ -8,9 +8,7 @@ import os
 import pytest
 from helpers.read_inputs import MS, Reading, saved
 
-from zmqim.importing.readers.fields import LINKS_LEFT_OUT
-from zmqim.importing.readers.json_lines import FIELDS_LEFT_OUT
-from zmqim.importing.readers.mapping import MERGED
+from zmqim.importing.notes import FIELDS_LEFT_OUT, LINKS_LEFT_OUT, MERGED
 from zmqim.importing.records import Attached, Group, Member, Message, Reaction, Read, User
 
 BARE = {"kind": "message", "channel": "team", "id": "1", "uid": "ann", "time": MS}

@@ -12,6 +12,7 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
 from zmqim.errors import UsageError
 from zmqim.formats.toml_tables import did_you_mean
+from zmqim.importing.notes import BY_NAME, RETENTION, Reason
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.tables.columns import FIELDS
 from zmqim.importing.readers.times import fixed_zone
@@ -32,6 +33,19 @@ def choices_of(arguments: Mapping[str, Any]) -> Choices:
         null=arguments["--null"],
         backslash=_one_of(arguments, "--backslash", "escape", "text"),
     )
+
+
+def accepted_of(arguments: Mapping[str, Any]) -> frozenset[Reason]:
+    """Return the reasons that the operator accepts. Raise `UsageError` for an unknown name."""
+    accepted = {RETENTION} if arguments["--accept-retention"] else set()
+    for name in ",".join(arguments["--accept"]).replace(",", " ").split():
+        if name not in BY_NAME:
+            raise UsageError(
+                f"--accept {name!r} names no reason{did_you_mean(name, list(BY_NAME))}.",
+                hint="Run with --dry-run. Each note has its name in brackets.",
+            )
+        accepted.add(BY_NAME[name])
+    return frozenset(accepted)
 
 
 def input_paths(arguments: Mapping[str, Any]) -> tuple[list[Path], list[Path], Path | None]:

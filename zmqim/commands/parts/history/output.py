@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from math import ceil
 from pathlib import Path
@@ -12,6 +12,7 @@ from typing import Final
 from zmqim.commands.output.escaping import escaped
 from zmqim.commands.output.json_output import print_json
 from zmqim.errors import UsageError
+from zmqim.importing.notes import Reason
 from zmqim.importing.report import Remark, Report
 from zmqim.store.folder.files import disk_errors
 
@@ -57,21 +58,32 @@ def facts_of_counts(counts: Mapping[str, int]) -> dict[str, int]:
     return {name.replace(" ", "_"): counts.get(name, 0) for name in [*_COUNTED, *counts]}
 
 
-def print_report(report: Report, is_dry: bool, notes: str | None) -> None:
-    """Print the counts, and the first notes of each kind."""
-    print("This is a dry run. The import would bring:" if is_dry else "Imported:")
+def print_report(report: Report, title: str, is_dry: bool, notes: str | None) -> None:
+    """Print the counts, the sums, and the first notes of each kind."""
+    print(title)
     print_counts(report.counts)
     if report.known.total():
         print("The backup already has:")
         print_counts(report.known)
+    print(f"{'':7}{'read':>13}{'imported':>13}{'in part':>13}{'left out':>13}")
+    for name, sums in (("files", report.ledger.files), ("records", report.ledger.records)):
+        print(f"{name:7}" + "".join([f"{count:>13,}" for count in sums]))
     for kind, examples in report.notes.items():
-        print(f"{kind} ({report.note_counts[kind]:,})")
+        print(f"{kind} ({report.note_counts[kind]:,}) [{kind.name}]")
         for example in examples:
             print(f"    {escaped(str(example))}")
     if any(report.note_counts[kind] > len(one) for kind, one in report.notes.items()):
         print(f"{notes or '--notes FILE'} lists each of these records.")
     if is_dry and report.disk_bytes:
         print(f"The import needs about {ceil(report.disk_bytes / _MB):,} MB of disk space.")
+
+
+def print_warning(report: Report, accepted: Collection[Reason]) -> None:
+    """Print the last lines, if --strict would have stopped the import."""
+    if reasons := report.unaccepted(accepted):
+        counts = ", ".join([f"{one.name} ({report.note_counts[one]:,})" for one in reasons])
+        print(f"Warning: this import loses content, or lets somebody read more: {counts}.")
+        print("Keep the old system until you have read these notes. --strict stops such an import.")
 
 
 def print_faults(report: Report, notes: str | None) -> None:
@@ -83,11 +95,12 @@ def print_faults(report: Report, notes: str | None) -> None:
         print(f"... and {more:,} more. {notes or '--notes FILE'} lists all.", file=sys.stderr)
 
 
-def print_facts(report: Report, is_imported: bool) -> None:
+def print_facts(report: Report, accepted: Collection[Reason], is_imported: bool) -> None:
     """Print the report for --json."""
     notes = [
         {
-            "kind": kind,
+            "kind": str(kind),
+            "name": kind.name,
             "count": report.note_counts[kind],
             "examples": [_facts_of(one) for one in examples],
         }
@@ -102,6 +115,11 @@ def print_facts(report: Report, is_imported: bool) -> None:
             "fault_count": report.fault_count,
             "faults": [_facts_of(one) for one in report.faults],
             "notes": notes,
+            "unaccepted": [one.name for one in report.unaccepted(accepted)],
+            "sums": {
+                "files": report.ledger.files._asdict(),
+                "records": report.ledger.records._asdict(),
+            },
         }
     )
 

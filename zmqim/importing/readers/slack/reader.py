@@ -17,8 +17,18 @@ import msgspec
 from zmqim.chat.features.profiles.model import TITLE_CHARACTERS_MAX
 from zmqim.chat.roles import MEMBER, OWNER
 from zmqim.formats.names import plain_line
+from zmqim.importing.notes import (
+    ATTACHMENTS_LEFT_OUT,
+    FOLDERS_LEFT_OUT,
+    LINKS_LEFT_OUT,
+    NAMES_KEPT,
+    NOTICES_LEFT_OUT,
+    REACTIONS_UNNAMED,
+    THIRD_LEFT_OUT,
+    VERSIONS_LEFT_OUT,
+)
 from zmqim.importing.readers.faults import BadFile, shown
-from zmqim.importing.readers.fields import LINKS_LEFT_OUT, name_of, with_file_name
+from zmqim.importing.readers.fields import name_of, with_file_name
 from zmqim.importing.readers.slack.archive import LISTS, Archive, plain_folder
 from zmqim.importing.readers.slack.emojis import emoji_of
 from zmqim.importing.readers.slack.texts import PlainText
@@ -26,13 +36,6 @@ from zmqim.importing.readers.text_files import whole_characters
 from zmqim.importing.records import Group, Member, Message, Reaction, Record, User
 from zmqim.importing.report import Report
 
-NOTICES_LEFT_OUT: Final = "Left out: notices that somebody joined or left"
-VERSIONS_LEFT_OUT: Final = "Left out: earlier versions of edited and deleted messages"
-THIRD_LEFT_OUT: Final = "Left out: messages and reactions of a third party in a direct chat"
-FOLDERS_LEFT_OUT: Final = "Left out: folders that the export lists as no conversation"
-REACTIONS_UNNAMED: Final = "Left out: reactions whose users the export does not name"
-ATTACHMENTS_LEFT_OUT: Final = "Left out: attachments, such as the previews of links"
-NAMES_KEPT: Final = "Kept as :name: in reactions: emojis with unknown names"
 _NOTICES: Final = ("channel_join", "channel_leave", "group_join", "group_leave")
 _VERSIONS: Final = ("message_changed", "message_deleted")
 _SLACKBOT: Final = "USLACKBOT"
@@ -131,7 +134,7 @@ class _Export:
         for folder, days in self._archive.days.items():
             place = self._places.get(folder)
             if place is None:
-                self._report.note(FOLDERS_LEFT_OUT, self._source, 0, shown(folder))
+                self._report.skip_file(FOLDERS_LEFT_OUT, self._source, shown(folder))
                 continue
             for day in days:
                 for source, line, message in self._entries(day, _Message):
@@ -139,6 +142,7 @@ class _Export:
 
     def _entries(self, name: str, shape: type[_T]) -> Iterator[tuple[str, int, _T]]:
         source = whole_characters(f"{self._source}/{name}")
+        self._report.open_file(source)
         try:
             for line, entry in self._archive.entries(name):
                 try:
@@ -171,7 +175,7 @@ class _Export:
         note, named = self._report.note, f"message {shown(found.ts)}"
         if found.subtype in _NOTICES or found.subtype in _VERSIONS:
             kind = NOTICES_LEFT_OUT if found.subtype in _NOTICES else VERSIONS_LEFT_OUT
-            note(kind, source, line, named)
+            self._report.skip(kind, source, line, named)
             return
         time = _TS.fullmatch(found.ts)
         if time is None:
@@ -182,7 +186,7 @@ class _Export:
             uid = place.pair[0]  # Slack names its own bot as the sender of a deleted root.
         to = place.to(uid)
         if to is None:
-            note(THIRD_LEFT_OUT, source, line, named)
+            self._report.skip(THIRD_LEFT_OUT, source, line, named)
             return
         name = _name_in(found.user_profile, found.bot_profile) or found.username or ""
         yield from self._new_user(source, line, uid, "Slackbot" if uid == _SLACKBOT else name)
@@ -224,7 +228,7 @@ class _Export:
         for uid in users:
             to = place.to(uid)
             if to is None:
-                note(THIRD_LEFT_OUT, source, line, f"a reaction to {shown(ts)}")
+                self._report.skip(THIRD_LEFT_OUT, source, line, f"a reaction to {shown(ts)}")
             else:
                 yield Reaction(source, line, ts, uid, emoji, place.channel, to)
 

@@ -59,6 +59,8 @@ class Columns:
             if field in found:
                 self.places[field] = found[field][0]
         self.unused = [names[place] for place in sorted(named - set(self.places.values()))]
+        self.unused_places = sorted(set(range(len(names))) - set(self.places.values()))
+        """Includes the columns without a name."""
         self._check_needed()
         self._check_deletions()
 

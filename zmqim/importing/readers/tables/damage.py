@@ -14,6 +14,10 @@ from zmqim.importing.readers.faults import BadValue, shown
 EXPORT_AGAIN: Final = "Export the table again, and do not save it with a spreadsheet."
 SPREADSHEET_ERRORS: Final = frozenset(("#NAME?", "#VALUE!", "#REF!", "#DIV/0!", "#NUM!", "#ERROR!"))
 """A spreadsheet saves this for a text that begins like a formula, such as "-1 from me"."""
+OTHER_ERRORS: Final = frozenset(
+    ("#N/A", "#NULL!", "#SPILL!", "#CALC!", "#NV", "#BEZUG!", "#WERT!", "#NOM?", "#VALEUR!")
+)
+"""The errors of failed look-ups, and those of German and French spreadsheets."""
 _KEPT_DIGITS: Final = 15
 """A spreadsheet keeps this many digits of a number."""
 _ZEROS_AS_PROOF: Final = 3

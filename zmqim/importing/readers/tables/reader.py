@@ -11,12 +11,14 @@ from typing import Final
 import msgspec
 
 from zmqim.formats.words import amount
+from zmqim.importing.notes import COLUMNS_LEFT_OUT, DECORATION, MAYBE_ERROR, TITLES, WITHOUT_SECONDS
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
 from zmqim.importing.readers.fields import KINDS, Fields, RecordMaker
 from zmqim.importing.readers.tables.columns import FIELDS, ID_FIELDS, Columns
 from zmqim.importing.readers.tables.damage import (
     EXPORT_AGAIN,
+    OTHER_ERRORS,
     SPREADSHEET_ERRORS,
     IdColumn,
     TimeColumn,
@@ -26,12 +28,14 @@ from zmqim.importing.readers.text_files import lines_of
 from zmqim.importing.records import Message, Record
 from zmqim.importing.report import Report
 
-COLUMNS_LEFT_OUT: Final = "Left out: columns without a field (see --column)"
-WITHOUT_SECONDS: Final = "Check: times without seconds, as a spreadsheet saves them"
 _ESCAPED_NULL: Final = "\\N"
 _NULLS: Final = frozenset((_ESCAPED_NULL, "NULL", "null", "(null)", "(NULL)", "<null>", "[NULL]"))
+_SQL_NULLS: Final = frozenset((_ESCAPED_NULL, "NULL"))
+"""Outside of a text, these stand for NULL whatever --null says. MySQL writes a NULL and the word
+alike, so one table can need both meanings."""
 _MAYBE_NULLS: Final = frozenset(("NA", "N/A", "#N/A", "NaN", "None"))
 """Data frames and scripts write these for NULL, but a uid can be NA too."""
+_ERRORS: Final = SPREADSHEET_ERRORS | OTHER_ERRORS
 _FREE_TEXTS: Final = ("text", "name")
 _TRUE: Final = frozenset(("1", "t", "true", "y", "yes", "wahr", "vrai", "是"))
 _FALSE: Final = frozenset(("0", "f", "false", "n", "no", "falsch", "faux", "否"))
@@ -50,7 +54,8 @@ class TableReader:
     ) -> None:
         """Read the header. Raise `BadFile` if it does not fit."""
         known = {*FIELDS, *[plain_name(name) for _, name in choices.columns if name]}
-        self._table = Table(lines_of(path, encoding), known, choices.backslash == "escape")
+        has_escapes = choices.backslash == "escape"
+        self._table = Table(lines_of(path, encoding, keeps_cr=has_escapes), known, has_escapes)
         self.names = self._table.names
         try:
             self._columns = Columns(self.names, choices.columns, has_members)
@@ -59,7 +64,10 @@ class TableReader:
         self._choices = choices
         self._report = report
         self._maker = RecordMaker(path, choices, report)
-        self._nulls = _NULLS if choices.null is None else frozenset((choices.null,))
+        self._text_nulls = _NULLS if choices.null is None else frozenset((choices.null,))
+        self._nulls = self._text_nulls | _SQL_NULLS
+        self._unnamed = {place for place in self._columns.unused_places if not self.names[place]}
+        """The columns without a name that have had no value so far."""
         self._ids = {field: IdColumn(field) for field in ID_FIELDS}
         self._times = TimeColumn()
         self._may_have_escapes = self._table.separator == "\t"
@@ -72,16 +80,12 @@ class TableReader:
         fault = partial(report.fault, source)
         if unused := ", ".join([shown(name) for name in self._columns.unused]):
             report.note(COLUMNS_LEFT_OUT, source, self._table.header_line, unused)
-        for line, cells in self._table.rows(fault):
-            try:
-                fields = self._fields_of(cells, line)
-                record = self._maker.record_of(fields, line)
-            except BadValue as bad:
-                fault(line, str(bad))
-                continue
-            if isinstance(record, Message):
-                self._times.note(str(fields.time), record.time_ms, line)
-            yield record
+        for line in self._table.title_lines:
+            report.skip(TITLES, source, line, "The header comes later.")
+        rows = self._table.rows(
+            fault, lambda line: report.skip(DECORATION, source, line, "No data.")
+        )
+        yield from report.entries(rows, self._records_of)
         for found in [*[one.damage() for one in self._ids.values()], self._times.damage()]:
             if found:
                 fault(*found)
@@ -89,6 +93,25 @@ class TableReader:
         if count := self._maker.times.without_seconds:
             text = f"{amount(count, 'time')}. Messages of one minute keep the order of their rows."
             report.note(WITHOUT_SECONDS, source, 0, text)
+
+    def _records_of(self, line: int, cells: list[str]) -> list[Record]:
+        source = self._maker.source
+        try:
+            fields = self._fields_of(cells, line)
+            record = self._maker.record_of(fields, line)
+        except BadValue as bad:
+            self._report.fault(source, line, str(bad))
+            return []
+        if isinstance(record, Message):
+            self._times.note(str(fields.time), record.time_ms, line)
+        for place in self._columns.unused_places:
+            if place < len(cells) and (cell := cells[place].strip()) and cell not in self._nulls:
+                record.is_partial = True
+                if place in self._unnamed:
+                    self._unnamed.remove(place)
+                    text = f"column {place + 1}, which has no name"
+                    self._report.note(COLUMNS_LEFT_OUT, source, line, text)
+        return [record]
 
     def _fields_of(self, cells: list[str], line: int) -> Fields:
         fields = Fields(self._columns.kind)
@@ -109,9 +132,13 @@ class TableReader:
             fields.id = fields.id or ""
         if fields.name in self._nulls:
             fields.name = None
-        if fields.text in self._nulls or fields.text in SPREADSHEET_ERRORS:
+        elif fields.name and fields.name.strip() in _ERRORS:
+            raise BadValue(_sentence_of_error("name", fields.name))
+        if fields.text in self._text_nulls or fields.text in SPREADSHEET_ERRORS:
             self._check_empty_text(fields)
             fields.text = ""
+        elif fields.text in OTHER_ERRORS and not fields.deleted:
+            self._report.note(MAYBE_ERROR, self._maker.source, line, shown(fields.text))
         return fields
 
     def _value_of(self, field: str, cell: str, line: int) -> object:
@@ -120,6 +147,8 @@ class TableReader:
                 f"The `{field}` {shown(cell)} is ambiguous. Add --null {shown(cell)} if it stands"
                 " for an empty cell, or --null '' if it is a name."
             )
+        if cell in _ERRORS:
+            raise BadValue(_sentence_of_error(field, cell))
         if column := self._ids.get(field):
             return column.id_in(cell, line)
         if field == "deleted":
@@ -166,6 +195,10 @@ class TableReader:
                 f" {table.stray_quote_line} has a quote in a cell without quotes. Write the table"
                 " as CSV. For the output of MySQL, add --backslash escape.",
             )
+
+
+def _sentence_of_error(field: str, cell: str) -> str:
+    return f"A spreadsheet has changed this `{field}` to {shown(cell)}. {EXPORT_AGAIN}"
 
 
 def _is_deleted(cell: str) -> bool:

@@ -22,6 +22,8 @@ _ESCAPE: Final = re.compile(r"\\([\0-\x7f])")
 _HIDDEN: Final = 0xDC00
 """An escaped character hides as a surrogate while the row is split. No decoded text has one."""
 _ESCAPED_NULL: Final = chr(_HIDDEN + ord("N"))
+_HIDDEN_CR: Final = chr(_HIDDEN + ord("\r"))
+"""MySQL escapes the LF in a text, but not the CR before it."""
 _ESCAPED: Final = {_HIDDEN + code: chr(code) for code in range(128)} | {
     _HIDDEN + ord(letter): meant
     for letter, meant in zip("0bfnrtvZ", "\0\b\f\n\r\t\v\x1a", strict=True)
@@ -47,7 +49,7 @@ class Table:
             (len({plain_name(cell) for cell in cells}.intersection(known)), number, one, cells)
             for number, line in enumerate(top, 1)
             for one in separators
-            if (cells := next(csv.reader([line], delimiter=one, skipinitialspace=True), []))
+            if (cells := _cells_of(line, one))
         ]
         if not found:
             raise BadFile("The file is empty.")
@@ -56,6 +58,13 @@ class Table:
             found, key=lambda one: (one[0], 0 if one[0] else len(one[3]))
         )
         self.names = [plain_name(cell) for cell in cells]
+        above = enumerate(top[: self.header_line - 1], 1)
+        self.title_lines = [
+            number
+            for number, line in above
+            if line.strip(f'{_SEPARATORS} "\n') and not (named and number == 1)
+        ]
+        """The lines above the header that have a text."""
         header = top[self.header_line - 1]
         self._is_spaced = header.count(f"{self.separator} ") >= len(cells) - 1 > 0
         self._has_escapes = has_escapes
@@ -66,9 +75,12 @@ class Table:
         self.lost_quote_line = 0
         """The first line with a cell whose quotes were needless, or 0."""
 
-    def rows(self, fault: Callable[[int, str], None]) -> Iterator[tuple[int, list[str]]]:
-        """Yield each row with its first line. Leave out empty rows, and report those with a wrong
-        number of cells. Raise `BadFile` if the quotes leave open where a row ends."""
+    def rows(
+        self, fault: Callable[[int, str], None], skip: Callable[[int], None]
+    ) -> Iterator[tuple[int, list[str]]]:
+        """Yield each row that is not empty, with its first line. `skip` gets a row that is no data,
+        and `fault` one with a wrong number of cells. Raise `BadFile` if the quotes leave open where
+        a row ends."""
         # PostgreSQL and MySQL quote nothing if they write tabs and escapes.
         is_bare = self._has_escapes and self.separator == "\t"
         reader = csv.reader(
@@ -85,6 +97,8 @@ class Table:
             for cells in reader:
                 first, number = number, self._last_line + 1
                 if self._is_no_data(cells):
+                    if "".join(cells).replace("\x1a", "").strip():
+                        skip(first)
                     continue
                 # Some programs end each row with a separator, or pad the header.
                 if not count and len(cells) >= width and not any(cells[width:]):
@@ -107,6 +121,7 @@ class Table:
             self._last_line += 1
             if self._has_escapes:
                 line = start + _ESCAPE.sub(lambda found: chr(_HIDDEN + ord(found[1])), line)
+                line = line.replace("\r", _HIDDEN_CR)
                 start = "" if line.endswith("\n") or len(line) > LINE_CHARACTERS_MAX else line
                 if start:
                     continue
@@ -137,10 +152,17 @@ class Table:
         )
 
     def _sentence_of_width(self, count: int, expected: int) -> str:
+        is_maybe_mysql = self.separator == "\t" and not self._has_escapes
+        hint = " For the output of MySQL, add --backslash escape." if is_maybe_mysql else ""
         return (
             f"The row has {count} cells, but the table has {expected} columns. A cell with"
-            f" {self.separator!r} or a line end needs quotes around it."
+            f" {self.separator!r} or a line end needs quotes around it.{hint}"
         )
+
+
+def _cells_of(line: str, separator: str) -> list[str]:
+    reader = csv.reader([line.replace("\r", " ")], delimiter=separator, skipinitialspace=True)
+    return next(reader, [])
 
 
 def _unescaped(cell: str) -> str:
