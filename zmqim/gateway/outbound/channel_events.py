@@ -13,6 +13,7 @@ from collections.abc import Collection
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.encoding import encode
@@ -21,7 +22,7 @@ from zmqim.chat.features.changes.event_shapes import SkippedChange
 from zmqim.chat.features.changes.model import UPDATED_EVENT, UPDATED_KIND, Updated
 from zmqim.chat.features.receipts.model import READ_EVENT, READ_KIND, HasRead, ReadDetails
 from zmqim.chat.hints import EVERYTHING, PROFILE, Subject
-from zmqim.chat.notices import ChannelEvent, DetailedEvent, NarrowedEvent
+from zmqim.chat.notices import ChannelEvent, DetailedEvent, NarrowedEvent, without_details
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.marks.listeners import ReadListeners
 from zmqim.gateway.outbound.event_rates import EventRates, Skipped
@@ -205,7 +206,7 @@ def _only_number(event: ChannelEvent) -> ChannelEvent:
     """Return the event of a change without its message and its user."""
     change = _decode_change(event.body)
     body = UPDATED_KIND.encode(Updated(change.kind, "0", "0", "0", change.change_seq))
-    return DetailedEvent(event.channel_type, event.channel_id, [], event.name, event.hlc, body)
+    return replace(without_details(event), body=body)
 
 
 def _subject_of(event: ChannelEvent) -> Subject:
