@@ -314,7 +314,7 @@ class Heartbeat(Body, frozen=True):
     description, and `level` the highest feature level that the process knows. `cluster_level` is
     the level that the meta group has set, as far as the process has heard. `build` is the build of
     zmqim that the process runs. The routers of large clusters send a `census`, and other routers a
-    `relay`. Only the gateways of a cluster with several hosts send `fingerprints`
+    `relay`. Only the gateways of a cluster with named hosts send `fingerprints`
     (`zmqim.gossip.fingerprints`). `flags` says whether the heartbeat before this one was skipped
     (`zmqim.gossip.pace`). `probes` has the leaders that have answered a router: the partition, the
     index of its last applied entry, and the milliseconds since the router asked.

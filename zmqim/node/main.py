@@ -56,6 +56,7 @@ from zmqim.system.wall_clock import CLOCK
 from zmqim.telemetry.logs import file_logger
 from zmqim.telemetry.metrics import Metrics
 from zmqim.topology import Process, Topology, load
+from zmqim.topology.parser import HOSTS_DEFAULT
 from zmqim.version import build_text, is_compiled
 
 if TYPE_CHECKING:
@@ -184,7 +185,8 @@ def _fingerprints(
     topology: Topology, me: Process, data: DataFolder, api_keys: ApiKeys | None, bus_keys: BusKeys
 ) -> Callable[[], dict[str, bytes]]:
     """Return the reader of the fingerprints that this process puts into its heartbeats."""
-    if api_keys is None or len(topology.hosts) < 2:
+    # A cluster with one named host can get a second one while this process runs.
+    if api_keys is None or topology.hosts == HOSTS_DEFAULT:
         return dict
     from zmqim.node.shared_secrets import SharedSecrets  # Routers and storages need no HTTP API.
 

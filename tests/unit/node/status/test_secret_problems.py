@@ -13,6 +13,9 @@ from zmqim.bus.messages import Heartbeat, Load, Member, MemberState, Role
 from zmqim.gossip.fingerprints import FINGERPRINTS_BYTES_MAX, fingerprints_of
 from zmqim.gossip.membership import Membership
 from zmqim.http_api.named_keys import NamedKey, text_of
+from zmqim.node.api_keys import ApiKeys
+from zmqim.node.folders import DataFolder
+from zmqim.node.main import _fingerprints
 from zmqim.node.shared_secrets import SharedSecrets
 from zmqim.node.status.secret_problems import secret_problems
 from zmqim.topology import parse
@@ -137,3 +140,11 @@ def test_no_fingerprint_can_be_computed_without_the_bus_key(hosts: Hosts) -> Non
 def test_many_secrets_do_not_make_a_heartbeat_too_large() -> None:
     secrets = {"api_key": "key"} | {f"webhook:{number:0300}": "x" for number in range(100)}
     assert len(msgspec.msgpack.encode(fingerprints_of(secrets))) <= FINGERPRINTS_BYTES_MAX
+
+
+def test_a_gateway_of_the_first_host_tells_its_secrets_before_a_second_host_joins(tmp_path):
+    alone = parse(TEXT.partition('[[host]]\nname = "host-2"')[0], "t.toml", api_key_given=True)
+    (tmp_path / "key").write_text("k" * 32)
+    keys = ApiKeys(tmp_path / "key")
+    read = _fingerprints(alone, alone.gateways[0], DataFolder(tmp_path), keys, lambda: (NO_KEY,))
+    assert "api_key" in read()
