@@ -126,13 +126,21 @@ def start_chat(page: Page, names: str) -> None:
     page.wait("!deep.querySelector('dialog')")
 
 
-def check_mail(web_chat: WebChat, mailbox: Mailbox) -> None:
+def check_mail(web_chat: WebChat, mailbox: Mailbox, console: Page) -> None:
     payload = base64.b64encode('{"type": 1, "content": "Is the bike <b>还在</b>?"}'.encode())
     question = {"header": {"red_dot": 1}, "payload": payload.decode()}
     api = Api(web_chat.cluster.http, web_chat.cluster.api_key)
-    api.done("/message/send", from_uid="ada", channel_id="dan", channel_type=1, **question)
+    sent = api.done("/message/send", from_uid="ada", channel_id="dan", channel_type=1, **question)
     wait_for(lambda: mailbox.texts_for("dan@example.com"), 30, "Dan gets no mail")
     assert mailbox.texts_for("dan@example.com") == ["Ada: Is the bike <b>还在</b>?"]
+    way = {"message_id": sent["data"]["message_id"], "channel_id": "ada@dan", "channel_type": 1}
+    wait_for(
+        lambda: api.done("/cluster/message", **way)["reminders"][0]["state"] == "sent", 30, "sent"
+    )
+    console.go(f"{web_chat.cluster.http}/console/#key={web_chat.cluster.api_key}")
+    console.wait("document.querySelector('.verdict') !== null")
+    console.run(f"location.hash = '#/message/{way['message_id']}/1/ada@dan'")
+    console.wait_text("The application accepted a reminder for dan", ".way")
     forged = {"X-Zmqim-Timestamp": "1", "X-Zmqim-Signature": "0" * 64}
     request = urllib.request.Request(f"http://127.0.0.1:{web_chat.port}/unread", b"{}", forged)
     with pytest.raises(urllib.error.HTTPError, match="403") as refusal:
@@ -177,4 +185,4 @@ def test_people_log_in_chat_get_mail_and_log_out(
         ada.click("text=Log out")
     ada.wait("document.querySelector('form').checkVisibility()")
     wait_for(lambda: not web_chat.is_online("ada"), 30, "Ada stays online")
-    check_mail(web_chat, mailbox)
+    check_mail(web_chat, mailbox, cy)

@@ -25,6 +25,7 @@ from zmqim.chat.features.reminders.model import (
     DueQuery,
     Plan,
     Reminded,
+    Span,
 )
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.application.http_post import Taken
@@ -33,6 +34,9 @@ from zmqim.gateway.partitions.refusals import Problem
 REMINDER_FRESH_SECONDS_MAX: Final = 3.0
 """Maximum time from the first read for a reminder to its POST. When reached: the gateway reads
 again in its next round."""
+BANNED_LOOKS_MAX: Final = 20
+"""Maximum number of reads per reminder that go back past the messages of banned senders. When
+reached: the reminder lacks that conversation."""
 _SILENT_PAUSE_MS: Final = 5_000
 
 
@@ -83,7 +87,7 @@ class Sender:
         return await self._reads.change(uid, plan, claim)
 
     async def _fix(self, uid: str, plan: Plan) -> Plan:
-        found = await self._found(uid, plan, with_messages=False)
+        found = await self._found(uid, plan.leaving, with_messages=False)
         now_ms, after_ms = self._tools.wall_ms(), self._reads.after_ms
         rule = partial(plans.fixed, found=found, now_ms=now_ms, after_ms=after_ms)
         return await self._change(uid, plan, rule)
@@ -91,7 +95,7 @@ class Sender:
     async def _post(self, uid: str, plan: Plan) -> None:
         tools, loop = self._tools, asyncio.get_running_loop()
         read_at = loop.time()
-        found = await self._without_banned(await self._found(uid, plan, with_messages=True))
+        found = await self._to_tell(uid, plan.leaving)
         if not found:
             tools.forget_failure(uid)
             await self._change(uid, plan, plans.ended)
@@ -120,26 +124,33 @@ class Sender:
         else:
             await self._change(uid, plan, partial(plans.failed, now_ms=now_ms))
 
-    async def _found(self, uid: str, plan: Plan, *, with_messages: bool) -> list[Found]:
-        found, _ = await self._reads.found({uid: plan.leaving}, with_messages=with_messages)
+    async def _found(self, uid: str, spans: list[Span], *, with_messages: bool) -> list[Found]:
+        found, _ = await self._reads.found({uid: spans}, with_messages=with_messages)
         return answered(found.get(uid))[1]
 
-    async def _without_banned(self, found: list[Found]) -> list[Found]:
+    async def _to_tell(self, uid: str, spans: list[Span]) -> list[Found]:
         """Leave out what users have written who are banned by now, as the notifier does."""
-        clients = {_client_of(row) for one in found for row, _ in one.missed.messages}
-        uids = sorted(clients - {""})
-        banned: set[str] = set()
-        users = await self._reads.read_each([UserQuery(one, 0) for one in uids])
-        for uid, user in zip(uids, users, strict=True):
-            if isinstance(user, Problem):
-                raise Unanswered
-            if user.ban:
-                banned.add(uid)
         kept: list[Found] = []
-        for span, missed in found:
-            if messages := [one for one in missed.messages if _client_of(one[0]) not in banned]:
-                kept.append(Found(span, replace(missed, messages=messages)))
-        return kept
+        for _ in range(BANNED_LOOKS_MAX):
+            found, spans = await self._found(uid, spans, with_messages=True), []
+            banned = await self._banned_senders(found)
+            for span, missed in found:
+                oldest = missed.messages[0][0].sequence
+                if messages := [one for one in missed.messages if _client_of(one[0]) not in banned]:
+                    kept.append(Found(span, replace(missed, messages=messages)))
+                elif oldest > missed.first:
+                    spans.append(replace(span, last=oldest - 1))
+            if not spans:
+                break
+        return sorted(kept, key=lambda one: one.missed.first_ms)
+
+    async def _banned_senders(self, found: list[Found]) -> set[str]:
+        uids = sorted({_client_of(row) for one in found for row, _ in one.missed.messages} - {""})
+        try:
+            users = await self._reads.read_all([UserQuery(one, 0) for one in uids])
+        except Problem:
+            raise Unanswered from None
+        return {uid for uid, user in zip(uids, users, strict=True) if user.ban}
 
     async def _change(
         self,

@@ -61,7 +61,7 @@ class Tools:
             self._stuck_since.setdefault(partition, _now())
         else:
             self._stuck_since.pop(partition, None)
-        is_late = _now() - min(self._stuck_since.values(), default=_now()) > _STUCK_SECONDS
+        is_late = any(_now() - since > _STUCK_SECONDS for since in self._stuck_since.values())
         problem = "reminders wait: a partition does not answer, or the upgrade to 0.8 is unfinished"
         self.report("planning", problem if is_late else "")
 

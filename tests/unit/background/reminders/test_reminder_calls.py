@@ -4,15 +4,19 @@ import asyncio
 import base64
 import json
 import time
+from contextlib import suppress
 
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES, MeRig
 from helpers.cores.http_rig import TOPOLOGY
 
-from zmqim.background.reminders import plans
-from zmqim.background.reminders.planner import Planner
+from zmqim.background.reminders import plans, tools
+from zmqim.background.reminders.planner import Planner, _News
 from zmqim.background.reminders.sender import Sender
 from zmqim.background.reminders.tools import Tools
+from zmqim.background.webhooks.recipients import Unanswered
+from zmqim.bus.messages import OutcomeCode
+from zmqim.chat.codes import MessageFlag
 from zmqim.chat.features.followers.model import Follow
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.reminders.model import (
@@ -24,6 +28,7 @@ from zmqim.chat.features.reminders.model import (
     Plan,
     Span,
 )
+from zmqim.chat.operations import SendMessage, SetUser
 from zmqim.errors import TopologyError
 from zmqim.gateway.application.http_post import Taken, Verdict
 from zmqim.node.changes.change_sentences import plan_of
@@ -144,6 +149,35 @@ def test_a_reminder_has_the_present_text_the_names_and_the_answer_of_a_stream():
     )
     assert rig.wait_and_send() == {"bob": ["first", "42"]}
     assert rig.posts[0]["conversations"][0]["messages"][0]["from_name"] == "Ann"
+
+
+def test_the_messages_of_a_banned_sender_do_not_hide_an_earlier_question():
+    rig = ReminderRig()
+    rig.done("/channel/subscriber_add", **TEAM, subscribers=["spammer"])
+    rig.say("question")
+    for number in range(6):
+        spam = SendMessage(2, "team", "spammer", str(number), b"spam", 0, int(MessageFlag.RED_DOT))
+        rig.port.partition.apply(spam)
+    rig.port.partition.apply(SetUser("spammer", ban=True, send_ban=False))
+    assert rig.wait_and_send() == {"bob": ["question"]}
+
+
+def test_status_names_messages_that_get_no_plan(monkeypatch):
+    monkeypatch.setattr(tools, "_STUCK_SECONDS", -1)
+    rig = ReminderRig()
+    rig.sent("ann", "team", "hello")
+
+    async def problems_after_round(code):
+        rig.port.code = code
+        with suppress(Unanswered):
+            await planner.step()
+        return [one for one in rig.port.reports.values() if one]
+
+    planner = Planner(rig._tools(), 0)
+    planner._held[2, "team"] = _News(1, 1)
+    (problem,) = asyncio.run(problems_after_round(OutcomeCode.UNKNOWN))
+    assert problem.startswith("webhook mail: reminders wait")
+    assert asyncio.run(problems_after_round(OutcomeCode.DONE)) == []
 
 
 def test_a_reply_reminds_only_the_followers_of_its_thread():
