@@ -634,6 +634,10 @@ def leave_a_conversation_to_the_next_owner(history: History) -> None:
     history.owner_views.append(([], ["g0"]))
 
 
+def leave_a_member_to_the_next_group(history: History) -> None:
+    history.life_views.append(([], ["member ada"]))
+
+
 def leave_erased_messages_unread(history: History) -> None:
     history.victim_views.append(("the unread count", 0, 2))
 
@@ -798,6 +802,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-35", lose_a_file),
     ("I-70", lose_a_report),
     ("I-36", follow_a_leap_of_the_clock),
+    ("I-97", leave_a_member_to_the_next_group),
     ("I-50", leave_a_conversation_to_the_next_owner),
     ("I-51", leave_erased_messages_unread),
     ("I-53", lift_the_ban_of_a_purge),

@@ -171,7 +171,7 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
         await self._change_members("/channel/subscriber_remove", group, members)
 
     async def disband_group(self, group: str) -> None:
-        """End a group for good. Its members keep the history."""
+        """End a group for good. Its members keep the history until a new group takes its id."""
         await self.call("/channel/delete", {"channel_id": group, "channel_type": ChannelType.GROUP})
 
     async def _change_members(self, path: str, group: str, members: Iterable[str]) -> None:

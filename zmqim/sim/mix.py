@@ -289,6 +289,7 @@ FEATURES: Final = {
     "presence": Feature(0.15, _setting(onlookers=10)),
     "resumes": Feature(0.25, _setting(tracked_apps=True)),
     "threads": Feature(0.15, _threads),
+    "reused_groups": Feature(0.3, _setting(reuses_groups=True), "deletes"),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 
@@ -297,7 +298,11 @@ APART: Final = (
     ("retention", _WRONG_CLOCKS, "the checks calculate the age of a message from the right time"),
     ("files", _WRONG_CLOCKS, "the check calculates the end of a file from the right time"),
     ("notifications", ("clock_jumps", "clock_leaps"), "a message that looks old is not notified"),
-    ("retention", ("notifications", "purges", "erased_strangers"), "their messages must stay"),
+    (
+        "retention",
+        ("notifications", "purges", "erased_strangers", "reused_groups"),
+        "their messages must stay",
+    ),
     ("friends_only", ("notifications", "erased_strangers"), "their users write to strangers"),
     ("notifications", ("few_heartbeats", "large"), "their idle gateways cannot run the notifier"),
     ("picky_application", ("seals", "removed_webhook"), "its webhook holds the log until the end"),

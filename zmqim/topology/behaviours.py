@@ -6,6 +6,7 @@ Code reads one as ``topology.behaviours.offline_skips_muted``. To add one, add a
 from __future__ import annotations
 
 from dataclasses import dataclass, field, fields
+from typing import Final
 
 from zmqim.releases import V0_7, V0_8, Release
 
@@ -63,6 +64,18 @@ class Behaviours:
     redirects_keep_body: bool = _since(
         V0_8, "webhooks and the datasource follow no redirect that would drop the request's body"
     )
+    names_begin_empty: bool = _since(
+        V0_8, "/channel replaces a disbanded group, and an erased uid leaves all whitelists"
+    )
+    banned_never_inherit: bool = _since(
+        V0_8, "a banned user inherits no group, even if nobody else can"
+    )
+    owners_open_profiles: bool = _since(
+        V0_8, "only an act of its owner or of the backend opens a private profile"
+    )
+
+
+NO_BEHAVIOURS: Final = Behaviours()
 
 
 def behaviours_of(release: Release) -> dict[str, str]:

@@ -34,6 +34,7 @@ from zmqim.gateway.partitions.asker import Asker, request_id
 from zmqim.gateway.partitions.bans import banned_heirs
 from zmqim.gateway.partitions.refusals import Problem
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
+from zmqim.topology.behaviours import NO_BEHAVIOURS, Behaviours
 
 LOOKS_AT_ONCE_MAX: Final = 8
 """Maximum number of partitions whose channels an erasure looks through at the same time. When
@@ -53,7 +54,8 @@ class Eraser:
     """One erasure of a user. With `leaves`, the memberships, the own lists and the places on allow
     lists go too. With `clears`, so do other users' person conversations in which only this user has
     written. With `is_own`, the measures against the uid stay, and so does the evidence of open
-    reports for `evidence_days`."""
+    reports for `evidence_days`. With `names_begin_empty` among the `behaviours`, every allow list
+    forgets the uid."""
 
     def __init__(
         self,
@@ -65,6 +67,7 @@ class Eraser:
         clears: bool = False,
         is_own: bool = False,
         evidence_days: int = 0,
+        behaviours: Behaviours = NO_BEHAVIOURS,
     ) -> None:
         self.channel_count = 0
         """Number of channels that the erasure has dealt with so far."""
@@ -73,6 +76,7 @@ class Eraser:
         self._together = together
         self._leaves = leaves
         self._clears = clears
+        self._behaviours = behaviours
         self._is_own = is_own
         self._evidence_days = evidence_days if is_own else 0
         self._forgotten: set[tuple[int, str]] = set()
@@ -157,16 +161,17 @@ class Eraser:
 
     async def _look_through(self, partition: int) -> None:
         """Let the other channels of one partition forget the user, and delete the leftovers."""
-        after = b""
+        after, forgets = b"", self._behaviours.names_begin_empty
         while True:
-            query = TracesQuery(self._uid, after, self._clears)
+            query = TracesQuery(self._uid, after, self._clears, forgets)
             found = await self._asker.read(query.at(partition))
             for channel in found.known_in:
                 if channel not in self._forgotten:
                     await self._forget(ConversationRow(*channel))
             begun_at = self._begun[partition].log_index
-            for channel in found.allowed_in if self._leaves else []:
-                await self._asker.write(LeaveAllowList(*channel, self._uid, begun_at, request_id()))
+            for channel in found.allowed_in if self._leaves or forgets else []:
+                leave = LeaveAllowList(*channel, self._uid, begun_at, request_id(), forgets)
+                await self._asker.write(leave)
             upto = self._lists_upto
             ruled = found.ruled if upto else []
             if found.dead or found.empty_groups or ruled:
@@ -188,7 +193,8 @@ class Eraser:
         begun_at = self._begun[partition].log_index
         is_chat = row.channel_type != _TEMPORARY and channel != SYSTEM_UIDS
         stays = is_chat and not self._leaves
-        banned = await banned_heirs(self._asker, channel, self._uid)
+        never = self._behaviours.banned_never_inherit
+        banned = await banned_heirs(self._asker, channel, self._uid, never=never)
         forget = ForgetUser(
             *channel, self._uid, begun_at, request_id(), stays, self._is_own, banned
         )

@@ -36,6 +36,7 @@ from zmqim.gateway.partitions.refusals import Problem
 from zmqim.gateway.plugin import Answer
 from zmqim.limits import READ_DEADLINE_MS
 from zmqim.ring.partitions import partition_of
+from zmqim.topology.behaviours import NO_BEHAVIOURS, Behaviours
 
 LEASE_MS: Final = 20_000
 """Time without a renewal after which another gateway takes a job."""
@@ -57,6 +58,7 @@ class RunTools(NamedTuple):
     """Ends all logins of a user, and returns the number for the erasure."""
     lease_ms: int = LEASE_MS
     evidence_days: int = 0
+    behaviours: Behaviours = NO_BEHAVIOURS
 
 
 class _Progress(NamedTuple):
@@ -153,6 +155,7 @@ class JobRun:
             clears=is_purge,
             is_own=not is_purge,
             evidence_days=tools.evidence_days,
+            behaviours=tools.behaviours,
         )
         await self._eraser.erase(self._number)
 

@@ -39,6 +39,7 @@ def tools_of(port: GatewayPort) -> RunTools:
         together=write_together,
         log_out=lambda asker, uid: end_logins(asker, port.context.topology, uid, EVERY_FLAG),
         evidence_days=port.context.topology.me.evidence_days,
+        behaviours=port.context.topology.behaviours,
     )
 
 

@@ -24,13 +24,14 @@ from zmqim.gateway.partitions.asker import Asker, write_together
 from zmqim.gateway.partitions.refusals import Problem
 from zmqim.ids import ERA_MS, MS_MASK
 from zmqim.limits import CLOCK_JUMP_MS
+from zmqim.topology.values import Topology
 
 _RUNNER: Final = bytes(RUNNER_BYTES)
 
 
 def reapply(
     found: Revocations,
-    evidence_days: int,
+    topology: Topology,
     now_ms: int,
     progress: Callable[[int], None],
     new: NewStorages,
@@ -48,7 +49,7 @@ def reapply(
         for row in rows:
             _put_login_row(partitions.at(route_key_of_user(uid)), row, now_ms)
         new.flush_after(len(rows))
-    asyncio.run(_erase_and_ban(Asker(partitions, len(new.partitions)), found, evidence_days))
+    asyncio.run(_erase_and_ban(Asker(partitions, len(new.partitions)), found, topology))
     return partitions.position
 
 
@@ -64,10 +65,10 @@ def _put_login_row(state: ChatState, row: LoginRow, now_ms: int) -> None:
     state.rows.put_key(kind, key, body)
 
 
-async def _erase_and_ban(asker: Asker, found: Revocations, evidence_days: int) -> None:
+async def _erase_and_ban(asker: Asker, found: Revocations, topology: Topology) -> None:
     for uid, erasure in found.erasures.items():
         try:
-            problem = await _erase(asker, uid, erasure, evidence_days)
+            problem = await _erase(asker, uid, erasure, topology)
         except Problem as refusal:
             problem = refusal.msg
         if problem:
@@ -80,10 +81,11 @@ async def _erase_and_ban(asker: Asker, found: Revocations, evidence_days: int) -
         await asker.write(SetUser(uid, True, user.send_ban, user.allow_stranger))
 
 
-async def _erase(asker: Asker, uid: str, erasure: Erasure, evidence_days: int) -> str:
+async def _erase(asker: Asker, uid: str, erasure: Erasure, topology: Topology) -> str:
     """Erase a user as a gateway did. Return the reason of a failure, or an empty string."""
     if not (erasure.is_purge or erasure.is_own):
-        eraser = Eraser(asker, uid, write_together, leaves=erasure.leaves)
+        behaviours = topology.behaviours
+        eraser = Eraser(asker, uid, write_together, leaves=erasure.leaves, behaviours=behaviours)
         await eraser.erase(await _log_out(asker, uid))
         return ""
     job = StartErasureJob(uid, erasure.is_purge)
@@ -94,7 +96,8 @@ async def _erase(asker: Asker, uid: str, erasure: Erasure, evidence_days: int) -
         lambda ms: asyncio.sleep(0),
         write_together,
         _log_out,
-        evidence_days=evidence_days,
+        evidence_days=topology.me.evidence_days,
+        behaviours=topology.behaviours,
     )
     problem = await JobRun(asker, uid, _RUNNER, tools).run()
     if erasure.is_open:

@@ -11,6 +11,7 @@ from typing import Final
 from zmqim.chat.channels import members_channel, named_in, peer_of
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.contacts.model import Contacts, ContactsQuery
+from zmqim.chat.features.groups.rows import group_of, is_invited
 from zmqim.chat.features.members.rows import earlier_owners_upto
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES, is_friend
 from zmqim.chat.features.owners.rows import NO_FENCE
@@ -31,7 +32,7 @@ def _contacts(state: Tables, query: ContactsQuery, hlc: int) -> Contacts:
     for kind, name in query.channels:
         channel = state.heads.find(kind, name)
         if kind in MEMBER_TYPES:
-            some = _in_group(state, channel, query.uid, wanted, hlc)
+            some = _in_group(state, channel, query, wanted, hlc)
         else:
             some = {peer_of(name, query.uid)} if _is_chat(state, channel, query) else set()
         found += sorted(some)
@@ -47,29 +48,43 @@ def _is_chat(state: Tables, channel: Channel, query: ContactsQuery) -> bool:
     head, uid = channel.head, query.uid
     if uid not in named_in(head.channel_type, head.channel_id):
         return False
-    if head.channel_type == ChannelType.AGENT and query.friends_only:
-        # Friends only refuses no message here, so the user's own message proves nothing.
-        return state.senders.last(channel, peer_of(head.channel_id, uid)) > earlier_owners_upto(
-            head
-        )
-    return head.last_sequence > earlier_owners_upto(head) or is_friend(head, uid)
+    last = head.last_sequence
+    # Friends only refuses no message to an agent, so the user's own message proves nothing there.
+    if query.needs_consent or (head.channel_type == ChannelType.AGENT and query.friends_only):
+        last = state.senders.last(channel, peer_of(head.channel_id, uid))
+    return last > earlier_owners_upto(head) or is_friend(head, uid)
 
 
-def _in_group(state: Tables, channel: Channel, uid: str, wanted: set[str], hlc: int) -> set[str]:
-    """Return the members and the authors among `wanted`, if `uid` belongs to the channel."""
-    kind, name = channel.head.channel_type, channel.head.channel_id
+def _in_group(
+    state: Tables, channel: Channel, query: ContactsQuery, wanted: set[str], hlc: int
+) -> set[str]:
+    """Return the members and the authors among `wanted`, if the user belongs to the channel."""
+    kind, name, uid = channel.head.channel_type, channel.head.channel_id, query.uid
     if not wanted or kind == ChannelType.TEMPORARY:  # Its members must not learn of each other.
         return set()
     audience, named = state.heads.find(*members_channel(kind, name)), named_in(kind, name)
     if uid not in named and not state.sets.is_member(audience, uid):
         return set()
     found = _members_among(state, audience, wanted) | wanted.intersection(named)
+    if query.needs_consent and group_of(state, channel) is not None:
+        found = {other for other in found if _has_consented(state, channel, other)}
     first = Reader(state, channel, uid, hlc).first
     for other in wanted - found:
         # After an erasure the uid can have a new owner, who has not written the old messages.
         if state.senders.last(channel, other) >= first and state.owners.fence(other) == NO_FENCE:
             found.add(other)
     return found
+
+
+def _has_consented(state: Tables, channel: Channel, uid: str) -> bool:
+    """Return False for a member whom another user has added, and who has not written here."""
+    if not is_invited(state, channel, uid):
+        return True
+    last = state.senders.last(channel, uid)
+    if last <= channel.former_upto:
+        return False
+    # After an erasure, the message can be from the uid's former owner.
+    return state.owners.fence(uid) == NO_FENCE or not state.erased.has_all_of(channel, uid, last)
 
 
 def _members_among(state: Tables, channel: Channel, wanted: set[str]) -> set[str]:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.features.access.rights import access_of
+from zmqim.chat.features.groups.heirs import banned_heirs_of
 from zmqim.chat.features.groups.model import GroupRow, Roles, RolesQuery
 from zmqim.chat.features.groups.rows import (
     group_of,
@@ -15,6 +16,7 @@ from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.roles import OWNER
+from zmqim.releases import V0_8
 
 
 def _roles(state: Tables, query: RolesQuery, hlc: int) -> Roles:
@@ -24,10 +26,22 @@ def _roles(state: Tables, query: RolesQuery, hlc: int) -> Roles:
     is_moderator = moderates(state, channel, group, query.uid, hlc)
     heirs: list[str] = []
     owners = [uid for uid, role in group.roles.items() if role == OWNER]
-    if query.with_heirs and owners == [query.uid]:
+    has_line = query.with_line and bool(owners) and (not query.uid or query.uid in owners)
+    if has_line or (query.with_heirs and owners == [query.uid]):
         heirs = [uid for uid in heirs_of(state, channel, group, hlc) if uid != query.uid]
     hidden_upto = Reader(state, channel, query.uid, hlc).hidden_upto
-    return Roles(group.roles, access.is_member, is_moderator, hidden_upto, tuple(heirs))
+    life = channel.head.life
+    return Roles(
+        group.roles,
+        access.is_member,
+        is_moderator,
+        hidden_upto,
+        tuple(heirs),
+        banned_heirs_of(state, channel)
+        if has_line and state.version.number >= V0_8.log_version
+        else None,
+        0 if life is None else life.hlc,
+    )
 
 
 ANSWERS: Final[QueryRules] = {RolesQuery: _roles}

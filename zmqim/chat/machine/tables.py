@@ -175,10 +175,12 @@ class Tables:
 
     def hidden_upto(self, uid: str, channel: Channel) -> int:
         """Return the last sequence that was for an erased owner of `uid`, or that a group hides
-        from `uid` because the user joined later, or 0."""
+        from `uid` because the user joined later, or of a former group, or 0."""
         head = channel.head
         if head.controls is not None and head.controls.hidden_upto:
-            return number_of(self.rows, HIDDEN, channel, uid)
+            return number_of(self.rows, HIDDEN, channel, uid) or channel.former_upto
+        if head.life is not None:
+            return channel.former_upto
         base = self.heads.find(head.channel_type, head.channel_id) if head.command else channel
         found = base.head.floors.get(uid)
         return 0 if found is None else found[1] if head.command else found[0]

@@ -106,8 +106,15 @@ def _look_at(state: Tables, query: TracesQuery, channel: Channel, found: Traces)
         found.ruled.append(name)
     if is_abandoned(state, channel):
         found.empty_groups.append(name)
-    if state.version.number >= V0_6.log_version and _allows(state, channel, uid):
+    if (state.version.number >= V0_6.log_version and _allows(state, channel, uid)) or (
+        query.with_removals and _was_allowed_by_person(state, channel, uid)
+    ):
         found.allowed_in.append((kind, name))
+
+
+def _was_allowed_by_person(state: Tables, channel: Channel, uid: str) -> bool:
+    is_list = channel.head.channel_type == _PERSON and "@" not in channel.head.channel_id
+    return is_list and state.sets.get(ALLOW_TAG, channel, uid) is not None
 
 
 def _allows(state: Tables, channel: Channel, uid: str) -> bool:

@@ -9,6 +9,7 @@ from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.leftovers.model import DropConversations
+from zmqim.chat.features.long_changes.model import RenewGroup
 from zmqim.chat.features.messages.model import STREAM_SETTING, SendMessage, decode_send
 from zmqim.chat.features.news.model import EditNews, NewsPage, NewsQuery, Run, joined, may_notify
 from zmqim.chat.features.overview.model import ChangeSettings
@@ -84,7 +85,7 @@ class News:
         elif isinstance(operation, MarkRead):
             for mark in operation.marks:
                 self._add_read(mark.uid, mark.channel_type, mark.channel_id)
-        elif isinstance(operation, (RecallMessage, DeleteMessages, Expel)):
+        elif isinstance(operation, (RecallMessage, DeleteMessages, Expel, RenewGroup)):
             self._channels[operation.channel_type, operation.channel_id] = None
         elif isinstance(operation, DeriveConversations) and operation.sequence:
             for uid in operation.uids:

@@ -10,14 +10,15 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import ChannelType, ListAction, ListName
-from zmqim.chat.features.members.model import ChangeList
+from zmqim.chat.features.members.model import ALLOWED, ChangeList
 from zmqim.chat.features.owners.model import LeaveAllowList
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import ALLOW_TAG
 from zmqim.chat.machine.rules import Change
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.rules.members import change_list
+from zmqim.chat.rules.members import change_list, person_rule
+from zmqim.releases import V0_8
 
 
 def leave_allow_list(state: Tables, leave: LeaveAllowList) -> Change | None:
@@ -25,8 +26,21 @@ def leave_allow_list(state: Tables, leave: LeaveAllowList) -> Change | None:
     kind, name = leave.channel_type, leave.channel_id
     channel = state.heads.find(kind, name)
     entry = state.sets.get(ALLOW_TAG, channel, leave.uid)
-    if entry is None or not entry.present or entry.version > leave.begun_at:
+    if entry is None or entry.version > leave.begun_at:
         return None
+    rules = _remove(state, channel, leave) if entry.present else []
+    if leave.forgets and state.version.number >= V0_8.log_version:
+        state.rows.delete_one(ALLOWED, (channel.chan16, leave.uid))
+        if kind == ChannelType.PERSON:
+            cause = ChangeList(kind, name, int(ListName.ALLOW), int(ListAction.REMOVE), [])
+            refusing = person_rule(cause, leave.uid, False, state.applied.index, True)
+            rules = [rule for rule in rules if rule != refusing]
+            rules.append(person_rule(cause, leave.uid, False, state.applied.index, False))
+    return Change(None, rules)
+
+
+def _remove(state: Tables, channel: Channel, leave: LeaveAllowList) -> list[Derived]:
+    kind, name = leave.channel_type, leave.channel_id
     changes = [ChangeList(kind, name, int(ListName.ALLOW), int(ListAction.REMOVE), [leave.uid])]
     if channel.head.allow_count == 1 and _stops_others(state, channel):
         changes.insert(0, replace(changes[0], action=int(ListAction.ADD), uids=[SYSTEM_UID]))
@@ -35,7 +49,7 @@ def leave_allow_list(state: Tables, leave: LeaveAllowList) -> Change | None:
         made = change_list(state, change)
         assert isinstance(made, Change), "a partition serves each channel that has a list"
         rules.extend(made.derived)
-    return Change(None, rules)
+    return rules
 
 
 def _stops_others(state: Tables, channel: Channel) -> bool:

@@ -7,17 +7,33 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.features.conversations.model import (
+    GROUP_ENDED,
+    ConversationRow,
     DeriveConversations,
     MoveCursor,
 )
+from zmqim.chat.features.overview.model import SETTINGS
 from zmqim.chat.features.owners.rows import erased_upto
 from zmqim.chat.features.receipts.ticks import read_reports
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
+from zmqim.releases import V0_8
 
 
 def _derive(state: Tables, operation: DeriveConversations) -> None:
-    state.conversations.derive(state.applied.hlc, state.owners.without_erased(operation))
+    report = state.owners.without_erased(operation)
+    if report.sequence == GROUP_ENDED and state.version.number >= V0_8.log_version:
+        _forget(state, report)
+    state.conversations.derive(state.applied.hlc, report)
+
+
+def _forget(state: Tables, report: DeriveConversations) -> None:
+    """Keep the marks, the mute and the pin of a former group from the next one."""
+    kind, name = report.channel_type, report.channel_id
+    for uid in report.uids:
+        if report.version > state.conversations.get(uid, kind, name).version:
+            state.conversations.put(uid, ConversationRow(kind, name))
+            state.rows.delete_one(SETTINGS, (uid, kind, name))
 
 
 def _move(state: Tables, operation: MoveCursor) -> Change:

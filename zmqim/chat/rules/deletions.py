@@ -43,7 +43,8 @@ def erase_rows(state: Tables, uid: str, keeps_measures: bool = False) -> UserNot
     return notice
 
 
-def _delete_messages(state: Tables, operation: DeleteMessages) -> Change:
+def delete_messages(state: Tables, operation: DeleteMessages) -> Change:
+    """Delete messages with their files, and tell the members."""
     channel = state.heads.find(operation.channel_type, operation.channel_id)
     hlc, last = state.applied.hlc, channel.head.last_sequence
     sequences = [one for one in operation.sequences if 0 < one <= last]
@@ -83,7 +84,7 @@ def _drop_hashes(state: Tables, operation: DropHashes) -> None:
 
 RULES: Final[Rules] = Rules(
     operations={
-        DeleteMessages: _delete_messages,
+        DeleteMessages: delete_messages,
         EraseUser: _erase_user,
         Erased: _erased,
         Expire: _expire,

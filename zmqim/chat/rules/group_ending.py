@@ -7,6 +7,7 @@ from __future__ import annotations
 
 from zmqim.chat.features.groups.abandoned import FORMER_MEMBERS_READ
 from zmqim.chat.features.groups.rows import forget_if_ended, group_of, put_group
+from zmqim.chat.features.members.rows import is_of_this_life
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
@@ -38,4 +39,4 @@ def _has_reader(state: Tables, channel: Channel) -> bool:
     former = state.sets.rows(MEMBER_TAG, channel, "", FORMER_MEMBERS_READ)
     if len(former) == FORMER_MEMBERS_READ:
         return True
-    return any(state.sets.of_member(channel, uid) is not None for uid, _ in former)
+    return any(is_of_this_life(channel, state.sets.of_member(channel, uid)) for uid, _ in former)

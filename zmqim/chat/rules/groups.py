@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from zmqim.chat.features.controls.model import ADD
 from zmqim.chat.features.controls.rows import controls_of, muted_until
 from zmqim.chat.features.erasure_jobs.rows import note_maker
-from zmqim.chat.features.groups.heirs import has_heir, note_succession
+from zmqim.chat.features.groups.heirs import has_heir, note_succession, put_banned_heirs
 from zmqim.chat.features.groups.model import (
     DAY_MS,
     GROUP_MEMBERS_MAX,
@@ -19,6 +19,7 @@ from zmqim.chat.features.groups.model import (
     RESERVATIONS,
     ChangeGroup,
     GroupRow,
+    NoteBannedHeirs,
     Reservation,
     Reserved,
     ReserveGroup,
@@ -213,6 +214,12 @@ def _disband(state: Tables, channel: Channel, group: GroupRow, change: ChangeGro
     return Change(None, [event], ACCEPTED)
 
 
+def _note_banned(state: Tables, note: NoteBannedHeirs) -> None:
+    channel = state.heads.find(GROUP_TYPE, note.channel_id)
+    if channel.exists:
+        put_banned_heirs(state, channel, note.banned)
+
+
 def _reserve(state: Tables, reserve: ReserveGroup) -> Reserved:
     now = state.applied.hlc >> HLC_COUNTER_BITS  # With its era, so a rewind ends all waits.
     body = state.rows.get(RESERVATIONS, (reserve.uid,))
@@ -237,4 +244,6 @@ _RULE_OF_KIND: Final = {
     "disband": _disband,
 }
 
-RULES: Final[Rules] = Rules(operations={ChangeGroup: change_group, ReserveGroup: _reserve})
+RULES: Final[Rules] = Rules(
+    operations={ChangeGroup: change_group, ReserveGroup: _reserve, NoteBannedHeirs: _note_banned}
+)

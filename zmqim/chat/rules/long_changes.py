@@ -16,6 +16,7 @@ from zmqim.chat.features.long_changes.model import (
     DropUpload,
     OpenWork,
     Phase,
+    RenewGroup,
     TakeStep,
     UploadPart,
     Waiting,
@@ -26,9 +27,11 @@ from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMemb
 from zmqim.chat.features.owners.model import BeginErasure
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.avatars import end_avatar
+from zmqim.chat.rules.lives import begin_life, end_content, end_members, end_rows
 from zmqim.chat.rules.long_steps import (
     Step,
     begin_next_phase,
@@ -166,12 +169,52 @@ def _begin(state: Tables, channel: Channel, change: ChangeSet) -> OpenWork | Rej
     return OpenWork(index, index)
 
 
+def _renew(state: Tables, renewal: RenewGroup) -> Change | OpenWork | Rejected:
+    change = renewal.change
+    channel = state.heads.find(change.channel_type, change.channel_id)
+    if not channel.head.disband:
+        return _change_set(state, change)
+    refusal = _refusal(state, channel, change.upload)
+    if refusal is not None:
+        return refusal
+    upload, index = _append(state, channel, change.upload, change.uids), state.applied.index
+    work = Work(
+        replace(change, action=int(ListAction.ADD), uids=[], upload=upload),
+        begun=index,
+        parts=state.long_changes.close(channel.chan16, upload),
+        size=0,
+        was_filled=False,
+        ends_filled=bool(change.uids),
+        phase=int(Phase.END_MEMBERS),
+    )
+    state.long_changes.save(channel.chan16, work)
+    return Change(end_content(state, channel).notice, [], OpenWork(index, index))
+
+
+def _end_former_group(state: Tables, channel: Channel, work: Work) -> Change:
+    """Take the next step towards an empty group. The last one opens it."""
+    if work.phase == Phase.END_MEMBERS:
+        rows = state.sets.rows(MEMBER_TAG, channel, work.after, limits.MEMBERS_PER_ENTRY_MAX)
+        if rows:
+            work.after = rows[-1][0]
+            return end_members(state, channel, [uid for uid, _ in rows])
+        work.phase = int(Phase.END_ROWS)
+    if end_rows(state, channel):
+        begin_life(state, channel)
+        _set_flags(state, work.change.flags)
+        begin_next_phase(work)
+    return Change()
+
+
 def _take_step(state: Tables, operation: TakeStep) -> Change | None:
     work = state.long_changes.work(operation.chan16)
     if work is None:
         return None
     channel = state.heads.find(work.change.channel_type, work.change.channel_id)
-    made = Step(state, channel, work).take()
+    if work.phase < Phase.COUNT:
+        made = _end_former_group(state, channel, work)
+    else:
+        made = Step(state, channel, work).take()
     if work.phase == Phase.DONE:
         _set_flags(state, work.change.flags)
         state.long_changes.finish(channel.chan16, work)
@@ -204,6 +247,7 @@ RULES: Final[Rules] = Rules(
     operations={
         UploadPart: _upload,
         ChangeSet: _change_set,
+        RenewGroup: _renew,
         TakeStep: _take_step,
         DropUpload: _drop_upload,
         Disband: _disband,

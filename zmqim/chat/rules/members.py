@@ -25,7 +25,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.controls.rows import controls_of, set_hidden_upto
 from zmqim.chat.features.conversations.rows import membership_reports
 from zmqim.chat.features.groups.model import ChangeGroup
-from zmqim.chat.features.groups.rows import after_members
+from zmqim.chat.features.groups.rows import after_members, note_inviter
 from zmqim.chat.features.leftovers.rows import lists_forgotten_upto
 from zmqim.chat.features.members.model import (
     AddMembers,
@@ -84,6 +84,7 @@ def add_members(
         return Rejected(Reason.DISBANDED, "the channel is disbanded")
     heads.changed(channel)
     begin_ticks(state, channel)
+    note_inviter(state, channel, operation.uids, cause)
     removed: list[str] = []
     if operation.reset:
         stays = frozenset(operation.uids)
@@ -113,6 +114,16 @@ def remove_members(
     notice = _members_changed(state, channel, [], removed, 0, everyone)
     reports = membership_reports(heads, channel, index, [], removed, state.partitions)
     return Change(notice, reports + after_members(state, channel, [], removed, cause))
+
+
+def drop_members(state: Tables, channel: Channel, uids: list[str]) -> MembersNotice | None:
+    """Remove members, and tell only the routers."""
+    tombstone = _tombstone(state.heads, channel, state.applied.index)
+    removed = state.sets.remove(MEMBER_TAG, channel, uids, tombstone)
+    if not removed:
+        return None
+    state.heads.changed(channel)
+    return _members_changed(state, channel, [], removed, 0, False)
 
 
 def forget_member(state: Tables, channel: Channel, uid: str) -> MembersNotice | None:

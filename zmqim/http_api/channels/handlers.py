@@ -6,14 +6,17 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from typing import Any, Final
 
-from zmqim.chat.codes import ChannelType, ListAction, ListName
+from msgspec.structs import replace
+
+from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.operations import SetUser, UpsertChannel
-from zmqim.chat.queries import ListQuery
+from zmqim.chat.queries import ListQuery, OutboxQuery
 from zmqim.gateway.partitions.asker import request_id
+from zmqim.gateway.partitions.refusals import refused
 from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.example import DONE, TEAM, Example
-from zmqim.http_api.calls.problems import bad_request
+from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import Route, get, post
 from zmqim.http_api.calls.shapes import ChannelId, Ok, TypeOfChannel
 from zmqim.http_api.channels.shapes import (
@@ -28,7 +31,7 @@ from zmqim.http_api.partitions.batches import read_list
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_group, check_members, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
-from zmqim.http_api.partitions.set_changes import add_members, change_set, remove_members
+from zmqim.http_api.partitions.set_changes import add_members, change_set, is_ended, remove_members
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 
@@ -63,21 +66,38 @@ def upsert_of(data: ChannelRequest) -> UpsertChannel:
 )
 async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
     """Create a channel or set its flags, and add members. For a user (channel_type 1) the call does
-    the same as /channel/info, and subscribers are refused."""
+    the same as /channel/info, and subscribers are refused. With defaults = "0.8", a new and empty
+    group replaces a disbanded group with this id."""
     if data.channel_type == ChannelType.PERSON and not data.subscribers:
         return await _change_info(data, caller)
     adds = bool(data.subscribers or data.reset)
     check = check_members if adds else check_group
     check(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
-    if adds:
-        name = data.channel_type, data.channel_id
+    name, flags = (data.channel_type, data.channel_id), upsert_of(data)
+    renews = await is_ended(caller, *name)
+    if renews and data.disband:
+        if data.subscribers:
+            raise _ended()
+        renews = False
+    elif renews:
+        # The events of the former group must not reach the new members.
+        await caller.read(OutboxQuery(0).at(caller.partition_of_channel(name)))
+    elif name[0] == ChannelType.GROUP and caller.topology.behaviours.names_begin_empty:
+        flags = replace(flags, reopens=False)  # A group that is disbanded meanwhile stays closed.
+    if adds or renews:
         action = ListAction.SET if data.reset else ListAction.ADD
-        change = ChangeSet(*name, MEMBERS, action, data.subscribers, flags=upsert_of(data))
-        await change_set(caller, change)
+        change = ChangeSet(*name, MEMBERS, action, data.subscribers, flags=flags)
+        await change_set(caller, change, renews=renews)
     else:
-        await caller.write(upsert_of(data))
+        await caller.write(flags)
     return Ok()
+
+
+def _ended() -> Problem:
+    problem = refused(Reason.DISBANDED, "the group is disbanded, and takes no members")
+    problem.hint = "/channel makes a new group with this id, and /channel/info opens the old one"
+    return problem
 
 
 @post(
@@ -127,7 +147,8 @@ async def _change_info(data: ChannelRequest, caller: Caller) -> Ok:
 )
 async def delete_channel(data: ChannelKey, caller: GivenCaller) -> Ok:
     """Disband a channel. Clients can no longer send to it, and the history stays readable. To open
-    the channel again, call /channel or /channel/info with disband 0."""
+    the channel again, call /channel/info with disband 0. /channel opens it too, but with defaults =
+    "0.8" it replaces a disbanded group with an empty one."""
     check_group(data.channel_type, data.channel_id)
     await caller.write(Disband(data.channel_type, data.channel_id, request_id()))
     return Ok()
@@ -147,6 +168,8 @@ async def add_subscribers(data: SubscribersRequest, caller: GivenCaller) -> Ok:
         raise bad_request("temporary subscribers are not supported", "use a channel of type 8")
     check_members(data.channel_type, data.channel_id)
     check_uids(data.subscribers)
+    if data.subscribers and await is_ended(caller, data.channel_type, data.channel_id):
+        raise _ended()
     await add_members(
         caller, data.channel_type, data.channel_id, data.subscribers, bool(data.reset)
     )

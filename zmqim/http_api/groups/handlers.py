@@ -305,7 +305,9 @@ async def _make(
     check_group(GROUP_TYPE, change.channel_id)
     await _check_users(caller, change, data)
     if change.kind == "leave":
-        banned = await banned_heirs(caller, (GROUP_TYPE, change.channel_id), change.uid)
+        never = caller.topology.behaviours.banned_never_inherit
+        group = GROUP_TYPE, change.channel_id
+        banned = await banned_heirs(caller, group, change.uid, never=never)
         change = replace(change, banned=banned)
     await caller.write(wider or change)
     if change.kind == "add":

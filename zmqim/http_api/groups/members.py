@@ -30,6 +30,7 @@ from zmqim.http_api.groups.shapes import (
 )
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
+from zmqim.http_api.partitions.private_profiles import shown_members
 from zmqim.http_api.partitions.user_reader import profiles_of, stored_names
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
@@ -118,8 +119,7 @@ async def _roles_for(caller: Caller, channel: Channel, uid: str) -> dict[str, st
 async def _shown_profiles(
     caller: Caller, channel: Channel, uids: Collection[str]
 ) -> dict[str, Profile]:
-    # A user is a member of a person channel with any uid.
-    profiles = await profiles_of(caller, uids, met=set(uids) - set(named_in(*channel)))
+    profiles = await profiles_of(caller, uids, met=await shown_members(caller, channel, uids))
     if not caller.has(UserFeature.PROFILES):
         profiles |= dict.fromkeys(named_in(*channel), NO_PROFILE)
     return profiles
@@ -128,7 +128,8 @@ async def _shown_profiles(
 async def _shown_names(caller: Caller, channel: Channel, uids: list[str]) -> dict[str, str]:
     """Return the name of each uid, in order. A hidden name is empty, or a hit would betray it."""
     names = await stored_names(caller, uids)
-    doubtful = names.keys() & set(named_in(*channel))
+    named = {uid for uid, name in names.items() if name}
+    doubtful = named - await shown_members(caller, channel, named)
     profiles = await _shown_profiles(caller, channel, doubtful)
     return {uid: profiles[uid].name if uid in doubtful else names[uid] for uid in uids}
 

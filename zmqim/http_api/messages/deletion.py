@@ -121,7 +121,8 @@ async def erase_user(data: UserRequest, caller: GivenCaller) -> Ok:
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
-    eraser = Eraser(caller, data.uid, write_together, leaves=bool(data.leave_channels))
+    leaves, behaviours = bool(data.leave_channels), caller.topology.behaviours
+    eraser = Eraser(caller, data.uid, write_together, leaves=leaves, behaviours=behaviours)
     await eraser.erase(await end_logins(caller, caller.topology, data.uid, EVERY_FLAG))
     await wait_for_new_jwts(caller, data.uid)
     return Ok()

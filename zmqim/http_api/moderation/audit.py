@@ -49,13 +49,14 @@ _ENTRY: Final = {
 async def list_audit(data: AuditRequest, caller: GivenCaller) -> AuditEntries:
     """Return who deleted, banned, muted, removed, erased or changed a role, newest first. An owner
     or admin gets the entries of the group. With a filter, a page before the last can be empty."""
-    channel, _ = await moderated_channel(caller, data)
+    channel, _, begun_hlc = await moderated_channel(caller, data)
     query = AuditQuery(data.uid, *channel, data.before, data.limit)
     page = await caller.read(query)
-    entries = [_shown(*entry, for_user=bool(data.login_uid)) for entry in page.entries]
+    rows = [entry for entry in page.entries if entry[0] > begun_hlc]
+    entries = [_shown(*entry, for_user=bool(data.login_uid)) for entry in rows]
     if not data.login_uid:
         entries = await with_group_names(caller, entries)
-    return AuditEntries(entries, str(page.next_before or ""))
+    return AuditEntries(entries, str(page.next_before) if page.next_before > begun_hlc else "")
 
 
 @get(

@@ -128,18 +128,20 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
     the group itself. For an API key, a report stays open after the outcome of a group's admin."""
     uid = data.login_uid
     is_own = bool(uid) and not data.channel_id
-    channel, hidden_upto = Moderated((0, "")) if is_own else await moderated_channel(caller, data)
+    moderated = Moderated((0, "")) if is_own else await moderated_channel(caller, data)
+    channel, hidden_upto, begun_hlc = moderated
     wanted = data.status != "resolved", data.status != "open"
     query = ReportsQuery(uid, *channel, *wanted, data.before, data.limit)
     page = await caller.read(query)
-    reports = [_shown(*row) for row in await _without_private_profiles(caller, page.reports)]
+    rows = [row for row in page.reports if row[0] > begun_hlc]
+    reports = [_shown(*row) for row in await _without_private_profiles(caller, rows)]
     if uid:
         reports = [
             _for_reporter(one, uid) if is_own else _for_admin(one, hidden_upto) for one in reports
         ]
     else:
         reports = await with_group_names(caller, [_for_operator(one) for one in reports])
-    return Reports(reports, str(page.next_before or ""))
+    return Reports(reports, str(page.next_before) if page.next_before > begun_hlc else "")
 
 
 @post(
@@ -180,7 +182,9 @@ async def report_context(
 async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
     """Close a report with an outcome, which the reporter can read. The call deletes and bans
     nothing. Without `login_uid`, the call also overrules the outcome of a group's admin."""
-    (_, channel_id), _ = await moderated_channel(caller, data)
+    (_, channel_id), _, begun_hlc = await moderated_channel(caller, data)
+    if begun_hlc and int(data.report_id) <= begun_hlc:
+        raise problem_of("report_not_found", f"there is no report {data.report_id}")
     resolve = ResolveReport(
         int(data.report_id), data.outcome, data.note, data.login_uid, channel_id, caller.key_name
     )

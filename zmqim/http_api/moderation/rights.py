@@ -17,6 +17,8 @@ class Moderated(NamedTuple):
 
     channel: tuple[int, str]
     hidden_upto: int = 0
+    begun_hlc: int = 0
+    """The admin sees no report and no audit entry up to this stamp, as in `Roles`."""
 
 
 async def moderated_channel(caller: Caller, data: ModeratorRequest) -> Moderated:
@@ -33,5 +35,5 @@ async def moderated_channel(caller: Caller, data: ModeratorRequest) -> Moderated
         roles = await caller.read(RolesQuery(*channel, uid))
         if roles.moderates:
             await check_bans(caller, uid, reaches_others=False)
-            return Moderated(channel, roles.floor)
+            return Moderated(channel, roles.floor, roles.begun_hlc)
     raise problem_of("role_too_low", "only an owner or an admin of the group may do this")

@@ -15,11 +15,11 @@ from zmqim.http_api.calls.answer_room import AnswerRoom
 from zmqim.http_api.partitions.caller import Caller
 
 
-def slices(uids: Sequence[str]) -> Iterator[list[str]]:
-    """Yield `uids` without repeats, in lists that fit into a log entry. If there are no uids, yield
-    one empty list."""
+def slices(uids: Sequence[str], size: int = 0) -> Iterator[list[str]]:
+    """Yield `uids` without repeats, in lists of `size`, or else in lists that fit into a log entry.
+    If there are no uids, yield one empty list."""
     unique = list(dict.fromkeys(uids))
-    size = limits.MEMBERS_PER_ENTRY_MAX
+    size = size or limits.MEMBERS_PER_ENTRY_MAX
     for start in range(0, max(len(unique), 1), size):
         yield unique[start : start + size]
 

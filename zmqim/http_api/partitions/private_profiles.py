@@ -10,13 +10,15 @@ from collections import deque
 from collections.abc import Iterable, Mapping
 from typing import Final
 
-from zmqim.chat.channels import person_channel_id
+from zmqim.chat.channels import named_in, person_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.contacts.model import ContactsQuery
 from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery
-from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
+from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, NO_PROFILE, Profile
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.budgets.prices import ROW_WORK
 from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.partitions.batches import slices
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.ids import Channel
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, HEADS_PER_QUERY_MAX
@@ -38,7 +40,7 @@ async def shown_profiles(
     """Return the profiles as the caller sees them: empty for people who share no channel with the
     user. Leave a person out if a silent partition may have the shared channel.
 
-    With `chats`, only these conversations of two count. Without, name at most NAMED_UIDS_MAX uids.
+    With `chats`, only these conversations of two count.
     """
     if caller.user is None or not caller.topology.me.private_profiles:
         return dict(profiles)
@@ -52,6 +54,24 @@ async def shown_profiles(
     if search.has_failed:
         return {uid: one for uid, one in profiles.items() if uid not in search.strangers}
     return {**profiles, **dict.fromkeys(search.strangers, NO_PROFILE)}
+
+
+async def shown_members(caller: Caller, channel: Channel, uids: Iterable[str]) -> set[str]:
+    """Return those of a channel's members whose profiles this channel opens to the caller."""
+    # A user is a member of a person channel with any uid.
+    members = set(uids) - set(named_in(*channel))
+    if channel[0] != GROUP_TYPE or not _needs_consent(caller):
+        return members
+    parts = slices(sorted(members - {caller.uid}), NAMED_UIDS_MAX)
+    queries = [ContactsQuery(caller.uid, [channel], one, False, True) for one in parts if one]
+    found = await caller.read_all(queries)
+    return {uid for one in found for uid in one.uids} | (members & {caller.uid})
+
+
+def _needs_consent(caller: Caller) -> bool:
+    topology = caller.topology
+    is_private = caller.user is not None and topology.me.private_profiles
+    return is_private and topology.behaviours.owners_open_profiles
 
 
 class _Search:
@@ -76,7 +96,11 @@ class _Search:
         while parts and self.strangers and self._rows < GROUP_SEARCH_ROWS_MAX:
             some = [parts.popleft() for _ in range(min(len(parts), _QUERIES_PER_TRIP))]
             rows_before = self._rows
-            parts += await self._ask(some, sorted(self.strangers))
+            portions = slices(sorted(self.strangers), NAMED_UIDS_MAX)
+            left = [await self._ask(some, uids) for uids in portions]
+            # The answers for several portions can end at different channels.
+            channels = dict.fromkeys(one for each in left for part in each for one in part)
+            parts += self._caller.split_channels(channels, HEADS_PER_QUERY_MAX)
             await self._caller.pause((self._rows - rows_before) * ROW_WORK)
 
     async def _groups(self) -> list[Channel]:
@@ -95,7 +119,8 @@ class _Search:
     async def _ask(self, parts: list[list[Channel]], uids: list[str]) -> list[list[Channel]]:
         """Ask about each part. Return the channels that the answers have not reached."""
         caller, left = self._caller, []
-        queries = [ContactsQuery(caller.uid, one, uids, caller.chat.friends_only) for one in parts]
+        rules = caller.chat.friends_only, _needs_consent(caller)
+        queries = [ContactsQuery(caller.uid, one, uids, *rules) for one in parts]
         for part, found in zip(parts, await caller.read_each(queries), strict=True):
             if isinstance(found, Problem):
                 self.has_failed = True

@@ -12,10 +12,14 @@ from zmqim.chat.codes import ListAction
 from zmqim.chat.features.long_changes.model import (
     MEMBERS,
     ChangeSet,
+    RenewGroup,
     UploadPart,
     WorkQuery,
 )
+from zmqim.chat.features.members.model import ChannelQuery
+from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.asker import request_id
+from zmqim.gateway.partitions.bans import note_banned_heirs
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.partitions.batches import slices
 from zmqim.http_api.partitions.caller import Caller
@@ -38,12 +42,24 @@ async def remove_members(
     await change_set(caller, change)
 
 
-async def change_set(caller: Caller, change: ChangeSet) -> None:
-    """Make a change with any number of uids, and return when it is complete."""
+async def is_ended(caller: Caller, channel_type: int, channel_id: str) -> bool:
+    """Return True for a disbanded group whose history must reach no further member."""
+    if channel_type != GROUP_TYPE or not caller.topology.behaviours.names_begin_empty:
+        return False
+    return (await caller.read(ChannelQuery(channel_type, channel_id))).disband
+
+
+async def change_set(caller: Caller, change: ChangeSet, *, renews: bool = False) -> None:
+    """Make a change with any number of uids, and return when it is complete. With `renews`, a new
+    group replaces a disbanded one."""
     name = change.channel_type, change.channel_id
+    is_reset = change.action == ListAction.SET
+    if change.which == MEMBERS and (is_reset or change.action == ListAction.REMOVE) and not renews:
+        never = caller.topology.behaviours.banned_never_inherit
+        await note_banned_heirs(caller, name, change.uids, is_reset=is_reset, never=never)
     is_long = len(change.uids) > limits.MEMBERS_PER_ENTRY_MAX
     async with caller.shared.long_changes.turn(*name) if is_long else nullcontext():
-        if begun := await _begin(caller, change):
+        if begun := await _begin(caller, change, renews):
             await _wait_for_steps(caller, WorkQuery(*name), begun)
 
 
@@ -59,7 +75,7 @@ async def _wait_for_steps(caller: Caller, query: WorkQuery, begun: int) -> None:
         ) from problem
 
 
-async def _begin(caller: Caller, change: ChangeSet) -> int:
+async def _begin(caller: Caller, change: ChangeSet, renews: bool) -> int:
     """Return the log index at which the change has begun, or 0 if it is complete already."""
     *parts, last = slices(sorted(change.uids))
     name = change.channel_type, change.channel_id
@@ -71,4 +87,6 @@ async def _begin(caller: Caller, change: ChangeSet) -> int:
         if not upload:
             return 0
     decision = replace(change, uids=last, upload=upload, request_id=request_id())
+    if renews:
+        return (await caller.write(RenewGroup(*name, decision, request_id()))).begun
     return (await caller.write(decision)).begun

@@ -170,6 +170,13 @@ def owners_stay_apart(history: History) -> Complaints:
             yield f"the reused uid has {found} instead of {expected}"
 
 
+def groups_begin_empty(history: History) -> Complaints:
+    """P36: a group has only its own members and messages, and its sequences go on."""
+    for expected, found in history.life_views:
+        if found != expected:
+            yield f"the group with a reused id has {found} instead of {expected}"
+
+
 def strangers_do_no_harm(history: History) -> Complaints:
     """P22: a block holds in each channel whose id names the user. An erased stranger leaves no
     unread message, and no conversation in which nobody else has written."""

@@ -19,6 +19,7 @@ from zmqim.sim.checks.deletions import (
     deleted_streams_are_gone,
     erased_stays_erased,
     excuse_reused_numbers,
+    groups_begin_empty,
     is_excused,
     is_same,
     jobs_leave_nothing,
@@ -468,6 +469,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-80": apps_hear_of_changes,
     "I-81": threads_are_right,
     "I-92": only_own_channel_waits,
+    "I-97": groups_begin_empty,
 }
 
 

@@ -12,7 +12,7 @@ from collections.abc import Awaitable, Callable, Generator, Sequence
 from contextlib import closing, suppress
 from functools import partial
 from random import Random
-from types import coroutine
+from types import SimpleNamespace, coroutine
 from typing import NamedTuple, TypeVar, cast
 
 from msgspec.structs import replace
@@ -28,6 +28,7 @@ from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.world import MS, World
+from zmqim.topology.behaviours import NO_BEHAVIOURS, Behaviours
 
 DEADLINE_MS = 5_000
 LOOK_US = 500 * MS
@@ -86,10 +87,12 @@ def run_on(state: ChatState, steps: Steps) -> None:
             result = answer(state, decode_query(encode(call.make())))
 
 
-def partition_calls(random: Random, partitions: int) -> Caller:
+def partition_calls(
+    random: Random, partitions: int, behaviours: Behaviours = NO_BEHAVIOURS
+) -> Caller:
     """Return the caller for `handling`."""
     # These handlers use no other part of a gateway.
-    return Caller(Shared(cast(GatewayPort, _Port(random)), partitions))
+    return Caller(Shared(cast(GatewayPort, _Port(random, behaviours)), partitions))
 
 
 def handling(handler: Awaitable[AnswerT]) -> Generator[Call | int, Result | None, AnswerT]:
@@ -109,8 +112,9 @@ def cut_short(steps: Steps, count: int) -> Steps:
 class _Port:
     """The gateway of a handler. It sends one request after the other, each until it is done."""
 
-    def __init__(self, random: Random) -> None:
+    def __init__(self, random: Random, behaviours: Behaviours) -> None:
         self._random = random
+        self.context = SimpleNamespace(topology=SimpleNamespace(behaviours=behaviours))
 
     # A run can end before a handler awaits a request. With `async def`, Python would warn of that.
     @coroutine

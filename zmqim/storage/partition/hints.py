@@ -19,7 +19,7 @@ from zmqim.chat.features.conversations.model import (
 )
 from zmqim.chat.features.deletions.model import DeleteMessages, Expire
 from zmqim.chat.features.leftovers.model import DropConversations
-from zmqim.chat.features.long_changes.model import ChangeSet, Disband, TakeStep
+from zmqim.chat.features.long_changes.model import ChangeSet, Disband, RenewGroup, TakeStep
 from zmqim.chat.features.members.model import ChangeList, UpsertChannel, decode_head_row
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.model import SetProfile
@@ -99,7 +99,7 @@ def hints_of(state: Tables, operation: Operation, may_differ: bool) -> list[Hint
 def _of_channel(state: Tables, operation: Operation, may_differ: bool) -> list[Hint]:
     if isinstance(operation, (ChangeList, ChangeSet)) and operation.channel_type == _PERSON:
         return [_everything_of(operation.channel_id)] if operation.which == ListName.DENY else []
-    if isinstance(operation, (UpsertChannel, ChangeSet, Disband)) and may_differ:
+    if isinstance(operation, (UpsertChannel, ChangeSet, RenewGroup, Disband)) and may_differ:
         return _for_members(state, operation.channel_type, operation.channel_id)
     if isinstance(operation, DeleteMessages) and operation.erased_uid:
         return _for_members(state, operation.channel_type, operation.channel_id)

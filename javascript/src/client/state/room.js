@@ -42,6 +42,7 @@ export class Room {
   #streamTimer = 0;
   /** The sequence of the last push that a block hides. */
   #lastHidden = 0;
+  #wasAnswered = false;
   /** @type {Set<string>} The ids of the last pushes. */
   #seen = new Set();
 
@@ -137,6 +138,7 @@ export class Room {
       this.#lastHidden,
     );
     if (sequence > newest + 1) this.#session.rooms.readSoon(this);
+    if (sender !== uid && this.preview?.sender === uid) this.#takeAnswer();
     const kept = this.timeline.put(message);
     const isHidden = this.hides(sender);
     if (isHidden) this.#lastHidden = sequence;
@@ -155,6 +157,14 @@ export class Room {
       this.#session.rooms.readSoon(this);
     }
     return isHidden ? null : kept;
+  }
+
+  /** The first answer of a person can open a private profile. */
+  #takeAnswer() {
+    const { api, rooms } = this.#session;
+    const isNameless = this.channel.type === PERSON && !this.row.title;
+    if (isNameless && !this.#wasAnswered && api.features.includes("profiles")) rooms.readSoon(this);
+    this.#wasAnswered = true;
   }
 
   /**

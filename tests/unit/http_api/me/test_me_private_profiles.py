@@ -8,9 +8,11 @@ from helpers.clients.me_rig import ALL_FEATURES, MeRig, outcome
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.answers.contacts import CONTACT_ROWS_MAX
 from zmqim.chat.features.contacts.model import ContactsQuery
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.queries import Together, decode_query
 from zmqim.gateway.plugin import Answer
 from zmqim.http_api.partitions import private_profiles
+from zmqim.releases import CURRENT
 
 PRIVATE = ALL_FEATURES + "me.private_profiles = true\n"
 FRIENDS_ONLY = "chat.friends_only = true\n"
@@ -263,3 +265,63 @@ def test_a_search_through_large_groups_is_bounded_and_begins_with_the_last_read(
     site.sent("u0", "g", "hello")
     site.call(site.eve, "/conversations/clearUnread", **GROUP)
     assert site.names(*uids)[0] == "u0"
+
+
+def _site_of_0_8():
+    site = Site('defaults = "0.8"\n' + PRIVATE)
+    site.port.partition.apply(RaiseVersion(CURRENT.log_version))
+    site.ada = site.log_in("ada")
+    return site
+
+
+def _ways_to_ada(site, channel):
+    """Return, for each way to a profile, whether it leads Eve to Ada's."""
+    answers = [
+        site.call(site.eve, "/user/profiles", uids=["ada"]),
+        site.call(site.eve, "/channel/members", **channel),
+        site.call(site.eve, "/channel/member_search", **channel, text="ada"),
+        site.call(site.eve, "/channel/open", **channel, with_members=True),
+    ]
+    hits = site.call(site.eve, "/channel/member_search", **channel, text="sec").json()["members"]
+    return {bool(hits), *("Secret" in one.text for one in answers)}
+
+
+def test_with_0_8_only_an_answer_opens_a_profile():
+    site = _site_of_0_8()
+    assert site.eve_sends() == 200
+    assert (_ways_to_ada(site, ADA), site.titles()) == ({False}, [""])
+    assert site.eve_sends(from_uid="ada", channel_id="eve") == 200
+    assert (site.knows_ada(), site.titles()) == (True, ["Secret"])
+
+
+@pytest.mark.parametrize("act", ["message", "link", "request", "backend", "other group"])
+def test_with_0_8_an_added_member_shows_only_after_an_own_act_or_the_backends(act):
+    site = _site_of_0_8()
+    group = site.call(site.eve, "/group/create", name="Mine", members=["ada"]).json()
+    name = {"channel_id": group["channel_id"]}
+    site.call(site.eve, "/group/set_role", **name, uids=["ada"], role="admin")
+    assert _ways_to_ada(site, group) == {False}
+    if act == "message":
+        assert site.eve_sends(from_uid="ada", **group) == 200
+    elif act == "backend":
+        site.done("/channel/subscriber_add", **group, subscribers=["ada"])
+    elif act == "other group":
+        site.done("/channel", **GROUP, subscribers=["ada", "eve"])
+    else:
+        site.call(site.ada, "/group/leave", **name)
+        link = site.call(site.eve, "/group/link_create", **name, needs_approval=act == "request")
+        site.call(site.ada, "/group/join", code=link.json()["code"])
+        site.call(site.eve, "/group/decide", **name, uids=["ada"], accept=True)
+    assert _ways_to_ada(site, group) == {True}
+
+
+def test_with_0_8_many_added_members_stay_hidden():
+    site, uids = _site_of_0_8(), [f"u{number}" for number in range(220)]
+    for uid in uids:
+        site.done("/user/token", uid=uid, token="t")
+        site.done("/user/profile_set", uid=uid, name="Secret")
+    group = site.call(site.eve, "/group/create", name="Mine", members=uids[:110]).json()
+    site.call(site.eve, "/group/add", channel_id=group["channel_id"], uids=uids[110:])
+    site.done("/channel", **GROUP, subscribers=["eve", "u99"])
+    page = site.call(site.eve, "/channel/member_search", **group, text="sec").json()
+    assert [one["uid"] for one in page["members"]] == ["u99"]

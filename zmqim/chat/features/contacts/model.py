@@ -21,6 +21,8 @@ class ContactsQuery(Query["Contacts"], tag=310, frozen=True):
     channels: list[tuple[int, str]]
     uids: list[str]
     friends_only: bool = False
+    needs_consent: bool = False
+    """True if a person counts only after an own act in the channel, or one of the backend."""
 
 
 class Contacts(Result, tag=310, frozen=True):

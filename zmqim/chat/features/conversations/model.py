@@ -67,12 +67,15 @@ class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
 decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
 
 
+GROUP_ENDED: Final = -1
+
+
 class DeriveConversations(Operation[Done], tag=40, frozen=True):
     """Record that `uids` joined or left the channel. All of these uids live in one partition.
 
     The channel's partition sends this operation. `version` is the log index there. An older or
     equal `version` changes nothing. `sequence` and `commands` are the last sequences at the time
-    of the change.
+    of the change. With the `sequence` GROUP_ENDED, the users also forget the conversation.
     """
 
     channel_type: int

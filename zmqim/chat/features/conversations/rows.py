@@ -21,6 +21,7 @@ from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in, route_key_
 from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.conversations.model import (
     CONVERSATION,
+    GROUP_ENDED,
     LIST_TYPE,
     PARKED,
     BindCommands,
@@ -301,6 +302,11 @@ def membership_reports(
         *_derived(channel, index, added, True, at, partitions),
         *_derived(channel, index, removed, False, at, partitions),
     ]
+
+
+def ending_reports(channel: Channel, index: int, uids: list[str], partitions: int) -> list[Derived]:
+    """Return the operations by which the people of a former group forget its conversation."""
+    return _derived(channel, index, uids, False, (GROUP_ENDED, 0), partitions)
 
 
 def first_message_reports(channel: Channel, index: int, partitions: int) -> list[Derived]:

@@ -1,4 +1,4 @@
-"""Tells whether the owner of a group has inherited it.
+"""Tells whether the owner of a group has inherited it, and who must not inherit it.
 
 The last owner must name another owner before leaving. But nobody asks an heir, so an heir may just
 leave. Otherwise a stranger could add a user to a group, go, and leave the user with it.
@@ -8,7 +8,10 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.features.groups.model import SUCCESSION
+import msgspec
+
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.groups.model import BANNED_HEIRS, NO_BANNED_HEIRS, SUCCESSION, BannedHeirs
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
@@ -18,6 +21,21 @@ from zmqim.releases import V0_5
 _ROWS_READ: Final = 1_000
 """Number of members among whom a group of 0.4 looks for an erased one. All replicas must use the
 same."""
+_decode_banned: Final = msgspec.msgpack.Decoder(BannedHeirs).decode
+
+
+def banned_heirs_of(state: Tables, channel: Channel) -> BannedHeirs:
+    """Return the bans that a gateway has found. The group's partition knows no user's ban."""
+    body = state.rows.get(BANNED_HEIRS, (channel.chan16,))
+    return NO_BANNED_HEIRS if body is None else _decode_banned(body)
+
+
+def put_banned_heirs(state: Tables, channel: Channel, banned: BannedHeirs) -> None:
+    """Store the row of a group that exists."""
+    if banned.uids:
+        state.rows.put(BANNED_HEIRS, (channel.chan16,), encode(banned))
+    else:
+        state.rows.delete_one(BANNED_HEIRS, (channel.chan16,))
 
 
 def note_succession(state: Tables, channel: Channel, *, has_heir: bool) -> None:

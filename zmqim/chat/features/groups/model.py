@@ -6,7 +6,7 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.encoding import Operation, Query, Result, Value
+from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.profiles.model import (
     NO_PATCH,
     NO_PROFILE,
@@ -29,6 +29,8 @@ GROUP_ROLES_MAX = 50
 """Maximum number of owners and admins of a group together. When reached: status 409."""
 GROUPS_PER_DAY_MAX = 100
 """Maximum number of groups that a user creates in 24 hours. When reached: status 429."""
+HEIRS_MAX: Final = 200
+"""Number of members among whom a group looks for its next owner. All replicas must use the same."""
 DAY_MS: Final = 86_400_000
 KEY_BYTES: Final = 16
 
@@ -45,6 +47,14 @@ SUCCESSION: Final = RowKind(
     b"hg", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
 )
 """One byte: 1 if the group has got an heir (`zmqim.chat.features.groups.heirs`)."""
+BANNED_HEIRS: Final = RowKind(
+    b"hb", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""The `BannedHeirs` that a gateway found when an owner last went."""
+INVITED: Final = RowKind(
+    b"gi", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+)
+"""Another user has added this member, who had not asked for it."""
 
 
 class GroupRow(msgspec.Struct, array_like=True):
@@ -76,6 +86,27 @@ class ChangeGroup(Operation[Decision], tag=103, frozen=True):
     request_id: bytes = b""
     banned: tuple[str, ...] = ()
     """Banned users, who inherit the group only if nobody else can."""
+
+
+class BannedHeirs(Value, frozen=True):
+    """Banned users who are in line for a group. They come last, or with `never` not at all."""
+
+    uids: tuple[str, ...] = ()
+    never: bool = False
+    is_vacant: bool = False
+    """True if nobody else was in line. The group then waits for an owner from the backend."""
+
+
+NO_BANNED_HEIRS: Final = BannedHeirs()
+
+
+class NoteBannedHeirs(Operation[Done], tag=331, frozen=True):
+    """Store the bans that the next change of members must heed, because an owner is about to go."""
+
+    channel_type: int
+    channel_id: str
+    banned: BannedHeirs
+    request_id: bytes = b""
 
 
 class Reservation(Value, frozen=True):
@@ -112,6 +143,8 @@ class RolesQuery(Query["Roles"], tag=106, frozen=True):
     channel_id: str
     uid: str
     with_heirs: bool = False
+    with_line: bool = False
+    """True asks for the `heirs` of any owner, also of one who is not the last."""
 
 
 class Roles(Result, tag=106, frozen=True):
@@ -125,6 +158,10 @@ class Roles(Result, tag=106, frozen=True):
     """The last sequence that the channel hides from the user of the query."""
     heirs: tuple[str, ...] = ()
     """With `with_heirs`: the users who are in line for the group if the user of the query goes."""
+    banned: BannedHeirs | None = None
+    """With `with_line`: the stored row, if the partition's log version has such rows."""
+    begun_hlc: int = 0
+    """Reports and audit entries up to this stamp are about former groups with this id."""
 
 
 def _check_change(change: ChangeGroup) -> None:
@@ -137,12 +174,19 @@ def _check_change(change: ChangeGroup) -> None:
     check_patch(change.patch)
 
 
+def _check_banned(note: NoteBannedHeirs) -> None:
+    check_group_type(note)
+    check_count(note.banned.uids, 2 * HEIRS_MAX + GROUP_ROLES_MAX, "banned heirs")
+    for uid in note.banned.uids:
+        check_name(uid, UID_BYTES_MAX, "uid")
+
+
 def _check_reserve(reserve: ReserveGroup) -> None:
     check_count(reserve.key, KEY_BYTES, "bytes in key")
 
 
 FEATURE: Final = Feature(
-    rows=[GROUP, RESERVATIONS, SUCCESSION],
+    rows=[GROUP, RESERVATIONS, SUCCESSION, BANNED_HEIRS, INVITED],
     operations=[
         OperationKind(
             ChangeGroup,
@@ -154,6 +198,14 @@ FEATURE: Final = Feature(
         ),
         OperationKind(
             ReserveGroup, Sender.GATEWAY, Route.USER, Content.NONE, _check_reserve, log_version=4
+        ),
+        OperationKind(
+            NoteBannedHeirs,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_banned,
+            log_version=8,
         ),
     ],
     queries=[QueryKind(RolesQuery, Route.CHANNEL, no_check, is_small=True)],

@@ -16,11 +16,12 @@ from zmqim.chat.features.announcements.model import (
 )
 from zmqim.chat.features.controls.rows import controls_of, hide_history, muted_until
 from zmqim.chat.features.erasure_jobs.model import MAKER
-from zmqim.chat.features.groups.heirs import note_succession
-from zmqim.chat.features.groups.model import GROUP, ChangeGroup, GroupRow
+from zmqim.chat.features.groups.heirs import banned_heirs_of, note_succession, put_banned_heirs
+from zmqim.chat.features.groups.model import GROUP, HEIRS_MAX, INVITED, ChangeGroup, GroupRow
 from zmqim.chat.features.joining.rows import (
     end_entrance,
     end_links,
+    has_asked,
     note_added,
     note_join,
 )
@@ -36,10 +37,8 @@ from zmqim.chat.machine.rows.keys import DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.roles import GROUP_TYPE, MEMBER, OWNER
 from zmqim.ids import ms_of
-from zmqim.releases import V0_5, V0_6
+from zmqim.releases import V0_5, V0_6, V0_8
 
-_HEIRS_MAX: Final = 200
-"""Number of members among whom a group looks for its next owner. All replicas must use the same."""
 _decode: Final = msgspec.msgpack.Decoder(GroupRow).decode
 NO_GROUP: Final[Decision] = Decision("channel_not_found", "the group does not exist")
 NO_MEMBER: Final[Decision] = Decision(
@@ -121,6 +120,8 @@ def after_members(
         return []
     for uid in removed:
         group.roles.pop(uid, None)
+        if is_invited(state, channel, uid):
+            state.rows.delete_one(INVITED, (channel.chan16, uid))
     forget_if_ended(state, channel, group)
     hide_history(state.rows, channel, added, state.version.number)
     note_added(state, channel, added)
@@ -142,6 +143,29 @@ def after_members(
     if cause is not None:
         banned = cause.banned
     return events + _pass_on(state, channel, group, "", banned)
+
+
+def note_inviter(
+    state: Tables, channel: Channel, uids: list[str], cause: ChangeGroup | None
+) -> None:
+    """Note who of `uids` is added by another user, and has not asked for it."""
+    if state.version.number < V0_8.log_version or channel.head.channel_type != GROUP_TYPE:
+        return
+    if cause is None and state.rows.get(GROUP, (channel.chan16,)) is None:
+        return
+    inviter = ""
+    if cause is not None:
+        inviter = cause.uid
+    for uid in uids:
+        if inviter and uid != inviter and not has_asked(state, channel, uid):
+            state.rows.put(INVITED, (channel.chan16, uid), b"")
+        elif is_invited(state, channel, uid):
+            state.rows.delete_one(INVITED, (channel.chan16, uid))
+
+
+def is_invited(state: Tables, channel: Channel, uid: str) -> bool:
+    """Return True if a member is in the group only by the act of another user."""
+    return state.rows.get(INVITED, (channel.chan16, uid)) is not None
 
 
 def forget_if_ended(state: Tables, channel: Channel, group: GroupRow) -> None:
@@ -173,7 +197,7 @@ def heirs_of(state: Tables, channel: Channel, group: GroupRow, hlc: int) -> list
         is_muted = heeds_mutes and muted_until(state.rows, channel, uid, now) > 0
         return state.sets.holds(DENY_TAG, channel, uid), is_muted, is_erased
 
-    members = state.sets.page(MEMBER_TAG, channel, "", _HEIRS_MAX).uids
+    members = state.sets.page(MEMBER_TAG, channel, "", HEIRS_MAX).uids
     return sorted(dict.fromkeys([*group.roles, *members]), key=drawbacks)
 
 
@@ -185,6 +209,13 @@ def _pass_on(
         return []
     passed_over = set(banned) if state.version.number >= V0_6.log_version else set()
     heirs = heirs_of(state, channel, group, state.applied.hlc)
+    noted = banned_heirs_of(state, channel)
+    passed_over.update(noted.uids)
+    if noted.never:
+        heirs = [uid for uid in heirs if uid not in passed_over]
+        if noted.is_vacant or not heirs:  # No gateway has looked at the bans of later members.
+            put_banned_heirs(state, channel, replace(noted, is_vacant=True))
+            return []
     heir = min(heirs, key=lambda uid: (uid == last_choice, uid in passed_over))
     group.roles[heir] = OWNER
     note_succession(state, channel, has_heir=True)

@@ -45,6 +45,8 @@ class TracesQuery(Query["Traces"], tag=130, frozen=True):
     uid: str
     after: bytes = b""
     with_persons: bool = False
+    with_removals: bool = False
+    """True if `allowed_in` also has the people who have taken `uid` off their allow lists."""
 
 
 class DeadChannelsQuery(Query["Traces"], tag=131, frozen=True):

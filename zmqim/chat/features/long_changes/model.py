@@ -22,6 +22,7 @@ from zmqim.chat.features.owners.model import BeginErasure, ForgetUser, LeaveAllo
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.send_bans.model import SetSendBan
+from zmqim.chat.roles import check_group_type
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -84,6 +85,15 @@ class ChangeSet(Operation["OpenWork"], tag=111, frozen=True):
     request_id: bytes = b""
 
 
+class RenewGroup(Operation["OpenWork"], tag=330, frozen=True):
+    """Make `change`. If the group is disbanded, first end it, so that `change` makes a new one."""
+
+    channel_type: int
+    channel_id: str
+    change: ChangeSet
+    request_id: bytes = b""
+
+
 class TakeStep(Operation[Done], tag=112, frozen=True):
     """Carry out the next piece of the change that is under way in a channel."""
 
@@ -110,6 +120,7 @@ Waiting = (
     | RemoveMembers
     | ChangeList
     | ChangeSet
+    | RenewGroup
     | UpsertChannel
     | Disband
     | SetSendBan
@@ -143,6 +154,9 @@ class OpenWork(Result, tag=115, frozen=True):
 class Phase(IntEnum):
     """The phases of a change, in their order. A change skips those that it does not need."""
 
+    END_MEMBERS = -3
+    END_ROWS = -2
+    """Only `RenewGroup` has these two phases, which end the former group."""
     COUNT = 0
     """Find out whether a removal empties an allow list."""
     NAMED = 1
@@ -201,6 +215,17 @@ def _check_change(operation: ChangeSet) -> None:
         raise WireError("the flags name another channel")
 
 
+def _check_renewal(renewal: RenewGroup) -> None:
+    change = renewal.change
+    check_group_type(renewal)
+    _check_change(change)
+    if (change.channel_type, change.channel_id) != (renewal.channel_type, renewal.channel_id):
+        raise WireError("the change names another channel")
+    adds = change.which == MEMBERS and change.action in (ListAction.ADD, ListAction.SET)
+    if not adds or change.flags is None:
+        raise WireError("a new group needs flags, and its change must add members")
+
+
 FEATURE: Final = Feature(
     rows=[UPLOAD, PART, WORK],
     operations=[
@@ -227,6 +252,14 @@ FEATURE: Final = Feature(
             Content.NONE,
             no_check,
             log_version=3,
+        ),
+        OperationKind(
+            RenewGroup,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.DELETES,
+            _check_renewal,
+            log_version=8,
         ),
         # The leader logs the steps. But only the operations of gateways can have notices.
         OperationKind(TakeStep, Sender.GATEWAY, Route.ANY, Content.NONE, no_check, log_version=3),

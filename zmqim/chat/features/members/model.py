@@ -47,6 +47,19 @@ class PersonRule(msgspec.Struct, array_like=True):
     restricts: bool = False
 
 
+class Life(msgspec.Struct, array_like=True, frozen=True):
+    """The start of a group whose id former groups have had (`zmqim.chat.rules.lives`).
+
+    `number` counts the former groups. All that they did lies up to the log index `index` and the
+    stamp `hlc`, and their messages up to `sequence`.
+    """
+
+    number: int
+    index: int
+    hlc: int
+    sequence: int
+
+
 class PlainHeadRow(msgspec.Struct, array_like=True, frozen=True):
     """A `HeadRow` without floors, in the bytes that a replica of version 0.2 writes too."""
 
@@ -78,6 +91,8 @@ class HeadRow(PlainHeadRow, frozen=True):
     last command at the erasure (`zmqim.chat.features.owners.starts`)."""
     controls: Controls | None = None
     """None until a group has got a control."""
+    life: Life | None = None
+    """None in the first life of an id."""
 
 
 decode_head_row: Final = msgspec.msgpack.Decoder(HeadRow).decode

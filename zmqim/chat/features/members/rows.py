@@ -155,6 +155,13 @@ def list_tag(which: int) -> bytes:
     return DENY_TAG if which == ListName.DENY else ALLOW_TAG
 
 
+def is_of_this_life(channel: Channel, membership: Membership | None) -> bool:
+    """Return True for a member or a former member, unless only a former group with this id had
+    the user. Such a tombstone stays, so that no call reads the new group in this user's name."""
+    life = channel.head.life
+    return membership is not None and (life is None or membership.version > life.index)
+
+
 def earlier_owners_upto(head: Head) -> int:
     """Return the sequence after which all messages are between the present owners of the uids."""
     return max([start[0] for start in head.floors.values()]) if head.floors else 0

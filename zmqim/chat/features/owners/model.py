@@ -96,13 +96,14 @@ class ForgetUser(Operation[Done], tag=87, frozen=True):
 
 class LeaveAllowList(Operation[Done], tag=190, frozen=True):
     """Take `uid` off the allow list of a channel or a person, unless `uid` got there after the log
-    index `begun_at`. The list stays in force."""
+    index `begun_at`. The list stays in force. With `forgets`, the list never named `uid`."""
 
     channel_type: int
     channel_id: str
     uid: str
     begun_at: int
     request_id: bytes = b""
+    forgets: bool = False
 
 
 class EndErasure(Operation[Done], tag=88, frozen=True):

@@ -13,7 +13,13 @@ import msgspec
 from msgspec.structs import astuple
 
 from zmqim.chat.features.controls.model import Controls
-from zmqim.chat.features.members.model import HeadRow, PersonRule, PlainHeadRow, decode_head_row
+from zmqim.chat.features.members.model import (
+    HeadRow,
+    Life,
+    PersonRule,
+    PlainHeadRow,
+    decode_head_row,
+)
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.machine.rows.keys import Keys, channel_digest, probes
 from zmqim.replicated.view import RowView
@@ -43,6 +49,7 @@ class Head:
         "floors",
         "large",
         "last_sequence",
+        "life",
         "member_count",
         "member_version",
         "red_count",
@@ -70,6 +77,7 @@ class Head:
         self.senders: dict[str, int] = row.senders
         self.floors: dict[str, tuple[int, int]] = row.floors
         self.controls: Controls | None = row.controls
+        self.life: Life | None = row.life
 
     def encode(self) -> bytes:
         row = PlainHeadRow(
@@ -90,6 +98,8 @@ class Head:
             self.rules,
             self.senders,
         )
+        if self.life is not None:
+            return _encode((*astuple(row), self.floors, self.controls, self.life))
         if self.controls is not None:
             return _encode((*astuple(row), self.floors, self.controls))
         return _encode((*astuple(row), self.floors) if self.floors else row)
@@ -131,7 +141,7 @@ class Channel:
         self.first_prefix = b""
         """Start of the keys of the channel's rows `D`, which find repeated messages."""
         self.dirty = False
-        self.first_kept = 1
+        self.first_kept = 1 if head.life is None else head.life.sequence + 1
         """Result of `MessageRows.first_kept` for the retention stamp `kept_bound`."""
         self.kept_bound = 0
         self.newest: Newest | None = None
@@ -144,6 +154,18 @@ class Channel:
         self.chan16 = chan16
         self.message_prefix = keys.message_tag + chan16
         self.first_prefix = keys.duplicate_tag + chan16
+
+    def begin(self, life: Life) -> None:
+        """Begin the next life of the channel's id, in which no earlier message exists."""
+        self.head.life = life
+        self.first_kept = life.sequence + 1
+        self.newest = None
+
+    @property
+    def former_upto(self) -> int:
+        """The last sequence of the former groups with this id, or 0."""
+        life = self.head.life
+        return 0 if life is None else life.sequence
 
     @property
     def exists(self) -> bool:

@@ -109,7 +109,7 @@ class RestoredRevocations:
                 )
         if not self._applied:
             return None
-        return partial(reapply, self._applied, self._topology.me.evidence_days, now_ms, progress)
+        return partial(reapply, self._applied, self._topology, now_ms, progress)
 
     def warn(self) -> None:
         """Warn of sources that could not be read, and of all that is known to come back."""

@@ -16,6 +16,7 @@ from zmqim.sim.checks.history import ChannelKey, Deletion, History
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.plan import Plan
 from zmqim.sim.users.applications.backend import Backend
+from zmqim.sim.users.applications.group_reuser import GroupReuser
 from zmqim.sim.users.applications.pest import Pest
 from zmqim.sim.users.applications.purging import Purger
 from zmqim.sim.users.applications.uid_reuser import UidReuser, erase
@@ -71,6 +72,9 @@ class Deleter:
             self._calls.run(reuser.live(lambda: self.is_quiet))
             pest = Pest(self._history, self._world.fork(), self._partitions)
             self._calls.run(pest.live(lambda: self.is_quiet))
+        if self._plan.reuses_groups:
+            shop = GroupReuser(self._history, self._world.fork(), self._partitions)
+            self._calls.run(shop.live(lambda: self.is_quiet))
 
     def _live(self) -> Steps:
         while not self.is_quiet:

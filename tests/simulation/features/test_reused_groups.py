@@ -1,0 +1,49 @@
+"""A backend uses the id of a group again and again, while processes die and links break."""
+
+from dataclasses import replace
+
+import pytest
+from helpers.cores.seeds import SMALL_PLAN, seeds
+
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.rules import lives
+from zmqim.sim.cluster.nodes import Cores
+from zmqim.sim.run import Simulation, run
+from zmqim.sim.users.people.clients import Manners
+from zmqim.sim.world import SECOND
+
+SEEDS = range(197_000, 197_040)
+PLAN = replace(
+    SMALL_PLAN,
+    gateways=2,
+    storages=3,
+    replicas=3,
+    readers=False,
+    rivals=False,
+    deletes=True,
+    reuses_groups=True,
+    faults=("kill_gateway", "kill_router", "kill_storage", "crash_in_turn", "cut_one_way"),
+    fault_pause_ms=(500, 2_000),
+    safety_us=8 * SECOND,
+    manners=Manners(think_ms=(2_000, 4_000)),
+)
+
+
+@pytest.mark.promise("P36")
+@seeds(slow=SEEDS[:1], soak=SEEDS[1:])
+def test_each_group_begins_empty(seed):
+    simulation = Simulation(seed, Cores(), PLAN)
+    report = simulation.run()
+    assert not report.violations, report
+    assert len(simulation.history.life_views) > 1
+
+
+@pytest.mark.slow
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    ("owner", "name"), [(lives, "drop_members"), (Channel, "begin")], ids=["members", "history"]
+)
+def test_a_leftover_of_the_former_group_is_found(monkeypatch, owner, name):
+    monkeypatch.setattr(owner, name, lambda *_: None)
+    report = run(SEEDS[0], plan=replace(PLAN, faults=(), safety_us=2 * SECOND))
+    assert {one.split()[0] for one in report.violations} == {"I-97"}

@@ -1,0 +1,216 @@
+"""With `defaults = "0.8"`, a group's id or a uid that is used again begins empty."""
+
+import base64
+import json
+
+import pytest
+from helpers.clients.me_rig import ALL_FEATURES, MeRig, outcome
+from helpers.cores.http_rig import KEY
+
+from zmqim import limits
+from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.rules.lives import ENDED_ROWS
+from zmqim.chat.schema.catalog import ROW_KINDS
+from zmqim.chat.schema.row_kinds import Part
+from zmqim.releases import CURRENT
+
+pytestmark = pytest.mark.promise("P36")
+NEW = 'defaults = "0.8"\n'
+ID = {"channel_id": "order"}
+ORDER = {**ID, "channel_type": 2}
+
+
+class Shop(MeRig):
+    def __init__(self, defaults=NEW):
+        super().__init__(defaults + ALL_FEATURES)
+        self.port.partition.apply(RaiseVersion(CURRENT.log_version))
+
+    def create(self, *uids):
+        self.done("/channel", **ORDER, subscribers=uids)
+
+    def send(self, uid, text, channel=ORDER, payload=None, **fields):
+        body = json.dumps({"type": 1, "content": text, **(payload or {})}).encode()
+        fields = {"header": {"red_dot": 1}, "as_client": 1, **channel, **fields}
+        return self.post(
+            "/message/send", from_uid=uid, payload=base64.b64encode(body).decode(), **fields
+        )
+
+    def history(self, uid):
+        rows = self.done("/channel/messagesync", **ORDER, login_uid=uid)["messages"]
+        return [(one["message_seq"], base64.b64decode(one["payload"] or "")) for one in rows]
+
+    def roles(self):
+        return {
+            one["uid"]: one["role"] for one in self.done("/channel/members", **ORDER)["members"]
+        }
+
+    def rows(self, token):
+        return self.call(token, "/conversation/overview").json()["conversations"]
+
+    def ban(self, *uids):
+        for uid in uids:
+            self.done("/channel/info", channel_id=uid, channel_type=1, ban=1)
+
+
+@pytest.mark.parametrize("per_entry", [1_000, 2])
+def test_nothing_of_a_former_group_reaches_the_next(monkeypatch, per_entry):
+    shop = Shop()
+    ada, bob, kim, lee = map(shop.log_in, ("ada", "bob", "kim", "lee"))
+    shop.create("ada", "bob", "cyd", "dan")
+    shop.done("/group/set_role", **ID, uids=["ada"], role="owner")
+    shop.done("/group/update", **ID, name="Secret", slow_seconds=1, hide_history=True)
+    shop.done("/channel/whitelist_add", **ORDER, uids=["ada", "bob", "cyd"])
+    code = shop.call(ada, "/group/link_create", **ID).json()["code"]
+    sent = shop.send("ada", "Secret", payload={"mention": {"all": 1}}, client_msg_no="first")[1]
+    message = {**ORDER, "message_id": str(sent["data"]["message_id"])}
+    assert shop.send("ada", "Secret", payload={"thread": 1})[0] == 200
+    shop.send("ada", "Secret", header={"sync_once": 1})
+    report = {**ORDER, "target_uid": "cyd", "reason": "spam", "comment": "Secret"}
+    report_id = shop.call(bob, "/report/create", **report).json()["report_id"]
+    for token, path, fields in [
+        (ada, "/message/pin", message),
+        (ada, "/group/remove", {**ID, "uids": ["dan"]}),
+        (bob, "/conversations/settings", {**ORDER, "notify": "none", "pinned": True}),
+        (bob, "/conversations/delete", ORDER),
+    ]:
+        assert outcome(shop.call(token, path, **fields)) == 200, path
+    cursor = shop.call(bob, "/channel/messageupdates", **ORDER).json()["next_update_cursor"]
+    shop.done("/channel/delete", **ORDER)
+
+    monkeypatch.setattr(limits, "MEMBERS_PER_ENTRY_MAX", per_entry)
+    shop.create("bob", "kim", "lee")
+    assert shop.roles() == dict.fromkeys(["bob", "kim", "lee"], "member")
+    for token in (bob, kim):
+        (row,) = shop.rows(token)
+        fields = "title", "unread", "mentioned", "notify", "pinned", "disbanded", "last_message"
+        assert [row[name] for name in fields] == ["", 0, False, "all", False, False, None]
+        assert row["kept_from_seq"] == 3
+        assert shop.call(token, "/channel/pins", **ORDER).json()["messages"] == []
+        assert shop.call(token, "/messages", **ORDER, message_seqs=[1, 2]).json()["messages"] == []
+        assert shop.call(token, "/message/sync").json() == []
+    feed = shop.call(bob, "/channel/messageupdates", **ORDER, update_cursor=cursor).json()
+    assert feed["reset_required"]
+    assert shop.call(ada, "/group/join", code=code).status_code != 200
+    assert outcome(shop.call(ada, "/channel/messagesync", **ORDER))[0] == 403
+    assert shop.rows(ada) == []
+
+    shop.done("/group/set_role", **ID, uids=["kim"], role="owner")
+    assert shop.call(kim, "/report/list", **ORDER).json()["reports"] == []
+    assert [one["uids"] for one in shop.call(kim, "/audit/list", **ORDER).json()["entries"]] == [
+        ["kim"]
+    ]
+    resolve = {**ORDER, "report_id": report_id, "outcome": "action_taken"}
+    assert outcome(shop.call(kim, "/report/resolve", **resolve)) == (404, "report_not_found")
+    assert shop.send("lee", "new")[0] == shop.send("lee", "newer")[0] == 200
+    assert shop.send("ada", "again", client_msg_no="first", as_client=0)[0] == 200
+    assert [sequence for sequence, _ in shop.history("kim")] == [3, 4, 5]
+    assert shop.history("ada") == shop.history("dan") == []
+    assert shop.rows(bob)[0]["unread"] == 3
+    shop.done("/group/update", **ID, rights={"add": "member"})
+    assert outcome(shop.call(lee, "/group/add", **ID, uids=["ada"])) == 200
+
+
+def test_each_row_of_a_channel_has_its_fate_in_the_next_group():
+    """Add a new kind to ENDED_ROWS, or here if no reader of the next group can see it."""
+    measures = b"B jm jb bc"
+    begun_anew = b"C U gg jl cc lu lp lw"
+    of_former_messages = b"cf cu jx fb fc D Y oi kw En th tr tu vg"
+    of_channel = {
+        tag
+        for tag, kind in ROW_KINDS.items()
+        if kind.key[:1] == (Part.CHANNEL,) and kind.key[1:2] != (Part.SEQUENCE,)
+    }
+    kept = b" ".join([measures, begun_anew, of_former_messages]).split()
+    assert of_channel - {kind.tag for kind in ENDED_ROWS} == set(kept)
+
+
+def test_measures_stay():
+    shop = Shop()
+    shop.create("ada", "bob", "kim")
+    shop.done("/channel/blacklist_add", **ORDER, uids=["ada"])
+    shop.done("/group/mute", **ID, uids=["bob"], seconds=600)
+    shop.done("/channel/delete", **ORDER)
+    shop.create("ada", "bob", "kim")
+    assert [shop.send(uid, "hi")[0] for uid in ("ada", "bob", "kim")] == [400, 400, 200]
+
+
+def test_a_disbanded_group_takes_no_member_but_can_open_again():
+    shop = Shop()
+    shop.create("ada")
+    shop.send("ada", "old")
+    shop.create("bob")
+    shop.done("/channel/delete", **ORDER)
+    for path, fields in [("/channel/subscriber_add", {}), ("/channel", {"disband": 1})]:
+        status, answer = shop.post(path, **ORDER, subscribers=["kim"], **fields)
+        assert (status, answer["code"]) == (400, "disbanded")
+    shop.done("/channel/info", **ORDER, disband=0)
+    assert (list(shop.roles()), len(shop.history("bob"))) == (["ada", "bob"], 1)
+    shop.done("/channel/delete", **ORDER)
+    shop.create()
+    shop.done("/channel/subscriber_add", **ORDER, subscribers=["kim"])
+    assert (list(shop.roles()), shop.history("kim")) == (["kim"], [])
+
+
+def test_without_the_defaults_the_former_group_opens_again():
+    shop = Shop("")
+    shop.create("ada")
+    shop.send("ada", "old")
+    shop.done("/channel/delete", **ORDER)
+    shop.create("kim")
+    assert (list(shop.roles()), len(shop.history("kim"))) == (["ada", "kim"], 1)
+
+
+@pytest.mark.parametrize("leaves", [0, 1])
+@pytest.mark.parametrize("was_removed", [False, True])
+def test_the_next_owner_of_a_uid_is_new_to_each_whitelist(leaves, was_removed):
+    shop, bob = Shop(), {"channel_id": "bob", "channel_type": 1}
+    shop.create("ada", "kim")
+    shop.done("/channel/whitelist_add", **ORDER, uids=["ada"])
+    shop.done("/channel/whitelist_add", **bob, uids=["ada", "kim", "lee"])
+    shop.done("/channel/whitelist_remove", **bob, uids=["lee", *["ada"] * was_removed])
+    shop.done("/user/erase", uid="ada", leave_channels=leaves)
+    shop.done("/user/token", uid="ada", token="next")
+    key = {"authorization": f"Bearer {KEY}"}
+    listed = shop.client.get("/channel/whitelist", params=bob, headers=key).json()
+    assert [one["uid"] for one in listed] == ["kim"]
+    assert ("ada" in shop.roles()) == (not leaves)
+    assert shop.send("ada", "hi")[0] == shop.send("kim", "hi")[0] == 400
+    for _ in range(2):
+        assert [shop.send(uid, "hi", bob)[0] for uid in ("ada", "lee")] == [200, 400]
+        shop.done("/channel/whitelist_remove", **bob, uids=["kim"])
+        shop.done("/channel/whitelist_add", **bob, uids=["kim"])
+
+
+REMOVALS = {
+    "remove": lambda shop: shop.done("/channel/subscriber_remove", **ORDER, subscribers=["owner"]),
+    "reset": lambda shop: shop.done("/channel", **ORDER, subscribers=["ada", "bob"], reset=1),
+    "erase": lambda shop: shop.done("/user/erase", uid="owner", leave_channels=1),
+}
+
+
+@pytest.mark.parametrize("removal", REMOVALS)
+@pytest.mark.parametrize(
+    ("defaults", "banned", "owners"),
+    [("", "ada", ["bob"]), ("", "ada bob", ["ada"]), (NEW, "ada", ["bob"]), (NEW, "ada bob", [])],
+)
+def test_a_banned_user_does_not_inherit(removal, defaults, banned, owners):
+    shop = Shop(defaults)
+    shop.create("ada", "bob", "owner")
+    shop.done("/group/set_role", **ID, uids=["owner"], role="owner")
+    shop.ban(*banned.split())
+    REMOVALS[removal](shop)
+    shop.ban("cyd")
+    shop.create("cyd")
+    assert [uid for uid, role in shop.roles().items() if role == "owner"] == owners
+
+
+def test_a_user_inherits_again_after_the_ban():
+    shop = Shop()
+    shop.create("ada", "owner")
+    shop.ban("ada")
+    for role in ("member", "owner"):
+        shop.create("owner")
+        shop.done("/group/set_role", **ID, uids=["owner"], role="owner")
+        REMOVALS["remove"](shop)
+        assert shop.roles() == {"ada": role}
+        shop.done("/channel/info", channel_id="ada", channel_type=1, ban=0)

@@ -1,0 +1,116 @@
+"""Ends the life of a disbanded group, so that a new group can have its id (ADR 0097).
+
+The steps run as the first phases of a long change. The group stays disbanded until the last one.
+From then on the head's `Life` says which messages and members were those of former groups.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim import limits
+from zmqim.chat.features.announcements.event_shapes import ConversationEvent
+from zmqim.chat.features.announcements.model import CONVERSATION_KIND, announcement
+from zmqim.chat.features.changes.model import PIN
+from zmqim.chat.features.controls.model import HIDDEN, LAST_SEND, NEWCOMER, Controls
+from zmqim.chat.features.controls.rows import controls_of
+from zmqim.chat.features.conversations.rows import ending_reports
+from zmqim.chat.features.deletions.model import DeleteMessages
+from zmqim.chat.features.erasure_jobs.model import MAKER
+from zmqim.chat.features.groups.model import BANNED_HEIRS, GROUP, INVITED, SUCCESSION, GroupRow
+from zmqim.chat.features.groups.rows import group_of, put_group
+from zmqim.chat.features.joining.model import JOIN_REQUEST, SEATS, Entrance
+from zmqim.chat.features.joining.rows import entrance_of, put_entrance
+from zmqim.chat.features.members.model import ALLOWED, Life
+from zmqim.chat.features.members.rows import Membership, is_of_this_life
+from zmqim.chat.features.overview.model import MENTIONS, MENTIONS_OF_ALL
+from zmqim.chat.features.owners.model import FORMER_MEMBER
+from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX
+from zmqim.chat.features.receipts.model import TICKS
+from zmqim.chat.features.threads.model import PARTICIPANT
+from zmqim.chat.machine.rows.heads import Channel
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, MEMBER_TAG
+from zmqim.chat.machine.rules import Change, Rules
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.roles import GROUP_TYPE
+from zmqim.chat.rules.avatars import end_avatar
+from zmqim.chat.rules.deletions import delete_messages
+from zmqim.chat.rules.members import drop_members
+
+ENDED_ROWS: Final = (
+    ALLOWED,
+    BANNED_HEIRS,
+    FORMER_MEMBER,
+    HIDDEN,
+    INVITED,
+    JOIN_REQUEST,
+    LAST_SEND,
+    MAKER,
+    MENTIONS,
+    MENTIONS_OF_ALL,
+    NEWCOMER,
+    PARTICIPANT,
+    PIN,
+    SEATS,
+    SUCCESSION,
+    TICKS,
+)
+"""The rows that end with their group. The blacklist, mutes and bars stay (promise P25)."""
+
+
+def end_content(state: Tables, channel: Channel) -> Change:
+    """Delete the messages, files, profile, roles and links of a disbanded group."""
+    name = channel.head.channel_id
+    end_avatar(state, channel)
+    if (group := group_of(state, channel)) is not None:
+        put_group(state, channel, GroupRow(version=group.version + 1))
+    if entrance_of(state, channel) is not None:
+        put_entrance(state, channel, Entrance())
+    return delete_messages(state, DeleteMessages(GROUP_TYPE, name, [], channel.head.last_sequence))
+
+
+def end_members(state: Tables, channel: Channel, uids: list[str]) -> Change:
+    """Remove members, and let members and former members forget the conversation. No event names
+    them to the group, because it could reach the next members."""
+    name, sets = channel.head.channel_id, state.sets
+    known = [uid for uid in uids if is_of_this_life(channel, sets.get(MEMBER_TAG, channel, uid))]
+    members = [uid for uid in known if sets.is_member(channel, uid)]
+    derived = ending_reports(channel, state.applied.index, known, state.partitions)
+    if len(members) <= NAMED_UIDS_MAX + 1 and state.rows.get(GROUP, (channel.chan16,)):
+        for uid in members:
+            body: ConversationEvent = {"kind": "left", "uid": uid}
+            derived.append(announcement(GROUP_TYPE, name, uid, CONVERSATION_KIND, body))
+    return Change(drop_members(state, channel, members), derived)
+
+
+def end_rows(state: Tables, channel: Channel) -> bool:
+    """Delete some of the ENDED_ROWS. Return True if none is left."""
+    room = limits.MEMBERS_PER_ENTRY_MAX
+    for kind in ENDED_ROWS:
+        keys = [tuple(key) for key, _ in state.rows.scan(kind, (channel.chan16,), room)]
+        if kind is ALLOWED:  # The set's cache must learn of it.
+            state.sets.remove(ALLOW_TAG, channel, [key[1] for key in keys], Membership(False, 0))
+        for key in keys:
+            state.rows.delete_one(kind, key)
+        room -= len(keys)
+        if not room:
+            return False
+    return True
+
+
+def begin_life(state: Tables, channel: Channel) -> None:
+    """Give the id its next life, after the last message and the last command so far."""
+    head, muted_until = channel.head, controls_of(channel).muted_until
+    number = 1 if head.life is None else head.life.number + 1
+    commands = state.heads.find(GROUP_TYPE, head.channel_id, True)
+    if last := commands.head.last_sequence:  # A backend can send commands to a disbanded group.
+        state.deletions.delete_beginning(state.applied.hlc, commands.chan16, last)
+        state.file_endings.end_beginning(commands.chan16, last)
+    for log in [channel, commands] if commands.exists else [channel]:
+        state.heads.changed(log)
+        log.begin(Life(number, state.applied.index, state.applied.hlc, log.head.last_sequence))
+    head.allow_count = 0
+    head.controls = Controls(muted_until=muted_until) if muted_until else None
+
+
+RULES: Final[Rules] = Rules(operations={})
