@@ -7,7 +7,7 @@ members of its own log entry. So a push costs no look-up here.
 | cause | who hears of the message |
 |---|---|
 | a removal | only members, whom routers and member lists know by the member version |
-| hidden history, an erased owner of the uid | nobody in `left_out` or `unreached` |
+| hidden history, an erased owner of the uid, a former group | nobody in `left_out` or `unreached` |
 | an erasure while a push is on its way | not the uid's next owner: `is_for_erased_owner` |
 | a recall, a deletion, a clear, an erasure, expiry, retention | nobody gets content: `is_gone` |
 | a block | an open app does, and hides the message; nothing rings: `rings_for` |
@@ -80,6 +80,8 @@ class Hearers:
         """Return the users from whom the message is hidden, or None if they are too many."""
         if self.is_for_all:
             return []
+        if self._sequence <= self._channel.former_upto:
+            return None
         uids = list(self.unreached(list(self._channel.head.floors))) + self._newcomers()
         return uids if len(uids) <= LEFT_OUT_MAX else None
 
@@ -102,7 +104,7 @@ def hidden_from_anybody(state: Tables, channel: Channel) -> int:
     """Return a sequence after which no message is hidden from any member."""
     head = channel.head
     base = state.heads.find(head.channel_type, head.channel_id) if head.command else channel
-    upto = controls_of(channel).hidden_upto
+    upto = max(controls_of(channel).hidden_upto, channel.former_upto)
     for uid in base.head.floors:
         upto = max(upto, state.hidden_upto(uid, channel))
     return upto

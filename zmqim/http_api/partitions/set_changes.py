@@ -59,7 +59,8 @@ async def change_set(caller: Caller, change: ChangeSet, *, renews: bool = False)
         await note_banned_heirs(caller, name, change.uids, is_reset=is_reset, never=never)
     is_long = len(change.uids) > limits.MEMBERS_PER_ENTRY_MAX
     async with caller.shared.long_changes.turn(*name) if is_long else nullcontext():
-        if begun := await _begin(caller, change, renews):
+        begin = _begin_renewal if renews else _begin
+        if begun := await begin(caller, change):
             await _wait_for_steps(caller, WorkQuery(*name), begun)
 
 
@@ -75,8 +76,22 @@ async def _wait_for_steps(caller: Caller, query: WorkQuery, begun: int) -> None:
         ) from problem
 
 
-async def _begin(caller: Caller, change: ChangeSet, renews: bool) -> int:
+async def _begin(caller: Caller, change: ChangeSet) -> int:
     """Return the log index at which the change has begun, or 0 if it is complete already."""
+    decision = await _uploaded(caller, change)
+    return 0 if decision is None else (await caller.write(decision)).begun
+
+
+async def _begin_renewal(caller: Caller, change: ChangeSet) -> int:
+    decision = await _uploaded(caller, change)
+    assert decision is not None, "an addition creates its channel"
+    renewal = RenewGroup(change.channel_type, change.channel_id, decision, request_id())
+    return (await caller.write(renewal)).begun
+
+
+async def _uploaded(caller: Caller, change: ChangeSet) -> ChangeSet | None:
+    """Upload all parts but the last. Return the change with that part, or None if its channel does
+    not exist."""
     *parts, last = slices(sorted(change.uids))
     name = change.channel_type, change.channel_id
     creates = change.which != MEMBERS or change.action != ListAction.REMOVE
@@ -85,8 +100,5 @@ async def _begin(caller: Caller, change: ChangeSet, renews: bool) -> int:
         done = await caller.write(UploadPart(*name, upload, uids, creates, request_id()))
         upload = done.log_index
         if not upload:
-            return 0
-    decision = replace(change, uids=last, upload=upload, request_id=request_id())
-    if renews:
-        return (await caller.write(RenewGroup(*name, decision, request_id()))).begun
-    return (await caller.write(decision)).begun
+            return None
+    return replace(change, uids=last, upload=upload, request_id=request_id())

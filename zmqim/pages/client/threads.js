@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{O as o}from"./parts/chunk-XV2AUSTP.js";export{o as threads};
+import{O as o}from"./parts/chunk-T3OFFTEL.js";export{o as threads};
