@@ -149,9 +149,8 @@ def test_a_case_of_the_client(project, server, case):
 
 def test_bots_blocks_and_the_offline_copy(project, new_cluster, tmp_path):
     text = topology(tmp_path, UserFeature, "[search]\n", extra=THREADS)
-    server = new_cluster(
-        text.replace("[me]\n", "[me]\nhide_blocked = true\nexchange_messages_max = 10\n")
-    ).up()
+    text = text.replace("[me]\n", "[me]\nprivate_profiles = true\n")
+    server = new_cluster(f'defaults = "0.8"\n{text}').up()
     run(project, *NODE, "bots.mjs", env=environment(server))
     run(project, *NODE, "blocks.mjs", env=environment(server))
     run(project, *NODE, "blocked_root.mjs", env=environment(server))

@@ -73,6 +73,39 @@ const wipes = (end) => async (uid) => {
 };
 
 const CASES = {
+  /** The user is in both groups, or only in the former one. */
+  async nextGroup(name) {
+    for (const [isRunning, stays] of [[false, true], [true, true], [false, false]]) {
+      const uid = `${name}-${isRunning}-${stays}`;
+      const { store, chat, channel, write, id } = await storedGroup(uid, ["secret words"]);
+      chat.close();
+      const later = await withoutNetwork(uid, store);
+      if (isRunning) later.goOnline();
+      await becomes(() => later.isFromCopy, !isRunning);
+      await backend("/channel/delete", channel);
+      await backend("/channel", { ...channel, subscribers: [`${uid}-owner`, ...(stays ? [uid] : [])] });
+      later.goOnline();
+      for (const text of ["secret words", "Team 0"]) await drops(store, text);
+      await write("new words");
+      if (stays) await later.group(id).open();
+      await becomes(() => later.conversations.map(texts), stays ? [["new words"]] : []);
+      later.close();
+    }
+  },
+
+  async firstAnswer(uid) {
+    const chat = await online(uid);
+    const peer = { uid: `${uid}-peer`, name: "Pia Private" };
+    await backend("/user/profile_set", peer);
+    const talk = chat.person(peer.uid);
+    await talk.open();
+    talk.send("hello");
+    await becomes(() => [chat.conversations.length, talk.last.sequence, talk.title], [1, 1, peer.uid]);
+    await backend("/message/send", { from_uid: peer.uid, channel_id: uid, channel_type: 1, payload: btoa("hi") });
+    await becomes(() => talk.title, peer.name);
+    chat.close();
+  },
+
   async start(uid) {
     assert.throws(() => chatOf(uid, { offline: offlineCopy(asyncStore()) }), /needs the option uid/);
     assert.throws(() => offlineCopy({ getItem() {}, setItem() {} }), /removeItem, getAllKeys/);
