@@ -148,6 +148,18 @@ export const TEXTS = {
   fileGone: ["This file is not available", "此文件不可用"],
   onlyPictures: ["You can send only pictures here.", "此处只能发送图片。"],
   refused_file_lost: ["the page was closed before the upload", "页面在上传完成前已关闭"],
+  // the picker for emoji
+  emoji: ["Emoji", "表情"],
+  moreEmoji: ["More emoji", "更多表情"],
+  emoji_faces: ["Smileys", "笑脸"],
+  emoji_people: ["People", "人物"],
+  emoji_nature: ["Animals and nature", "动物与自然"],
+  emoji_food: ["Food and drink", "食物与饮料"],
+  emoji_leisure: ["Activities", "活动"],
+  emoji_travel: ["Travel", "旅行"],
+  emoji_objects: ["Objects", "物品"],
+  emoji_symbols: ["Symbols", "符号"],
+  skinTone: ["Skin tone", "肤色"],
   // dialogs
   people: ["People", "成员"],
   cancel: ["Cancel", "取消"],
