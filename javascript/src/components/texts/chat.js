@@ -155,6 +155,10 @@ export const TEXTS = {
   fileGone: ["This file is not available", "此文件不可用"],
   onlyPictures: ["You can send only pictures here.", "此处只能发送图片。"],
   refused_file_lost: ["the page was closed before the upload", "页面在上传完成前已关闭"],
+  notLoaded: [
+    "This part did not load. Check your connection, and reload the page.",
+    "此部分未能加载。请检查网络连接，然后刷新页面。",
+  ],
   // the picker for emoji
   emoji: ["Emoji", "表情"],
   moreEmoji: ["More emoji", "更多表情"],
