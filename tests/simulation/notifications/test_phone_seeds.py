@@ -83,6 +83,6 @@ def test_each_phone_is_notified_and_ends_with_the_right_badge(seed):
 )
 def test_a_planted_mistake_is_found(monkeypatch, mistake):
     monkeypatch.setattr(*mistake)
-    # Only a few seeds crash at the right moment. The first finding ends the search.
-    reports = (run(seed, plan=PLAN) for seed in (SEEDS[0], *SEEDS[5:]))
+    # Not each seed has the right moment. The first finding ends the search.
+    reports = (run(seed, plan=PLAN) for seed in SEEDS)
     assert any(one.startswith("I-60 ") for report in reports for one in report.violations)

@@ -202,22 +202,32 @@ class Phones:
             plugin.crash()
 
     def _wait_through_crash(self, uid: str) -> Steps:
-        """Send the only message of a conversation, so that no other hides its loss. The notifier
-        crashes after it could store its position, and before the device's row notes the debt."""
-        phone, sender = self._history.phones[uid], f"{uid}-seller"
-        name = canonical_channel_id(_PERSON, sender, uid)
+        """Let an answer and a notification wait while the notifier crashes. That happens after it
+        could store its position, and before the device's row notes the debt."""
+        bot = f"{uid}-bot"
+        answer, sent = yield from self._send_only(uid, bot, b"", STREAM_SETTING)
+        yield 2 * WEBHOOK_BOOK_MS * MS
         self._unreachable = uid
-        send = SendMessage(_PERSON, name, sender, "only", b"{}", 0, int(MessageFlag.RED_DOT))
+        yield from self._send_only(uid, f"{uid}-seller", b"{}", 0)
+        yield self._random.randint(3 * WEBHOOK_BOOK_MS, int(MARK_SECONDS * 1_000)) * MS
+        self._crash()
+        self._unreachable = ""
+        yield from self._answer(uid, bot, answer, sent)
+
+    def _send_only(
+        self, uid: str, sender: str, payload: bytes, setting: int
+    ) -> Generator[Call | int, Result | None, tuple[SendMessage, Sent]]:
+        """Send the only message of a conversation, so that no later one hides its loss."""
+        phone, name = self._history.phones[uid], canonical_channel_id(_PERSON, sender, uid)
+        send = SendMessage(_PERSON, name, sender, "1", payload, setting, int(MessageFlag.RED_DOT))
         sent = yield from committing(send)
         assert isinstance(sent, Sent), sent
         phone.unread[sender] = [sent.sequence]
         phone.allowed.add((uid, sender, sent.sequence))
-        yield self._random.randint(3 * WEBHOOK_BOOK_MS, int(MARK_SECONDS * 1_000)) * MS
-        self._crash()
-        self._unreachable = ""
+        return send, sent
 
     def _stream(self, uid: str, shown: str, send: SendMessage, sent: Sent) -> Steps:
-        """Write the answer, and end it in one of the ways in which a stream can end."""
+        """Let the bot think, and then answer. The user may read the empty message meanwhile."""
         random, phone = self._random, self._history.phones[uid]
         channel = send.channel_type, send.channel_id
         if random.randrange(2):
@@ -227,12 +237,17 @@ class Phones:
         yield random.choice((300, 3_000)) * MS
         if random.randrange(8) == 0 and not self.is_quiet:
             self._crash()
+        yield from self._answer(uid, shown, send, sent)
+
+    def _answer(self, uid: str, shown: str, send: SendMessage, sent: Sent) -> Steps:
+        """Write the answer, and end it in one of the ways in which a stream can end."""
+        random, bot, channel = self._random, send.from_uid, (send.channel_type, send.channel_id)
         lane = random.choice((MAIN_KEY, MAIN_KEY, "answer"))
         words = b'{"delta":"%s"}' % _ANSWER.encode()
-        delta = AppendEvent(*channel, FRIEND, "", sent.message_id, "1", EventType.DELTA, lane)
+        delta = AppendEvent(*channel, bot, "", sent.message_id, "1", EventType.DELTA, lane)
         yield from committing(replace(delta, payload=words))
         if end := random.choice(_ENDS):
             yield from committing(replace(delta, event_id="2", event_type=end))
         else:
-            yield from committing(StopStream(*channel, FRIEND, sent.message_id))
-        phone.answers[shown] = sent.sequence
+            yield from committing(StopStream(*channel, bot, sent.message_id))
+        self._history.phones[uid].answers[shown] = sent.sequence
