@@ -289,7 +289,7 @@ FEATURES: Final = {
     "presence": Feature(0.15, _setting(onlookers=10)),
     "resumes": Feature(0.25, _setting(tracked_apps=True)),
     "threads": Feature(0.15, _threads),
-    "reused_groups": Feature(0.3, _setting(reuses_groups=True), "deletes"),
+    "reused_groups": Feature(0.45, _setting(reuses_groups=True), "deletes"),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 
