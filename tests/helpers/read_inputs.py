@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import json
+
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.inputs import Inputs
 from zmqim.importing.report import Report
@@ -34,6 +36,17 @@ class Reading:
         """Return the line and the text of the only fault."""
         (found,) = self.faults
         return found.line, found.text
+
+
+def text_of(content):
+    return content if isinstance(content, str) else json.dumps(content, indent=1)
+
+
+def slack_folder(folder, files):
+    """Write an unpacked export of Slack. `files` has the entries or the text of each path."""
+    for name, content in files.items():
+        saved(folder, text_of(content), name)
+    return folder
 
 
 def saved(folder, content, name="input"):

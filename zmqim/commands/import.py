@@ -38,6 +38,8 @@ Options for CSV:
 Options for adding to a cluster:
   --onto DIR          A folder of backups. The new cluster gets the backup's data, and each record
                       that the backup lacks.
+  --apply-changes     Also edit and delete the messages that differ in the input, and remove the
+                      members whom the input no longer lists. Without it, the notes list them.
   --name NAME         The backup; the newest one if you leave it out.
   --also DIR          Another folder with backups of the same cluster, from another host.
   --reuse-files       Take over the uploaded files in the bucket or folder that [files] names. The
@@ -107,6 +109,7 @@ def run(arguments: Mapping[str, Any]) -> int:
                     accepts_retention=RETENTION in accepted,
                     is_strict=arguments["--strict"],
                     accepted=accepted,
+                    applies_changes=arguments["--apply-changes"],
                 )
                 import_history(records, topology, data, options, report)
         except (FaultyInput, NotAccepted):

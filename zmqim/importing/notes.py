@@ -162,7 +162,7 @@ CHANGED_SINCE: Final = Reason(
     "changes", _OUT, "Left out: changes of messages, profiles and roles that the cluster has"
 )
 APPLIED: Final = Reason(
-    "applied", _NONE, "Changed: stored messages and members, by --apply-changes", harmless=True
+    "applied", _NONE, "Changed: stored messages and groups, by --apply-changes", harmless=True
 )
 LEAVERS: Final = Reason(
     "leavers", _NONE, "Changed: members who have left, and get no new message", harmless=True

@@ -57,6 +57,10 @@ class Group(_Record):
     avatar: str = ""
     extra: bytes = b"{}"
     channel_type: int = GROUP_TYPE
+    is_archived: bool = False
+    """True if the members can read the channel, but not write."""
+    has_all_members: bool = False
+    """True if a person without a `Member` record is sure to have left."""
 
 
 class Member(_Record):
@@ -100,6 +104,8 @@ class Message(_Record):
     """Seconds after `time_ms` at which the message disappears, or 0."""
     setting: int = 0
     topic: str = ""
+    edited_ms: int = 0
+    """The time of the last edit, or 0. Of several messages with one id, the latest counts."""
 
 
 class Reaction(_Record):

@@ -163,19 +163,40 @@ class SortedRecords:
         scratch.execute(_FIND_REPEATS)
         for serial, first_serial in scratch.execute("SELECT serial, first FROM repeats"):
             first, repeat = self._message_at(first_serial), self._message_at(serial)
-            if repeat.deleted and not first.deleted:  # A later dump must not lose to an old text.
-                body = _encode(replace(first, deleted=True))
-                update = "UPDATE records SET has_files = 0, body = ? WHERE rowid = ?"
-                scratch.execute(update, (body, first_serial))
+            merged = _merged(first, repeat)
+            if merged is not first:
+                update = "UPDATE records SET has_files = ?, body = ? WHERE rowid = ?"
+                has_files = bool(merged.files) and not merged.deleted
+                scratch.execute(update, (has_files, _encode(merged), first_serial))
+            subject = f"The message {repeat.id[:80]!r}"
+            if repeat.deleted and not first.deleted:
                 self._report.took(repeat)
+            elif first.edited_ms != repeat.edited_ms:
+                self._report.note(
+                    notes.VERSIONS_LEFT_OUT,
+                    repeat.source,
+                    repeat.line,
+                    f"{subject} has two versions.",
+                )
             else:
-                note_repeat(self._report, first, repeat, f"The message {repeat.id[:80]!r}")
+                note_repeat(self._report, first, repeat, subject)
             self.count -= 1
         scratch.execute("DELETE FROM records WHERE rowid IN (SELECT serial FROM repeats)")
 
     def _message_at(self, serial: int) -> Message:
         query = "SELECT body FROM records WHERE rowid = ?"
         return _decode_message(self._scratch.execute(query, (serial,)).fetchone()[0])
+
+
+def _merged(first: Message, repeat: Message) -> Message:
+    """Return the message that counts. A deletion or an edit must not lose to an old text."""
+    if repeat.deleted and not first.deleted:
+        return replace(first, deleted=True)
+    if first.deleted or first.edited_ms == repeat.edited_ms:
+        return first
+    # The entry of an edit may not name the thread.
+    latest = repeat if repeat.edited_ms > first.edited_ms else first
+    return replace(latest, thread=first.thread or repeat.thread)
 
 
 def note_repeat(report: Report, first: Record, repeat: Record, subject: str) -> None:

@@ -163,7 +163,15 @@ class _Run:
     def _fill(self, target: Target, files: ImportedFiles) -> Position:
         report = self._report
         users = UserWriter(target, report)
-        job = Job(target, self.records, users, self._scratch, report, self._topology.chat)
+        job = Job(
+            target,
+            self.records,
+            users,
+            self._scratch,
+            report,
+            self._topology.chat,
+            self._options.applies_changes,
+        )
         write_history(job, files)
         position = target.end()
         report.disk_bytes += target.disk_bytes + files.stored_bytes

@@ -8,9 +8,16 @@ import re
 from pathlib import Path
 
 import pytest
+from helpers.disks.old_cluster import GROUP, NewCluster
 from helpers.disks.round_trip import TOPOLOGY_TEXT, imported
+from helpers.read_inputs import slack_folder
 
 from zmqim import cli
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.features.history.rows import is_deleted
+from zmqim.storage.stores import open_stores
+from zmqim.store.interface import END_OF_KEYS
+from zmqim.topology import parse
 
 TABLE = "id,channel,uid,time,body\n1,team,a@x.org,2021-03-04 09:30:00,hi\n"
 OPTIONS = "--column text=body --timezone Europe/Berlin"
@@ -69,6 +76,8 @@ def test_a_dry_run_counts_what_the_import_brings(zmqim):
         ("chat.csv --reuse-files", "needs --onto"),
         ("chat.csv --notes chat.csv", "Name a new file"),
         ("chat.csv --onto .", "has no backup"),
+        ("chat.csv --accept titles,colums", "did you mean 'columns'"),
+        ("chat.csv --apply-changes", "needs --onto"),
         ("missing.csv", "no file"),
     ],
 )
@@ -76,6 +85,47 @@ def test_a_wrong_option_names_its_cause(zmqim, words, cause):
     code, _, err = zmqim(f"import {words} --dry-run")
     assert (code, Path("chat.csv").read_text()) == (2, TABLE)
     assert cause in err
+
+
+def test_strict_stops_until_each_loss_is_accepted_by_name(zmqim):
+    Path("one.csv").write_text("id,to,uid,time,text,thread,mood\n1,bob,ann,1614850201,hi,9,glad\n")
+    code, out, err = zmqim("import one.csv --strict --data new")
+    assert (code, Path("new").exists()) == (2, False)
+    assert "(1) [no-root]\n    one.csv, line 2: " in out
+    assert "--accept columns,no-root" in err
+    code, out, _ = zmqim("import one.csv --strict --accept columns --data new --json")
+    facts = json.loads(out)
+    assert (code, facts["imported"], facts["unaccepted"]) == (2, False, ["no-root"])
+    assert facts["sums"]["records"] == {"read": 1, "imported": 0, "in_part": 1, "left_out": 0}
+    code, out, _ = zmqim("import one.csv --strict --accept columns,no-root --data new")
+    assert (code, "Warning" in out, Path("new/storage-1").is_dir()) == (0, False, True)
+    code, out, _ = zmqim("import one.csv --data other")
+    assert code == 0
+    assert re.fullmatch(r"Warning: .*columns \(1\), no-root \(1\)\.", out.splitlines()[-2])
+
+
+def test_a_later_export_of_slack_deletes_each_part_of_a_long_root(zmqim, tmp_path):
+    def export(name, entry):
+        files = {
+            "channels.json": [{"id": "C1"}],
+            "C1/2021-03-04.json": [{"ts": "1614850200.1", **entry}],
+        }
+        return slack_folder(tmp_path / name, files)
+
+    imported(export("older", {"user": "U1", "text": "secret " * 10_000}), tmp_path)
+    export("newer", {"user": "USLACKBOT", "subtype": "tombstone"})
+    assert zmqim("import older --onto backup --strict --dry-run")[0] == 0
+    assert "--accept changes" in zmqim("import newer --onto backup --strict --dry-run")[2]
+    code, out, _ = zmqim("import newer --onto backup --strict --apply-changes --data new")
+    assert (code, "[applied]" in out) == (0, True)
+    topology = parse(TOPOLOGY_TEXT, "t.toml")
+    stores = open_stores(Path("new/storage-1"), topology)
+    new = NewCluster(list(stores.rows.scan(b"", END_OF_KEYS)), topology.partitions)
+    stores.close()
+    state = new.at(route_key_of_channel(GROUP, "C1"))
+    channel = state.heads.find(GROUP, "C1")
+    assert channel.head.last_sequence == 2
+    assert all(is_deleted(state.messages.get(channel, one)) for one in (1, 2))
 
 
 def test_an_export_onto_its_own_backup_adds_nothing(zmqim, tmp_path):

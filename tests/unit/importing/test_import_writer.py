@@ -26,7 +26,9 @@ from msgspec import msgpack, structs
 
 from zmqim.backup.folder import backup_set
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
-from zmqim.chat.features.changes.model import Actor, React, RecallMessage
+from zmqim.chat.codes import Reason
+from zmqim.chat.features.access.rights import access_of
+from zmqim.chat.features.changes.model import Actor, EditMessage, React, RecallMessage
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.files.model import BY_MESSAGE
 from zmqim.chat.features.followers.model import Follow
@@ -46,9 +48,10 @@ from zmqim.ids import ms_of
 from zmqim.importing import checks, notes, sorter
 from zmqim.importing.options import Onto, Options
 from zmqim.importing.records import Attached, Group, Member, Message, Reaction, Read, User
-from zmqim.importing.report import FaultyInput, Report
+from zmqim.importing.report import FaultyInput, NotAccepted, Report
 from zmqim.importing.writer import import_history
 from zmqim.importing.writing import target
+from zmqim.importing.writing.messages import MessageWriter
 from zmqim.node.folders import DataFolder
 from zmqim.releases import CURRENT
 from zmqim.ring.document import ring_of
@@ -314,8 +317,56 @@ def test_faults_name_their_place_and_their_cause(faults):
 
 
 def test_a_fault_in_the_last_step_leaves_no_cluster(faults):
-    (fault,) = faults(*MEMBERS, message(1), message(2, text="é" * 40_000))
+    (fault,) = faults(*MEMBERS, message(1), message(2, payload=bytes(80_000)))
     assert "The maximum is 65,536" in fault
+
+
+@pytest.mark.parametrize(
+    "text", ["春天。" * 13_000, "\0" * 20_000 + "a word " * 9_000], ids=["CJK", "mixed"]
+)
+def test_a_long_text_becomes_several_messages(run, text):
+    long = message(2, text=text, thread="1", mentions=("bob",))
+    new = run(*MEMBERS, message(1), long, Read(*AT, "2", "cy", "g"))
+    parts = [json.loads(one.payload) for one in new.sends()[1:]]
+    assert "".join(one["content"] for one in parts) == text
+    assert new.ids()[:3] == ["1", "2", "2#2"]
+    assert new.roots()[1:] == [1] * len(parts)
+    assert ["mention" in one for one in parts[:2]] == [True, False]
+    assert (new.conversation("cy").read, new.notes) == (1 + len(parts), {notes.SPLIT: 1})
+
+
+def test_the_latest_edit_gives_the_text(run):
+    edits = [message(2, text=f"edit {number}", edited_ms=THEN + number) for number in (8, 9, 7)]
+    new = run(*MEMBERS, message(1), *edits, message(2, thread="1"))
+    assert json.loads(new.sends()[1].payload) == {"type": 1, "content": "edit 9", "thread": 1}
+    assert new.notes == {notes.VERSIONS_LEFT_OUT: 3}
+
+
+def test_nobody_writes_in_an_archived_group(run):
+    new = run(*MEMBERS, Group(*AT, "g", is_archived=True), message(1))
+    access = access_of(new.state, "ann", GROUP, "g")
+    assert (access.is_member, access.send_reason) == (True, Reason.SEND_BANNED)
+
+
+def test_the_sums_have_each_record_once(run):
+    records = *MEMBERS, MEMBERS[1], User(*AT, "ann", "Ann"), message(1), message(2, thread="9")
+    new = run(*records, Reaction(*AT, "9", "bob", "👍", "g"), Read(*AT, "1", "bob", "g"))
+    assert new.report.ledger.records == (9, 6, 1, 2)
+
+
+def test_a_record_that_the_writer_drops_leaves_no_cluster(run, tmp_path, monkeypatch):
+    monkeypatch.setattr(MessageWriter, "react", lambda writer, reactions: None)
+    with pytest.raises(AssertionError, match="read 2 records, but 1 ended"):
+        run(message(1), Reaction(*AT, "1", "bob", "👍", "g"))
+    assert not any(tmp_path.iterdir())
+
+
+def test_a_strict_import_that_stops_leaves_neither_storages_nor_files(run, tmp_path, file_place):
+    place = file_place.another()
+    record = message(1, thread="0", files=attached(tmp_path, "a", b"content"))
+    with pytest.raises(NotAccepted):
+        run(record, tables=place.table(), is_strict=True)
+    assert ([one.name for one in tmp_path.iterdir()], place.objects()) == (["a"], {})
 
 
 def test_replies_need_threads(tmp_path):
@@ -504,7 +555,7 @@ def test_onto_adds_the_rest_and_keeps_what_was_unread(run, tmp_path, where):
     assert msgpack.decode(new.history()[1].extras)["reactions"][0]["count"] == 1
     assert [new.conversation(uid).read for uid in ("ann", "bob", "cy", "dan")] == [4, 0, 4, 4]
     assert (new.report.known["messages"], new.report.known["members"]) == (1, 2)
-    assert new.notes == {notes.NEW_READERS: 1}
+    assert new.notes == {notes.NEW_READERS: 1, notes.STAYERS: 1}
     going_on = Partition.copy_of(new.state)
     going_on.hlc = new.state.applied.hlc
     sent = going_on.apply(SendMessage(GROUP, "g", "dan", "next", b""))
@@ -535,7 +586,7 @@ def test_onto_brings_back_nothing_that_the_cluster_has_removed(run, tmp_path):
     assert [bool(send.flags & DELETED_FLAG) for send in new.sends()] == [True, False]
     assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "cy"]
     assert not any(b"Eve" in body or b"text" in body for _, body in new.rows)
-    assert new.notes == {notes.ERASED: 5, notes.REMOVED: 1, notes.DISBANDED: 1}
+    assert new.notes == {notes.ERASED: 5, notes.REMOVED: 1, notes.DISBANDED: 1, notes.STAYERS: 2}
 
 
 def test_onto_brings_back_no_removed_reaction(run, tmp_path):
@@ -567,10 +618,44 @@ def test_onto_reports_what_it_cannot_add(run, tmp_path):
     records = message(1), message(2, to="bob"), *changed, Member(*AT, "g", "bob", "owner")
     new = run(*records, onto=onto(old, tmp_path))
     assert new.ids() == ["a", "b"]
-    assert new.notes == {notes.TOO_EARLY: 1, notes.EXPIRED: 1, notes.CHANGED_SINCE: 3}
+    assert new.notes == {
+        notes.TOO_EARLY: 1,
+        notes.EXPIRED: 1,
+        notes.CHANGED_SINCE: 3,
+        notes.STAYERS: 2,
+    }
     assert (
         str(new.report.notes[notes.TOO_EARLY][0]) == "chat.jsonl, line 7: The message '1' in 'g'."
     )
+
+
+@pytest.mark.parametrize(
+    ("has_all", "has_news", "applies", "stays"),
+    [(1, 1, 0, False), (1, 0, 0, True), (0, 1, 0, True), (0, 0, 1, False)],
+)
+def test_onto_removes_who_has_left_or_names_them(run, tmp_path, has_all, has_news, applies, stays):
+    records = [Group(*AT, "g", has_all_members=bool(has_all)), Member(*AT, "g", "ann"), MEMBERS[1]]
+    news = [message(1, since=LATER)] * has_news
+    new = run(*records, *news, onto=onto(old_cluster(), tmp_path), applies_changes=applies)
+    (note,) = new.report.notes[notes.STAYERS if stays else notes.LEAVERS]
+    assert "'cy'" in note.text
+    assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "bob", "cy"][: 2 + stays]
+    assert new.conversation("cy").present == stays
+    if not stays:
+        assert new.state.membership("cy", GROUP, "g").last_sequence == 2
+
+
+def test_onto_applies_edits_and_deletions_with_consent(run, tmp_path):
+    old = old_cluster()
+    first = old.states[[one.heads.find(GROUP, "g").exists for one in old.states].index(True)]
+    first_id = first.messages.id_of(first.heads.find(GROUP, "g"), 2)
+    old.do(KEY, EditMessage(GROUP, "g", first_id, "ann", payload=b"in the cluster"))
+    old.send("ann", "c")
+    edited = structs.replace(known("c"), payload=b"edited")
+    records = known("a", deleted=True), known("b"), edited, Group(*AT, "g", is_archived=True)
+    new = run(*records, onto=onto(old, tmp_path), applies_changes=True)
+    assert [one.payload for one in new.sends()] == [b"{}", b"in the cluster", b"edited"]
+    assert (new.notes, new.channel.head.send_ban) == ({notes.APPLIED: 3}, True)
 
 
 def test_onto_gives_a_webhook_only_the_messages_that_it_lacked(run, tmp_path):

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from itertools import islice
 from pathlib import Path
 from typing import Final
@@ -14,8 +14,8 @@ from zmqim.importing.readers.faults import BadFile, BadValue, shown
 from zmqim.importing.readers.fields import name_of
 from zmqim.importing.readers.json_lines import read_json_lines
 from zmqim.importing.readers.mapping import Mapping
-from zmqim.importing.readers.slack.archive import is_archive
-from zmqim.importing.readers.slack.reader import read_slack
+from zmqim.importing.readers.slack.archive import Archive, is_archive
+from zmqim.importing.readers.slack.reader import SlackReader
 from zmqim.importing.readers.tables.reader import TableReader
 from zmqim.importing.readers.tables.table import plain_name
 from zmqim.importing.readers.text_files import encoding_of, lines_of
@@ -43,15 +43,20 @@ class Inputs:
             with self._reporting(mapping_file):
                 encoding = encoding_of(mapping_file, self._choices.encoding)
                 mapping.read(mapping_file, encoding, self._report)
-        for path in [*files, *members]:
-            with self._reporting(path):
-                records = self._records_of(path, path in members)
-                yield from self._mapped(records, mapping) if mapping_file else records
+        with ExitStack() as opened:
+            archives: list[Archive] = []
+            for path in [*files, *members]:
+                with self._reporting(path):
+                    if is_archive(path):
+                        archives.append(opened.enter_context(closing(Archive(path))))
+                        continue
+                    records = self._records_of(path, path in members)
+                    yield from self._mapped(records, mapping) if mapping_file else records
+            records = SlackReader(self._report).records(archives)
+            yield from self._mapped(records, mapping) if mapping_file else records
         self._check_columns()
 
     def _records_of(self, path: Path, has_members: bool) -> Iterator[Record]:
-        if is_archive(path):
-            return read_slack(path, self._report)
         encoding = encoding_of(path, self._choices.encoding)
         start = islice(filter(str.strip, lines_of(path, encoding)), 2)
         # A line of text above the lines gets its fault from the reader of JSON.

@@ -5,7 +5,10 @@ from __future__ import annotations
 from sqlite3 import Connection
 from typing import Final, NamedTuple
 
+from msgspec.structs import replace
+
 from zmqim.chat.channels import SYSTEM_UID, named_in
+from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.machine.rows.keys import key_above
 from zmqim.ids import Channel, ms_of
 from zmqim.importing import notes
@@ -13,6 +16,7 @@ from zmqim.importing.records import Message, Record
 from zmqim.importing.report import Report
 from zmqim.importing.sorter import SortedRecords
 from zmqim.importing.writing.channel_log import ChannelLog
+from zmqim.importing.writing.parts import part_of
 from zmqim.importing.writing.target import Target
 from zmqim.importing.writing.users import UserWriter
 from zmqim.topology.values import ChatSettings
@@ -22,6 +26,8 @@ _SIZE_BYTES: Final = 4
 
 SCHEMA: Final = """
     CREATE TABLE old_numbers (number BLOB PRIMARY KEY, sequence) WITHOUT ROWID;
+    CREATE TABLE listed (uid PRIMARY KEY) WITHOUT ROWID;
+    CREATE TABLE changes (sequence, payload, source, line, subject);
     CREATE TABLE marks (uid PRIMARY KEY, sequence) WITHOUT ROWID;
 """
 """Tables for the channel that is being written."""
@@ -36,6 +42,7 @@ class Job(NamedTuple):
     scratch: Connection
     report: Report
     chat: ChatSettings
+    applies_changes: bool
 
 
 class ChannelImport:
@@ -91,11 +98,30 @@ class ChannelImport:
         body = self.tables.view.get(self.tables.messages.first_key(channel, sender, number))
         return int.from_bytes(body or b"", "big")
 
+    def stored_parts(self, message: Message, sequence: int) -> list[int]:
+        """Return the sequences of all parts of a message that the channel has at `sequence`."""
+        sequences = [sequence]
+        while self.stored_sequence(part_of(message, len(sequences) + 1)) == sequences[-1] + 1:
+            sequences.append(sequences[-1] + 1)
+        return sequences
+
+    def stored_original(self, marker: Message) -> Message | None:
+        """Return a deleted message under the sender that the backup has for its id and its time.
+        Slack hides who has written a deleted root."""
+        sequence = self._old_sequence(marker.client_msg_no or marker.id)
+        if sequence < max(self.tables.messages.first_kept(self.log.channel), 1):
+            return None
+        row = self.tables.messages.get(self.log.channel, sequence)
+        sender = decode_send(row.operation).from_uid
+        return replace(marker, uid=sender) if ms_of(row.hlc) == marker.time_ms else None
+
     def sequence_of(self, message_id: str) -> int:
         """Return the sequence of the message with an id of the input, or 0 if none exists."""
         message = self.job.records.message(self.name, message_id)
         if message is not None:
             sequence = self.stored_sequence(message)
+            if not sequence and message.deleted and self.old_last:
+                sequence = self.stored_sequence(self.stored_original(message) or message)
         else:
             sequence = self._old_sequence(message_id) if self.old_last else 0
         return sequence if sequence >= self.tables.messages.first_kept(self.log.channel) else 0

@@ -47,6 +47,8 @@ class ConversationWriter:
             elif mark.id and not sequence:
                 work.note(notes.NO_MESSAGE, mark, f"{subject} at {mark.id[:80]!r}")
             else:
+                if message := work.job.records.message(work.name, mark.id):
+                    sequence = work.stored_parts(message, sequence)[-1]
                 scratch.execute(
                     "INSERT INTO marks VALUES (?, ?)"
                     " ON CONFLICT (uid) DO UPDATE SET sequence = max(sequence, excluded.sequence)",

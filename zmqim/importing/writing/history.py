@@ -12,6 +12,7 @@ from zmqim.ids import Channel
 from zmqim.importing import notes
 from zmqim.importing.records import Group, Member, Message, Reaction, Record
 from zmqim.importing.report import Report
+from zmqim.importing.writing.changes import LaterChanges, Leavers
 from zmqim.importing.writing.channel_import import SCHEMA, ChannelImport, Job
 from zmqim.importing.writing.conversations import ConversationWriter
 from zmqim.importing.writing.files import ImportedFiles
@@ -48,8 +49,13 @@ def _counted(records: Iterator[Record], report: Report) -> Iterator[Record]:
 
 
 def _write_channel(work: ChannelImport, records: Iterator[Any], files: ImportedFiles) -> None:
-    messages, conversations = MessageWriter(work, files), ConversationWriter(work)
-    for kind, some in groupby(records, type):
+    leavers, changes = Leavers(work), LaterChanges(work)
+    messages = MessageWriter(work, files, leavers, changes)
+    conversations = ConversationWriter(work)
+    for kind, of_kind in groupby(records, type):
+        some: Iterator[Any] = of_kind
+        if kind in (Group, Member) and not work.is_new:
+            some = leavers.listing(some)
         if kind is Group:
             write_group(work, some)
         elif kind is Member:
@@ -60,6 +66,8 @@ def _write_channel(work: ChannelImport, records: Iterator[Any], files: ImportedF
             messages.react(some)
         else:
             conversations.keep_marks(some)
+    leavers.settle(has_news=False)
+    changes.apply()
     end_group(work)
     conversations.write()
     _count_channel(work)

@@ -26,9 +26,11 @@ def write_group(work: ChannelImport, groups: Iterator[Group]) -> None:
     for repeat in groups:
         note_repeat(work.job.report, first, repeat, f"The group {repeat.channel!r}")
     if work.is_new:
-        target.apply(tables, UpsertChannel(*work.name))
+        target.apply(tables, UpsertChannel(*work.name, send_ban=first.is_archived))
     if problem := _write_profile(work, first):
         work.note(problem, first, "The profile")
+    elif not _has_same_state(work, first):
+        work.note(notes.CHANGED_SINCE, first, "The right to write")
     else:
         work.job.report.took(first)
 
@@ -75,6 +77,18 @@ def _write_profile(work: ChannelImport, record: Group) -> notes.Reason | None:
         work.job.target.apply(work.tables, ChangeGroup(*work.name, "", "update", patch=patch))
         return None
     return None if patch.applied_to(group.profile) == group.profile else notes.CHANGED_SINCE
+
+
+def _has_same_state(work: ChannelImport, record: Group) -> bool:
+    """Return False if only the input has the channel as archived. With consent, archive it."""
+    channel = work.log.channel
+    if channel.head.send_ban or not record.is_archived:
+        return True
+    if work.job.applies_changes:
+        work.tables.heads.changed(channel)
+        channel.head.send_ban = True
+        work.note(notes.APPLIED, record, "The right to write")
+    return work.job.applies_changes
 
 
 def _is_addable(work: ChannelImport, member: Member) -> bool:

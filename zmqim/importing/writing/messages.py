@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import REPLY_SETTING
 from zmqim.chat.encoding import encode
@@ -18,8 +20,10 @@ from zmqim.chat.rules.changes import put_reaction
 from zmqim.chat.rules.replies import checked_reply, in_thread
 from zmqim.importing import notes
 from zmqim.importing.records import Message, Reaction
+from zmqim.importing.writing.changes import LaterChanges, Leavers
 from zmqim.importing.writing.channel_import import ChannelImport
 from zmqim.importing.writing.files import ImportedFiles
+from zmqim.importing.writing.parts import parts_of
 from zmqim.importing.writing.payloads import payload_of
 from zmqim.importing.writing.target import RECORD_BYTES
 from zmqim.limits import PAYLOAD_BYTES_MAX
@@ -32,7 +36,11 @@ _REACTION_BYTES: Final = 2 * RECORD_BYTES
 class MessageWriter:
     """Writes the messages of one channel in the order of their times."""
 
-    def __init__(self, work: ChannelImport, files: ImportedFiles) -> None:
+    def __init__(
+        self, work: ChannelImport, files: ImportedFiles, leavers: Leavers, changes: LaterChanges
+    ) -> None:
+        self._leavers = leavers
+        self._changes = changes
         self._work = work
         self._files = files
         self._tables = work.tables
@@ -47,9 +55,18 @@ class MessageWriter:
         for message in messages:
             if may_be_stored and (sequence := work.stored_sequence(message)):
                 self._skip(message, sequence)
+            elif (
+                message.deleted
+                and work.old_last
+                and (own := work.stored_original(message))
+                and (sequence := work.stored_sequence(own))
+            ):
+                self._skip(own, sequence)
             elif obstacle := work.obstacle_of(message):
                 work.note(obstacle, message, _subject(message))
             else:
+                if not work.is_new:
+                    self._leavers.settle(has_news=True)
                 self._append(message)
                 self._report.took(message)
 
@@ -108,6 +125,10 @@ class MessageWriter:
         payload = b""
         if not message.deleted:
             payload = payload_of(message, root_in(setting), self._files.described(files))
+        further: list[Message] = []
+        if len(payload) > PAYLOAD_BYTES_MAX:
+            first, *further = parts_of(message)
+            payload = payload_of(first, root_in(setting), self._files.described(files))
         if len(payload) > PAYLOAD_BYTES_MAX:
             text = f"The payload has {len(payload):,} bytes. The maximum is {PAYLOAD_BYTES_MAX:,}."
             self._report.fault(message.source, message.line, text)
@@ -124,6 +145,12 @@ class MessageWriter:
         if files:
             self._files.bind(files, log, send, hlc)
             counts["files"] += len(files)
+        for part in further:
+            payload = payload_of(part, root_in(setting), [])
+            send = replace(send, client_msg_no=part.client_msg_no, payload=payload, flags=0)
+            log.append(send, encode(send), log.new_id(), hlc)
+        if further:
+            work.note(notes.SPLIT, message, f"{_subject(message)} has {len(further) + 1} parts")
 
     def _as_reply(self, message: Message, setting: int) -> SendMessage | None:
         """Return a message with the reply's `setting` and `expire`, or None without a root."""
@@ -154,20 +181,7 @@ class MessageWriter:
             )
             return
         self._report.known["messages"] += 1
-        channel = work.log.channel
-        row = self._tables.messages.get(channel, sequence)
-        change = ""
-        if message.deleted and not is_deleted(row):
-            change = "deletion"
-        elif not (message.files or is_deleted(row)):  # A payload with files has their random ids.
-            edited, _ = self._tables.changes.shown(channel.chan16, row, "", 0)
-            first, last = decode_send(row.operation), decode_send(edited.operation)
-            if payload_of(message, root_in(first.setting), []) not in (first.payload, last.payload):
-                change = "text"
-        if change:
-            work.note(notes.CHANGED_SINCE, message, f"The {change} of {message.id[:80]!r}")
-        else:
-            self._report.took(message)
+        self._changes.compare(message, sequence)
 
 
 def _subject(message: Message) -> str:

@@ -2,18 +2,16 @@
 
 from __future__ import annotations
 
-import json
 import struct
 import tracemalloc
 import zipfile
 
 import pytest
-from helpers.read_inputs import MS, Reading, saved
+from helpers.read_inputs import MS, Reading, saved, slack_folder, text_of
 
+from zmqim.importing import notes
 from zmqim.importing.readers.choices import Choices
-from zmqim.importing.readers.fields import LINKS_LEFT_OUT
 from zmqim.importing.readers.inputs import Inputs
-from zmqim.importing.readers.slack import reader
 from zmqim.importing.readers.slack.emojis import emoji_of
 from zmqim.importing.readers.slack.texts import PlainText
 from zmqim.importing.records import Group, Member, Message, Reaction, User
@@ -22,6 +20,7 @@ from zmqim.importing.report import Report
 DAY = "büro/2021-03-04.json"
 T = [f"{MS // 1_000 + number}.123456" for number in range(9)]
 LINK = "https://files.slack.com/files-pri/T1-F1/plan.pdf?t=xoxe-secret"
+PREVIEW = {"from_url": "https://a.example", "text": "A page"}
 EXPORT = {
     "users.json": [
         {"id": "U1", "name": "ann", "profile": {"display_name": "", "real_name": "Ann A."}},
@@ -32,7 +31,13 @@ EXPORT = {
     "mpims.json": [{"id": "G1", "name": "mpdm-ann--bob-1", "members": ["U2"]}],
     "dms.json": [{"id": "D1", "members": ["U1", "U2"]}],
     "büro/2021-03-05.json": [
-        {"ts": T[4], "user": "U2", "text": "cut \ud83d", "thread_ts": T[1], "attachments": [{}]},
+        {
+            "ts": T[4],
+            "user": "U2",
+            "text": "cut \ud83d",
+            "thread_ts": T[1],
+            "attachments": [PREVIEW],
+        },
         {"ts": T[5], "bot_id": "B1", "username": "CI", "attachments": [{"fallback": "green"}]},
         {"ts": T[6], "user": "U1", "files": [{"name": "plan.pdf", "url_private": LINK}]},
         {"ts": T[7], "subtype": "message_changed", "text": "the first version"},
@@ -72,10 +77,10 @@ def message(number, uid, **fields):
 RECORDS = [
     User("", 0, "U1", "Ann A."),
     User("", 0, "U2", "bob"),
-    Group("", 0, "C1", "büro"),
+    Group("", 0, "C1", "büro", has_all_members=True),
     Member("", 0, "C1", "U1", "owner"),
     Member("", 0, "C1", "U2"),
-    Group("", 0, "G1", "mpdm-ann--bob-1"),
+    Group("", 0, "G1", "mpdm-ann--bob-1", has_all_members=True),
     Member("", 0, "G1", "U2"),
     message(0, "U2", to="U1", text="psst"),
     Reaction("", 0, T[0], "U1", "👀", to="U2"),
@@ -84,20 +89,14 @@ RECORDS = [
     Reaction("", 0, T[1], "U1", ":our-logo:", "C1"),
     message(2, "U1", channel="C1", deleted=True),
     message(4, "U2", channel="C1", text="cut \ufffd", thread=T[1]),
-    User("", 0, "B1", "CI"),
     message(5, "B1", channel="C1", text="green"),
+    User("", 0, "B1", "CI"),
     message(6, "U1", channel="C1", text="[file: plan.pdf]"),
 ]
 
 
-def text_of(content):
-    return content if isinstance(content, str) else json.dumps(content, indent=1)
-
-
 def as_folder(folder, files=EXPORT):
-    for name, content in files.items():
-        saved(folder, text_of(content), f"export/{name}")
-    return folder / "export"
+    return slack_folder(folder / "export", files)
 
 
 def as_zip(folder, files=EXPORT, start="", method=zipfile.ZIP_DEFLATED):
@@ -123,15 +122,18 @@ def test_an_export_gives_its_records_day_by_day(tmp_path, save):
     found = Reading(save(tmp_path))
     assert found.clean() == RECORDS
     assert found.note_counts == {
-        reader.THIRD_LEFT_OUT: 1,
-        reader.NOTICES_LEFT_OUT: 1,
-        reader.REACTIONS_UNNAMED: 1,
-        reader.NAMES_KEPT: 1,
-        reader.ATTACHMENTS_LEFT_OUT: 1,
-        LINKS_LEFT_OUT: 1,
-        reader.VERSIONS_LEFT_OUT: 1,
-        reader.FOLDERS_LEFT_OUT: 1,
+        notes.THIRD_LEFT_OUT: 1,
+        notes.NOTICES_LEFT_OUT: 1,
+        notes.REACTIONS_UNNAMED: 1,
+        notes.NAMES_KEPT: 1,
+        notes.ATTACHMENTS_LEFT_OUT: 1,
+        notes.LINKS_LEFT_OUT: 1,
+        notes.VERSIONS_LEFT_OUT: 1,
+        notes.FOLDERS_LEFT_OUT: 1,
+        notes.OTHER_FILES: 1,
+        notes.DEACTIVATED: 1,
     }
+    assert found.ledger.files == (10, 5, 3, 2)
     assert "secret" not in str(found.notes)
 
 
@@ -163,6 +165,11 @@ def test_known_names_become_emojis():
         "flag-ua": "🇺🇦",
         "saluting_face": "🫡",
         "egg": "🥚",
+        "medal": "🎖\ufe0f",
+        "female-doctor::skin-tone-5": "👩🏾\u200d⚕\ufe0f",
+        "people_holding_hands::skin-tone-2": "🧑🏻\u200d🤝\u200d🧑🏻",
+        "handshake::skin-tone-2-6": "🫱🏻\u200d🫲🏿",
+        "shovel": "\U0001fa8f",
         "space": None,
         "ours::skin-tone-2": None,
     }
@@ -209,6 +216,60 @@ def test_a_zip_that_understates_a_size_is_damaged(tmp_path):
     true, false = struct.pack("<I", 1_000_002), struct.pack("<I", 100)
     path.write_bytes(path.read_bytes().replace(true, false))
     assert "damaged" in Reading(path).fault()[1]
+
+
+@pytest.mark.parametrize("save", [as_folder, as_zip, lambda *more: as_zip(*more, "Grid/")])
+def test_each_workspace_of_an_organisation_arrives(tmp_path, save):
+    files = {"org_users.json": [{"id": "U1"}], "channels.json": [{"id": "C0", "name": "all"}]}
+    for number, team in enumerate(("north", "south"), 1):
+        listed = [{"id": f"C{number}", "name": "general", "members": ["U1"]}]
+        files |= {f"teams/{team}/users.json": [{"id": "U1"}], f"teams/{team}/channels.json": listed}
+        for folder in ("general", "all"):
+            files[f"teams/{team}/{folder}/2021-03-04.json"] = [{"ts": T[number], "text": team}]
+    found = Reading(save(tmp_path, files))
+    texts = sorted((one.channel, one.text) for one in found.clean() if isinstance(one, Message))
+    assert texts == [("C0", "north"), ("C0", "south"), ("C1", "north"), ("C2", "south")]
+    assert found.note_counts == {notes.REPEAT: 2}
+
+
+def test_a_folder_with_two_conversations_goes_to_the_private_one(tmp_path):
+    files = {"groups.json": [{"id": "G1", "name": "büro"}], DAY: [{"ts": T[0], "text": "psst"}]}
+    found = Reading(as_folder(tmp_path, {**files, "channels.json": EXPORT["channels.json"]}))
+    assert (found.clean()[-1].channel, list(found.notes)) == ("G1", [notes.SHARED_FOLDER])
+
+
+@pytest.mark.parametrize("order", [1, -1])
+def test_the_newest_export_gives_the_members(tmp_path, order):
+    def export(name, members, ts):
+        listed = [{"id": "G1", "name": "büro", "members": members}]
+        return slack_folder(tmp_path / name, {"groups.json": listed, DAY: [{"ts": ts}]})
+
+    found = Reading(*[export("a", ["U1", "U2"], T[0]), export("b", ["U1", "U3"], T[1])][::order])
+    assert [one.uid for one in found.clean() if isinstance(one, Member)] == ["U1", "U3"]
+    assert [one.text for one in found.notes[notes.FORMER_MEMBERS]] == ["'U2' in 'G1'."]
+
+
+@pytest.mark.parametrize(
+    ("listed_in", "listed", "members"),
+    [
+        ("channels.json", ["U9"], ["U9", "U1", "U2", "U3"]),
+        ("groups.json", [], ["U1", "U3"]),
+        ("groups.json", ["U9"], ["U9"]),
+    ],
+)
+def test_writers_read_an_archived_channel_unless_they_have_left_a_private_one(
+    tmp_path, listed_in, listed, members
+):
+    moves = [("U1", ""), ("U2", ""), ("U3", ""), ("U2", "group_leave"), ("U3", "group_leave")]
+    moves += [("U3", "group_join"), ("U4", "group_join")]
+    day = [
+        {"ts": ts, "user": uid, "subtype": kind} for ts, (uid, kind) in zip(T, moves, strict=False)
+    ]
+    channel = {"id": "C1", "name": "büro", "is_archived": True, "members": listed}
+    found = Reading(as_folder(tmp_path, {listed_in: [channel], DAY: day}))
+    assert found.clean()[0].is_archived
+    assert [one.uid for one in found.records if isinstance(one, Member)] == members
+    assert found.note_counts[notes.WRITERS] == (0 if listed else 2)
 
 
 def test_other_archives_name_their_cause(tmp_path):

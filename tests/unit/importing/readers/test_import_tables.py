@@ -13,9 +13,9 @@ from helpers.read_inputs import MS, Reading, saved
 from hypothesis import given
 from hypothesis import strategies as st
 
+from zmqim.importing.notes import COLUMNS_LEFT_OUT, DECORATION, MAYBE_ERROR, TITLES, WITHOUT_SECONDS
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.inputs import Inputs
-from zmqim.importing.readers.tables.reader import COLUMNS_LEFT_OUT, WITHOUT_SECONDS
 from zmqim.importing.records import Group, Member, Message, Reaction, Read, User
 from zmqim.importing.report import Report
 
@@ -181,6 +181,31 @@ def test_escapes_count_only_if_the_operator_says_so(tmp_path, separator, cell):
     assert Reading(path, backslash="escape").clean() == [expected]
 
 
+@pytest.mark.parametrize("end", ["\n", "\r\n"])
+@pytest.mark.parametrize("cell", ["a\r\\nb", "a\r\\\nb"], ids=["mysql -B", "INTO OUTFILE"])
+def test_the_cr_that_mysql_leaves_in_a_text_ends_no_row(tmp_path, cell, end):
+    rows = [HEADER, ["1", "team", "NULL", "ann", TIME, cell, "NULL"]]
+    path = saved(tmp_path, "".join(["\t".join(one) + end for one in rows]))
+    assert "--backslash escape" in Reading(path).faults[0].text
+    assert [one.text for one in Reading(path, backslash="escape").clean()] == ["a\nb"]
+
+
+@pytest.mark.parametrize("null", ["NULL", "\\N"])
+def test_the_word_null_in_a_text_makes_no_user_of_that_name(tmp_path, null):
+    rows = [["1", "team", null, "ann", TIME, "NULL", null], ["2", "team", "", null, TIME, "x", ""]]
+    found = Reading(saved(tmp_path, table(rows=rows)), null="")
+    assert found.records == [Message("", 0, "1", "ann", MS, "team", text="NULL")]
+    assert found.fault()[0] == 3
+
+
+def test_all_that_is_no_field_of_a_row_gets_a_note(tmp_path):
+    rows = [["", *ROWS[1]], ["7", *ROWS[2]], ["", "3", "team", "", "bob", TIME, "#N/A", ""]]
+    found = Reading(saved(tmp_path, "Title\n\n" + table(["", *HEADER], [*rows, ["(3 rows)"]])))
+    lines = {reason: [one.line for one in some] for reason, some in found.notes.items()}
+    assert lines == {TITLES: [1], COLUMNS_LEFT_OUT: [5], MAYBE_ERROR: [6], DECORATION: [7]}
+    assert found.partial_lines == [5]
+
+
 def test_a_backslash_between_tabs_is_ambiguous(tmp_path):
     path = saved(tmp_path, table(delimiter="\t"))
     assert "--backslash text" in Reading(path).fault()[1]
@@ -204,6 +229,9 @@ def test_a_file_without_quoting_loses_no_quotes_in_silence(tmp_path):
         (with_column("id", "999", "1,000"), 3, "formatted numbers"),
         (with_column("time", "1614850000000", "1614860000000"), 2, "rounded to six digits"),
         (with_column("text", "#NAME?"), 2, "has replaced the text"),
+        ("kind,uid,name\nuser,ann,#REF!\n", 2, "has changed this `name`"),
+        ("kind,channel,name\ngroup,team,#N/A\n", 2, "has changed this `name`"),
+        (with_column("file", "#REF!"), 2, "has changed this `file`"),
         (with_column("uid", "NULL"), 2, "has no `uid`"),
         (with_column("uid", "NA"), 2, "--null 'NA'"),
         (with_column("to", "bob"), 2, "both `channel` and `to`"),

@@ -21,7 +21,7 @@ from zmqim.importing.readers.times import fixed_zone
 def choices_of(arguments: Mapping[str, Any]) -> Choices:
     """Return the choices for the readers. Raise `UsageError` for a wrong option."""
     if not arguments["--onto"]:
-        for option in ("--name", "--also", "--reuse-files"):
+        for option in ("--name", "--also", "--reuse-files", "--apply-changes"):
             if arguments[option]:
                 raise UsageError(f"{option} needs --onto.", hint="Name the folder of backups.")
     return Choices(

@@ -1,4 +1,4 @@
-"""Lists and reads the JSON files of an export. A zip is never unpacked to the disk."""
+"""Lists all files of an export, and reads its lists. A zip is never unpacked to the disk."""
 
 from __future__ import annotations
 
@@ -9,14 +9,16 @@ import unicodedata
 import zipfile
 import zlib
 from collections import defaultdict
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from io import TextIOWrapper
 from pathlib import Path
 from typing import IO, Final
 
 from zmqim.importing.readers.faults import BadFile, BadValue
+from zmqim.importing.readers.fields import name_of
 from zmqim.importing.readers.local_files import file_below
+from zmqim.importing.readers.text_files import whole_characters
 from zmqim.limits import MB
 
 UNPACKED_RATIO_MAX: Final = 100
@@ -26,6 +28,14 @@ ENTRY_CHARACTERS_MAX: Final = 4_000_000
 """Maximum length of one message, user or channel in Slack's export. When reached: a fault ends the
 file."""
 LISTS: Final = ("channels.json", "groups.json", "mpims.json", "dms.json")
+USER_LISTS: Final = ("users.json", "org_users.json")
+_LIST: Final = re.compile(
+    rf"(?P<root>[^/]+/)??(?P<workspace>teams/[^/]+/)?(?:{'|'.join(map(re.escape, LISTS))})"
+)
+"""An export of Enterprise Grid has a folder for each workspace."""
+_OF_SYSTEM: Final = re.compile(
+    r"(?:.*/)?(?:__MACOSX/.*|\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)"
+)
 _FREE_BYTES: Final = 16 * MB
 _CHUNK_CHARACTERS: Final = 1 << 18
 _UTF8_NAME: Final = 0x800
@@ -45,36 +55,61 @@ def is_archive(path: Path) -> bool:
 
 
 class Archive:
-    """One export. Names are paths below the folder that has channels.json."""
+    """One export. Names are paths in the zip or the folder."""
 
     def __init__(self, path: Path) -> None:
         """List the files. Raise `BadFile` if this is no export, or a zip that unpacks too far."""
         self._folder = path.resolve()
+        self._source = name_of(path)
         self._zip: zipfile.ZipFile | None = None
         self._entries: dict[str, zipfile.ZipInfo] = {}
         try:
             names = _names_below(self._folder) if path.is_dir() else self._open_zip(path)
-            self._root = _root_of(names)
+            root = _root_of(names)
         except BaseException:
             self.close()
             raise
-        below = [name.removeprefix(self._root) for name in names if name.startswith(self._root)]
-        self.top_files = {name for name in below if "/" not in name}
-        self.days: dict[str, list[str]] = defaultdict(list)
-        """For each conversation's folder: its files of messages, the oldest first."""
-        for name in sorted(below):
-            folder, _, day = name.rpartition("/")
-            if folder and _DAY.fullmatch(day):
-                self.days[plain_folder(folder)].append(name)
+        self._unread = set(names)
+        lists = [
+            _LIST.fullmatch(name.removeprefix(root)) for name in names if name.startswith(root)
+        ]
+        teams = {
+            root + one["workspace"] for one in lists if one and one["workspace"] and not one["root"]
+        }
+        self.workspaces = [root, *sorted(teams)]
+        """The folders with lists, each with its slash. The first is the export's own."""
+        self.days: dict[tuple[str, str], list[str]] = defaultdict(list)
+        """For each workspace and conversation's folder: its files of messages, the oldest first."""
+        for name in sorted(self._unread):
+            path_of_folder, _, day = name.rpartition("/")
+            folder = path_of_folder.rpartition("/")[2]
+            workspace = path_of_folder.removesuffix(folder)
+            if folder and _DAY.fullmatch(day) and (workspace == root or workspace in teams):
+                self.days[workspace, plain_folder(folder)].append(name)
+
+    def present(self, workspace: str, names: Sequence[str]) -> list[str]:
+        """Return those of the names that a workspace has, and that nobody has taken."""
+        return [name for name in names if workspace + name in self._unread]
+
+    def take(self, name: str) -> str:
+        """Return the name of a file for the report. The caller accounts for this file."""
+        self._unread.discard(name)
+        return whole_characters(f"{self._source}/{name}")
+
+    def unread(self) -> list[tuple[str, bool]]:
+        """Take each file that is left. Return its name, and True if an operating system made it."""
+        return [(self.take(one), bool(_OF_SYSTEM.fullmatch(one))) for one in sorted(self._unread)]
 
     def entries(self, name: str) -> Iterator[tuple[int, object]]:
         """Yield the entries of the list in a file, each with its line. Raise `BadFile` if the file
         is damaged."""
         try:
-            with TextIOWrapper(self._open(self._root + name), encoding="utf-8-sig") as file:
+            with TextIOWrapper(self._open(name), encoding="utf-8-sig") as file:
                 yield from _ListReader(file).entries()
         except BadValue as fault:
             raise BadFile(str(fault)) from None
+        except OSError as error:
+            raise BadFile(f"The file cannot be read: {error.strerror}.") from None
         except _DAMAGE as error:
             raise BadFile(f"The file is damaged: {error}. Download the export again.") from None
 
@@ -111,7 +146,9 @@ class Archive:
                 " no export of Slack does. If you trust it, unpack it, and name the folder."
             )
         self._entries = {_name_of(one): one for one in entries}
-        return list(self._entries)
+        if len(self._entries) < len(entries):
+            raise BadFile("The zip has two files with one name. Unpack it, and name the folder.")
+        return [name for one in self._zip.infolist() if not (name := _name_of(one)).endswith("/")]
 
 
 def plain_folder(name: str) -> str:
@@ -129,25 +166,26 @@ def _name_of(entry: zipfile.ZipInfo) -> str:
 
 
 def _names_below(folder: Path) -> list[str]:
-    """Return the JSON files down to two folders deep. Links to folders are listed too, so that
-    their files cause a fault instead of going missing."""
+    """Return all files. A link to a folder is listed one level deep, so that its files cause a
+    fault instead of going missing."""
     found: list[str] = []
-    level = [""]
-    for _ in range(3):
-        names = [start + name for start in level for name in os.listdir(folder / start)]
-        found += [name for name in names if name.endswith(".json")]
-        level = [f"{name}/" for name in names if (folder / name).is_dir()]
+    starts = [""]
+    while starts:
+        start = starts.pop()
+        with os.scandir(folder / start) as entries:
+            for one in entries:
+                if not one.is_dir():
+                    found.append(start + one.name)
+                elif one.is_symlink():
+                    found += [f"{start}{one.name}/{name}" for name in os.listdir(one)]
+                else:
+                    starts.append(f"{start}{one.name}/")
     return found
 
 
 def _root_of(names: list[str]) -> str:
     """Return the folder of the export with its slash. People often pack it into another folder."""
-    roots = {
-        name.removesuffix(one)
-        for name in names
-        for one in LISTS
-        if name.count("/") <= 1 and name.rpartition("/")[2] == one
-    }
+    roots = {found["root"] or "" for name in names if (found := _LIST.fullmatch(name))}
     if "" in roots:
         return ""
     if len(roots) > 1:

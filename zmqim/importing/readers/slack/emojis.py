@@ -1,66 +1,57 @@
-"""Translates Slack's names of emojis, such as `+1::skin-tone-3`."""
+"""Translates Slack's names of emojis, such as `+1::skin-tone-3`.
+
+The names are those of the project emoji-data by Cal Henderson (MIT License), which the package
+emoji-data-python ships.
+"""
 
 from __future__ import annotations
 
 import re
-import unicodedata
-from contextlib import suppress
+from functools import cache
+from importlib import import_module
 from typing import Final
 
-from rich.emoji import Emoji, NoEmoji
-
-_NAME: Final = re.compile(r"([a-z0-9_+-]+)(?:::skin-tone-([2-6]))?")
-_FLAG: Final = re.compile("flag-([a-z]{2})|(cn|de|es|fr|gb|it|jp|kr|ru|us)")
+_NAME: Final = re.compile(r"([a-z0-9_+-]+)(?:::skin-tone-([2-6])(?:-([2-6]))?)?")
 _FIRST_TONE: Final = 0x1F3FB
 """The modifier for skin-tone-2."""
-_FIRST_FLAG_LETTER: Final = 0x1F1E6
-_AS_PICTURE: Final = "\ufe0f"
-_OWN_NAMES: Final = {
-    "beetle": "🪲",
-    "champagne": "🍾",
-    "egg": "🥚",
-    "face_palm": "🤦",
-    "first_place_medal": "🥇",
-    "hotdog": "🌭",
-    "man_in_tuxedo": "🤵\u200d♂\ufe0f",
-    "medal": "🏅",
-    "satellite": "🛰\ufe0f",
+_FURTHER_NAMES: Final = {
+    "face_with_bags_under_eyes": "\U0001fae9",
+    "fingerprint": "\U0001fac6",
+    "flag-sark": "\U0001f1e8\U0001f1f6",
+    "harp": "\U0001fa89",
+    "leafless_tree": "\U0001fabe",
+    "root_vegetable": "\U0001fadc",
+    "shovel": "\U0001fa8f",
     "simple_smile": "🙂",
-    "spock-hand": "🖖",
-    "sun_behind_cloud": "🌥\ufe0f",
-    "the_horns": "🤘",
-    "upside_down_face": "🙃",
-    "zipper_mouth_face": "🤐",
+    "splatter": "\U0001fadf",
 }
-"""The names that the library lacks, or gives to another emoji."""
+"""The emojis of Unicode 16, which the package lacks, and one old name of Slack's own."""
 
 
 def emoji_of(name: str) -> str | None:
     """Return the emoji with this name, or None for an unknown one, such as a workspace's own."""
     found = _NAME.fullmatch(name)
-    emoji = found and _without_tone(found[1])
-    if not found or not emoji:
+    if found is None:
         return None
+    table, plain = _table(), found[1]
     if found[2]:
-        tone = chr(_FIRST_TONE + int(found[2]) - 2)
-        return emoji[0] + tone + emoji[1:].removeprefix(_AS_PICTURE)
-    # Without the selector, a narrow sign such as the heart shows as a black letter.
-    is_narrow = len(emoji) == 1 and unicodedata.east_asian_width(emoji) != "W"
-    return emoji + _AS_PICTURE if is_narrow else emoji
+        first, second = [
+            f"{_FIRST_TONE + int(one or found[2]) - 2:X}" for one in found.groups()[1:]
+        ]
+        # A picture of two people has a tone for each, but some have a short form for equal tones.
+        if toned := table.get(f"{plain}:{first}-{second}") or table.get(f"{plain}:{first}"):
+            return toned
+    return table.get(plain)
 
 
-def _without_tone(name: str) -> str | None:
-    if name in _OWN_NAMES:
-        return _OWN_NAMES[name]
-    if flag := _FLAG.fullmatch(name):
-        letters = flag[1] or flag[2]
-        return "".join([chr(_FIRST_FLAG_LETTER + ord(one) - ord("a")) for one in letters])
-    for spelling in (name, name.replace("-", "_")):
-        with suppress(NoEmoji):
-            return str(Emoji(spelling))
-    # Slack names most newer emojis as Unicode does.
-    with suppress(KeyError):
-        emoji = unicodedata.lookup(name.replace("_", " "))
-        if len(emoji) == 1 and "\U0001f7e0" <= emoji <= "\U0001faff":
-            return emoji
-    return None
+@cache
+def _table() -> dict[str, str]:
+    """Return the emojis by `name` and by `name:TONES`."""
+    table = dict(_FURTHER_NAMES)
+    # The package parses its whole table as it loads, which no other import should pay for.
+    for emoji in import_module("emoji_data_python").emoji_data:
+        for name in emoji.short_names:
+            table[name] = emoji.char
+            for tones, toned in emoji.skin_variations.items():
+                table[f"{name}:{tones}"] = toned.char
+    return table

@@ -1,271 +1,193 @@
-"""Turns the users, conversations and messages of an export into records.
+"""Reads all exports of one import together, and turns their users and conversations into records.
 
-Users and channels keep Slack's ids, because names change between two exports. A message's id is its
-`ts`, which is unique in its conversation.
+Users and channels keep Slack's ids, because names change between two exports. The export with the
+latest message comes first, so its members, names and texts count.
 """
 
 from __future__ import annotations
 
-import re
-from collections.abc import Iterator
-from contextlib import closing
-from pathlib import Path
-from typing import Final, NamedTuple, TypeVar
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from functools import partial
+from sys import intern
+from typing import Any, Final
 
 import msgspec
 
-from zmqim.chat.features.profiles.model import TITLE_CHARACTERS_MAX
 from zmqim.chat.roles import MEMBER, OWNER
-from zmqim.formats.names import plain_line
-from zmqim.importing.notes import (
-    ATTACHMENTS_LEFT_OUT,
-    FOLDERS_LEFT_OUT,
-    LINKS_LEFT_OUT,
-    NAMES_KEPT,
-    NOTICES_LEFT_OUT,
-    REACTIONS_UNNAMED,
-    THIRD_LEFT_OUT,
-    VERSIONS_LEFT_OUT,
+from zmqim.importing import notes
+from zmqim.importing.readers.faults import BadFile, BadValue, shown
+from zmqim.importing.readers.slack.archive import LISTS, USER_LISTS, Archive, plain_folder
+from zmqim.importing.readers.slack.chats import Chat
+from zmqim.importing.readers.slack.messages import FolderReader, ms_of
+from zmqim.importing.readers.slack.shapes import (
+    CONVERSATION_FIELDS,
+    PROFILE_FIELDS,
+    USER_FIELDS,
+    Conversation,
+    SlackUser,
+    converted,
+    name_in,
+    note_fields,
+    note_names,
+    other_fields,
+    title_of,
 )
-from zmqim.importing.readers.faults import BadFile, shown
-from zmqim.importing.readers.fields import name_of, with_file_name
-from zmqim.importing.readers.slack.archive import LISTS, Archive, plain_folder
-from zmqim.importing.readers.slack.emojis import emoji_of
-from zmqim.importing.readers.slack.texts import PlainText
-from zmqim.importing.readers.text_files import whole_characters
-from zmqim.importing.records import Group, Member, Message, Reaction, Record, User
+from zmqim.importing.records import Group, Member, Record, User
 from zmqim.importing.report import Report
 
-_NOTICES: Final = ("channel_join", "channel_leave", "group_join", "group_leave")
-_VERSIONS: Final = ("message_changed", "message_deleted")
-_SLACKBOT: Final = "USLACKBOT"
-_TS: Final = re.compile(r"(\d{9,10})(?:\.(\d{1,9}))?", re.ASCII)
-_DEPTH_USED: Final = 4
-"""The deepest text that the reader uses is a user of a reaction."""
-_T = TypeVar("_T")
+_PUBLIC: Final = "channels.json"
+_DIRECT: Final = "dms.json"
 
 
-class _Profile(msgspec.Struct):
-    name: str | None = None
-    display_name: str | None = None
-    real_name: str | None = None
+class SlackReader:
+    """Reads the exports of one import."""
 
-
-class _User(_Profile, kw_only=True):
-    id: str
-    profile: _Profile | None = None
-
-
-class _Conversation(msgspec.Struct):
-    id: str
-    name: str | None = None
-    creator: str | None = None
-    members: list[str] | None = None
-
-
-class _Reaction(msgspec.Struct):
-    name: str
-    users: list[str] | None = None
-    count: int = 0
-
-
-class _Attachment(msgspec.Struct):
-    name: str | None = None
-    text: str | None = None
-    fallback: str | None = None
-
-
-class _Message(msgspec.Struct):
-    ts: str
-    subtype: str | None = None
-    user: str | None = None
-    user_profile: _Profile | None = None
-    bot_id: str | None = None
-    bot_profile: _Profile | None = None
-    username: str | None = None
-    text: str | None = None
-    thread_ts: str | None = None
-    reactions: list[_Reaction] | None = None
-    file: _Attachment | None = None
-    files: list[_Attachment] | None = None
-    attachments: list[_Attachment] | None = None
-
-
-class _Place(NamedTuple):
-    """A channel, or else the users of a direct chat."""
-
-    channel: str
-    pair: tuple[str, ...] = ()
-
-    def to(self, uid: str) -> str | None:
-        """Return `to` for a record of this user, or None for a third party in a direct chat."""
-        if self.channel:
-            return ""
-        if uid not in self.pair:
-            return None
-        return self.pair[-1] if uid == self.pair[0] else self.pair[0]
-
-
-def read_slack(path: Path, report: Report) -> Iterator[Record]:
-    """Yield the records of an export, and report its faults. Raise `BadFile` if this is no
-    export."""
-    with closing(Archive(path)) as archive:
-        yield from _Export(archive, name_of(path), report).records()
-
-
-class _Export:
-    def __init__(self, archive: Archive, source: str, report: Report) -> None:
-        self._archive = archive
-        self._source = source
+    def __init__(self, report: Report) -> None:
         self._report = report
         self._users: dict[str, str] = {}
         self._channels: dict[str, str] = {}
-        self._places: dict[str, _Place] = {}
-        """The conversations by the names of their folders."""
+        self._chats: dict[str, Chat] = {}
+        self._folders: dict[tuple[int, str, str], Chat] = {}
+        """The conversations by their export, their workspace, and the name of their folder."""
 
-    def records(self) -> Iterator[Record]:
-        files = self._archive.top_files
-        for users in [one for one in ("users.json", "org_users.json") if one in files]:
-            for source, line, user in self._entries(users, _User):
-                yield from self._new_user(source, line, user.id, _name_in(user.profile, user))
-        for name in [one for one in LISTS if one in files]:
-            for source, line, conversation in self._entries(name, _Conversation):
-                yield from self._conversation(source, line, conversation, name == "dms.json")
-        for folder, days in self._archive.days.items():
-            place = self._places.get(folder)
-            if place is None:
-                self._report.skip_file(FOLDERS_LEFT_OUT, self._source, shown(folder))
+    def records(self, archives: Sequence[Archive]) -> Iterator[Record]:
+        """Yield the records of the exports, and report their faults and their other files."""
+        if len(archives) > 1:  # Of two with the same last message, the one named later is newer.
+            archives = sorted(archives, key=_last_ms)[::-1]
+        for number, archive in enumerate(archives):
+            for workspace in archive.workspaces:
+                for name in archive.present(workspace, USER_LISTS):
+                    yield from self._read(archive, workspace + name, self._user)
+                for name in archive.present(workspace, LISTS):
+                    convert = partial(self._conversation, number, workspace, name)
+                    yield from self._read(archive, workspace + name, convert)
+        for number, archive in enumerate(archives):
+            yield from self._messages(number, archive)
+            for source, is_of_system in archive.unread():
+                reason = notes.SYSTEM_FILES if is_of_system else notes.OTHER_FILES
+                self._report.skip_file(reason, source, "The import does not read this file.")
+        for chat in self._chats.values():
+            for uid in chat.further_members():
+                if chat.is_private:
+                    text = f"{uid!r} in {chat.channel!r}."
+                    self._report.note(notes.WRITERS, chat.source, chat.line, text)
+                yield Member(chat.source, chat.line, chat.channel, uid, _role(uid, chat))
+
+    def _messages(self, number: int, archive: Archive) -> Iterator[Record]:
+        for (workspace, folder), days in archive.days.items():
+            # An organisation lists a channel of several workspaces beside them.
+            chat = self._folders.get((number, workspace, folder)) or self._folders.get(
+                (number, archive.workspaces[0], folder)
+            )
+            if chat is None:
+                for day in days:
+                    self._report.skip_file(notes.FOLDERS_LEFT_OUT, archive.take(day), shown(folder))
                 continue
+            reader = FolderReader(chat, self._users, self._channels, self._report)
             for day in days:
-                for source, line, message in self._entries(day, _Message):
-                    yield from self._message(source, line, message, place)
+                yield from self._read(archive, day, reader.records_of)
 
-    def _entries(self, name: str, shape: type[_T]) -> Iterator[tuple[str, int, _T]]:
-        source = whole_characters(f"{self._source}/{name}")
-        self._report.open_file(source)
+    def _read(
+        self, archive: Archive, name: str, convert: Callable[[str, int, Any], list[Record]]
+    ) -> Iterator[Record]:
+        report, source = self._report, archive.take(name)
+
+        def records_of(line: int, entry: object) -> list[Record]:
+            try:
+                return convert(source, line, entry)
+            except msgspec.ValidationError as error:
+                report.fault(source, line, f"Slack writes no such entry: {error}.")
+            except BadValue as fault:
+                report.fault(source, line, str(fault))
+            return []
+
+        report.open_file(source)
         try:
-            for line, entry in self._archive.entries(name):
-                try:
-                    yield source, line, _converted(entry, shape)
-                except msgspec.ValidationError as error:
-                    self._report.fault(source, line, f"Slack writes no such entry: {error}.")
+            yield from report.entries(archive.entries(name), records_of)
         except BadFile as fault:
-            self._report.fault(source, fault.line, str(fault))
+            report.fault(source, fault.line, str(fault))
 
-    def _new_user(self, source: str, line: int, uid: str, name: str) -> Iterator[Record]:
-        if uid and uid not in self._users:
-            self._users[uid] = name = _title(name)
-            yield User(source, line, uid, name)
+    def _user(self, source: str, line: int, entry: Any) -> list[Record]:
+        report, found = self._report, converted(entry, SlackUser)
+        if found.id in self._users:
+            report.skip(
+                notes.REPEAT, source, line, f"The user {found.id!r} is also in another list."
+            )
+            return []
+        note_fields(report, source, line, entry, USER_FIELDS)
+        details = other_fields(entry.get("profile") or {}, PROFILE_FIELDS)
+        note_names(report, notes.DETAILS, source, line, details)
+        if found.deleted:
+            report.note(notes.DEACTIVATED, source, line, f"The user {found.id!r}.")
+        self._users[found.id] = name = title_of(name_in(found.profile, found))
+        return [User(source, line, found.id, name)]
 
     def _conversation(
-        self, source: str, line: int, found: _Conversation, is_direct: bool
-    ) -> Iterator[Record]:
-        members = tuple(dict.fromkeys(found.members or ()))
-        if is_direct and 1 <= len(members) <= 2:
-            place = _Place("", members)
+        self, number: int, workspace: str, listed_in: str, source: str, line: int, entry: Any
+    ) -> list[Record]:
+        report, found = self._report, converted(entry, Conversation)
+        members = [intern(uid) for uid in dict.fromkeys(found.members or ())]
+        records: list[Record] = []
+        chat = self._chats.get(found.id)
+        if chat is not None:
+            report.skip(notes.REPEAT, source, line, f"{found.id!r} is also in {chat.source}.")
+        elif listed_in == _DIRECT and 1 <= len(members) <= 2:
+            chat = self._chats[found.id] = Chat(source, line, "", set(members), number)
+            note_fields(report, source, line, entry, CONVERSATION_FIELDS)
+            report.used()
         else:
-            place = _Place(found.id)
-            self._channels[found.id] = name = _title(found.name or "")
-            yield Group(source, line, found.id, name)
-            for uid in members:
-                yield Member(source, line, found.id, uid, OWNER if uid == found.creator else MEMBER)
-        self._places[found.id] = self._places[plain_folder(found.name or found.id)] = place
+            chat = Chat(source, line, found.id, set(), number, found.creator or "")
+            chat.is_private = listed_in != _PUBLIC or bool(found.is_private)
+            chat.admits_writers = bool(found.is_archived) and not (chat.is_private and members)
+            self._chats[found.id], self._channels[found.id] = chat, title_of(found.name or "")
+            note_fields(report, source, line, entry, CONVERSATION_FIELDS)
+            group = Group(source, line, found.id, self._channels[found.id])
+            group.is_archived = bool(found.is_archived)
+            # Slack can empty the list of a channel that it archives.
+            group.has_all_members = (
+                chat.is_private if found.is_archived else found.members is not None
+            )
+            records.append(group)
+        for folder in dict.fromkeys([found.id, plain_folder(found.name or found.id)]):
+            other = self._folders.get((number, workspace, folder), chat)
+            if other is not chat:
+                text = f"{found.id!r} has the folder {shown(folder)}, as has one in {other.source}."
+                report.note(notes.SHARED_FOLDER, source, line, text)
+            # Of two, the private one gets the messages, because the other would show them.
+            is_kept = other.is_private and not chat.is_private
+            self._folders[number, workspace, folder] = other if is_kept else chat
+        return records + self._members(number, source, line, chat, members)
 
-    def _message(self, source: str, line: int, found: _Message, place: _Place) -> Iterator[Record]:
-        note, named = self._report.note, f"message {shown(found.ts)}"
-        if found.subtype in _NOTICES or found.subtype in _VERSIONS:
-            kind = NOTICES_LEFT_OUT if found.subtype in _NOTICES else VERSIONS_LEFT_OUT
-            self._report.skip(kind, source, line, named)
-            return
-        time = _TS.fullmatch(found.ts)
-        if time is None:
-            self._report.fault(source, line, f"The `ts` {shown(found.ts)} is no time.")
-            return
-        uid, is_deleted = found.user or found.bot_id or "", found.subtype == "tombstone"
-        if is_deleted and place.to(uid) is None:
-            uid = place.pair[0]  # Slack names its own bot as the sender of a deleted root.
-        to = place.to(uid)
-        if to is None:
-            self._report.skip(THIRD_LEFT_OUT, source, line, named)
-            return
-        name = _name_in(found.user_profile, found.bot_profile) or found.username or ""
-        yield from self._new_user(source, line, uid, "Slackbot" if uid == _SLACKBOT else name)
-        plain = PlainText("" if is_deleted else _text_in(found), self._users, self._channels)
-        files = [] if is_deleted else found.files or ([found.file] if found.file else [])
-        for file in files:
-            plain.text = with_file_name(plain.text, file.name or "")
-        for _ in range(len(files) or plain.file_links):
-            note(LINKS_LEFT_OUT, source, line, named)
-        if found.attachments and (found.text or not plain.text) and not is_deleted:
-            note(ATTACHMENTS_LEFT_OUT, source, line, named)
-        yield Message(
-            source,
-            line,
-            id=found.ts,
-            uid=uid,
-            time_ms=int(time[1] + (time[2] or "").ljust(3, "0")[:3]),
-            channel=place.channel,
-            to=to,
-            text=plain.text,
-            thread="" if found.thread_ts == found.ts else found.thread_ts or "",
-            mentions=tuple(plain.mentions),
-            mentions_all=plain.mentions_all,
-            deleted=is_deleted,
-        )
-        for reaction in () if is_deleted else found.reactions or ():
-            yield from self._reactions(source, line, found.ts, reaction, place)
-
-    def _reactions(
-        self, source: str, line: int, ts: str, found: _Reaction, place: _Place
-    ) -> Iterator[Record]:
-        note, users = self._report.note, found.users or []
-        emoji = emoji_of(found.name)
-        if emoji is None:
-            emoji = f":{found.name}:"
-            note(NAMES_KEPT, source, line, shown(emoji))
-        if found.count > len(users):
-            note(REACTIONS_UNNAMED, source, line, f"{found.count - len(users)} on {shown(ts)}")
-        for uid in users:
-            to = place.to(uid)
-            if to is None:
-                self._report.skip(THIRD_LEFT_OUT, source, line, f"a reaction to {shown(ts)}")
+    def _members(
+        self, number: int, source: str, line: int, chat: Chat, members: list[str]
+    ) -> list[Record]:
+        records: list[Record] = []
+        for uid in members if chat.channel else ():
+            if uid in chat.members:
+                text = f"The member {uid!r} of {chat.channel!r} is also in {chat.source}."
+                self._report.skip(notes.REPEAT, source, line, text)
+            elif number != chat.export:
+                text = f"{uid!r} in {chat.channel!r}."
+                self._report.skip(notes.FORMER_MEMBERS, source, line, text)
             else:
-                yield Reaction(source, line, ts, uid, emoji, place.channel, to)
+                chat.members.add(uid)
+                records.append(Member(source, line, chat.channel, uid, _role(uid, chat)))
+        return records
 
 
-def _converted(entry: object, shape: type[_T]) -> _T:
-    """Return an entry as a struct whose texts are valid Unicode."""
-    try:
-        found = msgspec.convert(entry, shape)
-        msgspec.msgpack.encode(found)
-    except UnicodeEncodeError:
-        return msgspec.convert(_with_whole_characters(entry, _DEPTH_USED), shape)
-    return found
+def _role(uid: str, chat: Chat) -> str:
+    return OWNER if uid == chat.creator else MEMBER
 
 
-def _with_whole_characters(value: object, depth: int) -> object:
-    if isinstance(value, str):
-        return whole_characters(value)
-    if isinstance(value, list) and depth:
-        return [_with_whole_characters(one, depth - 1) for one in value]
-    if isinstance(value, dict) and depth:
-        return {
-            whole_characters(key): _with_whole_characters(one, depth - 1)
-            for key, one in value.items()
-        }
-    return value
-
-
-def _name_in(*profiles: _Profile | None) -> str:
-    names = [(one.display_name or one.real_name or one.name) for one in profiles if one]
-    return next(filter(None, names), "")
-
-
-def _title(name: str) -> str:
-    return plain_line(name)[:TITLE_CHARACTERS_MAX]
-
-
-def _text_in(message: _Message) -> str:
-    """Return the text. A bot often has its text only in attachments."""
-    parts = [one.fallback or one.text for one in message.attachments or ()]
-    return message.text or "\n".join(filter(None, parts))
+def _last_ms(archive: Archive) -> int:
+    """Return the time of the export's last message. The later reading reports what is wrong."""
+    last_days = [days[-1] for days in archive.days.values()]
+    latest = max([name.rpartition("/")[2] for name in last_days], default="")
+    last_ms = 0
+    for name in [one for one in last_days if one.endswith(latest)]:
+        with suppress(BadFile, BadValue):
+            for _, entry in archive.entries(name):
+                if isinstance(entry, dict):
+                    last_ms = max(last_ms, ms_of(str(entry.get("ts"))))
+    return last_ms

@@ -10,7 +10,7 @@ from zmqim.importing.readers.slack.emojis import emoji_of
 
 _MARK: Final = re.compile(
     r"<(?P<target>[^<>|]+)(?:\|(?P<label>[^<>]*))?>"
-    r"|(?<![A-Za-z0-9]):(?P<emoji>[a-z0-9_+-]{1,80}(?:::skin-tone-[2-6])?):(?![A-Za-z0-9])"
+    r"|(?<![A-Za-z0-9]):(?P<emoji>[a-z0-9_+-]{1,80}(?:::skin-tone-[2-6](?:-[2-6])?)?):(?![A-Za-z0-9])"
     r"|(?P<code>```|`)"
 )
 _FILE_LINK: Final = re.compile(
@@ -46,6 +46,8 @@ class PlainText:
             if name not in self.mentions:
                 self.mentions.append(name)
             return "@" + (self._users.get(name) or label or name)
+        if target[0] == ":":  # An emoji of a block, which can touch a letter.
+            return emoji_of(name) or f":{name}:"
         if target[0] == "#":
             return "#" + (self._channels.get(name) or label or name)
         if target in _EVERYBODY:

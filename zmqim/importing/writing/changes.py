@@ -1,0 +1,164 @@
+"""Compares the input with a channel that the backup has: who has left, and what was edited or
+deleted since."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+from itertools import zip_longest
+from typing import Final
+
+from zmqim.chat.features.changes.model import Changed, EditMessage, RecallMessage
+from zmqim.chat.features.conversations.model import DeriveConversations
+from zmqim.chat.features.history.rows import is_deleted
+from zmqim.chat.features.members.model import RemoveMembers
+from zmqim.chat.features.messages.model import decode_send
+from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.machine.rows.keys import MEMBER_TAG
+from zmqim.chat.operations import decode_operation
+from zmqim.importing import notes
+from zmqim.importing.records import Group, Member, Message
+from zmqim.importing.writing.channel_import import ChannelImport
+from zmqim.importing.writing.parts import PART_BYTES_MIN, parts_of
+from zmqim.importing.writing.payloads import payload_of
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX, PAYLOAD_BYTES_MAX
+
+_DELETION: Final = None
+"""Stands in the place of a new payload."""
+
+
+class Leavers:
+    """The stored members of one channel whom the input does not list."""
+
+    def __init__(self, work: ChannelImport) -> None:
+        self._work = work
+        self._list: Group | Member | None = None
+        """The first record of the input's list, until the members are compared."""
+        self._is_whole = False
+
+    def listing(self, records: Iterable[Group | Member]) -> Iterator[Group | Member]:
+        """Yield the records, and remember whom they list."""
+        scratch = self._work.job.scratch
+        for record in records:
+            is_whole = isinstance(record, Group) and record.has_all_members
+            if self._list is None and (is_whole or isinstance(record, Member)):
+                scratch.execute("DELETE FROM listed")
+                self._list = record
+            self._is_whole |= is_whole
+            if isinstance(record, Member):
+                scratch.execute("INSERT OR IGNORE INTO listed VALUES (?)", (record.uid,))
+            yield record
+
+    def settle(self, *, has_news: bool) -> None:
+        """Remove or note these members, once. With `has_news`, a new message follows.
+
+        A table may list only some members. And without a new message, the input may be older than
+        the backup. In both cases only the operator knows whether somebody has left.
+        """
+        work, first = self._work, self._list
+        if first is None:
+            return
+        self._list = None
+        is_sure = self._is_whole and has_news
+        removes = (is_sure or work.job.applies_changes) and not work.obstacle("")
+        reason = notes.LEAVERS if removes else notes.STAYERS
+        for uids in self._unlisted():
+            for uid in uids:
+                work.note(reason, first, f"The member {uid!r}")
+            if removes and uids:
+                self._remove(uids)
+
+    def _unlisted(self) -> Iterator[list[str]]:
+        work, after = self._work, ""
+        sets, query = work.tables.sets, "SELECT 1 FROM listed WHERE uid = ?"
+        while rows := sets.rows(MEMBER_TAG, work.log.channel, after, MEMBERS_PER_ENTRY_MAX):
+            yield [
+                uid
+                for uid, _ in rows
+                if sets.is_member(work.log.channel, uid)
+                and not work.job.scratch.execute(query, (uid,)).fetchone()
+            ]
+            after = rows[-1][0]
+
+    def _remove(self, uids: list[str]) -> None:
+        work, target = self._work, self._work.job.target
+        for derived in target.apply(work.tables, RemoveMembers(*work.name, uids)).derived:
+            operation = decode_operation(derived.operation)
+            if isinstance(operation, DeriveConversations):  # The others are events for devices.
+                target.apply(target.at(derived.route_key), operation)
+
+
+class LaterChanges:
+    """The edits and deletions of one channel's stored messages."""
+
+    def __init__(self, work: ChannelImport) -> None:
+        self._work = work
+        self._has_waiting = False
+
+    def compare(self, message: Message, sequence: int) -> None:
+        """Count a message that the channel has. Note or plan what differs in the input."""
+        work = self._work
+        changes = self._changes(message, sequence)
+        subject = f"The {'deletion' if message.deleted else 'text'} of {message.id[:80]!r}"
+        if changes == []:
+            work.job.report.took(message)
+        elif changes is None or not work.job.applies_changes or work.obstacle(message.uid):
+            work.note(notes.CHANGED_SINCE, message, subject)
+        else:
+            self._has_waiting = True
+            rows = [(*change, message.source, message.line, subject) for change in changes]
+            work.job.scratch.executemany("INSERT INTO changes VALUES (?, ?, ?, ?, ?)", rows)
+            work.note(notes.APPLIED, message, subject)
+            work.job.report.took(message)
+
+    def apply(self) -> None:
+        """Apply the planned changes. This comes after the reactions, because a change would hide
+        that a user may have removed one."""
+        if not self._has_waiting:
+            return
+        work, scratch = self._work, self._work.job.scratch
+        for sequence, payload, source, line, subject in scratch.execute("SELECT * FROM changes"):
+            channel = work.log.channel
+            message_id = work.tables.messages.get(channel, sequence).message_id
+            change: RecallMessage | EditMessage = RecallMessage(*work.name, message_id, "")
+            if payload is not _DELETION:
+                version = work.tables.changes.state(channel.chan16, sequence).version
+                edit_id = f"import-{work.job.target.hlc}"
+                change = EditMessage(*work.name, message_id, "", b"", payload, version, edit_id)
+            result = work.job.target.apply(work.tables, change).result
+            if isinstance(result, Changed) and result.refusal is not None:
+                text = f"{subject} in {work.name[1]!r}, as {result.text}."
+                work.job.report.tell(notes.CHANGED_SINCE, source, line, text)
+            work.job.target.wrote(len(payload or b""))
+        scratch.execute("DELETE FROM changes")
+
+    def _changes(self, message: Message, sequence: int) -> list[tuple[int, bytes | None]] | None:
+        """Return the new payload for each stored part that differs, or None if no edit can give
+        the input's text."""
+        work, channel = self._work, self._work.log.channel
+        row = work.tables.messages.get(channel, sequence)
+        if is_deleted(row) and not message.deleted:
+            return []
+        may_have_parts = message.deleted or len(row.operation) > PART_BYTES_MIN
+        sequences = work.stored_parts(message, sequence) if may_have_parts else [sequence]
+        if message.deleted:
+            rows = [work.tables.messages.get(channel, one) for one in sequences]
+            return [(one.sequence, _DELETION) for one in rows if not is_deleted(one)]
+        if message.files:  # A payload with files has their random ids.
+            return []
+        root = root_in(decode_send(row.operation).setting)
+        payloads = [payload_of(message, root, [])]
+        if len(payloads[0]) > PAYLOAD_BYTES_MAX:
+            payloads = [payload_of(part, root, []) for part in parts_of(message)]
+        if len(payloads) > len(sequences) or len(payloads[0]) > PAYLOAD_BYTES_MAX:
+            return None
+        changes: list[tuple[int, bytes | None]] = []
+        for one, payload in zip_longest(sequences, payloads, fillvalue=_DELETION):
+            assert one is not None, "the channel has a part for each payload"
+            row = work.tables.messages.get(channel, one)
+            if is_deleted(row):
+                continue
+            edited, _ = work.tables.changes.shown(channel.chan16, row, "", 0)
+            # The first text is no change: a user has edited the message in the cluster.
+            if payload not in [decode_send(each.operation).payload for each in (row, edited)]:
+                changes.append((one, payload))
+        return changes
