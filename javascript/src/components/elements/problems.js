@@ -65,7 +65,7 @@ async function causeOf({ problem: error, meAddress }, wasOnline, signal) {
   if (error.code !== "unreachable" && error.code !== "no_socket") return described(error);
   const ask = (path, options) => probe(new URL(path, `${meAddress}/`), options, signal);
   // Without CORS the page cannot read the answer, but learns that there is one.
-  const isThere = Boolean(await ask("client/errors.js", { mode: "no-cors" }));
+  const isThere = Boolean(await ask("client/index.js", { mode: "no-cors" }));
   if (error.code === "no_socket")
     return isThere && (await ask("../readyz"))?.status !== 503 ? described(error) : lost;
   if (!isThere) {
