@@ -49,6 +49,12 @@ CLICK = """registration.getNotifications().then(([notification]) => new Promise(
   const event = new NotificationEvent("notificationclick", { notification });
   dispatchEvent(Object.assign(event, { waitUntil }));
 }))"""
+PUSH = """notice => new Promise(waitUntil => {
+  const event = new PushEvent("push", { data: JSON.stringify(notice) });
+  dispatchEvent(Object.assign(event, { waitUntil }));
+})"""
+IS_VISIBLE = """clients.matchAll({ type: "window", includeUncontrolled: true })
+  .then(tabs => tabs.some(tab => tab.visibilityState === "visible"))"""
 AS_SAFARI = """
 Object.defineProperty(navigator, "userAgent", { value: "AppleWebKit/605.1.15 Safari/604.1" });
 const showWithTag = registration.showNotification;
@@ -199,9 +205,9 @@ def test_a_recall_spares_a_later_message_and_a_user_who_looks_at_the_chat(ben):
     recall = {"body": "Message recalled", "message_seq": 1, "recalled": True}
     for sender, more in (("ann", {"body": "later", "message_seq": 2}), ("ann", recall)):
         notice = {"title": sender, "channel_id": sender, "channel_type": 1, "badge": 1, **more}
-        worker.run(f"showInTurn({json.dumps(notice)})")
-    worker.wait("isHidden().then(hidden => !hidden)")
-    worker.run(f"showInTurn({json.dumps(notice | {'channel_id': 'dan'})})")
+        worker.run(f"({PUSH})({json.dumps(notice)})")
+    worker.wait(IS_VISIBLE)
+    worker.run(f"({PUSH})({json.dumps(notice | {'channel_id': 'dan'})})")
     worker.wait(f"{SHOWN}.then(all => String(all) === 'ann,later')")
     assert (worker.run("shownCount"), worker.errors) == (3, [])
 
