@@ -50,7 +50,9 @@ Exit codes:
 
 from __future__ import annotations
 
+import atexit
 import errno
+import gc
 import importlib
 import os
 import re
@@ -60,6 +62,7 @@ from collections.abc import Sequence
 from contextlib import nullcontext
 from io import TextIOWrapper
 from pathlib import Path
+from types import ModuleType
 from typing import Any, TextIO
 
 from docopt import DocoptExit, docopt
@@ -134,6 +137,7 @@ def main(argv: Sequence[str] | None = None) -> int:
         _escape_missing_characters()
         # A user who may write to the data folder could replace the keys and the modules in it.
         os.umask(os.umask(0o077) | stat.S_IWOTH)
+        atexit.register(gc.freeze)  # Otherwise Python's last search for garbage delays the end.
     if argv is None and words[:1] == ["apply"] and sys.platform == "linux":
         os.nice(BACKGROUND_NICENESS)  # Lower the priority before the slow imports.
     try:
@@ -234,7 +238,7 @@ def _dispatch(words: list[str]) -> int:
     found = _parsed(__doc__ or "", words, version=version, options_first=True)
     _check_system(found["COMMAND"])
     try:
-        command = importlib.import_module(f"zmqim.commands.{found['COMMAND']}")
+        command = _imported(found["COMMAND"])
     except ImportError as error:
         if error.name not in ("sqlite3", "_sqlite3"):
             raise
@@ -250,6 +254,16 @@ def _dispatch(words: list[str]) -> int:
         code = command.run(arguments)
     assert isinstance(code, int), "a command returns its exit code"
     return code
+
+
+def _imported(command: str) -> ModuleType:
+    """Return the module of a command. The garbage collector pauses, because imports leave it next
+    to nothing to find."""
+    gc.disable()
+    try:
+        return importlib.import_module(f"zmqim.commands.{command}")
+    finally:
+        gc.enable()
 
 
 def _check_system(command: str) -> None:
