@@ -11,7 +11,10 @@ from __future__ import annotations
 import ast
 import os
 import platform
+import shlex
 import subprocess
+import sysconfig
+from functools import cache
 from pathlib import Path
 
 from setuptools import Extension, setup
@@ -99,6 +102,16 @@ DIRECT_CALLS = ("-fvisibility=hidden", "-fno-plt")
 FEWER_WARNINGS = ("-Wno-all",)
 """Options of the C compiler that undo the `-Wall` of Python. In the long files that mypyc writes,
 GCC's search for misleading indentation takes as long as all other work."""
+FEWER_PASSES = (
+    "-fno-tree-ccp", "-fno-tree-fre", "-fno-tree-copy-prop", "-fno-forward-propagate", "-fno-dce",
+    "-fno-compare-elim", "-fno-cprop-registers", "-fno-shrink-wrap", "-fno-split-wide-types",
+    "-fno-combine-stack-adjustments", "-fno-ipa-profile", "-fno-ipa-pure-const",
+    "-fno-ipa-reference", "-fdisable-rtl-combine", "-fdisable-rtl-postreload", "-fdisable-rtl-cse1",
+    "-fira-algorithm=priority", "-fira-region=one", "-ftrack-macro-expansion=0",
+    "--param=ggc-min-heapsize=1000000",
+)  # fmt: skip
+"""Options of GCC for level "g". They save a quarter of its time. The code mostly calls Python, so
+it gains little from these passes."""
 
 
 class BuildWithTopologies(build_py):
@@ -157,6 +170,7 @@ def compiled() -> list[Extension]:
             *extension.extra_compile_args,
             *DIRECT_CALLS,
             *FEWER_WARNINGS,
+            *(FEWER_PASSES if OPTIMIZATION == "g" and _is_gcc() else ()),
         ]
     return extensions + written_in_c()
 
@@ -179,6 +193,12 @@ def modules_of(package: str) -> list[Path]:
     return [
         path for path in found if not any(map(path.match, LEFT_OUT)) and not _has_keywords(path)
     ]
+
+
+@cache
+def _is_gcc() -> bool:
+    compiler = shlex.split(os.environ.get("CC") or sysconfig.get_config_var("CC"))
+    return b"Free Software Foundation" in subprocess.check_output([*compiler, "--version"])
 
 
 def _has_keywords(path: Path) -> bool:
