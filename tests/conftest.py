@@ -112,8 +112,11 @@ def pytest_collection_modifyitems(
 def _keep(
     config: pytest.Config, items: list[pytest.Item], is_chosen: Callable[[pytest.Item], bool]
 ) -> None:
-    config.hook.pytest_deselected(items=[item for item in items if not is_chosen(item)])
-    items[:] = filter(is_chosen, items)
+    chosen, others = [], []
+    for item in items:
+        (chosen if is_chosen(item) else others).append(item)
+    config.hook.pytest_deselected(items=others)
+    items[:] = chosen
 
 
 def pytest_collection_finish() -> None:

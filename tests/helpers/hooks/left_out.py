@@ -12,6 +12,7 @@ import os
 import shutil
 import subprocess
 import tempfile
+from collections.abc import Callable
 from functools import cache
 from importlib.util import find_spec
 from pathlib import Path
@@ -58,11 +59,16 @@ def apply(items: list[pytest.Item]) -> None:
         ),
     }
     for item in items:
-        for marker, (is_here, reason) in needs.items():
-            if item.get_closest_marker(marker):
-                item.add_marker("slow")
-                if not is_here():
-                    item.add_marker(pytest.mark.skip(reason=reason))
+        for marker in sorted(needs.keys() & {one.name for one in item.iter_markers()}):
+            is_here, reason = needs[marker]
+            item.add_marker("slow")
+            if not _is_true(is_here):
+                item.add_marker(pytest.mark.skip(reason=reason))
+
+
+@cache
+def _is_true(is_here: Callable[[], bool]) -> bool:
+    return is_here()
 
 
 def summary(terminal: pytest.TerminalReporter) -> None:
