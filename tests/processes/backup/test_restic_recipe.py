@@ -15,7 +15,7 @@ from random import Random
 import pytest
 import yaml
 from helpers.clients.http_calls import Api
-from helpers.machine.restic_key import replace_key
+from helpers.machine.restic_key import create_repository
 from helpers.real.log_archive import backup, following, moment, wait_until
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import ROOT
@@ -50,9 +50,7 @@ class Host:
         path = f"{self.programs}:{RECIPE}:{Path(sys.executable).parent}:{os.environ['PATH']}"
         self.environment = {"PATH": path, "HOME": str(cluster.folder), **self.variables}
         self.command = ["zmqim-backup", str(cluster.data), str(self.folder)]
-        self.run("restic", "init")
-        master_key = self.run("restic", "--quiet", "--no-lock", "cat", "masterkey")
-        replace_key(self.repository, self.variables["RESTIC_PASSWORD"], master_key)
+        create_repository(self.repository, self.variables["RESTIC_PASSWORD"])
 
     def run(self, *words, code=0, environment=None):
         done = subprocess.run(

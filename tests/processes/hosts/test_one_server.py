@@ -5,18 +5,16 @@ has the script's rules, and tests/deployments runs the page with real Compose an
 """
 
 import json
-import os
 import re
 import shlex
 import socket
 import ssl
-import subprocess
 import time
 from contextlib import ExitStack, closing
 from http.client import HTTPSConnection
 
 import pytest
-from helpers.machine.restic_key import replace_key
+from helpers.machine.restic_key import create_repository
 from helpers.machine.servers import Site
 from helpers.repository import ROOT
 from helpers.signed_jwts import signed_jwt
@@ -37,15 +35,6 @@ BARE = "rm /etc/caddy/Caddyfile; install -d -o caddy /var/lib/caddy"
 def command(task):
     found = re.search(rf"(?m)zmqim/deploy/one-server {task}[^`\n]*", PAGE)[0]
     return re.sub(r"s3:\S+", REPOSITORY, found).replace("one-server", "one-server --systemd")
-
-
-def new_repository(folder):
-    """Create a repository whose key opens at once."""
-    restic = ["restic", "--no-cache", "--repo", folder]
-    variables = {"RESTIC_PASSWORD": PASSWORD, "PATH": os.environ["PATH"]}
-    subprocess.check_output([*restic, "init"], env=variables)
-    key = subprocess.check_output([*restic, "cat", "masterkey"], env=variables, text=True)
-    replace_key(folder, PASSWORD, key)
 
 
 class Visitor:
@@ -109,7 +98,7 @@ def check_sockets_count_for_the_true_address(site, visitor):
 def test_the_server_is_public_and_returns_from_its_repository(tmp_path):
     names = {"/etc/hosts": f"127.0.0.1 localhost\n10.0.0.1 {DOMAIN}\n"}
     names["/etc/resolv.conf"] = "nameserver 127.0.0.1\n"
-    new_repository(tmp_path / "repository")
+    create_repository(tmp_path / "repository", PASSWORD)
     with closing(Site(tmp_path / "site", "10.0.0", names)) as site:
         site.run(f"""{BARE}; cp -r {tmp_path}/repository {REPOSITORY}
             mkdir -p $(dirname {OPTIONS}); printf '{NO_AUTHORITY}' > {OPTIONS}""")
