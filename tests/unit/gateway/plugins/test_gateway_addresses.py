@@ -37,6 +37,9 @@ class Quiet:
     def fileno(self) -> int:
         return self._silent.fileno()
 
+    def add(self, question: str, answer: Callable[[], object]) -> None:
+        answer()
+
     def serve(self, status: Callable[[], Mapping[str, object]]) -> None:
         status()
 
