@@ -153,6 +153,7 @@ class Phones:
             yield from handling(register_device(calls, owner, device, 0))
         if uid == "phone-0":
             yield from self._wait_through_crash(uid)
+            yield from self._recall_shown(uid)
         # A user's last message is the one that a lost notification cannot hide behind.
         for number in range(random.choice((2, 4, 8, 25))):
             if self.is_quiet:
@@ -213,6 +214,17 @@ class Phones:
         self._crash()
         self._unreachable = ""
         yield from self._answer(uid, bot, answer, sent)
+
+    def _recall_shown(self, uid: str) -> Steps:
+        """Recall a message that the phone shows, while an earlier one stays unread."""
+        phone, sender = self._history.phones[uid], f"{uid}-buyer"
+        first, _ = yield from self._send_only(uid, sender, b"{}", 0)
+        sent = yield from committing(replace(first, client_msg_no="2"))
+        assert isinstance(sent, Sent), sent
+        phone.allowed.add((uid, sender, sent.sequence))
+        yield 3 * SECOND
+        yield from committing(RecallMessage(_PERSON, first.channel_id, sent.message_id, sender))
+        phone.recalled.add((sender, sent.sequence))
 
     def _send_only(
         self, uid: str, sender: str, payload: bytes, setting: int
