@@ -32,6 +32,7 @@ Options for CSV:
   --members FILE      A table of members, with the columns channel, uid and role.
   --column PAIR       The column of a field, as in text=body. `thread=` leaves a field out.
   --null TEXT         The only text that stands for NULL. Otherwise NULL, \\N and their like do.
+                      Outside of a message's text, NULL and \\N always do.
   --backslash MEANING
                       escape if \\n stands for a line end, as in MySQL's output; otherwise text.
 
@@ -53,6 +54,8 @@ Example:
 
 from __future__ import annotations
 
+import atexit
+import gc
 import os
 from collections.abc import Mapping
 from contextlib import ExitStack
@@ -85,6 +88,7 @@ from zmqim.topology import find, load, without_layout
 def run(arguments: Mapping[str, Any]) -> int:
     """Run `zmqim import`, and return the exit code."""
     os.umask(0o077)
+    atexit.register(gc.freeze)  # This spares Python's last search for garbage.
     choices, accepted = choices_of(arguments), accepted_of(arguments)
     files, members, mapping = input_paths(arguments)
     given = load(find(arguments["--topology"]), key_needed=False)

@@ -11,7 +11,7 @@ import msgspec
 from zmqim.chat.channels import CHANNEL_TYPE_MAX
 from zmqim.chat.roles import GROUP_TYPE, MEMBER
 from zmqim.formats.toml_tables import did_you_mean
-from zmqim.importing.notes import FIELDS_LEFT_OUT, LINKS_LEFT_OUT
+from zmqim.importing.notes import LINKS_LEFT_OUT
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadValue, shown
 from zmqim.importing.readers.local_files import file_below, is_address
@@ -100,14 +100,6 @@ class RecordMaker:
 
     def record_of(self, fields: Fields, line: int) -> Record:
         """Return the record of a line. Raise `BadValue` if a field is missing or wrong."""
-        record, kind = self._record_of(fields, line), fields.kind
-        if _GET_FOREIGN[kind](fields) != _UNSET[kind]:
-            for name in _FOREIGN_FIELDS[kind]:
-                if getattr(fields, name) not in _EMPTY:
-                    self._report.note(FIELDS_LEFT_OUT, self.source, line, f"`{name}` of a {kind}")
-        return record
-
-    def _record_of(self, fields: Fields, line: int) -> Record:
         kind, source = fields.kind, self.source
         channel_type = fields.channel_type or GROUP_TYPE
         if kind == "message":
@@ -189,6 +181,15 @@ class RecordMaker:
             if name is None:
                 name = PurePosixPath(one.path.replace("\\", "/")).name
             message.files += (Attached(str(path), name, one.content_type or "", one.id or ""),)
+
+
+def foreign_fields(fields: Fields) -> list[str]:
+    """Return the fields of a valid line that have a value, but belong to another kind of line."""
+    kind = fields.kind
+    if _GET_FOREIGN[kind](fields) == _UNSET[kind]:
+        return []
+    names = [name for name in _FOREIGN_FIELDS[kind] if getattr(fields, name) not in _EMPTY]
+    return [f"`{name}` of a {kind}" for name in names]
 
 
 def name_of(path: Path) -> str:

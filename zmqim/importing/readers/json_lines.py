@@ -11,9 +11,10 @@ from typing import Final
 import msgspec
 
 from zmqim.formats.toml_tables import did_you_mean
+from zmqim.importing.notes import FIELDS_LEFT_OUT
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
-from zmqim.importing.readers.fields import FORMAT_VERSION, Fields, RecordMaker
+from zmqim.importing.readers.fields import FORMAT_VERSION, Fields, RecordMaker, foreign_fields
 from zmqim.importing.readers.text_files import lines_of, whole_characters
 from zmqim.importing.records import Record
 from zmqim.importing.report import Report
@@ -42,7 +43,10 @@ def read_json_lines(
         try:
             fields = _fields_of(line)
             if fields.kind != "format":
-                return [maker.record_of(fields, number)]
+                record = maker.record_of(fields, number)
+                for text in foreign_fields(fields):
+                    report.note(FIELDS_LEFT_OUT, maker.source, number, text)
+                return [record]
             if fields.version != FORMAT_VERSION:
                 raise BadFile(_sentence_of_version(fields.version), number)
             report.used()

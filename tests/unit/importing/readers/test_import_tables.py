@@ -13,7 +13,14 @@ from helpers.read_inputs import MS, Reading, saved
 from hypothesis import given
 from hypothesis import strategies as st
 
-from zmqim.importing.notes import COLUMNS_LEFT_OUT, DECORATION, MAYBE_ERROR, TITLES, WITHOUT_SECONDS
+from zmqim.importing.notes import (
+    COLUMNS_LEFT_OUT,
+    DECORATION,
+    FIELDS_LEFT_OUT,
+    MAYBE_ERROR,
+    TITLES,
+    WITHOUT_SECONDS,
+)
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.inputs import Inputs
 from zmqim.importing.records import Group, Member, Message, Reaction, Read, User
@@ -143,6 +150,11 @@ def test_a_column_for_the_kind_brings_all_records(tmp_path):
     ]
     assert "--column kind=" in found.fault()[1]
     assert Reading(saved(tmp_path, with_column("kind", "text")), columns=(("kind", ""),)).clean()
+
+
+def test_a_cell_of_another_kind_of_row_gets_a_note(tmp_path):
+    found = Reading(saved(tmp_path, "kind,uid,role\nuser,ann,\nuser,bob,admin\n"))
+    assert (list(found.notes), found.partial_lines) == ([FIELDS_LEFT_OUT], [3])
 
 
 def test_a_deletion_is_a_flag_or_a_time(tmp_path):

@@ -42,6 +42,7 @@ _UTF8_NAME: Final = 0x800
 _ENCRYPTED: Final = 0x1
 _DAY: Final = re.compile(r"\d{4}-\d\d-\d\d\.json")
 _SPACE: Final = re.compile(r"\s*")
+_COMMA: Final = re.compile(r",\s*")
 _DAMAGE: Final = (zipfile.BadZipFile, zlib.error, EOFError, NotImplementedError, UnicodeError)
 _decode: Final = json.JSONDecoder().raw_decode
 
@@ -215,9 +216,12 @@ class _ListReader:
             self._take("]")
         else:
             while True:
-                self._next_character()
+                if not self._text.startswith("{", self._place):
+                    self._next_character()
                 yield self._line, self._value()
-                if self._take(",]") == "]":
+                if comma := _COMMA.match(self._text, self._place):  # The usual case, in one step.
+                    self._advance(comma.end())
+                elif self._take(",]") == "]":
                     break
         if self._next_character():
             raise BadFile("The file goes on after the end of its list.", self._line)

@@ -57,20 +57,16 @@ _NO_TEXTS: Final = ("[no preview available]", "This content can't be displayed."
 class Content:
     """The text of one message, and what it leaves out."""
 
-    def __init__(self, text: str, blocks: Any, attachments: list[Any], *, is_typed: bool) -> None:
-        """`is_typed` is True for a person's message, whose rich text only repeats `text`."""
+    def __init__(self, text: str, blocks: Any, attachments: Any) -> None:
         self.unknown_kinds: set[str] = set()
         self.unknown_fields: set[str] = set()
         self.files = 0
         """Number of the files that the text only names."""
         self.has_previews = False
         """True if the text leaves out the preview of a link."""
-        blocks = blocks if isinstance(blocks, list) else [blocks]
-        if text and is_typed:
-            blocks = [one for one in blocks if not _is_rich_text(one)]
         self.text = _with_summary(text, self._text(blocks, 0))
         has_text = bool(self.text)
-        for one in attachments:
+        for one in _list_of(attachments):
             if has_text and _is_preview(one):
                 self.has_previews = True
             else:
@@ -168,6 +164,15 @@ class Content:
         return f"[file: {_escaped(str(name))}]" if name else "[file]"
 
 
+def without_rich_text(blocks: Any) -> list[Any]:
+    """Return the other blocks. The rich text of a person's message only repeats its `text`."""
+    return [
+        one
+        for one in _list_of(blocks)
+        if not isinstance(one, dict) or one.get("type") != "rich_text"
+    ]
+
+
 def _with_summary(summary: str, text: str) -> str:
     """Return both texts, or the one that has all words of the other."""
     if not text:
@@ -178,10 +183,6 @@ def _with_summary(summary: str, text: str) -> str:
     if summary == text or (text_words and text_words in summary_words):
         return summary
     return text if summary_words and summary_words in text_words else f"{summary}\n{text}"
-
-
-def _is_rich_text(block: Any) -> bool:
-    return isinstance(block, dict) and block.get("type") == "rich_text"
 
 
 def _is_preview(found: Any) -> bool:

@@ -11,7 +11,7 @@ from typing import Any, Final
 from zmqim.importing import notes
 from zmqim.importing.readers.faults import BadValue, shown
 from zmqim.importing.readers.fields import with_file_name
-from zmqim.importing.readers.slack.blocks import Content
+from zmqim.importing.readers.slack.blocks import Content, without_rich_text
 from zmqim.importing.readers.slack.chats import Chat
 from zmqim.importing.readers.slack.emojis import emoji_of
 from zmqim.importing.readers.slack.kinds import RULE_OF, Rule
@@ -77,7 +77,7 @@ class FolderReader:
         if rule is Rule.TOMBSTONE:
             note_fields(self._report, *self._at, entry, MESSAGE_FIELDS)
             return self._marker(found, found.user or found.bot_id or "")
-        if rule is Rule.CALL and not (found.text or found.blocks):
+        if rule is Rule.CALL and not (found.text or entry.get("blocks")):
             found.text = "[call]"
         if rule is Rule.WITHHELD:
             self._note(notes.WITHHELD, found)
@@ -85,7 +85,7 @@ class FolderReader:
 
     def _unknown(self, found: SlackMessage, entry: Any) -> list[Record]:
         kind = shown(found.subtype if found.type in (None, "message") else found.type)
-        has_content = found.text or found.blocks or found.attachments or found.files or found.file
+        has_content = any(map(entry.get, ("text", "blocks", "attachments", "files", "file")))
         if found.hidden or not has_content:
             self._report.skip(notes.UNKNOWN_KINDS, *self._at, kind)
             return []
@@ -128,7 +128,7 @@ class FolderReader:
         message = self._bare(found, uid, to)
         records: list[Record] = [message, *self._sender(found, uid)]
         note_fields(self._report, *self._at, entry, MESSAGE_FIELDS)
-        plain = PlainText(self._marked_text(found), self._users, self._channels)
+        plain = PlainText(self._marked_text(found, entry), self._users, self._channels)
         files = found.files or ([found.file] if found.file else [])
         for file in files:
             plain.text = with_file_name(plain.text, file.name or file.title or "")
@@ -158,14 +158,17 @@ class FolderReader:
         self._users[uid] = name = "Slackbot" if uid == _SLACKBOT else title_of(name)
         return [User(*self._at, uid, name)]
 
-    def _marked_text(self, found: SlackMessage) -> str:
+    def _marked_text(self, found: SlackMessage, entry: Any) -> str:
         text = found.text or ""
         comment = found.comment.comment if isinstance(found.comment, Reference) else found.comment
         if comment and comment not in text:
             text = f"{text}\n{comment}" if text else comment
-        if not (found.blocks or found.attachments):
+        blocks, attachments = entry.get("blocks"), entry.get("attachments")
+        if blocks and text and not found.bot_id:
+            blocks = without_rich_text(blocks)
+        if not (blocks or attachments):
             return text
-        content = Content(text, found.blocks, found.attachments or [], is_typed=not found.bot_id)
+        content = Content(text, blocks, attachments)
         if content.unknown_kinds or content.unknown_fields:
             note_names(self._report, notes.TEXT_ONLY, *self._at, content.unknown_kinds)
             note_names(self._report, notes.UNKNOWN_FIELDS, *self._at, content.unknown_fields)

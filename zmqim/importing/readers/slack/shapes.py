@@ -75,7 +75,7 @@ class Reference(msgspec.Struct):
 
 
 class SlackMessage(msgspec.Struct):
-    """An entry of a day: a message or an event."""
+    """An entry of a day: a message or an event. `Content` reads its blocks and attachments."""
 
     ts: str
     type: str | None = None
@@ -91,8 +91,6 @@ class SlackMessage(msgspec.Struct):
     reactions: list[SlackReaction] | None = None
     file: File | None = None
     files: list[File] | None = None
-    blocks: Any = None
-    attachments: list[Any] | None = None
     comment: Reference | str | None = None
     edited: Reference | None = None
     original_ts: str | None = None
@@ -142,7 +140,8 @@ CONVERSATION_FIELDS: Final = Fields(
 )
 MESSAGE_FIELDS: Final = Fields(
     words(
-        "client_msg_id team user_team source_team app_id bot_link icons event_ts channel"
+        "blocks attachments"
+        " client_msg_id team user_team source_team app_id bot_link icons event_ts channel"
         " channel_type reply_count reply_users reply_users_count replies latest_reply"
         " parent_user_id root reply_broadcast last_read unread_count subscribed is_locked upload"
         " upload_reply_to x_files display_as_bot is_intro mrkdwn no_notifications permalink"

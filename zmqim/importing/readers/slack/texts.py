@@ -31,7 +31,7 @@ class PlainText:
         """Number of links to files that the text has lost. They can carry a token."""
         self._users, self._channels = users, channels
         self._is_code = False
-        text = _MARK.sub(self._plain, marked)
+        text = _MARK.sub(self._plain, marked) if "<" in marked or ":" in marked else marked
         self.text = text.replace("&lt;", "<").replace("&gt;", ">").replace("&amp;", "&")
 
     def _plain(self, found: re.Match[str]) -> str:

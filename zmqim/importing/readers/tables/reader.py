@@ -11,10 +11,17 @@ from typing import Final
 import msgspec
 
 from zmqim.formats.words import amount
-from zmqim.importing.notes import COLUMNS_LEFT_OUT, DECORATION, MAYBE_ERROR, TITLES, WITHOUT_SECONDS
+from zmqim.importing.notes import (
+    COLUMNS_LEFT_OUT,
+    DECORATION,
+    FIELDS_LEFT_OUT,
+    MAYBE_ERROR,
+    TITLES,
+    WITHOUT_SECONDS,
+)
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
-from zmqim.importing.readers.fields import KINDS, Fields, RecordMaker
+from zmqim.importing.readers.fields import KINDS, Fields, RecordMaker, foreign_fields
 from zmqim.importing.readers.tables.columns import FIELDS, ID_FIELDS, Columns
 from zmqim.importing.readers.tables.damage import (
     EXPORT_AGAIN,
@@ -69,6 +76,12 @@ class TableReader:
         self._unnamed = {place for place in self._columns.unused_places if not self.names[place]}
         """The columns without a name that have had no value so far."""
         self._ids = {field: IdColumn(field) for field in ID_FIELDS}
+        self._plan = [
+            (field, place, field in _FREE_TEXTS, self._ids.get(field))
+            for field, place in self._columns.places.items()
+        ]
+        """For each field: its column, True for a free text, and the check of an id."""
+        self._doubtful = _ERRORS | (_MAYBE_NULLS if choices.null is None else frozenset())
         self._times = TimeColumn()
         self._may_have_escapes = self._table.separator == "\t"
         self._escape_line = 0
@@ -102,6 +115,9 @@ class TableReader:
         except BadValue as bad:
             self._report.fault(source, line, str(bad))
             return []
+        if not self._columns.kind:  # A table of one kind has only the columns of that kind.
+            for text in foreign_fields(fields):
+                self._report.note(FIELDS_LEFT_OUT, source, line, text)
         if isinstance(record, Message):
             self._times.note(str(fields.time), record.time_ms, line)
         for place in self._columns.unused_places:
@@ -115,14 +131,16 @@ class TableReader:
 
     def _fields_of(self, cells: list[str], line: int) -> Fields:
         fields = Fields(self._columns.kind)
-        for field, place in self._columns.places.items():
+        for field, place, is_free, ids in self._plan:
             cell = cells[place]
             if "\\" in cell:
                 self._note_backslash(cell, line)
-            if field in _FREE_TEXTS:
+            if is_free:
                 setattr(fields, field, cell)
             elif (cell := cell.strip()) and cell not in self._nulls:
-                setattr(fields, field, self._value_of(field, cell, line))
+                if cell in self._doubtful:
+                    raise BadValue(self._sentence_of_doubt(field, cell))
+                setattr(fields, field, ids.id_in(cell, line) if ids else _value_of(field, cell))
         if fields.kind not in KINDS:
             raise BadValue(
                 f"The column for `kind` has {shown(fields.kind)}, and the kinds are"
@@ -141,24 +159,13 @@ class TableReader:
             self._report.note(MAYBE_ERROR, self._maker.source, line, shown(fields.text))
         return fields
 
-    def _value_of(self, field: str, cell: str, line: int) -> object:
-        if cell in _MAYBE_NULLS and self._choices.null is None:
-            raise BadValue(
-                f"The `{field}` {shown(cell)} is ambiguous. Add --null {shown(cell)} if it stands"
-                " for an empty cell, or --null '' if it is a name."
-            )
-        if cell in _ERRORS:
-            raise BadValue(_sentence_of_error(field, cell))
-        if column := self._ids.get(field):
-            return column.id_in(cell, line)
-        if field == "deleted":
-            return _is_deleted(cell)
-        if field in ("payload", "extra"):
-            try:
-                return _decode_raw(cell)
-            except (msgspec.DecodeError, RecursionError) as error:
-                raise BadValue(f"`{field}` is no JSON object: {error}.") from None
-        return cell.lower() if field == "kind" else cell
+    def _sentence_of_doubt(self, field: str, cell: str) -> str:
+        if cell not in _MAYBE_NULLS or self._choices.null is not None:
+            return _sentence_of_error(field, cell)
+        return (
+            f"The `{field}` {shown(cell)} is ambiguous. Add --null {shown(cell)} if it stands for"
+            " an empty cell." + ("" if cell in _ERRORS else " Add --null '' if it is a name.")
+        )
 
     def _check_empty_text(self, fields: Fields) -> None:
         """Raise `BadValue` unless the text stands for NULL beyond doubt."""
@@ -195,6 +202,17 @@ class TableReader:
                 f" {table.stray_quote_line} has a quote in a cell without quotes. Write the table"
                 " as CSV. For the output of MySQL, add --backslash escape.",
             )
+
+
+def _value_of(field: str, cell: str) -> object:
+    if field == "deleted":
+        return _is_deleted(cell)
+    if field in ("payload", "extra"):
+        try:
+            return _decode_raw(cell)
+        except (msgspec.DecodeError, RecursionError) as error:
+            raise BadValue(f"`{field}` is no JSON object: {error}.") from None
+    return cell.lower() if field == "kind" else cell
 
 
 def _sentence_of_error(field: str, cell: str) -> str:
