@@ -290,6 +290,7 @@ FEATURES: Final = {
     "resumes": Feature(0.25, _setting(tracked_apps=True)),
     "threads": Feature(0.15, _threads),
     "reused_groups": Feature(0.45, _setting(reuses_groups=True), "deletes"),
+    "reminders": Feature(0.045, _setting(absentees=4)),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 
@@ -305,6 +306,9 @@ APART: Final = (
     ),
     ("friends_only", ("notifications", "erased_strangers"), "their users write to strangers"),
     ("notifications", ("few_heartbeats", "large"), "their idle gateways cannot run the notifier"),
+    ("reminders", _WRONG_CLOCKS, "the check calculates the due time from the right time"),
+    ("reminders", ("retention", "friends_only"), "strangers write messages that must stay"),
+    ("reminders", ("few_heartbeats", "large"), "their idle gateways cannot send reminders"),
     ("picky_application", ("seals", "removed_webhook"), "its webhook holds the log until the end"),
     ("clock_leaps", ("clock_jumps",), "a jump stands for a leap that a process believes"),
     ("elections", ("moves", "replacing"), "the check knows only the first place of each replica"),
