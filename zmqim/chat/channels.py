@@ -97,6 +97,14 @@ def members_channel(channel_type: int, channel_id: str) -> tuple[int, str]:
     return channel_type, channel_id
 
 
+def has_lives(channel_type: int, channel_id: str) -> bool:
+    """Return True for a group of any type, whose id a new group can take over. A community is none,
+    because its topics keep their messages."""
+    if channel_type in (ChannelType.COMMUNITY, ChannelType.TEMPORARY):
+        return False
+    return not is_topic(channel_type, channel_id) and not named_in(channel_type, channel_id)
+
+
 def uid_list_id(uids: Iterable[str]) -> str:
     """Return the id of the temporary channel for a message to exactly these uids. No uid may
     occur twice."""

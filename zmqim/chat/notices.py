@@ -124,6 +124,8 @@ class NarrowedEvent(DetailedEvent, tag=41, frozen=True):
 
     hidden_from: tuple[str, ...] = ()
     is_hidden_from_all: bool = False
+    floors: tuple[tuple[str, int], ...] = ()
+    """For a deletion: the users who may hear of only its messages above a sequence."""
 
 
 class HintsNotice(Value, tag=42, frozen=True):
@@ -150,13 +152,19 @@ def encode_stream_events(channel_type: int, channel_id: str, events: list[Pushed
 
 def without_details(event: ChannelEvent) -> ChannelEvent:
     """Return the event without its details, for the same receivers."""
-    if isinstance(event, NarrowedEvent) and (event.hidden_from or event.is_hidden_from_all):
+    if isinstance(event, NarrowedEvent) and _narrows(event):
         return replace(event, details=b"")
     kind, name = event.channel_type, event.channel_id
     return ChannelEvent(kind, name, [], event.name, event.hlc, event.body, event.only)
 
 
-def narrowed(event: ChannelEvent, hidden_from: list[str], is_hidden_from_all: bool) -> ChannelEvent:
+def _narrows(event: NarrowedEvent) -> bool:
+    return bool(event.hidden_from or event.is_hidden_from_all or event.floors)
+
+
+def narrowed(
+    event: ChannelEvent, hidden_from: list[str], is_hidden_from_all: bool
+) -> NarrowedEvent:
     """Return the event as a `NarrowedEvent`."""
     wide = _decode_narrowed(encode(event))
     return replace(wide, hidden_from=tuple(hidden_from), is_hidden_from_all=is_hidden_from_all)
@@ -171,7 +179,7 @@ def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
         event = _decode_narrowed(body)
         if not event.name:
             return pushed
-        if event.hidden_from or event.is_hidden_from_all:
+        if _narrows(event):
             return event
         return decode_detailed(body) if event.details else without_details(event)
     except (msgspec.DecodeError, ValueError, RecursionError) as error:

@@ -12,7 +12,7 @@ from helpers.scenarios.push_stage import GROUP, Stage
 from zmqim.background.reminders import plans
 from zmqim.background.reminders.rounds import end_reminders
 from zmqim.chat.channels import canonical_channel_id
-from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.changes.model import EditMessage, RecallMessage
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.reminders.model import PLAN, PLAN_DUE, REMINDERS
@@ -219,3 +219,14 @@ def test_a_switch_off_drops_the_plans_and_lets_the_logs_go(stage):
     stage.switch_on()
     stage.wait(AFTER + 1)
     assert stage.texts("kim") == stage.texts("lee") == []
+
+
+def test_an_edit_that_adds_a_mention_reminds_that_user(stage):
+    stage.commit(AddMembers(GROUP, "edited", ["ann", "added", "other", "fourth"]))
+    sent = stage.say("edited", "for nobody", GROUP)
+    stage.wait(3)
+    payload = b'{"type":1,"content":"for you","mention":{"uids":["added"]}}'
+    edit = {"payload": payload, "edit_id": "1", "moves_mentions": True}
+    stage.commit(EditMessage(GROUP, "edited", sent.message_id, "ann", **edit))
+    stage.wait(2 * AFTER)
+    assert (stage.texts("added"), stage.texts("other")) == ([[["for you"]]], [])

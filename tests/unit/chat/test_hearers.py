@@ -21,7 +21,7 @@ from zmqim.chat.operations import AddMembers, RemoveMembers, SendMessage
 from zmqim.chat.reading.addressing import addressed
 from zmqim.chat.reading.hearers import LEFT_OUT_MAX
 from zmqim.gateway.outbound.event_rates import EVENTS_PER_PERIOD_MAX, PERIOD_MS
-from zmqim.releases import CURRENT, V0_7
+from zmqim.releases import CURRENT, V0_5, V0_7
 from zmqim.wkproto.packets import Event
 
 CROWD = [f"user-{number}" for number in range(LEFT_OUT_MAX + 1)]
@@ -31,10 +31,12 @@ DETAILS = b'{"enabled":true,"details":true}'
 class Group(Partition):
     """The group "g" of ann and bob, which hides its history. ann has written a first message."""
 
-    def __init__(self, release=CURRENT):
+    def __init__(self, release=CURRENT, members=()):
         super().__init__()
         self.apply(RaiseVersion(release.log_version))
         self.apply(ChangeGroup(2, "g", "", "create", ["bob"], owner="ann"))
+        if members:
+            self.apply(AddMembers(2, "g", members))
         self.apply(SetControls(2, "g", "", hides_history=True))
         self.first = self.send()
 
@@ -88,6 +90,28 @@ def test_a_newcomer_gets_only_the_number_of_the_end_of_a_hidden_message(release,
     nothing = dict.fromkeys(["message_id", "message_seq", "version"], "0")
     channel = {"channel_id": "g", "channel_type": 2}
     assert of_kim == {"kind": kind, "change_seq": of_bob["change_seq"], **nothing, **channel}
+
+
+@pytest.mark.parametrize("sequences", [[1, 2], [2, 1]])
+def test_a_deletion_names_only_the_messages_that_a_member_may_see(sequences):
+    group = Group()
+    group.apply(AddMembers(2, "g", ["kim"]))
+    group.send()
+    group.apply(AddMembers(2, "g", ["lee"]))
+    group.apply(DeleteMessages(2, "g", sequences))
+    found = heard([group.body], dict.fromkeys(["bob", "kim", "lee"], DETAILS))
+    named = [(one["message_seq"], one.get("message_seqs")) for (one,) in found.values()]
+    assert named == [(str(sequences[-1]), sequences), ("2", [2]), ("0", None)]
+
+
+@pytest.mark.parametrize("later", [[], ["lee"]])
+def test_a_large_group_leaves_out_a_user_who_joined_under_0_5(later):
+    group = Group(V0_5, CROWD)
+    group.apply(AddMembers(2, "g", ["kim"]))
+    group.apply(RaiseVersion(CURRENT.log_version))
+    group.apply(AddMembers(2, "g", later))
+    group.stream(group.first)
+    assert [one.hidden_from for one in decode_pushed(group.body).events] == [("kim", *later)]
 
 
 def test_an_event_that_has_waited_names_nobody_to_a_newcomer():

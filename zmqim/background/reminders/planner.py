@@ -7,6 +7,7 @@ read by then, so they cause no write. The stored position passes a message only 
 from __future__ import annotations
 
 import asyncio
+from collections.abc import Collection
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
@@ -18,7 +19,7 @@ from zmqim.background.reminders.tools import Tools
 from zmqim.background.webhooks.recipients import Unanswered
 from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.followers.model import FollowQuery
+from zmqim.chat.features.followers.model import AddedMention, FollowQuery
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.news.model import may_notify
@@ -41,12 +42,25 @@ Name = tuple[int, str]
 @dataclass(slots=True)
 class _News:
     """New messages of a channel. The mentions only spare the questions about other members of a
-    large channel: the channel's partition decides what counts."""
+    large channel: the channel's partition decides what counts. With only edits, `first` is 0."""
 
     first: int
     last: int
     mentioned: dict[str, None] = field(default_factory=dict)
     mentions_all: bool = False
+    edited: dict[str | None, int] = field(default_factory=dict)
+    """The first message in which an edit has mentioned a user, or under None everybody."""
+
+    def mention(self, uids: Collection[str | None]) -> None:
+        """Remember these users. None stands for everybody."""
+        if not self.mentions_all:
+            self.mentioned.update(dict.fromkeys(filter(None, uids)))
+            self.mentions_all = None in uids or len(self.mentioned) > ROUND_MENTIONS_MAX
+
+    def first_for(self, uid: str) -> int:
+        """Return the first message that is news for a user, or 0."""
+        firsts = self.first, self.edited.get(uid), self.edited.get(None)
+        return min(filter(None, firsts), default=0)
 
 
 class Planner:
@@ -80,8 +94,8 @@ class Planner:
 
     async def _read_page(self) -> bool:
         cursor, port = self._cursor, self._tools.port
-        query = FollowQuery(REMINDERS, cursor.upto, FOLLOWED_MESSAGES_MAX).at(cursor.partition)
-        page = answered(await self._reads.try_read(query))
+        query = FollowQuery(REMINDERS, cursor.upto, FOLLOWED_MESSAGES_MAX, with_mentions=True)
+        page = answered(await self._reads.try_read(query.at(cursor.partition)))
         if page.position < 0:
             refusal = answered(await cursor.register())
             self._tools.report("following", refusal and f"reminders cannot begin: {refusal}")
@@ -92,8 +106,10 @@ class Planner:
             port.count("reminders_gaps")
         for message in page.messages:
             self._note(message)
+        for mention in page.mentions:
+            self._note_edit(mention)
         cursor.advance(page.upto, page.position)
-        self._should_move |= bool(page.messages or page.lost_upto or page.is_cut)
+        self._should_move |= bool(page.messages or page.mentions or page.lost_upto or page.is_cut)
         return page.more
 
     def _note(self, message: MessageRow) -> None:
@@ -102,11 +118,16 @@ class Planner:
             return
         name = send.channel_type, send.channel_id
         news = self._held.setdefault(name, _News(message.sequence, message.sequence))
-        news.last = message.sequence
+        news.first, news.last = news.first or message.sequence, max(news.last, message.sequence)
         if not news.mentions_all:
-            uids = mentioned_in(send.payload)
-            news.mentioned.update(dict.fromkeys(filter(None, uids)))
-            news.mentions_all = None in uids or len(news.mentioned) > ROUND_MENTIONS_MAX
+            news.mention(mentioned_in(send.payload))
+
+    def _note_edit(self, added: AddedMention) -> None:
+        news = self._held.setdefault((added.channel_type, added.channel_id), _News(0, 0))
+        news.last = max(news.last, added.sequence)
+        uid = added.uid if len(news.edited) < ROUND_MENTIONS_MAX else None
+        news.edited[uid] = min(added.sequence, news.edited.get(uid, added.sequence))
+        news.mention([uid])
 
     async def _plan_channels(self, names: list[Name]) -> bool:
         """Return False if a partition was silent. The channels that need it stay held."""
@@ -122,7 +143,8 @@ class Planner:
                     continue
                 news, (uids, after) = self._held[name], page
                 for uid in uids:
-                    spans.setdefault(uid, []).append(Span(*name, news.first, news.last, 0))
+                    if first := news.first_for(uid):
+                        spans.setdefault(uid, []).append(Span(*name, first, news.last, 0))
                 if after:
                     pages[name] = after
             for uid in await self._plan_users(spans):

@@ -29,6 +29,7 @@ from zmqim.chat.features.reminders.model import (
     Span,
     UserPlan,
 )
+from zmqim.chat.reading.hearers import chat_rings_for
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.gateway.plugin import GatewayPort
 
@@ -54,6 +55,7 @@ class ReminderReads(Reads):
         self.members_max = topology.reminders.members_max
         self.after_ms = topology.reminders.after_seconds * 1_000
         self._deleting_marks_read = topology.chat.deleting_marks_read
+        self._reads_blocks = True
 
     async def plan(self, uid: str) -> Plan:
         """Return the user's stored plan."""
@@ -105,12 +107,15 @@ class ReminderReads(Reads):
         self, uid: str, spans: Sequence[Span], receiver: Receiver, stored: UserPlan
     ) -> list[tuple[MissedWanted, list[Reminded]]]:
         quiet = {(kind, name): notify for kind, name, notify in receiver.quiet}
+        blocked = receiver.blocked if self.hides_blocked else b""
         rows = _decode_rows(receiver.conversations)
         asked: list[tuple[MissedWanted, list[Reminded]]] = []
         for span, stored_row, reminded in zip(spans, rows, stored.reminded, strict=True):
             name = span.channel_type, span.channel_id
             row = corrected_for_named_user(uid, stored_row)
             if telling.before_count(quiet.get(name, "all"), is_banned=receiver.is_banned):
+                continue
+            if not chat_rings_for(uid, *name, receiver.blocked):
                 continue
             # For other channels the row may be on its way, and the channel knows its members.
             if not row.present and (name[0] in TYPES_WITHOUT_CONVERSATION or is_topic(*name)):
@@ -119,7 +124,7 @@ class ReminderReads(Reads):
                 row = with_deleted_as_read(row)
             marks = max(row.joined, row.read), row.deleted, row.joined
             last = reminded[0].last if reminded else 0
-            wanted = MissedWanted(uid, span, last, *marks, name in quiet, receiver.blocked)
+            wanted = MissedWanted(uid, span, last, *marks, name in quiet, blocked)
             asked.append((wanted, reminded))
         return asked
 

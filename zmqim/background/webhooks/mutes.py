@@ -16,12 +16,19 @@ from zmqim.limits import HEADS_PER_QUERY_MAX
 MUTES_PER_TRIP_MAX: Final = 5_000
 """Maximum number of recipients whose settings a webhook reads at a time. When reached: the others
 follow in another trip."""
+BLOCKS_WAIT_SECONDS_MAX: Final = 30
+"""Maximum time for which a webhook waits for a silent partition that has the blocks of recipients.
+When reached: msg.offline names these users, until the partition answers again."""
 _PAUSE_PER_WAIT: Final = 3
 """A partition that gave no answer is left out for this many times the wait. So its timeouts take
 only a quarter of a webhook's time, and a quick refusal costs few mutes."""
 
 Muted = Mapping[str, str]
 """The users who have muted one conversation, each with the setting "none" or "mentions"."""
+
+
+class Unanswered(Exception):
+    """A partition or router did not answer, so it is unknown whom an event must name."""
 
 
 class Choices(NamedTuple):
@@ -35,15 +42,23 @@ class MuteReader:
     """Reads the mutes for one webhook, and `with_blocked` the blocks in the same trip.
 
     A user whose partition is silent counts as one without mutes and blocks. Otherwise one partition
-    without a leader would stop the events of all other partitions.
+    without a leader would stop the events of all other partitions. Blocks are worth the wait
+    for a new leader, so with them `read` first raises `Unanswered`. Without `may_wait`, it reports
+    such users as muted.
     """
 
     def __init__(
-        self, clock: Callable[[], float] = monotonic, *, with_blocked: bool = False
+        self,
+        clock: Callable[[], float] = monotonic,
+        *,
+        with_blocked: bool = False,
+        may_wait: bool = True,
     ) -> None:
         self._clock = clock
         self._with_blocked = with_blocked
         self._silent_until: dict[int, float] = {}
+        self._may_wait = may_wait
+        self._waits_until: dict[int, float] = {}
 
     async def read(self, asker: Asker, uids: Mapping[Channel, Sequence[str]]) -> Choices:
         """Return the choices of these users of each channel."""
@@ -64,20 +79,45 @@ class MuteReader:
         parts = split_by_user(
             wanted, lambda one: one.uid, asker.partition_count, HEADS_PER_QUERY_MAX
         )
+        for part in parts:
+            if (partition := asker.partition_of_user(part[0].uid)) in silent:
+                self._take_silence(partition, part, found)
         parts = [part for part in parts if asker.partition_of_user(part[0].uid) not in silent]
         queries = [MutesQuery(part, self._with_blocked) for part in parts]
         rest: list[MuteWanted] = []
+        unanswered: list[tuple[int, list[MuteWanted]]] = []
         for part, page in zip(parts, await asker.read_each(queries), strict=True):
+            partition = asker.partition_of_user(part[0].uid)
             if not isinstance(page, Mutes):
-                now, partition = self._clock(), asker.partition_of_user(part[0].uid)
-                self._silent_until[partition] = now + _PAUSE_PER_WAIT * (now - began)
+                self._note_silence(partition, began)
+                unanswered.append((partition, part))
                 continue
             for one, notify in zip(part, page.notify, strict=False):
                 if notify != DEFAULT_SETTINGS.notify:
                     found.muted[one.channel_type, one.channel_id][one.uid] = notify
             found.blocked.update(page.blocked)
             rest += part[len(page.notify) :]
+            self._silent_until.pop(partition, None)
+        for partition, part in unanswered:
+            self._take_silence(partition, part, found)
         return rest
+
+    def _note_silence(self, partition: int, asked_at: float) -> None:
+        now, until = self._clock(), self._silent_until.get(partition)
+        if until is None or asked_at > until + BLOCKS_WAIT_SECONDS_MAX:
+            self._waits_until[partition] = asked_at + BLOCKS_WAIT_SECONDS_MAX
+        is_awaited = self._with_blocked and now < self._waits_until[partition]
+        pause = 0.0 if is_awaited and self._may_wait else _PAUSE_PER_WAIT * (now - asked_at)
+        self._silent_until[partition] = now + pause
+
+    def _take_silence(self, partition: int, wanted: list[MuteWanted], found: Choices) -> None:
+        if not self._with_blocked:
+            return
+        if not self._may_wait:
+            for one in wanted:
+                found.muted[one.channel_type, one.channel_id][one.uid] = "none"
+        elif self._clock() < self._waits_until[partition]:
+            raise Unanswered
 
 
 def without_muted(uids: Sequence[str], muted: Muted, payload: bytes) -> list[str]:

@@ -10,6 +10,7 @@ from __future__ import annotations
 from collections.abc import Container, Iterator, Mapping, Sequence
 
 from zmqim.background.webhooks.mutes import Choices, MuteReader, without_muted
+from zmqim.background.webhooks.mutes import Unanswered as Unanswered
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
 from zmqim.chat.codes import MASTER, ChannelType, MessageFlag
 from zmqim.chat.features.followers.model import HearersQuery
@@ -35,10 +36,6 @@ _Log = tuple[int, str, bool]
 """A channel, with True for its commands, which have sequences of their own."""
 _Followers = dict[int, dict[str, tuple[bytes, ...]]]
 """By root and uid: the `added_by` of each follower."""
-
-
-class Unanswered(Exception):
-    """A partition or router did not answer, so it is unknown which recipients are offline."""
 
 
 class Offline:

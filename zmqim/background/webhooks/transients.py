@@ -38,7 +38,9 @@ class Transients:
         skips_blocked: bool = False,
     ) -> None:
         self._skip_typing = skip_typing
-        self._mutes = MuteReader(with_blocked=skips_blocked) if skips_muted else None
+        self._mutes = (
+            MuteReader(with_blocked=skips_blocked, may_wait=False) if skips_muted else None
+        )
         self._delivery = delivery
         self._port = port
         self._waiting: asyncio.Queue[TransientSent] = asyncio.Queue(WEBHOOK_TRANSIENTS_MAX)

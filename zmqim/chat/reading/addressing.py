@@ -89,10 +89,19 @@ def _of_change(state: Tables, event: ChannelEvent, is_late: bool) -> ChannelEven
     hearers = Hearers(state, _channel_of(state, event), sequence, state.applied.hlc)
     if isinstance(event, DetailedEvent) and not _keeps_details(state, hearers, change, is_late):
         event = without_details(event)
+    first = min(change.message_seqs or [sequence])
+    if first < sequence:
+        hearers = Hearers(state, _channel_of(state, event), first, state.applied.hlc)
     left_out = hearers.left_out()
     if left_out is None:
         return narrowed(event, [], True)
-    return narrowed(event, left_out, False) if left_out else event
+    if not left_out:
+        return event
+    floors: tuple[tuple[str, int], ...] = ()
+    if first < sequence:
+        partly = {uid: upto for uid, upto in hearers.unreached(left_out).items() if upto < sequence}
+        floors, left_out = tuple(partly.items()), [uid for uid in left_out if uid not in partly]
+    return replace(narrowed(event, left_out, False), floors=floors)
 
 
 def _keeps_details(state: Tables, hearers: Hearers, change: Updated, is_late: bool) -> bool:

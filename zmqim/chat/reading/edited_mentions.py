@@ -1,4 +1,4 @@
-"""The mentions that an edit has added or removed, as the notifier needs them."""
+"""The mentions that an edit has added or removed, for the notifier and for reminders."""
 
 from __future__ import annotations
 
@@ -8,6 +8,7 @@ import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.features.changes.model import EditMessage
+from zmqim.chat.features.followers.model import AddedMention
 from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.news.model import EditNews
 from zmqim.chat.features.overview.model import (
@@ -16,8 +17,10 @@ from zmqim.chat.features.overview.model import (
     EditedMention,
 )
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.operations import decode_logged
 from zmqim.chat.reading.reader import message_at
 from zmqim.chat.reading.stream_ends import run_of
+from zmqim.errors import SegmentDamaged
 from zmqim.ids import ms_of
 
 _decode: Final = msgspec.msgpack.Decoder(EditedMention).decode
@@ -47,3 +50,21 @@ def news_of_edit(state: Tables, edit: EditMessage, hlc: int) -> list[EditNews]:
         elif row.changed == hlc:
             found.append(EditNews(name, uid, None))
     return found
+
+
+def mentions_added_in(state: Tables, hlc: int, payload: bytes) -> list[AddedMention]:
+    """Return the mentions that an applied entry added. Skip damage that no storage can repair."""
+    edit = decode_logged(payload)
+    if not isinstance(edit, EditMessage) or not edit.moves_mentions:
+        return []
+    try:
+        news = news_of_edit(state, edit, hlc)
+    except SegmentDamaged as fault:
+        if not state.sealed.is_known(fault):
+            raise
+        return []
+    return [
+        AddedMention(edit.channel_type, edit.channel_id, one.run.last, one.uid)
+        for one in news
+        if one.run is not None
+    ]

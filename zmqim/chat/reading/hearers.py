@@ -20,8 +20,9 @@ from __future__ import annotations
 
 from typing import Final
 
+from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag
-from zmqim.chat.features.controls.model import HIDDEN
+from zmqim.chat.features.controls.model import HIDDEN, NEWCOMER
 from zmqim.chat.features.controls.rows import controls_of, hidden_from
 from zmqim.chat.features.history.rows import is_deleted, is_id_before
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
@@ -29,7 +30,7 @@ from zmqim.chat.features.owners.model import of_channel
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.reading.blocked import blocks_in, is_added_by_blocked, is_blocked
+from zmqim.chat.reading.blocked import is_added_by_blocked, is_blocked
 from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.reader import Reader
 from zmqim.errors import SegmentDamaged
@@ -37,7 +38,11 @@ from zmqim.errors import SegmentDamaged
 LEFT_OUT_MAX: Final = 200
 """Maximum number of users whom one event leaves out by name. When reached: all members get only
 the number of a change, and only the sender gets the events of a stream."""
+UNINDEXED_NEWCOMERS_MAX: Final = 5_000
+"""Maximum number of a group's newcomers among whom one event looks for those who joined under 0.5
+or earlier. When reached: the event counts as hidden from too many."""
 
+_PERSON: Final = int(ChannelType.PERSON)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 
@@ -82,19 +87,29 @@ class Hearers:
             return []
         if self._sequence <= self._channel.former_upto:
             return None
-        uids = list(self.unreached(list(self._channel.head.floors))) + self._newcomers()
+        newcomers = self._newcomers()
+        if newcomers is None:
+            return None
+        uids = list(self.unreached(list(self._channel.head.floors))) + newcomers
         return uids if len(uids) <= LEFT_OUT_MAX else None
 
-    def _newcomers(self) -> list[str]:
+    def _newcomers(self) -> list[str] | None:
         rows, channel, sequence = self._state.rows, self._channel, self._sequence
         if sequence > controls_of(channel).hidden_upto:
             return []
-        if channel.head.member_count > LEFT_OUT_MAX:
-            return hidden_from(rows, channel, sequence, LEFT_OUT_MAX + 1)
-        # The index that `hidden_from` reads lacks the users who joined before log version 6.
-        found = rows.scan(HIDDEN, (channel.chan16,), LEFT_OUT_MAX + 1)
-        if len(found) <= LEFT_OUT_MAX:
+        is_large = channel.head.member_count > LEFT_OUT_MAX
+        if is_large:
+            # The index lacks the users who joined before log version 6, and so before all in it.
+            indexed = hidden_from(rows, channel, sequence, LEFT_OUT_MAX + 1)
+            oldest = rows.scan(NEWCOMER, (channel.chan16,), 1)
+            if len(indexed) > LEFT_OUT_MAX or (oldest and oldest[0][0][1] < sequence):
+                return indexed
+        limit = UNINDEXED_NEWCOMERS_MAX if is_large else LEFT_OUT_MAX
+        found = rows.scan(HIDDEN, (channel.chan16,), limit + 1)
+        if len(found) <= limit:
             return [key[1] for key, body in found if int.from_bytes(body, "big") >= sequence]
+        if is_large:
+            return None
         # Most of these rows are those of former members.
         members = self._state.sets.page(MEMBER_TAG, channel, "", LEFT_OUT_MAX)
         return list(self.unreached(members.uids))
@@ -143,5 +158,9 @@ def may_ring(message: MessageRow, wall_ms: int) -> bool:
 def rings_for(send: SendMessage, blocked: bytes, added_by: tuple[bytes, ...]) -> bool:
     """Return True if a message may ring for a user with these packed blocks. For a reply,
     `added_by` is as in the user's `Following`."""
-    blocks = blocks_in(send.channel_type, blocked)
-    return not is_blocked(blocks, send.from_uid) and not is_added_by_blocked(added_by, blocks)
+    return not is_blocked(blocked, send.from_uid) and not is_added_by_blocked(added_by, blocked)
+
+
+def chat_rings_for(uid: str, channel_type: int, channel_id: str, blocked: bytes) -> bool:
+    """Return False for a chat of two with a blocked person. Only its history stays."""
+    return channel_type != _PERSON or not is_blocked(blocked, peer_of(channel_id, uid))

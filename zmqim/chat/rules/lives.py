@@ -32,7 +32,6 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, MEMBER_TAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.roles import GROUP_TYPE
 from zmqim.chat.rules.avatars import end_avatar
 from zmqim.chat.rules.deletions import delete_messages
 from zmqim.chat.rules.members import drop_members
@@ -60,26 +59,26 @@ ENDED_ROWS: Final = (
 
 def end_content(state: Tables, channel: Channel) -> Change:
     """Delete the messages, files, profile, roles and links of a disbanded group."""
-    name = channel.head.channel_id
+    kind, name = channel.head.channel_type, channel.head.channel_id
     end_avatar(state, channel)
     if (group := group_of(state, channel)) is not None:
         put_group(state, channel, GroupRow(version=group.version + 1))
     if entrance_of(state, channel) is not None:
         put_entrance(state, channel, Entrance())
-    return delete_messages(state, DeleteMessages(GROUP_TYPE, name, [], channel.head.last_sequence))
+    return delete_messages(state, DeleteMessages(kind, name, [], channel.head.last_sequence))
 
 
 def end_members(state: Tables, channel: Channel, uids: list[str]) -> Change:
     """Remove members, and let members and former members forget the conversation. No event names
     them to the group, because it could reach the next members."""
-    name, sets = channel.head.channel_id, state.sets
+    kind, name, sets = channel.head.channel_type, channel.head.channel_id, state.sets
     known = [uid for uid in uids if is_of_this_life(channel, sets.get(MEMBER_TAG, channel, uid))]
     members = [uid for uid in known if sets.is_member(channel, uid)]
     derived = ending_reports(channel, state.applied.index, known, state.partitions)
     if len(members) <= NAMED_UIDS_MAX + 1 and state.rows.get(GROUP, (channel.chan16,)):
         for uid in members:
             body: ConversationEvent = {"kind": "left", "uid": uid}
-            derived.append(announcement(GROUP_TYPE, name, uid, CONVERSATION_KIND, body))
+            derived.append(announcement(kind, name, uid, CONVERSATION_KIND, body))
     return Change(drop_members(state, channel, members), derived)
 
 
@@ -102,7 +101,7 @@ def begin_life(state: Tables, channel: Channel) -> None:
     """Give the id its next life, after the last message and the last command so far."""
     head, muted_until = channel.head, controls_of(channel).muted_until
     number = 1 if head.life is None else head.life.number + 1
-    commands = state.heads.find(GROUP_TYPE, head.channel_id, True)
+    commands = state.heads.find(head.channel_type, head.channel_id, True)
     if last := commands.head.last_sequence:  # A backend can send commands to a disbanded group.
         state.deletions.delete_beginning(state.applied.hlc, commands.chan16, last)
         state.file_endings.end_beginning(commands.chan16, last)

@@ -102,8 +102,15 @@ def commands_wanted(
 
 def wanted_of(uid: str, row: ConversationRow) -> CommandsWanted:
     """Return the part of a `CommandsQuery` for one channel of `uid`."""
-    above, member = max(row.read_commands, row.joined_commands), "" if row.bound else uid
-    return CommandsWanted(row.channel_type, row.channel_id, above, row.taken, member)
+    kind, name, above = (
+        row.channel_type,
+        row.channel_id,
+        max(row.read_commands, row.joined_commands),
+    )
+    if not row.bound:
+        return CommandsWanted(kind, name, above, row.taken, uid)
+    member = uid if row.present else ""
+    return CommandsWanted(kind, name, above, row.taken, "", row.bound_life, member)
 
 
 def chosen(pending: PendingCommands, found: Sequence[Found], limit: int) -> Chosen:

@@ -164,9 +164,10 @@ class ChannelEvents:
 
     def _send(self, event: ChannelEvent, audience: Collection[int], changes: Skipped) -> None:
         is_change, is_read = event.name == UPDATED_EVENT, event.name == READ_EVENT
-        packets: dict[tuple[str, int, bool], Event | Recv] = {}
+        packets: dict[tuple[str, int, bool, int], Event | Recv] = {}
         subject, hidden = _subject_of(event), _hidden_from(event)
         hides_all = isinstance(event, NarrowedEvent) and event.is_hidden_from_all
+        floors = dict(event.floors) if isinstance(event, NarrowedEvent) else {}
         self._note_for_sleepers(event, audience)
         for session in self._open_sessions(audience):
             if event.only not in ("", session.uid):
@@ -187,12 +188,12 @@ class ChannelEvents:
             form = _DETAILED if is_change and session.wants_details else _PLAIN
             if as_command:
                 form = _COMMAND
-            key = shown, form, is_hidden or hides_all
+            key = shown, form, is_hidden or hides_all, floors.get(session.uid, 0)
             if key not in packets and key[2]:
                 numbers = dict.fromkeys(changes, "")
                 packets[key] = _packet_of(_only_number(event), shown, form, numbers)
             elif key not in packets:
-                packets[key] = _packet_of(event, shown, form, changes)
+                packets[key] = _packet_of(_above(event, key[3]), shown, form, changes)
             self._counters.count("events_pushed")
             self._sessions.tell(session, packets[key])
             self._tracker.told(session, subject)
@@ -207,6 +208,17 @@ def _only_number(event: ChannelEvent) -> ChannelEvent:
     change = _decode_change(event.body)
     body = UPDATED_KIND.encode(Updated(change.kind, "0", "0", "0", change.change_seq))
     return replace(without_details(event), body=body)
+
+
+def _above(event: ChannelEvent, floor: int) -> ChannelEvent:
+    """Return the event of a deletion without its messages up to the sequence `floor`."""
+    if not floor:
+        return event
+    change = _decode_change(event.body)
+    sequences = [one for one in change.message_seqs if one > floor]
+    if int(change.message_seq) <= floor:
+        change = replace(change, message_id="0", message_seq=str(sequences[-1]))
+    return replace(event, body=UPDATED_KIND.encode(replace(change, message_seqs=sequences)))
 
 
 def _subject_of(event: ChannelEvent) -> Subject:

@@ -8,6 +8,7 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
+from zmqim.chat.channels import has_lives
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.operations import SetUser, UpsertChannel
@@ -83,7 +84,7 @@ async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
     elif renews:
         # The events of the former group must not reach the new members.
         await caller.read(OutboxQuery(0).at(caller.partition_of_channel(name)))
-    elif name[0] == ChannelType.GROUP and caller.topology.behaviours.names_begin_empty:
+    elif caller.topology.behaviours.names_begin_empty and has_lives(*name):
         flags = replace(flags, reopens=False)  # A group that is disbanded meanwhile stays closed.
     if adds or renews:
         action = ListAction.SET if data.reset else ListAction.ADD

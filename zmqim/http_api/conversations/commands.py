@@ -125,10 +125,11 @@ async def bind(data: CommandChannelRequest, caller: GivenCaller) -> Ok:
     """Let a person get the commands of a channel without being a member. The person gets commands
     that are sent from now on. A member keeps the commands that are not yet acknowledged."""
     channel = _channel(data)
-    last = (await commands_of(caller, [CommandsWanted(*channel, 0)], 1))[0].last_sequence
+    (found,) = await commands_of(caller, [CommandsWanted(*channel, 0, life=0)], 1)
+    last = found.last_sequence
     if last and await _gets_commands(caller, data.uid, channel, last):
         last = 0
-    await caller.write(BindCommands(data.uid, *channel, True, last, request_id()))
+    await caller.write(BindCommands(data.uid, *channel, True, last, request_id(), found.life))
     return Ok()
 
 

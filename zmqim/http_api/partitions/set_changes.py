@@ -8,6 +8,7 @@ from contextlib import nullcontext
 from msgspec.structs import replace
 
 from zmqim import limits
+from zmqim.chat.channels import has_lives
 from zmqim.chat.codes import ListAction
 from zmqim.chat.features.long_changes.model import (
     MEMBERS,
@@ -17,7 +18,6 @@ from zmqim.chat.features.long_changes.model import (
     WorkQuery,
 )
 from zmqim.chat.features.members.model import ChannelQuery
-from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.partitions.bans import note_banned_heirs
 from zmqim.http_api.calls.problems import Problem
@@ -44,7 +44,7 @@ async def remove_members(
 
 async def is_ended(caller: Caller, channel_type: int, channel_id: str) -> bool:
     """Return True for a disbanded group whose history must reach no further member."""
-    if channel_type != GROUP_TYPE or not caller.topology.behaviours.names_begin_empty:
+    if not (caller.topology.behaviours.names_begin_empty and has_lives(channel_type, channel_id)):
         return False
     return (await caller.read(ChannelQuery(channel_type, channel_id))).disband
 

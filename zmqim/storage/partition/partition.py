@@ -14,7 +14,7 @@ from typing import Final
 from zmqim.bus.messages import NoticeItem, RoutedItem
 from zmqim.bus.replication import SEGMENTS_LOG_VERSION
 from zmqim.chat.features.announcements.model import Announce
-from zmqim.chat.features.followers.model import Removal
+from zmqim.chat.features.followers.model import AddedMention, Removal
 from zmqim.chat.features.partition.model import OutboxRow
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
@@ -22,6 +22,7 @@ from zmqim.chat.operations import Operation, SendMessage, decode_logged
 from zmqim.chat.queries import FollowQuery, Query
 from zmqim.chat.reading.addressing import addressed
 from zmqim.chat.reading.changed_messages import ChangedMessages, events_in, removals_in
+from zmqim.chat.reading.edited_mentions import mentions_added_in
 from zmqim.chat.reading.hearers import narrowed_among
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.chat.schema.catalog import OPERATIONS
@@ -340,6 +341,7 @@ class Partition(Replica):
         events: list[Announce] = []
         removals: list[Removal] = []
         narrowed: list[int] = []
+        mentions: list[AddedMention] = []
         last = min(after + entries_max, durable, query.until or durable)
         limit = max(1, min(query.limit, FOLLOWED_MESSAGES_MAX))
         if last > after:
@@ -357,6 +359,10 @@ class Partition(Replica):
                         events += events_in(entry.payload)
                     if message is None and query.with_removals:
                         removals += removals_in(self.state, entry.hlc, entry.payload)
+                    if message is None and query.with_mentions:
+                        mentions += mentions_added_in(self.state, entry.hlc, entry.payload)
+                    if len(mentions) >= limit:
+                        break
                     if limit in (len(messages), len(events), len(removals)) or changed.is_full:
                         break
             if query.with_narrowed:
@@ -374,6 +380,7 @@ class Partition(Replica):
             events,
             removals,
             narrowed,
+            mentions,
         )
 
     def needed_here(self, *, past_followers: bool = False) -> int:

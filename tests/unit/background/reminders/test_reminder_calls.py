@@ -16,6 +16,7 @@ from zmqim.background.reminders.sender import Sender
 from zmqim.background.reminders.tools import Tools
 from zmqim.background.webhooks.recipients import Unanswered
 from zmqim.bus.messages import OutcomeCode
+from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import MessageFlag
 from zmqim.chat.features.followers.model import Follow
 from zmqim.chat.features.partition.model import RaiseVersion
@@ -61,18 +62,20 @@ class ReminderRig(MeRig):
 
         return Tools(self.port, "mail", post, lambda: int(time.time() * 1_000) + self.ahead_ms)
 
-    def say(self, text, sender="ann", content=None, **more):
+    def say(self, text, sender="ann", content=None, channel=TEAM, **more):
         """Send a message to the team, and plan its reminders."""
         body = json.dumps({"type": 1, "content": text, **(content or {})}).encode()
         fields = {"header": {"red_dot": 1}, "payload": base64.b64encode(body).decode(), **more}
-        sent = self.done("/message/send", from_uid=sender, **TEAM, **fields)
+        sent = self.done("/message/send", from_uid=sender, **channel, **fields)
         state = self.port.partition.state
-        channel = state.heads.find(2, "team")
+        kind = channel["channel_type"]
+        name = kind, canonical_channel_id(kind, channel["channel_id"], sender)
+        log = state.heads.find(*name)
 
         async def plan():
             planner = Planner(self._tools(), 0)
-            planner._note(state.messages.get(channel, channel.head.last_sequence))
-            assert await planner._plan_channels([(2, "team")])
+            planner._note(state.messages.get(log, log.head.last_sequence))
+            assert await planner._plan_channels([name])
 
         asyncio.run(plan())
         return sent["data"]
@@ -160,6 +163,26 @@ def test_the_messages_of_a_banned_sender_do_not_hide_an_earlier_question():
         rig.port.partition.apply(spam)
     rig.port.partition.apply(SetUser("spammer", ban=True, send_ban=False))
     assert rig.wait_and_send() == {"bob": ["question"]}
+
+
+def test_a_block_after_the_message_ends_the_reminder_of_a_chat_of_two():
+    rig = ReminderRig()
+    for uid in ("bob", "cy"):
+        rig.say("hello", channel={"channel_id": uid, "channel_type": 1})
+    rig.done("/user/block", uid="bob", uids=["ann"], on=True)
+    assert rig.wait_and_send() == {"cy": ["hello"]}
+
+
+def test_the_next_group_with_an_id_reminds_anew_and_only_of_its_own_messages():
+    rig = ReminderRig()
+    rig.say("reminded")
+    assert rig.wait_and_send() == {"bob": ["reminded"]}
+    rig.done("/channel/subscriber_add", **TEAM, subscribers=["cy"])
+    rig.say("planned")
+    rig.done("/channel/delete", **TEAM)
+    rig.done("/channel", **TEAM, subscribers=["ann", "bob", "cy"])
+    rig.say("new")
+    assert rig.wait_and_send() == {"bob": ["new"], "cy": ["new"]}
 
 
 def test_status_names_messages_that_get_no_plan(monkeypatch):

@@ -7,7 +7,7 @@ import pytest
 from helpers.cores.storage_world import message, private
 from helpers.cores.webhook_gateway import Gateway
 
-from zmqim.background.webhooks.mutes import MuteReader
+from zmqim.background.webhooks.mutes import BLOCKS_WAIT_SECONDS_MAX, MuteReader, Unanswered
 from zmqim.background.webhooks.transients import Transients
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import person_channel_id, route_key_of_user
@@ -111,6 +111,45 @@ def test_users_count_as_not_muted_while_their_partition_is_silent():
     watch_mutes(gateway, fails=True)
     gateway.world.send(message("ada", "g", "1"))
     assert [body["to_uids"] for _, body in told(gateway)] == [["bob", "cid", "dan"]]
+
+
+def test_a_block_also_holds_in_a_chat_of_two():
+    gateway = gateway_with("msg.offline")
+    gateway.world.write(route_key_of_user("bob"), Block(1, "bob", ["ada"], True))
+    transients = Transients(gateway, gateway, skips_muted=True, skips_blocked=True)
+    for receiver in ("bob", "cid"):
+        asyncio.run(transients.tell(TransientSent(encode(private("ada", receiver, "1")), 77, 0)))
+    assert [body["to_uids"] for _, body in told(gateway)] == [["cid"]]
+
+
+@pytest.mark.parametrize("returns", [True, False])
+def test_an_event_waits_some_time_for_the_blocks_of_a_silent_partition(returns):
+    gateway, now = gateway_with("msg.offline"), [0]
+    gateway.world.write(route_key_of_user("bob"), Block(1, "bob", ["ada"], True))
+    answering, reader = gateway.ask, MuteReader(lambda: now[0], with_blocked=True)
+
+    def blockers():
+        asker = Asker(gateway, gateway.context.topology.partitions)
+        return list(asyncio.run(reader.read(asker, {(2, "g"): ["bob"]})).blocked)
+
+    for _ in range(2):
+        watch_mutes(gateway, fails=True)
+        for _ in range(3):
+            with pytest.raises(Unanswered):
+                blockers()
+            now[0] += BLOCKS_WAIT_SECONDS_MAX / 3
+        if returns:
+            gateway.ask = answering
+        assert blockers() == ["bob"] * returns
+        now[0] += 3_600
+
+
+def test_an_unstored_message_leaves_out_users_whose_blocks_are_unknown():
+    gateway = gateway_with("msg.offline")
+    watch_mutes(gateway, fails=True)
+    transients = Transients(gateway, gateway, skips_muted=True, skips_blocked=True)
+    asyncio.run(transients.tell(TransientSent(encode(message("ada", "g", "1")), 77, 0)))
+    assert told(gateway) == []
 
 
 def test_a_silent_partition_does_not_delay_each_page():

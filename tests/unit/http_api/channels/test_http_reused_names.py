@@ -124,6 +124,42 @@ def test_each_row_of_a_channel_has_its_fate_in_the_next_group():
     assert of_channel - {kind.tag for kind in ENDED_ROWS} == set(kept)
 
 
+@pytest.mark.parametrize("kind", [3, 5, 6, 7, 9, 12, 13, 255])
+def test_other_kinds_of_groups_begin_empty_too(kind):
+    shop, order = Shop(), {**ID, "channel_type": kind}
+    shop.done("/channel", **order, subscribers=["ada", "bob"])
+    shop.send("ada", "old", order)
+    shop.send("ada", "old", order, header={"sync_once": 1})
+    shop.done("/channel/delete", **order)
+    shop.done("/channel", **order, subscribers=["bob", "kim"])
+    assert shop.send("kim", "new", order)[0] == 200
+    members = shop.done("/channel/members", **order)["members"]
+    assert [one["uid"] for one in members] == ["bob", "kim"]
+    for uid, sequences in [("ada", []), ("bob", [2]), ("kim", [2])]:
+        rows = shop.done("/channel/messagesync", **order, login_uid=uid)["messages"]
+        assert [one["message_seq"] for one in rows] == sequences
+        assert shop.done("/message/sync", uid=uid) == []
+
+
+def test_a_subscription_to_commands_ends_with_its_group():
+    shop = Shop()
+
+    def receivers():
+        shop.send("ada", "command", header={"sync_once": 1})
+        return [uid for uid in ("joins", "stays out") if shop.done("/message/sync", uid=uid)]
+
+    shop.create("ada")
+    for uid in ("joins", "stays out"):
+        shop.done("/message/cmd/bind", **ORDER, uid=uid)
+    assert receivers() == ["joins", "stays out"]
+    shop.done("/channel/delete", **ORDER)
+    shop.create("ada", "joins")
+    assert receivers() == ["joins"]
+    shop.done("/message/cmd/bind", **ORDER, uid="stays out")
+    assert shop.done("/message/sync", uid="stays out") == []
+    assert receivers() == ["joins", "stays out"]
+
+
 def test_measures_stay():
     shop = Shop()
     shop.create("ada", "bob", "kim")

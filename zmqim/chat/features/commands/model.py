@@ -78,6 +78,9 @@ class CommandsWanted(Value, frozen=True):
     above: int
     taken: list[tuple[int, int]] = msgspec.field(default_factory=list)
     uid: str = ""
+    life: int = -1
+    """For a subscription: its life of the channel's id. In another life only `member` reads."""
+    member: str = ""
 
 
 class CommandsQuery(Query["CommandsPage"], tag=22, frozen=True):
@@ -103,6 +106,8 @@ class CommandsOf(Value, frozen=True):
     oldest: int = 0
     """Stamp of the first command, or 0."""
     can_watch: bool = False
+    life: int = 0
+    """The present life of the channel's id, if the query names a life."""
 
 
 class CommandsPage(Result, tag=22, frozen=True):

@@ -62,6 +62,8 @@ class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
     ends_upto: int = 0
     """A log index in the channel's partition. A stream with a later end may have been unfinished
     when the person read it. No clock can tell that: two hosts stamp the mark and the end."""
+    bound_life: int = 0
+    """The life of the channel's id in which the person became `bound`."""
 
 
 decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
@@ -297,7 +299,7 @@ def _check_heads(query: HeadsQuery) -> None:
 class BindCommands(Operation[Done], tag=44, frozen=True):
     """Subscribe `uid` to the commands of a channel above `sequence`, or end this subscription.
 
-    Members need no subscription.
+    Members need no subscription. It ends with the `life` of the channel's id.
     """
 
     uid: str
@@ -306,6 +308,7 @@ class BindCommands(Operation[Done], tag=44, frozen=True):
     bound: bool
     sequence: int = 0
     request_id: bytes = b""
+    life: int = 0
 
 
 FEATURE: Final = Feature(

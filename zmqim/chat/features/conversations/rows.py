@@ -199,9 +199,10 @@ class Conversations:
 
     def bind(self, operation: BindCommands) -> None:
         key, row = self._find(operation.uid, operation.channel_type, operation.channel_id)
-        if operation.bound != row.bound:
+        if (operation.bound, operation.life) != (row.bound, row.bound_life):
             read = max(row.read_commands, operation.sequence)
-            self._put(operation.uid, key, replace(row, bound=operation.bound, read_commands=read))
+            row = replace(row, bound=operation.bound, bound_life=operation.life, read_commands=read)
+            self._put(operation.uid, key, row)
 
     def park(self, uid: str, channel_id: str) -> None:
         """Set the row of a list aside."""
@@ -306,6 +307,8 @@ def membership_reports(
 
 def ending_reports(channel: Channel, index: int, uids: list[str], partitions: int) -> list[Derived]:
     """Return the operations by which the people of a former group forget its conversation."""
+    if channel.head.channel_type in TYPES_WITHOUT_CONVERSATION:
+        return []
     return _derived(channel, index, uids, False, (GROUP_ENDED, 0), partitions)
 
 

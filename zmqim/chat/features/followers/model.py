@@ -75,6 +75,7 @@ class FollowQuery(Query["FollowedPage"], tag=40, frozen=True):
     """If not 0, the page ends at this index or earlier.
     Fallback for 0.7: its leader ignores this field."""
     with_narrowed: bool = False
+    with_mentions: bool = False
 
 
 class Removal(Value, frozen=True):
@@ -86,6 +87,15 @@ class Removal(Value, frozen=True):
     channel_id: str = ""
     upto: int = 0
     from_uid: str = ""
+
+
+class AddedMention(Value, frozen=True):
+    """An edit has made a message mention `uid` for the first time, or with None everybody."""
+
+    channel_type: int
+    channel_id: str
+    sequence: int
+    uid: str | None
 
 
 class FollowedPage(Result, tag=40, frozen=True):
@@ -112,6 +122,8 @@ class FollowedPage(Result, tag=40, frozen=True):
     """For a query `with_removals`: the clears and erasures among these entries."""
     narrowed: list[int] = msgspec.field(default_factory=list)
     """For a query `with_narrowed`: the ids of the messages that some member must not hear of."""
+    mentions: list[AddedMention] = msgspec.field(default_factory=list)
+    """For a query `with_mentions`: the mentions that the edits among these entries added."""
 
 
 class HearersQuery(Query["Unreached"], tag=330, frozen=True):

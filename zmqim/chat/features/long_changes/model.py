@@ -12,6 +12,7 @@ from typing import Final
 
 import msgspec
 
+from zmqim.chat.channels import has_lives
 from zmqim.chat.codes import ListAction, ListName, Reason
 from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.features.controls.model import Expel
@@ -22,7 +23,6 @@ from zmqim.chat.features.owners.model import BeginErasure, ForgetUser, LeaveAllo
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.send_bans.model import SetSendBan
-from zmqim.chat.roles import check_group_type
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
@@ -217,7 +217,8 @@ def _check_change(operation: ChangeSet) -> None:
 
 def _check_renewal(renewal: RenewGroup) -> None:
     change = renewal.change
-    check_group_type(renewal)
+    if not has_lives(renewal.channel_type, renewal.channel_id):
+        raise WireError("only a group can begin anew")
     _check_change(change)
     if (change.channel_type, change.channel_id) != (renewal.channel_type, renewal.channel_id):
         raise WireError("the change names another channel")
