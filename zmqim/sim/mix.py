@@ -290,7 +290,7 @@ FEATURES: Final = {
     "resumes": Feature(0.25, _setting(tracked_apps=True)),
     "threads": Feature(0.15, _threads),
     "reused_groups": Feature(0.45, _setting(reuses_groups=True), "deletes"),
-    "reminders": Feature(0.045, _setting(absentees=4)),
+    "reminders": Feature(0.045, _setting(absentees=5)),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 
