@@ -81,6 +81,12 @@ OPERATIONS = [
     ops.ChangeList(PERSON, "ada", ListName.ALLOW, ListAction.ADD, ["bob"]),
     long_changes.UploadPart(GROUP, "g", 0, ["bob"], True),
     long_changes.ChangeSet(GROUP, "g", -1, 1, ["ada"], flags=ops.UpsertChannel(GROUP, "g")),
+    long_changes.RenewGroup(
+        GROUP,
+        "h",
+        long_changes.ChangeSet(GROUP, "h", -1, 1, ["ada"], flags=ops.UpsertChannel(GROUP, "h")),
+    ),
+    groups.NoteBannedHeirs(GROUP, "g", groups.BannedHeirs(("ada",), True)),
     long_changes.TakeStep(bytes(16)),
     long_changes.Disband(GROUP, "g"),
     ops.DeleteMessages(GROUP, "g", [1]),

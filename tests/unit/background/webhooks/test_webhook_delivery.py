@@ -118,7 +118,8 @@ def test_the_signature_is_as_documented() -> None:
     wanted = hmac.new(b"secret", b'1764209000.{"a":1}', hashlib.sha256).hexdigest()
     assert signature(b"secret", "1764209000", b'{"a":1}') == wanted
     page = (ROOT / "docs/build/webhooks.md").read_text()
-    code = page.split("```python\n")[1].split("```")[0]
+    blocks = [one.split("```")[0] for one in page.split("```python\n")[1:]]
+    code = next(one for one in blocks if "hmac" in one)
     assert len(code.strip().splitlines()) <= 10
     names: dict[str, object] = {}
     exec(code, names)
