@@ -28,7 +28,14 @@ const TYPING_PAUSE_MS = 3_000;
 function replyFields(quoted) {
   if (!quoted) return {};
   const { id, sequence, sender: uid } = quoted;
-  return { reply: { message_id: id, message_seq: sequence, from_uid: uid, from_name: uid } };
+  return {
+    reply: {
+      message_id: id,
+      message_seq: sequence,
+      from_uid: uid,
+      from_name: uid,
+    },
+  };
 }
 
 export class Conversation {
@@ -295,7 +302,10 @@ export class Conversation {
    * @returns {Promise<{count: number, uids: string[]}>}
    */
   async readers(message, limit = 100) {
-    const found = await this.#call("/message/receipts", { message_id: message.id, limit });
+    const found = await this.#call("/message/receipts", {
+      message_id: message.id,
+      limit,
+    });
     return { count: found.read_count, uids: found.readers };
   }
 
@@ -321,7 +331,12 @@ export class Conversation {
   sendFile(file, { name, replyTo, fields = {} } = {}) {
     const { size } = checkedFile(file);
     const copy = JSON.parse(JSON.stringify(fields));
-    const payload = { type: FILE, name: name || file.name || "file", size, ...copy };
+    const payload = {
+      type: FILE,
+      name: name || file.name || "file",
+      size,
+      ...copy,
+    };
     return this.#add(payload, { file, given: Object.keys(copy) }, replyTo);
   }
 
@@ -331,7 +346,11 @@ export class Conversation {
       throw new ChatError("not_sent", "only a stored message can be forwarded");
     if (original.stream) return this.send(original.text);
     /** @type {Payload} */
-    const payload = { ...original.payload, reply: undefined, mention: undefined };
+    const payload = {
+      ...original.payload,
+      reply: undefined,
+      mention: undefined,
+    };
     if (this.#session.hasThreads) delete payload.thread;
     return this.#add(payload, fileFieldsIn(payload).length ? {} : null);
   }
@@ -359,7 +378,9 @@ export class Conversation {
       threadRoot,
     });
     const quoted = replyTo?.id ? "" : replyTo?.number;
-    this.#session.outbox.add({ room: this.#room, message, quoted, job });
+    const room = this.#room;
+    const life = room.hasRow && room.channel.type !== PERSON ? (room.row.life ?? 0) : undefined;
+    this.#session.outbox.add({ room, message, quoted, job, life });
     return message;
   }
 
@@ -446,7 +467,10 @@ export class Conversation {
    * @param {Message} message
    */
   async stop(message) {
-    await this.#session.api.change("/message/stop", { message_id: message.id, ...fieldsOf(this) });
+    await this.#session.api.change("/message/stop", {
+      message_id: message.id,
+      ...fieldsOf(this),
+    });
     await this.#room.history.readStreams();
   }
 

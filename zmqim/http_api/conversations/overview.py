@@ -156,6 +156,7 @@ class OverviewRow(Struct, kw_only=True):
     kept_from_seq: Annotated[
         int | UnsetType, about("Retention has removed the messages before this sequence.")
     ] = UNSET
+    life: Annotated[int | UnsetType, about("The number of former groups with this id.")] = UNSET
     tag: Annotated[str | UnsetType, about("With `since`: changes whenever the row does.")] = UNSET
 
 
@@ -398,4 +399,5 @@ def _shown(
         threads=_own_threads(badges) if badges else UNSET,
         unread_expires_at=summary.falls_at_ms or UNSET,
         kept_from_seq=summary.first_kept if summary.first_kept > 1 else UNSET,
+        life=summary.life or UNSET,
     )

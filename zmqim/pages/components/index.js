@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{A as B,B as _,C as R,D as X,E as P,F as ce,G as le,H as me,I as de,J as pe,K as he,L as $,M as fe,N as we,O as U,P as ue,Q as W,R as ye,S as ge,T as G,U as ve,a as n,b as S,c as J,d as Q,e as L,f as V,g as F,h as K,i as Z,j as O,k as C,l as ee,m as E,n as te,o as oe,p as T,q as g,r as se,s as ae,t as M,u as ne,v as re,w as A,x as Y,y as ie,z as b}from"../client/parts/chunk-EKJZEILN.js";import{g as k,h as z}from"../client/parts/chunk-T3OFFTEL.js";var be=`
+import{A as B,B as _,C as R,D as X,E as P,F as ce,G as le,H as me,I as de,J as pe,K as he,L as $,M as fe,N as we,O as U,P as ue,Q as W,R as ye,S as ge,T as G,U as ve,a as n,b as S,c as J,d as Q,e as L,f as V,g as F,h as K,i as Z,j as O,k as C,l as ee,m as E,n as te,o as oe,p as T,q as g,r as se,s as ae,t as M,u as ne,v as re,w as A,x as Y,y as ie,z as b}from"../client/parts/chunk-PDZNUAAO.js";import{g as k,h as z}from"../client/parts/chunk-6KZVEFT2.js";var be=`
 /* conversations */
 .people {
   display: flex; flex: none; flex-direction: column; width: clamp(240px, 34%, 320px); min-height: 0;

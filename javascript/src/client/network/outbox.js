@@ -1,7 +1,12 @@
 // Sends messages in their order, and keeps each until the server answers. A repeat has the same
 // client_msg_no, so the server stores the message once.
 
-import { asChatError, ChatError, isLongLimit, storageFailed } from "../errors.js";
+import {
+  asChatError,
+  ChatError,
+  isLongLimit,
+  storageFailed,
+} from "../errors.js";
 import { fileIdIn } from "../files/shapes.js";
 import { newMessage } from "../message.js";
 import { inTurns, sleep, within } from "../tasks.js";
@@ -18,12 +23,14 @@ import { inTurns, sleep, within } from "../tasks.js";
  * @property {Room} room
  * @property {Message} message
  * @property {string} [quoted] The number of an unsent message that this message answers.
+ * @property {number} [life] The `life` of the group for which the user has written the message.
  * @property {import("../files/uploads.js").Job | null} [job] The message waits for its file.
  */
 
 /** The client goes on without a store that takes longer. */
 export const STORE_MS_MAX = 5_000;
 const BUSY = 22;
+const DISBANDED = 24;
 const BUSY_PAUSE_MS = 1_000;
 const WAITING_MAX = 1_000;
 const WAITING_FILES_MAX = 100;
@@ -31,6 +38,8 @@ const WAITING_FILES_MAX = 100;
 const PAYLOAD_LENGTH_MAX = 65_536;
 /** The server removes a file whose message does not come. So an older message checks its file. */
 const FILE_TRUSTED_MS = 600_000;
+/** While a message waits longer, a new group may take over the id of its group. */
+const LIFE_TRUSTED_MS = 2_000;
 
 export class Outbox {
   /** @type {Entry[]} */
@@ -66,10 +75,16 @@ export class Outbox {
 
   async #read() {
     try {
-      const rows = JSON.parse((await this.#storage?.getItem(this.#key)) ?? "[]");
+      const rows = JSON.parse(
+        (await this.#storage?.getItem(this.#key)) ?? "[]",
+      );
       const later = [...this.waiting];
       for (const { channel, message, ...rest } of rows) {
-        this.add({ room: this.#session.rooms.at(channel), message: newMessage(message), ...rest });
+        this.add({
+          room: this.#session.rooms.at(channel),
+          message: newMessage(message),
+          ...rest,
+        });
       }
       for (const entry of later) this.add(entry);
     } finally {
@@ -80,7 +95,9 @@ export class Outbox {
 
   /** @param {Promise<unknown>} work If it fails, the messages are still sent. */
   #useStorage(work) {
-    return work.catch((error) => this.#session.emit("error", storageFailed(error)));
+    return work.catch((error) =>
+      this.#session.emit("error", storageFailed(error)),
+    );
   }
 
   /** Follow a change of the connection. */
@@ -95,7 +112,10 @@ export class Outbox {
       const { room, message } = entry;
       message.progress = null;
       this.#failed.set(message, entry);
-      room.timeline.fail(message, new ChatError("cancelled", "the message was cancelled"));
+      room.timeline.fail(
+        message,
+        new ChatError("cancelled", "the message was cancelled"),
+      );
     }
     this.#remove(...entries);
   }
@@ -106,15 +126,24 @@ export class Outbox {
     this.waiting = this.waiting.filter((one) => one !== entry);
     const files = this.waiting.filter((one) => one.job);
     // A text overtakes the file that it answers, and its payload must be the same at each repeat.
-    if (!job && files.some((one) => one.message.number === entry.quoted)) entry.quoted = "";
-    Object.assign(message, { state: "sending", problem: null, progress: job ? 0 : null });
+    if (!job && files.some((one) => one.message.number === entry.quoted))
+      entry.quoted = "";
+    Object.assign(message, {
+      state: "sending",
+      problem: null,
+      progress: job ? 0 : null,
+    });
     room.timeline.put(message);
     const isFull = job
       ? files.length >= WAITING_FILES_MAX
       : this.waiting.length - files.length >= WAITING_MAX;
     if (JSON.stringify(message.payload).length > PAYLOAD_LENGTH_MAX) {
-      this.fail(entry, new ChatError("too_large", "a payload has at most 64 KB"));
-    } else if (isFull) this.fail(entry, new ChatError("outbox_full", "too many messages wait"));
+      this.fail(
+        entry,
+        new ChatError("too_large", "a payload has at most 64 KB"),
+      );
+    } else if (isFull)
+      this.fail(entry, new ChatError("outbox_full", "too many messages wait"));
     else {
       this.waiting.push(entry);
       this.changed();
@@ -127,7 +156,7 @@ export class Outbox {
    */
   retry(room, message) {
     const entry = this.#failed.get(message);
-    if (entry) this.add({ ...entry, room });
+    if (entry) this.add({ ...entry, room, life: undefined });
   }
 
   /**
@@ -140,7 +169,10 @@ export class Outbox {
     this.#failed.set(message, entry);
     if (!room.timeline.withNumber(message)?.sequence) {
       room.timeline.fail(message, problem);
-      this.#session.emit("failed", { conversation: room.conversation, message });
+      this.#session.emit("failed", {
+        conversation: room.conversation,
+        message,
+      });
     }
     this.#remove(entry);
   }
@@ -150,7 +182,8 @@ export class Outbox {
     const first = () => this.waiting.find((one) => Boolean(one.job) === hasJob);
     for (;;) {
       const entry = first();
-      if (entry || this.#session.connection.state === "online") await this.restore();
+      if (entry || this.#session.connection.state === "online")
+        await this.restore();
       // An entry that came during the wait can be newer than a message of another tab.
       if (entry === first()) return entry;
     }
@@ -158,7 +191,8 @@ export class Outbox {
 
   /** Store `waiting` after a change, and go on with it. */
   changed() {
-    for (const entry of this.waiting) if (entry.quoted) this.#completeReply(entry);
+    for (const entry of this.waiting)
+      if (entry.quoted) this.#completeReply(entry);
     this.#session.changed();
     this.#session.copy?.unsent.keep();
     // An earlier write would replace the messages from before the reload.
@@ -172,23 +206,49 @@ export class Outbox {
   }
 
   #flush = inTurns(async () => {
-    const { connection } = this.#session;
-    for (let entry; (entry = await this.next(false)) && connection.state === "online";) {
-      const { room, message } = entry;
+    const { connection, rooms } = this.#session;
+    const checked = new Set();
+    for (
+      let entry;
+      (entry = await this.next(false)) && connection.state === "online";
+    ) {
+      const { room, message, life } = entry;
       try {
-        if (Date.now() - message.time > FILE_TRUSTED_MS && !(await this.#checkFile(message)))
+        if (life !== undefined) {
+          if (
+            Date.now() - message.time > LIFE_TRUSTED_MS &&
+            !checked.has(room)
+          ) {
+            checked.add(room);
+            await rooms.read(room).catch(() => null);
+            continue;
+          }
+          if (room.row.life > life) {
+            throw new ChatError("disbanded", "the group was disbanded", {
+              reason: DISBANDED,
+            });
+          }
+        }
+        if (
+          Date.now() - message.time > FILE_TRUSTED_MS &&
+          !(await this.#checkFile(message))
+        )
           return;
-        const { messageId: id, messageSeq: sequence } = await connection.request("send", {
-          channelId: room.channel.id,
-          channelType: room.channel.type,
-          clientMsgNo: message.number,
-          payload: message.payload,
-          header: { redDot: true },
-        });
+        const { messageId: id, messageSeq: sequence } =
+          await connection.request("send", {
+            channelId: room.channel.id,
+            channelType: room.channel.type,
+            clientMsgNo: message.number,
+            payload: message.payload,
+            header: { redDot: true },
+          });
         const stored = newMessage({ ...message, state: "sent", id, sequence });
         // After a reload, the push of the first attempt can come before this answer.
         if (!room.take(stored, false)) room.timeline.put(stored);
-        this.#session.emit("sent", { conversation: room.conversation, message });
+        this.#session.emit("sent", {
+          conversation: room.conversation,
+          message,
+        });
         this.#remove(entry);
       } catch (thrown) {
         const error = asChatError(thrown);
@@ -209,17 +269,24 @@ export class Outbox {
   async #checkFile(message) {
     const { api, connection } = this.#session;
     const id = fileIdIn(message.file?.url);
-    const found = id ? await api.insist("/file/sign", { file_ids: [id] }).catch(() => null) : null;
-    if (found?.files.length === 0) throw new ChatError("file_not_found", "the file has expired");
+    const found = id
+      ? await api.insist("/file/sign", { file_ids: [id] }).catch(() => null)
+      : null;
+    if (found?.files.length === 0)
+      throw new ChatError("file_not_found", "the file has expired");
     return connection.state === "online";
   }
 
   /** @param {Entry} entry A reply gets the id and sequence of its message once that is stored. */
   #completeReply(entry) {
     const { room, message, quoted } = entry;
-    const { id, sequence } = room.timeline.withNumber({ ...message, number: quoted }) ?? {};
+    const { id, sequence } =
+      room.timeline.withNumber({ ...message, number: quoted }) ?? {};
     if (!id) return;
-    Object.assign(Object(message.payload.reply), { message_id: id, message_seq: sequence });
+    Object.assign(Object(message.payload.reply), {
+      message_id: id,
+      message_seq: sequence,
+    });
     entry.quoted = "";
   }
 
@@ -231,7 +298,10 @@ export class Outbox {
 
   /** JSON leaves out the bytes of a file. After a reload, its message fails where the user sees it. */
   async #write() {
-    const rows = this.waiting.map(({ room, ...rest }) => ({ channel: room.channel, ...rest }));
+    const rows = this.waiting.map(({ room, ...rest }) => ({
+      channel: room.channel,
+      ...rest,
+    }));
     await this.#storage?.setItem(this.#key, JSON.stringify(rows));
   }
 }

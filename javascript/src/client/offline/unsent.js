@@ -27,14 +27,17 @@ const keyOf = ({ message }) => UNSENT + message.number;
  * @param {Entry} entry
  * @param {number} place
  */
-function textOf({ room, message, quoted, job }, place) {
+function textOf({ room, message, quoted, job, life }, place) {
   const { number, sender, time, payload, threadRoot } = message;
   const plain = { number, sender, time, payload, threadRoot, sequence: 0 };
-  const row = { channel: room.channel, message: plain, quoted, place };
+  const row = { channel: room.channel, message: plain, quoted, place, life };
   if (!job) return JSON.stringify(row);
   const { uri, size, type } = Object(job.file);
   // A tab of 0.5 would send a plain row without its file.
-  return JSON.stringify({ row, job: { given: job.given, file: job.file && { uri, size, type } } });
+  return JSON.stringify({
+    row,
+    job: { given: job.given, file: job.file && { uri, size, type } },
+  });
 }
 
 /** @param {string | null} text The result of `textOf`, or a damaged record. */
@@ -170,13 +173,19 @@ export class Unsent {
     const { outbox, rooms } = this.#session;
     const offered = this.#offered;
     if (!rows.length && !offered.size) return;
-    for (const { channel, message: fields, quoted, job, place, release } of rows) {
+    for (const { channel, message: fields, quoted, job, place, release, life } of rows) {
       const key = UNSENT + fields.number;
       const room = rooms.at(channel);
       const progress = job ? 0 : null;
       const given = newMessage({ ...fields, state: "sending", progress });
       const message = room.timeline.withNumber(given)?.sequence ? given : room.timeline.put(given);
-      const entry = { room, message, quoted, job: job && (offered.get(key)?.job ?? job) };
+      const entry = {
+        room,
+        message,
+        quoted,
+        life,
+        job: job && (offered.get(key)?.job ?? job),
+      };
       offered.delete(key);
       this.#items.set(key, { entry, place, text: textOf(entry, place) });
       this.#lastPlace = Math.max(this.#lastPlace, place);

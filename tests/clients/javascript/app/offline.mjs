@@ -93,6 +93,26 @@ const CASES = {
     }
   },
 
+  async unsentToFormerGroup(uid) {
+    const { store, chat, channel, id } = await storedGroup(uid, ["secret words"]);
+    chat.close();
+    const before = await withoutNetwork(uid, store);
+    before.group(id).send("unsent words");
+    await keeps(store, "unsent words");
+    before.close();
+    await backend("/channel/delete", channel);
+    await backend("/channel", { ...channel, subscribers: [uid, `${uid}-next`] });
+    await new Promise((resolve) => setTimeout(resolve, 2_000)); // A fresh message gets no check.
+    const later = await withoutNetwork(uid, store);
+    const failed = [];
+    later.on("failed", ({ message }) => failed.push(message));
+    later.goOnline();
+    await becomes(() => failed.map((one) => [one.text, one.problem.code]), [["unsent words", "disbanded"]]);
+    later.group(id).retry(failed[0]);
+    await becomes(() => later.group(id).last?.sequence, 2);
+    later.close();
+  },
+
   async firstAnswer(uid) {
     const chat = await online(uid);
     const peer = { uid: `${uid}-peer`, name: "Pia Private" };

@@ -229,6 +229,8 @@ class Summary(Value, frozen=True):
     """The first time at which an expiry may lower the unread count or end the mention, or 0."""
     first_kept: int = 1
     """Retention has removed the messages before this sequence."""
+    life: int = 0
+    """The number of former groups with the channel's id."""
 
 
 class HeadView(Value, frozen=True):
