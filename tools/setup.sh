@@ -4,7 +4,7 @@
 #   tests     also the tools of `make test` and `make check`
 #   compiler  a C compiler for `make compiled`
 #   docs      Sphinx, for `make docs`
-#   all       what only `make test-all` needs: Node.js, Chromium, Firefox, iptables, FUSE,
+#   all       what only `make test-all` needs: Node.js, three browsers, iptables, FUSE,
 #             libfaketime, promtool, SeaweedFS, restic, coturn, receivers of notifications, and the
 #             schemas of files for deploying
 #   generated what `make test-generated` needs: Java, Maven, Go and Node.js
@@ -97,6 +97,8 @@ look() {
             need chromium command -v chromium
             need chromium-headless-shell command -v chromium-headless-shell
             need firefox-esr command -v firefox-esr
+            need webkit2gtk-driver command -v WebKitWebDriver
+            need xvfb command -v Xvfb
             need iproute2 command -v ip
             need iptables command -v iptables
             need fuse3 command -v fusermount3

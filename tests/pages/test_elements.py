@@ -376,7 +376,7 @@ def test_an_app_has_its_own_texts_renderers_people_and_tools(shop):
     shop.receive({"type": 100})
     page = shop.start("""css(".card { color: rgb(1, 2, 3) }");
       window.one = add("zmqim-chat", {
-        lang: "de",
+        lang: "lb",
         texts: {
           type100: "Ein Artikel", writeHere: "Schreib etwas",
           unread: { one: "eine neue", other: "{count} neue" },
@@ -535,9 +535,15 @@ def test_themes_widths_and_right_to_left_have_no_fault(shop, tmp_path):
     assert page.errors == []
 
 
-def test_a_bundle_of_one_conversation_has_at_most_75_kb_with_the_client():
+def test_a_bundle_of_one_conversation_has_at_most_75_kb_with_the_client(tmp_path):
     entry = ROOT / "javascript/src/components/conversation.js"
     esbuild = [ROOT / "javascript/node_modules/.bin/esbuild", "--bundle", "--minify"]
-    bundle = subprocess.run([*esbuild, entry], capture_output=True, check=True).stdout
+    options = ["--splitting", "--format=esm", "--charset=utf8", f"--outdir={tmp_path}"]
+    subprocess.run([*esbuild, *options, entry], capture_output=True, check=True)
+    first = ["conversation.js"]
+    for name in first:
+        found = re.findall(r'(?:from|import)"\./([^"]+)"', (tmp_path / name).read_text())
+        first += sorted(set(found) - set(first))
+    bundle = b"".join((tmp_path / name).read_bytes() for name in first)
     assert b"zmqim-conversation" in bundle
     assert len(gzip.compress(bundle)) <= 75_000

@@ -7,11 +7,18 @@ import { element } from "../elements.js";
 
 /** @import { Chat, Events } from "../client/chat.js" */
 /** @import { Holder } from "../client/react/holder.js" */
-/** @import { Child } from "../elements.js" */
-/** @import { ChatElement, ConversationElement } from "./index.js" */
+/** @import { ChatElement } from "./elements/chat_element.js" */
+/** @import { ClientElement } from "./elements/client_element.js" */
+/** @import { ConversationElement } from "./elements/conversation_element.js" */
 /** @import { Lookup, Values } from "./texts/lookup.js" */
 
-/** @typedef {HTMLElement & Partial<ChatElement & ConversationElement>} Host Any of the elements. */
+/** @typedef {Omit<ChatElement & ConversationElement, keyof ClientElement>} OwnParts */
+/** @typedef {ClientElement & Partial<OwnParts>} Host Any of the elements. */
+
+/** A client that ends with one of these codes, or without a problem, has no user any more. */
+const LOGOUTS = ["logged_out", "login_failed", "no_token"];
+/** @type {WeakSet<Chat>} A new attempt to log in must not bring the chats back. */
+const loggedOut = new WeakSet();
 
 export class Context {
   #holder;
@@ -19,6 +26,7 @@ export class Context {
   #ending = new AbortController();
   #timers = new Set();
   #formats = new Map();
+  #frame = element("div", { class: "frame", part: "frame" });
   #toasts = element("div", { class: "toasts", role: "status" });
   #dialogs = element("div", { class: "dialogs" });
 
@@ -42,7 +50,20 @@ export class Context {
 
   /** True once the client knows the user, the features and the conversations. */
   get isReady() {
-    return this.#holder.isReady;
+    return !this.isLoggedOut && this.#holder.isReady;
+  }
+
+  /** True from a logout until the next login. The element then shows nothing of the user. */
+  get isLoggedOut() {
+    const { chat } = this;
+    if (chat.state === "online") loggedOut.delete(chat);
+    if (chat.state === "ended" && (!chat.problem || LOGOUTS.includes(chat.problem.code)))
+      loggedOut.add(chat);
+    return loggedOut.has(chat);
+  }
+
+  get unread() {
+    return this.isLoggedOut ? 0 : this.chat.unread;
   }
 
   /**
@@ -96,12 +117,17 @@ export class Context {
 
   /**
    * Fill the shadow root.
-   * @param {...Child} parts
+   * @param {...Node} parts
    */
   mount(...parts) {
-    this.root.replaceChildren(
-      element("div", { class: "frame", part: "frame" }, parts, this.#toasts, this.#dialogs),
-    );
+    this.#frame.append(...parts, this.#toasts, this.#dialogs);
+    this.root.replaceChildren(this.#frame);
+  }
+
+  /** Arabic texts run from right to left in any page, unless the element has its own `dir`. */
+  drawDirection() {
+    const dir = this.#texts.isRightToLeft && !this.host.dir ? "rtl" : "";
+    if (this.#frame.dir !== dir) this.#frame.dir = dir;
   }
 
   /**
@@ -116,6 +142,10 @@ export class Context {
     if (this.signal.aborted) return;
     this.#dialogs.append(dialog);
     dialog.showModal();
+  }
+
+  closeDialogs() {
+    for (const dialog of this.root.querySelectorAll("dialog")) dialog.close();
   }
 
   /**
@@ -220,7 +250,7 @@ export class Context {
   end() {
     this.#ending.abort();
     for (const cancel of this.#timers) cancel();
-    for (const dialog of this.#dialogs.querySelectorAll("dialog")) dialog.close();
+    this.closeDialogs();
     this.root.replaceChildren();
   }
 }

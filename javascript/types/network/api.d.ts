@@ -1,4 +1,9 @@
 /**
+ * Return the `sub` of a JWT, or "" for any other token.
+ * @param {string} token
+ */
+export function userIn(token: string): string;
+/**
  * Return the JSON of an answer, or throw its refusal.
  * @param {Response} answer
  * @param {string} url

@@ -19,7 +19,8 @@ export class Holder {
     source: Source;
     /** @param {() => void} listener */
     subscribe: (listener: () => void) => () => undefined;
-    start(): void;
+    /** Return the chat. */
+    start(): Chat;
     close(): void;
     #private;
 }

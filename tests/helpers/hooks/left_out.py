@@ -20,7 +20,7 @@ from pathlib import Path
 import pytest
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.notifications import receivers
-from helpers.real import chromium, firefox, seaweedfs
+from helpers.real import chromium, firefox, seaweedfs, webkit
 from helpers.real.two_builds import NO_HISTORY
 from helpers.repository import TESTS
 
@@ -50,6 +50,7 @@ def apply(items: list[pytest.Item]) -> None:
         "needs_restic": (restic_is_here, "needs restic, rsync and jq: sudo make test-all"),
         "needs_chromium": (chromium.is_here, "needs Chromium: sudo make test-all"),
         "needs_firefox": (firefox.is_here, "needs Firefox: sudo make test-all"),
+        "needs_webkit": (webkit.is_here, "needs WebKitGTK: sudo make test-all"),
         "needs_seaweedfs": (seaweedfs.is_here, "needs SeaweedFS: make test-all, with micromamba"),
         "needs_receivers": (receivers.are_here, "needs Java and Node.js: sudo make test-all"),
         "needs_schemas": (

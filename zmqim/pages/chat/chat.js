@@ -1,5 +1,5 @@
 // The demo page. <zmqim-chat> is the chat. This module adds what a product would: the login, the
-// browser's history, the title and notifications. It also plays the backend and an assistant.
+// title and notifications. It also plays the backend and an assistant.
 
 import { callEvents, currentKey, forgetKey } from "../calls.js";
 import { PERSON, randomDigits } from "../client/internal.js";
@@ -97,9 +97,8 @@ function tellProblem(error) {
 }
 
 function draw() {
-  const { unread } = chat;
   const name = view.people.nameOf(me) || chat.nameOf(me);
-  document.title = (unread ? `(${unread}) ` : "") + `${name} · ${say("title")}`;
+  document.title = `${name} · ${say("title")}`;
   part("me").firstChild.textContent = name;
 }
 

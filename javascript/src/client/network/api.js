@@ -27,6 +27,16 @@ export const UIDS_PER_CALL = 200;
 const LOOPBACK = /\/\/(127\.0\.0\.1|0\.0\.0\.0|\[::1?\]|localhost)(?=[:/]|$)/;
 const HOST = /\/\/(\[.*?\]|[^:/]*)/;
 
+/**
+ * Return the `sub` of a JWT, or "" for any other token.
+ * @param {string} token
+ */
+export function userIn(token) {
+  const claims = (token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/");
+  // The `atob` of some versions of Hermes needs the padding.
+  return String(decoded(claims + "=".repeat(-claims.length & 3)).sub ?? "");
+}
+
 export class Api {
   /** @type {string[]} */
   features = [];
@@ -92,9 +102,7 @@ export class Api {
     if (!token || typeof token !== "string") {
       throw new ChatError("no_token", "the token function returned no token");
     }
-    const claims = (token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/");
-    // The `atob` of some versions of Hermes needs the padding.
-    this.uid ||= String(decoded(claims + "=".repeat(-claims.length & 3)).sub ?? "");
+    this.uid ||= userIn(token);
     if (!this.uid) throw new ChatError("no_uid", "the token is no JWT with sub, so give a uid");
     return token;
   }

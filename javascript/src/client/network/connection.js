@@ -31,11 +31,12 @@ const BANNED = 19;
 /** After so many failures without any open socket, the client blames the address. */
 const ATTEMPTS_MAX = 2;
 /**
- * While HTTP does not answer, only the first attempts open a socket, and then each 32nd. Firefox
+ * While HTTP does not answer, only the first attempts open a socket, and then each third. Firefox
  * delays a socket after each failed one, by up to a minute, and forgets that after a quiet minute.
+ * So there it is each 32nd.
  */
 const BLIND_ATTEMPTS_MAX = 4;
-const BLIND_EVERY = 32;
+const BLIND_EVERY = /Firefox\//.test(globalThis.navigator?.userAgent) ? 32 : 3;
 
 export const lost = () => new ChatError("unreachable", "there is no connection", { status: 0 });
 

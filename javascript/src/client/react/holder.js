@@ -50,8 +50,9 @@ export class Holder {
     return () => void this.#listeners.delete(listener);
   };
 
+  /** Return the chat. */
   start() {
-    if (this.chat) return;
+    if (this.chat) return this.chat;
     const { source } = this;
     // The newest function can have newer credentials. A wrong value gets the error of the Chat.
     const newestToken = () => /** @type {{token: () => string}} */ (this.source).token();
@@ -60,7 +61,9 @@ export class Holder {
         ? source.chat
         : new Chat(typeof source.token === "function" ? { ...source, token: newestToken } : source);
     this.#stopListening = this.chat.on("change", () => this.#changed());
+    const { chat } = this;
     this.#changed();
+    return chat;
   }
 
   close() {

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The dialog with the settings of a conversation, and with the members of a group.
 
 import { GROUP, PERSON } from "../../client/message.js";
@@ -8,14 +7,32 @@ import { avatarOf, face, nameOf } from "../faces.js";
 import { askYes } from "./dialogs.js";
 import { button, buttons, choice, fillerOf, setting } from "./panel.js";
 
-/** True if the dialog would show more than a name. */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { ChatError } from "../../client/errors.js" */
+/** @import { Child } from "../../elements.js" */
+/** @import { Context } from "../context.js" */
+/** @import { InboxView } from "../views/inbox_view.js" */
+/** @import { Act, Listener } from "./panel.js" */
+
+/** @typedef {Conversation["members"][number]} Member */
+
+/**
+ * True if the dialog would show more than a name.
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ */
 export const hasDetails = (ui, { type }) =>
   (type === PERSON ? ["settings", "blocks", "reports"] : ["settings", "members", "reports"]).some(
     ui.allows,
   );
 
-/** Show the dialog. It follows the changes of other people and devices. The `inbox` of <zmqim-chat>
- * adds the buttons that delete a chat and manage a group. */
+/**
+ * Show the dialog. It follows the changes of other people and devices. The `inbox` of <zmqim-chat>
+ * adds the buttons that delete a chat and manage a group.
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {InboxView | null} inbox
+ */
 export function showDetails(ui, conversation, inbox) {
   const content = element("div", { class: "stack" });
   const problem = element("p", { class: "hint bad", role: "alert" });
@@ -28,14 +45,15 @@ export function showDetails(ui, conversation, inbox) {
   const fill = fillerOf(content);
   let drawn = "";
 
-  /** Return a listener that runs `work` with its control, and shows a refusal. */
+  /** @type {Act} */
   const act =
     (work) =>
     async ({ target }) => {
       problem.textContent = "";
       try {
-        await work(target);
-      } catch (error) {
+        await work(target, dialog);
+      } catch (thrown) {
+        const error = /** @type {ChatError} */ (thrown);
         problem.textContent = error.code === "last_owner" ? ui.say("lastOwner") : error.message;
         drawn = ""; // The control goes back to its real value.
         draw();
@@ -45,7 +63,7 @@ export function showDetails(ui, conversation, inbox) {
   async function removeIfSure() {
     if (!(await askYes(ui, ui.say("deleteChatSure"), ui.say("deleteChat")))) return;
     dialog.close();
-    await inbox.deleteOpen();
+    await inbox?.deleteOpen();
   }
 
   function draw() {
@@ -78,7 +96,7 @@ export function showDetails(ui, conversation, inbox) {
         ? [blockOf(ui, conversation, act), buttons(reportButton(ui, conversation, act), removal)]
         : groupOf(ui, conversation, act, inbox, removal)),
     ];
-    fill(rows.filter(Boolean));
+    fill(rows);
   }
 
   const stop = ui.on("change", draw);
@@ -90,6 +108,11 @@ export function showDetails(ui, conversation, inbox) {
   ui.showDialog(dialog);
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {() => void} onclick
+ */
 const headOf = (ui, conversation, onclick) =>
   element(
     "div",
@@ -103,12 +126,24 @@ const headOf = (ui, conversation, onclick) =>
     ),
   );
 
+/**
+ * @param {string} id
+ * @param {boolean} checked
+ * @param {Listener} onchange
+ */
 const checkbox = (id, checked, onchange) =>
   element("input", { id, type: "checkbox", checked, onchange });
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {Act} act
+ */
 function settingsOf(ui, conversation, act) {
   if (!ui.allows("settings")) return [];
-  const onchange = act(({ value }) => conversation.configure({ notify: value }));
+  const onchange = act(({ value }) =>
+    conversation.configure({ notify: /** @type {Conversation["notify"]} */ (value) }),
+  );
   const pin = act(({ checked }) => conversation.configure({ pinned: checked }));
   return [
     setting(
@@ -120,12 +155,22 @@ function settingsOf(ui, conversation, act) {
   ];
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {Act} act
+ */
 function blockOf(ui, { id }, act) {
   if (!ui.allows("blocks")) return null;
   const block = act(({ checked }) => ui.chat.block([id], checked));
   return setting(ui, "block", checkbox("block", ui.chat.blocked.includes(id), block));
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {Act} act
+ */
 const reportButton = (ui, conversation, act) =>
   ui.allows("reports") &&
   button(
@@ -134,6 +179,13 @@ const reportButton = (ui, conversation, act) =>
     act(() => askReport(ui, conversation)),
   );
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} group
+ * @param {Act} act
+ * @param {InboxView | null} inbox
+ * @param {Child} removal
+ */
 function groupOf(ui, group, act, inbox, removal) {
   const members = group.members.map((member) =>
     memberOf(ui, group, member, inbox?.memberControls(group, member, act)),
@@ -158,7 +210,13 @@ function groupOf(ui, group, act, inbox, removal) {
   ];
 }
 
-/** `controls` has the choice of the role, and further buttons. */
+/**
+ * `controls` has the choice of the role, and further buttons.
+ * @param {Context} ui
+ * @param {Conversation} group
+ * @param {Member} member
+ * @param {{role?: Child, buttons?: Child | Child[]} | null} [controls]
+ */
 function memberOf(ui, group, { uid, role }, controls) {
   return element(
     "li",

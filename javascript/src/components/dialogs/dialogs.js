@@ -1,12 +1,19 @@
-// @ts-nocheck
 // The dialogs of the chat: a new chat or group, more people for a group, and names.
 
 import { element } from "../../elements.js";
 import { nameOf } from "../faces.js";
 import { knownPeople, namesIn, peopleOffers, uidFor } from "./known_people.js";
 
-/** Ask for people. Return their uids and the name of a group, or null. Several people need the name
- * of a group, unless they join the given `members`. */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Child } from "../../elements.js" */
+/** @import { Context } from "../context.js" */
+
+/**
+ * Ask for people. Return their uids and the name of a group, or null. Several people need the name
+ * of a group, unless they join the given `members`.
+ * @param {Context} ui
+ * @param {{title: string, button: string, members?: {uid: string}[]}} question
+ */
 export async function askPeople(ui, { title, button, members }) {
   const people = element("input", { id: "people", required: true, autocomplete: "off" });
   const known = await knownPeople(ui, () => people.dispatchEvent(new Event("input")));
@@ -37,7 +44,14 @@ export async function askPeople(ui, { title, button, members }) {
   });
 }
 
-/** Ask for the new name of a person or group. Return it, or null. `above` has further rows. */
+/**
+ * Ask for the new name of a person or group. Return it, or null. `above` has further rows.
+ * @param {Context} ui
+ * @param {string} title
+ * @param {string} label
+ * @param {string} value
+ * @param {Child | Child[]} above
+ */
 export function askName(ui, title, label, value, above = null) {
   const name = element("input", { id: "new-name", value, autocomplete: "off", maxlength: 128 });
   const fields = [...[above].flat(), field(ui, "new-name", label, name)];
@@ -52,7 +66,11 @@ export function askName(ui, title, label, value, above = null) {
   return asked;
 }
 
-/** Ask for the conversation that gets a forwarded message. Return it, or null. */
+/**
+ * Ask for the conversation that gets a forwarded message. Return it, or null.
+ * @param {Context} ui
+ * @param {Conversation[]} conversations
+ */
 export function askTarget(ui, conversations) {
   const choice = element(
     "select",
@@ -68,10 +86,22 @@ export function askTarget(ui, conversations) {
   });
 }
 
-/** Return true if the person presses `button`. */
+/**
+ * Return true if the person presses `button`.
+ * @param {Context} ui
+ * @param {string} title
+ * @param {string} button
+ */
 export const askYes = (ui, title, button) =>
   ask(ui, { title, button, fields: [], read: () => true });
 
+/**
+ * @param {Context} ui
+ * @param {string} id
+ * @param {string} label
+ * @param {HTMLElement} input
+ * @param {string} [hint]
+ */
 export function field(ui, id, label, input, hint) {
   if (hint) input.setAttribute("aria-describedby", `${id}-hint`);
   return element(
@@ -83,8 +113,14 @@ export function field(ui, id, label, input, hint) {
   );
 }
 
-/** Show a dialog. Return what `read` returns on submit, or null if the dialog was closed. `read`
- * throws an error if a field is wrong. */
+/**
+ * Show a dialog. Return what `read` returns on submit, or null if the dialog was closed. `read`
+ * throws an error if a field is wrong.
+ * @template Answer
+ * @param {Context} ui
+ * @param {{title: string, button: string, fields: Child[], read: () => Answer}} question
+ * @returns {Promise<Answer | null>}
+ */
 export function ask(ui, { title, button, fields, read }) {
   const problem = element("p", { class: "hint bad", role: "alert", hidden: true });
   const form = element(
@@ -104,9 +140,11 @@ export function ask(ui, { title, button, fields, read }) {
       element("button", { class: "button primary" }, button),
     ),
   );
+  /** @type {HTMLDialogElement} */
   const dialog = element("dialog", { class: "dialog", "aria-labelledby": "dialog-title" }, form);
   ui.showDialog(dialog);
   return new Promise((resolve) => {
+    /** @param {Answer | null} found */
     function end(found) {
       dialog.close();
       dialog.remove();
@@ -117,7 +155,7 @@ export function ask(ui, { title, button, fields, read }) {
       try {
         end(read()); // A hidden tab gets the event `close` late, and the action must not wait.
       } catch (error) {
-        problem.textContent = error.message;
+        problem.textContent = /** @type {Error} */ (error).message;
         problem.hidden = false;
       }
     });

@@ -1,9 +1,10 @@
-// @ts-nocheck
 // <zmqim-badge>: the number of unread messages. It takes no room while that number is 0.
 
 import { element } from "../../elements.js";
 import { THEME } from "../styles/theme.js";
 import { ClientElement } from "./client_element.js";
+
+/** @import { Context } from "../context.js" */
 
 const STYLE = `
 :host { display: inline-block; vertical-align: middle; }
@@ -18,13 +19,17 @@ const STYLE = `
 export class BadgeElement extends ClientElement {
   static styles = [THEME, STYLE];
 
+  /**
+   * @protected
+   * @param {Context} ui
+   */
   createView(ui) {
     const badge = element("span", { class: "unread", part: "badge", role: "img" });
     ui.root.replaceChildren(badge);
     return {
       draw() {
-        const count = ui.chat.unread;
-        badge.textContent = count > 99 ? "99+" : count || "";
+        const count = ui.unread;
+        badge.textContent = count > 99 ? "99+" : String(count || "");
         badge.setAttribute("aria-label", ui.say("unread", { count }));
       },
     };

@@ -1,57 +1,96 @@
-// @ts-nocheck
 // The base of all elements. It turns attributes and properties into a client and a view, and ends
 // both when the element leaves the page.
 
 import { Context, emit } from "../context.js";
+import { adoptStyles } from "../styles/sheets.js";
 import { TEXTS } from "../texts/chat.js";
-import { localeOf, textsFor } from "../texts/lookup.js";
+import { loadLanguage, localeOf, textsFor, translationOf } from "../texts/lookup.js";
 import { loginOf, useClient } from "./clients.js";
 import { watchProblems } from "./problems.js";
+
+/** @import { Chat, Options } from "../../client/chat.js" */
+/** @import { Holder } from "../../client/react/holder.js" */
+/** @import { Lookup } from "../texts/lookup.js" */
+/** @import { Place } from "../views/inbox_view.js" */
+/** @import { Talk } from "../views/talk.js" */
+/** @import { Use } from "./clients.js" */
+/** @import { Problem } from "./problems.js" */
+/** @import { TokenFunction } from "./tokens.js" */
+/** @import { Texts } from "./types.js" */
+
+/**
+ * @typedef {object} View
+ * @property {() => void} draw
+ * @property {(problem: Problem | null) => void} [showProblem]
+ * @property {() => void} [takeMove]
+ * @property {Place | null} [place] The next view of the same user gets it.
+ * @property {Talk} [talk]
+ * @property {boolean} [isNarrow]
+ */
 
 /** A server has no HTMLElement, and must still be able to import this module. */
 const Base = globalThis.HTMLElement ?? class {};
 const NO_TOKEN_WARNING_MS = 5_000;
-const sheets = new Map();
+/** After this wait for a language, the element begins in English. */
+const LANGUAGE_MS_MAX = 5_000;
+/** With these attributes, an element acts on the page around it. */
+const PAGE_ATTRIBUTES = ["back-button", "title-count", "sound"];
 
-/** Register an element, unless this is a server, or another copy of this module has done it. */
+/**
+ * Register an element, unless this is a server, or another copy of this module has done it.
+ * @param {string} name
+ * @param {CustomElementConstructor} kind
+ */
 export function define(name, kind) {
   if (globalThis.customElements && !customElements.get(name)) customElements.define(name, kind);
 }
 
-/** A constructed style sheet needs no 'unsafe-inline' in the page's content policy. */
-function sheetOf(text) {
-  if (!sheets.has(text)) {
-    sheets.set(text, new CSSStyleSheet());
-    sheets.get(text).replaceSync(text);
-  }
-  return sheets.get(text);
-}
-
-/** A subclass has `static styles`, and `createView(ui)`. A view has `draw()`, and may have
- * `showProblem(problem)`, `takeMove()`, and a `place` that the next view of the same user gets. */
+/** A subclass has `static styles` and `createView`. */
 export class ClientElement extends Base {
-  static observedAttributes = ["address", "uid", "device-flag", "lang"];
+  static observedAttributes = [
+    ...["address", "uid", "device-flag", "token-url", "lang", "dir"],
+    ...PAGE_ATTRIBUTES,
+  ];
+  /** @type {Record<string, string[]>} */
   static builtInTexts = TEXTS;
+  /** @type {string[]} */
+  static styles = [];
 
+  /** @type {Record<string, unknown> & {chat?: Chat}} */
   #values = {};
   #isDue = false;
+  /** @type {Chat | string | null} */
   #login = null;
+  /** @type {Use | null} */
   #use = null;
-  /** The client, the language and the texts that the view was built for. */
+  /** @type {unknown[]} The client, the language and the texts that the view was built for. */
   #built = [];
+  /** @type {Context | null} */
   #ui = null;
+  /** @type {View | null} */
   #view = null;
+  /** @type {{locale: string, wait: Promise<void> | null}} The last language that was asked for. */
+  #language = { locale: "", wait: null };
+  /** @type {Context | null} The context whose page is being followed. */
+  #uiOnPage = null;
   #unread = 0;
   #warning = 0;
+  #takeScheme;
   #languages = new MutationObserver(() => this.#updateSoon());
 
-  /** Give a class properties whose change updates the element. */
+  /**
+   * Give a class properties whose change updates the element.
+   * @param {{prototype: ClientElement}} kind
+   * @param {string[]} names
+   */
   static addProperties(kind, names) {
     for (const name of names) {
       Object.defineProperty(kind.prototype, name, {
+        /** @this {ClientElement} */
         get() {
           return this.#values[name];
         },
+        /** @this {ClientElement} */
         set(value) {
           this.#values[name] = value ?? undefined;
           this.#updateSoon();
@@ -60,16 +99,24 @@ export class ClientElement extends Base {
     }
   }
 
-  /** Give a class properties that stand for attributes. `types` has String or Number for each name. */
+  /**
+   * Give a class properties that stand for attributes.
+   * @param {{prototype: ClientElement}} kind
+   * @param {Record<string, StringConstructor | NumberConstructor | BooleanConstructor>} types
+   */
   static addAttributes(kind, types) {
     for (const [name, type] of Object.entries(types)) {
       const attribute = name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
       Object.defineProperty(kind.prototype, name, {
+        /** @this {ClientElement} */
         get() {
-          return this.getAttribute(attribute) ? type(this.getAttribute(attribute)) : undefined;
+          const text = this.getAttribute(attribute);
+          return type === Boolean ? text !== null : text ? type(text) : undefined;
         },
+        /** @this {ClientElement} */
         set(value) {
-          if (value === null || value === undefined) this.removeAttribute(attribute);
+          if (type === Boolean) this.toggleAttribute(attribute, value === "" || Boolean(value));
+          else if (value === null || value === undefined) this.removeAttribute(attribute);
           else this.setAttribute(attribute, value);
         },
       });
@@ -78,34 +125,76 @@ export class ClientElement extends Base {
 
   constructor() {
     super();
-    this.attachShadow({ mode: "open" }).adoptedStyleSheets = this.constructor.styles.map(sheetOf);
+    this.#takeScheme = adoptStyles(this.attachShadow({ mode: "open" }), this.#kind.styles);
+    // These lines only give types to the accessors at the end of this file.
+    /** @type {string | undefined} */
+    this.address;
+    /** @type {string | undefined} */
+    this.uid;
+    /** @type {number | undefined} */
+    this.deviceFlag;
+    /** @type {TokenFunction | undefined} */
+    this.token;
+    /** @type {string | undefined} The address that answers with the user's token. */
+    this.tokenUrl;
+    /** @type {Partial<Options> | undefined} Further options of the client, such as `offline`. */
+    this.options;
+    /** @type {"light" | "dark" | "auto" | undefined} */
+    this.theme;
+    /** @type {Texts | undefined} */
+    this.texts;
+    /** @type {boolean | undefined} The page's title begins with the number of unread messages. */
+    this.titleCount;
+    /** @type {boolean | undefined} A hidden tab plays a sound for a new message. */
+    this.sound;
   }
 
-  /** The client in use, or null. */
+  get #kind() {
+    return /** @type {typeof ClientElement} */ (this.constructor);
+  }
+
+  /**
+   * The client in use, or null. Set it to share a client of your own.
+   * @returns {Chat | null}
+   */
   get chat() {
     this.#update();
     return this.#use?.holder.chat ?? null;
   }
 
+  /** @param {Chat | null | undefined} chat */
   set chat(chat) {
     this.#values.chat = chat ?? undefined;
     this.#updateSoon();
   }
 
-  /** The view of the present settings, or null. For subclasses. */
+  /**
+   * The view of the present settings, or null.
+   * @protected
+   */
   get view() {
     this.#update();
     return this.#view;
   }
 
+  /**
+   * Null, or a promise for the end of the wait for a language.
+   * @protected
+   */
+  get languageWait() {
+    this.#update();
+    return this.#language.wait;
+  }
+
   connectedCallback() {
     // A property that the page has set before the definition hides the setter of the class.
     for (const name of Object.keys(this).filter((one) => one in Object.getPrototypeOf(this))) {
-      const value = this[name];
-      delete this[name];
-      this[name] = value;
+      const value = Reflect.get(this, name);
+      Reflect.deleteProperty(this, name);
+      Reflect.set(this, name, value);
     }
     this.#languages.observe(document.documentElement, { attributeFilter: ["lang"] });
+    this.#takeScheme();
     this.#view?.takeMove?.();
     this.#updateSoon();
   }
@@ -119,7 +208,22 @@ export class ClientElement extends Base {
     this.#updateSoon();
   }
 
-  /** Show that the element has no client: it lacks a token, or has a `problem` with its options. */
+  /**
+   * @protected
+   * @param {Context} _ui
+   * @param {Place | null} [_place] What an earlier view of the same user had open.
+   * @returns {View}
+   */
+  createView(_ui, _place) {
+    return { draw() {} };
+  }
+
+  /**
+   * Show that the element has no client: it lacks a token, or has a problem with its options.
+   * @protected
+   * @param {Lookup} _texts
+   * @param {Problem | null} _problem
+   */
   showWithoutClient(_texts, _problem) {}
 
   /** A framework sets one property after the other, and moves an element by removing it first. */
@@ -132,58 +236,94 @@ export class ClientElement extends Base {
     if (!this.#isDue) return;
     this.#isDue = false;
     const login = this.isConnected ? loginOf(this, this.#values.chat) : null;
-    let problem = null;
-    if (login === this.#login && this.#use && this.#mayKeepClient) this.#use.renew();
-    else problem = this.#changeClient(login);
+    const problem = login === this.#login && this.#use?.renew() ? null : this.#changeClient(login);
     clearTimeout(this.#warning);
     const locale = localeOf(this);
+    const holder = this.#use?.holder;
     // A framework can pass an equal object at each rendering.
-    const built = [this.#use?.holder, locale, JSON.stringify(this.texts)];
+    const built = [holder, locale, translationOf(locale), JSON.stringify(this.texts)];
+    const isWaiting = this.isConnected && this.#waitsFor(locale);
     const isSame = built.every((one, index) => one === this.#built[index]);
-    if (isSame && this.#view) return this.#draw();
-    const kept = built[0] === this.#built[0] ? this.#view?.place : null;
+    const hasSameClient = holder === this.#built[0];
+    if (this.#view && (isSame || (isWaiting && hasSameClient))) return this.#draw();
+    const kept = hasSameClient ? this.#view?.place : null;
     this.#built = built;
     this.#ui?.end();
     this.#ui = this.#view = null;
     if (!this.isConnected) return;
-    const texts = textsFor(this.constructor.builtInTexts, locale, this.texts);
-    if (this.#use) this.#build(locale, texts, kept);
+    if (isWaiting) return this.setAttribute("state", "connecting");
+    const texts = textsFor(this.#kind.builtInTexts, locale, this.texts);
+    if (holder) this.#build(holder, locale, texts, kept);
     else this.#waitForClient(texts, problem);
   }
 
-  get #mayKeepClient() {
-    return Boolean(this.#values.chat) || typeof this.token === "function";
+  /**
+   * Load the texts of a locale. Return true while the element should wait for them.
+   * @param {string} locale
+   */
+  #waitsFor(locale) {
+    if (locale === this.#language.locale) return this.#language.wait !== null;
+    /** @type {{locale: string, wait: Promise<void> | null}} */
+    const language = (this.#language = { locale, wait: null });
+    const loading = loadLanguage(locale);
+    if (!loading) return false;
+    language.wait = new Promise((resolve) => {
+      const end = () => {
+        clearTimeout(timer);
+        language.wait = null;
+        this.#updateSoon();
+        resolve();
+      };
+      const timer = setTimeout(end, LANGUAGE_MS_MAX);
+      loading.then(end);
+    });
+    return true;
   }
 
-  /** Return the problem if the client refuses the options. */
+  /**
+   * Return the problem if the client refuses the options.
+   * @param {Chat | string | null} login
+   * @returns {Problem | null}
+   */
   #changeClient(login) {
     this.#use?.end();
     this.#use = null;
     this.#login = login;
     try {
-      if (login) this.#use = useClient(this, this.#values.chat);
+      if (login) this.#use = useClient(this, this.#values.chat, () => this.#updateSoon());
       return null;
     } catch (error) {
       return {
-        error,
+        error: /** @type {Error} */ (error),
         code: "wrong_options",
         hint: "Check the attribute address and the property token.",
       };
     }
   }
 
+  /**
+   * @param {Lookup} texts
+   * @param {Problem | null} problem
+   */
   #waitForClient(texts, problem) {
     this.setAttribute("state", problem ? "ended" : "connecting");
     this.showWithoutClient(texts, problem);
     this.#tellUnread(0);
     if (problem) return this.#report(problem);
     const warn = () =>
-      console.warn(`zmqim: <${this.localName}> waits for its property token or chat.`);
+      console.warn(
+        `zmqim: <${this.localName}> waits for its attribute token-url, or its property token or chat.`,
+      );
     this.#warning = setTimeout(warn, NO_TOKEN_WARNING_MS);
   }
 
-  #build(locale, texts, kept) {
-    const { holder } = this.#use;
+  /**
+   * @param {Holder} holder
+   * @param {string} locale
+   * @param {Lookup} texts
+   * @param {Place | null} [kept]
+   */
+  #build(holder, locale, texts, kept) {
     const ui = (this.#ui = new Context(this, holder, {
       locale,
       texts,
@@ -193,26 +333,35 @@ export class ClientElement extends Base {
     ui.atEnd(holder.subscribe(ui.redraw));
     watchProblems(ui, (problem) => {
       view.showProblem?.(problem);
-      if (problem?.error) this.#report(problem);
+      if (problem) this.#report(problem);
     });
     ui.redraw();
   }
 
   #draw() {
-    const { chat } = this.#ui;
-    if (this.getAttribute("state") !== chat.state) this.setAttribute("state", chat.state);
-    this.#view?.draw();
-    this.#tellUnread(chat.unread);
+    const [ui, view] = [this.#ui, this.#view];
+    if (!ui || !view) return;
+    const { state } = ui.chat;
+    if (this.getAttribute("state") !== state) this.setAttribute("state", state);
+    ui.drawDirection();
+    view.draw();
+    this.#tellUnread(ui.unread);
+    if (this.#uiOnPage === ui || !PAGE_ATTRIBUTES.some((name) => this.hasAttribute(name))) return;
+    this.#uiOnPage = ui;
+    import("../page/index.js").then(({ followPage }) => followPage(ui, view), console.warn);
   }
 
+  /** @param {number} count */
   #tellUnread(count) {
     if (count === this.#unread) return;
     this.#unread = count;
     emit(this, "unread", { count });
   }
 
+  /** @param {Problem} problem */
   #report(problem) {
     const { error, code, hint } = problem;
+    if (!error) return;
     console[code === "lost" ? "warn" : "error"](`zmqim: ${code}: ${error.message}. ${hint}`);
     emit(this, "error", problem);
   }
@@ -222,6 +371,9 @@ ClientElement.addAttributes(ClientElement, {
   address: String,
   uid: String,
   deviceFlag: Number,
+  tokenUrl: String,
   theme: String,
+  titleCount: Boolean,
+  sound: Boolean,
 });
 ClientElement.addProperties(ClientElement, ["token", "options", "texts"]);

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // <zmqim-conversation>: one conversation, for the page of an order, a ticket or an assistant.
 
 import { CONTROLS } from "../styles/controls.js";
@@ -8,10 +7,24 @@ import { THEME } from "../styles/theme.js";
 import { SingleView } from "../views/single_view.js";
 import { TalkElement } from "./talk_element.js";
 
+/** @import { Context } from "../context.js" */
+
 export class ConversationElement extends TalkElement {
   static observedAttributes = [...TalkElement.observedAttributes, "channel", "type"];
   static styles = [THEME, CONTROLS, TALK_STYLE, MESSAGE_STYLE];
 
+  constructor() {
+    super();
+    /** @type {string | undefined} The id of a group, or the uid of the other person. */
+    this.channel;
+    /** @type {number | undefined} 1 for a person, 2 (default) for a group. */
+    this.type;
+  }
+
+  /**
+   * @protected
+   * @param {Context} ui
+   */
   createView(ui) {
     return new SingleView(ui);
   }

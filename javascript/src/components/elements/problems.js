@@ -1,14 +1,20 @@
-// @ts-nocheck
 // Finds out why a client has no connection. A browser reports a wrong address, a missing
 // cors_origins and a lost network with the same error, so this module asks further.
+
+/** @import { Chat } from "../../client/chat.js" */
+/** @import { ChatError } from "../../client/errors.js" */
+/** @import { Context } from "../context.js" */
+
+/** @typedef {{error: (Error & {hint?: string}) | null, code: string, hint: string}} Problem */
 
 /** A shorter loss is not worth a word. */
 const LOST_SHOWN_AFTER_MS = 1_000;
 const ANSWER_MS_MAX = 5_000;
+/** @type {Record<string, string>} */
 const HINTS = {
   login_failed:
     "Check the token, and uid and deviceFlag. A JWT must fit the table [jwt] of the topology.",
-  no_token: "Let the token function return a string.",
+  no_token: "The token function returns no string, or token-url answers 401 or 403.",
   no_uid:
     "Check what the token function returns. For a token that is no JWT, set the attribute uid.",
   not_zmqim: "Set the attribute address to the gateway's HTTP listener that has me or me_only.",
@@ -19,13 +25,19 @@ const HINTS = {
     "Check the listener's advertise and certificate, and connect-src of the page's content policy.",
 };
 
-/** Call `tell(problem)` when the cause changes: with `{ error, code, hint }`, or null for none. */
+/**
+ * Call `tell(problem)` when the cause changes: with null for none.
+ * @param {Context} ui
+ * @param {(problem: Problem | null) => void} tell
+ */
 export function watchProblems(ui, tell) {
   const { chat } = ui;
   let wasOnline = false;
   let isChecking = false;
+  /** @type {Problem | null} */
   let told = null;
 
+  /** @param {Problem | null} problem */
   function take(problem) {
     if (ui.signal.aborted || problem?.code === told?.code) return;
     told = problem;
@@ -54,15 +66,26 @@ export function watchProblems(ui, tell) {
 
 const CLOSED = { error: null, code: "closed", hint: "" };
 
+/** @param {ChatError} error */
 function described(error) {
   const code = error.status === 404 ? "not_zmqim" : error.code || "refused";
   return { error, code, hint: HINTS[code] ?? error.hint };
 }
 
+/**
+ * @param {Chat} chat
+ * @param {boolean} wasOnline
+ * @param {AbortSignal} signal
+ */
 async function causeOf({ problem: error, meAddress }, wasOnline, signal) {
+  if (!error) return null;
   const lost = { error, code: "lost", hint: "The client connects again by itself." };
   if (wasOnline && (error.code === "unreachable" || !navigator.onLine)) return lost;
   if (error.code !== "unreachable" && error.code !== "no_socket") return described(error);
+  /**
+   * @param {string} path
+   * @param {RequestInit} [options]
+   */
   const ask = (path, options) => probe(new URL(path, `${meAddress}/`), options, signal);
   // Without CORS the page cannot read the answer, but learns that there is one.
   const isThere = Boolean(await ask("client/index.js", { mode: "no-cors" }));
@@ -82,8 +105,16 @@ async function causeOf({ problem: error, meAddress }, wasOnline, signal) {
   return { error, code: "no_cors", hint };
 }
 
-/** Return the answer, or null if the page gets none. */
+/**
+ * Return the answer, or null if the page gets none.
+ * @param {URL} url
+ * @param {RequestInit | undefined} options
+ * @param {AbortSignal} signal
+ */
 function probe(url, options, signal) {
-  const ending = AbortSignal.any([signal, AbortSignal.timeout(ANSWER_MS_MAX)]);
-  return fetch(url, { ...options, cache: "no-store", signal: ending }).catch(() => null);
+  const ending = new AbortController();
+  for (const one of [signal, AbortSignal.timeout(ANSWER_MS_MAX)])
+    one.addEventListener("abort", () => ending.abort(), { signal: ending.signal });
+  if (signal.aborted) ending.abort();
+  return fetch(url, { ...options, cache: "no-store", signal: ending.signal }).catch(() => null);
 }

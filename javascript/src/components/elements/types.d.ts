@@ -40,7 +40,14 @@ export class ClientElement extends HTMLElement {
   address?: string;
   uid?: string;
   deviceFlag?: number;
-  token?: () => string | Promise<string>;
+  /** Null says that nobody is logged in. */
+  token?: () => string | null | Promise<string | null>;
+  /** The address that answers with the user's token. */
+  tokenUrl?: string;
+  /** The page's title begins with the number of unread messages. */
+  titleCount?: boolean;
+  /** A hidden tab plays a sound for a new message. */
+  sound?: boolean;
   /** Further options of the client, such as `offline`. */
   options?: Partial<Options>;
   /** The client in use. Set it to share a client of your own. */
@@ -59,6 +66,8 @@ export class TalkElement extends ClientElement {
   /** By default only streamed answers are Markdown. */
   usesMarkdown?: (message: Message) => boolean | undefined;
   people?: People;
+  /** The browser's Back button leaves a conversation, a thread or a picture. */
+  backButton?: boolean;
   /** Write a text into the message field, at the caret. */
   insertText(text: string): void;
 }

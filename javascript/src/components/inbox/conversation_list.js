@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Draws the list of conversations.
 
 import { element, icon } from "../../elements.js";
@@ -7,11 +6,18 @@ import { avatarOf, face, nameOf } from "../faces.js";
 import { previewOf, typingIn } from "../messages/summaries.js";
 import { shortTime } from "../texts/formats.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Context } from "../context.js" */
+
+/** @typedef {HTMLButtonElement & {conversation: Conversation}} RowButton */
+
 export class ConversationList {
   #ui;
   #list;
   #choose;
+  /** @type {Map<Conversation, {row: HTMLElement, button: RowButton}>} */
   #rows = new Map();
+  /** @type {Conversation | null} */
   #open = null;
   /** The buttons that have been on the screen. A look at `isOnline` subscribes, so only they look. */
   #seen = new WeakSet();
@@ -19,11 +25,16 @@ export class ConversationList {
     for (const { target } of entries.filter((one) => one.isIntersecting)) {
       this.#observer.unobserve(target);
       this.#seen.add(target);
-      this.#fill(target);
+      this.#fill(/** @type {RowButton} */ (target));
     }
   });
 
-  /** `choose` is called with the conversation that the user clicks. */
+  /**
+   * `choose` is called with the conversation that the user clicks.
+   * @param {Context} ui
+   * @param {HTMLElement} list
+   * @param {(conversation: Conversation) => unknown} choose
+   */
   constructor(ui, list, choose) {
     this.#ui = ui;
     this.#list = list;
@@ -31,6 +42,10 @@ export class ConversationList {
     ui.atEnd(() => this.#observer.disconnect());
   }
 
+  /**
+   * @param {Conversation[]} conversations
+   * @param {Conversation | null} open
+   */
   draw(conversations, open) {
     this.#open = open;
     arrange(
@@ -39,25 +54,29 @@ export class ConversationList {
     );
   }
 
+  /** @param {Conversation | null} conversation */
   focus(conversation) {
-    this.#rows.get(conversation)?.firstChild.focus();
+    if (conversation) this.#rows.get(conversation)?.button.focus();
   }
 
+  /** @param {Conversation} conversation */
   #rowOf(conversation) {
-    if (!this.#rows.has(conversation)) {
-      const button = element("button", {
+    let known = this.#rows.get(conversation);
+    if (!known) {
+      const plain = element("button", {
         class: "conversation",
         part: "row",
         onclick: () => this.#choose(conversation),
       });
-      this.#rows.set(conversation, element("li", {}, Object.assign(button, { conversation })));
+      const button = Object.assign(plain, { conversation });
+      this.#rows.set(conversation, (known = { row: element("li", {}, button), button }));
       this.#observer.observe(button);
     }
-    const row = this.#rows.get(conversation);
-    this.#fill(row.firstChild);
-    return row;
+    this.#fill(known.button);
+    return known.row;
   }
 
+  /** @param {RowButton} button */
   #fill(button) {
     const { conversation } = button;
     fill(this.#ui, button, conversation, {
@@ -67,6 +86,12 @@ export class ConversationList {
   }
 }
 
+/**
+ * @param {Context} ui
+ * @param {HTMLElement} button
+ * @param {Conversation} conversation
+ * @param {{isOpen: boolean, isSeen: boolean}} state
+ */
 function fill(ui, button, conversation, { isOpen, isSeen }) {
   const { time, unread, typers, isPinned, isMentioned, isQuiet, notify } = conversation;
   const isOnline = isSeen && conversation.isOnline;
@@ -115,6 +140,7 @@ function fill(ui, button, conversation, { isOpen, isSeen }) {
   );
 }
 
+/** @param {Conversation} conversation */
 function threadBadgeOf({ threads }) {
   const unread = threads?.unread ?? [];
   return {
@@ -124,6 +150,12 @@ function threadBadgeOf({ threads }) {
   };
 }
 
+/**
+ * @param {Context} ui
+ * @param {{count: number, isQuiet: boolean, isMentioned: boolean}} counted
+ * @param {string} label
+ * @param {SVGElement | null} drawing
+ */
 const badge = (ui, { count, isQuiet, isMentioned }, label, drawing = null) =>
   element(
     "span",

@@ -1,11 +1,16 @@
-// @ts-nocheck
 // The time at which a person was last online, and the switch that hides the own time.
 
 import { element } from "../../elements.js";
 import { timeText } from "../dialogs/panel.js";
 import { CLOCK } from "../texts/formats.js";
 
-/** Return the line for a time in milliseconds, or "" for 0. */
+/** @import { Context } from "../context.js" */
+
+/**
+ * Return the line for a time in milliseconds, or "" for 0.
+ * @param {Context} ui
+ * @param {number} time
+ */
 export function lastSeenText(ui, time) {
   if (!time) return "";
   const isToday = new Date(time).toDateString() === new Date().toDateString();
@@ -14,17 +19,24 @@ export function lastSeenText(ui, time) {
     : ui.say("seen", { time: timeText(ui, time) });
 }
 
-/** Return a row for a dialog, or null if the server keeps no last seen. A change applies at once. */
+/**
+ * Return a row for a dialog, or null if the server keeps no last seen. A change applies at once.
+ * @param {Context} ui
+ */
 export function lastSeenRow(ui) {
   if (!ui.allows("last_seen")) return null;
   const problem = element("p", { class: "hint bad", role: "alert" });
+  /** @type {HTMLInputElement} */
   const box = element("input", {
     id: "hide-last-seen",
     type: "checkbox",
     onchange: () => show(box.checked),
   });
 
-  /** Store a choice, if there is one, and show the choice that the server has. */
+  /**
+   * Store a choice, if there is one, and show the choice that the server has.
+   * @param {boolean} [choice]
+   */
   async function show(choice) {
     box.disabled = true;
     try {
@@ -33,7 +45,7 @@ export function lastSeenRow(ui) {
       problem.textContent = "";
     } catch (error) {
       box.checked = choice === false;
-      problem.textContent = error.message;
+      problem.textContent = /** @type {Error} */ (error).message;
     }
     box.disabled = false;
   }

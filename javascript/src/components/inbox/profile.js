@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The dialog about the own account: name and avatar, last seen, reports, export, erasure and logout.
 
 import { PERSON } from "../../client/message.js";
@@ -11,18 +10,24 @@ import { problemOf } from "../texts/formats.js";
 import { forgetDrafts } from "../writing/drafts.js";
 import { lastSeenRow } from "./last_seen.js";
 
+/** @import { Context } from "../context.js" */
+
 const DOWNLOAD_MS = 60_000;
 
-/** True if the dialog would offer anything. */
+/**
+ * True if the dialog would offer anything.
+ * @param {Context} ui
+ */
 export const hasProfile = (ui) =>
   Boolean(ui.host.logOut) || ["profiles", "last_seen", "reports", "account"].some(ui.allows);
 
+/** @param {Context} ui */
 export async function showProfile(ui) {
   const { chat } = ui;
   const rows = [lastSeenRow(ui), accountRow(ui)];
   if (!ui.allows("profiles")) return showPanel(ui, ui.say("changeName"), () => rows);
   const changes = {
-    set: (file) => chat.setAvatar(file),
+    set: (/** @type {File} */ file) => chat.setAvatar(file),
     remove: () => chat.setProfile({ avatar: "" }),
   };
   const avatar = avatarRow(ui, { type: PERSON, id: chat.uid }, changes);
@@ -33,8 +38,14 @@ export async function showProfile(ui) {
   if (name !== null) await chat.setProfile({ name });
 }
 
+/** @param {Context} ui */
 function accountRow(ui) {
   const problem = element("p", { class: "hint bad", role: "alert" });
+  /**
+   * @param {string} name
+   * @param {(ui: Context, dialog: HTMLDialogElement | null) => Promise<void>} work
+   * @param {string} [kind]
+   */
   const action = (name, work, kind) => {
     const onclick = () =>
       work(ui, problem.closest("dialog")).catch(
@@ -55,13 +66,21 @@ function accountRow(ui) {
   return element("div", {}, row, problem);
 }
 
+/**
+ * @param {Context} ui
+ * @param {HTMLDialogElement | null} dialog
+ */
 async function logOut(ui, dialog) {
   if (!(await askYes(ui, ui.say("logOutSure"), ui.say("logOut")))) return;
-  dialog.close();
+  dialog?.close();
   forgetDrafts(ui.chat);
-  await ui.guarded(ui.host.logOut)();
+  await ui.guarded(async () => {
+    await ui.host.logOut?.();
+    ui.chat.close();
+  })();
 }
 
+/** @param {Context} ui */
 async function download(ui) {
   const href = URL.createObjectURL(await (await ui.chat.exportData()).blob());
   element("a", { href, download: "export.zip" }).click();
@@ -69,10 +88,14 @@ async function download(ui) {
   ui.atEnd(() => URL.revokeObjectURL(href));
 }
 
+/**
+ * @param {Context} ui
+ * @param {HTMLDialogElement | null} dialog
+ */
 async function erase(ui, dialog) {
   if (!(await askYes(ui, ui.say("eraseSure"), ui.say("eraseAccount")))) return;
   await ui.chat.eraseAccount();
-  dialog.close();
+  dialog?.close();
   forgetDrafts(ui.chat);
   if (ui.emit("erased", {}, true)) ui.toast(ui.say("erased"));
 }

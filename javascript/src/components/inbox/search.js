@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Searches the names of the person's conversations, and their messages. The hits stand in place of
 // the conversations.
 
@@ -8,23 +7,36 @@ import { highlighted } from "../../highlights.js";
 import { face, fits, nameOf } from "../faces.js";
 import { shortTime } from "../texts/formats.js";
 
+/** @import { PlacedMessage } from "../../client/chat.js" */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { ChatError } from "../../client/errors.js" */
+/** @import { Context } from "../context.js" */
+
 const PAUSE_MS = 250;
 const NAMED_MAX = 20;
 
-/** Search for the words in `field`, and show the hits in `place`. A click on a hit calls
- * `show(conversation, sequence)`, without a sequence for a name. Return a function that repeats the
- * search. */
+/**
+ * Search for the words in `field`, and show the hits in `place`. A click on a hit calls
+ * `show(conversation, sequence)`, without a sequence for a name. Return functions that repeat
+ * and end the search.
+ * @param {Context} ui
+ * @param {HTMLInputElement} field
+ * @param {HTMLElement} place
+ * @param {(conversation: Conversation, sequence?: number) => unknown} show
+ */
 export function connectSearch(ui, field, place, show) {
   let cancel = () => {};
   let searches = 0;
   const named = element("div");
   const messages = element("div");
   place.append(named, messages);
+  /** @param {string} text */
   const note = (text) => element("p", { class: "hits-note muted small", role: "status" }, text);
 
   /** The client has the names, so this needs neither a network nor [search]. */
   function drawNamed() {
     const words = field.value.trim();
+    /** @param {Conversation} one */
     const isNamed = (one) =>
       fits(nameOf(ui, one), words) || (one.type === PERSON && fits(ui.handleOf(one.id), words));
     const found = words ? ui.chat.conversations.filter(isNamed).slice(0, NAMED_MAX) : [];
@@ -40,6 +52,7 @@ export function connectSearch(ui, field, place, show) {
     place.hidden = !words;
   }
 
+  /** @param {PlacedMessage} hit */
   function hitOf({ conversation, message: { text, file, sequence, time } }) {
     return element(
       "button",
@@ -56,6 +69,10 @@ export function connectSearch(ui, field, place, show) {
     );
   }
 
+  /**
+   * @param {number} page
+   * @param {HTMLElement[]} earlier
+   */
   async function contentOf(page, earlier) {
     const found = await ui.chat.search(field.value.trim(), {
       page,
@@ -70,11 +87,16 @@ export function connectSearch(ui, field, place, show) {
       ...hits,
       found.hasMore &&
         element("button", { class: "button quiet small", onclick }, ui.say("moreHits")),
-    ].filter(Boolean);
+    ].filter((one) => one !== false);
   }
 
+  /**
+   * @param {number} page
+   * @param {HTMLElement[]} earlier
+   */
   async function search(page = 1, earlier = []) {
     const number = ++searches;
+    /** @param {ChatError} error */
     const problem = (error) => [
       note(
         error.status === 404
@@ -97,5 +119,12 @@ export function connectSearch(ui, field, place, show) {
   field.addEventListener("input", drawNamed);
   field.addEventListener("input", searchSoon);
   field.addEventListener("keydown", (event) => event.key === "Enter" && searchSoon());
-  return searchSoon;
+
+  function clear() {
+    cancel();
+    field.value = "";
+    drawNamed();
+    search();
+  }
+  return { searchAgain: searchSoon, clear };
 }

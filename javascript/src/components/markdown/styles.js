@@ -36,7 +36,7 @@ export const MARKDOWN_STYLES = `
 .md-code { border-radius: 8px; background: var(--md-shade); }
 .md-bar {
   display: flex; align-items: center; justify-content: space-between; gap: 1em; padding-inline-start: 0.95em;
-  border-block-end: 1px solid var(--md-line); font-size: 0.85em; user-select: none;
+  border-block-end: 1px solid var(--md-line); font-size: 0.85em; -webkit-user-select: none; user-select: none;
 }
 .markdown .md-copy {
   flex: none; min-block-size: 28px; padding: 0 0.95em; border: 0; background: none; color: inherit; font: inherit; cursor: pointer;

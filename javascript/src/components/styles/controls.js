@@ -25,7 +25,12 @@ img, svg { display: block; max-width: 100%; }
 :is(input, select, textarea):focus-visible { outline-offset: -1px; }
 
 /* These icons point along the direction of reading. */
-:is(#back, #close-thread, .menu-item.reply, .menu-item.forward):dir(rtl) svg { scale: -1 1; }
+:is(#back, #close-thread, .menu-item.reply, .menu-item.forward) svg { scale: var(--_mirror, 1) 1; }
+.frame:dir(rtl) { --_mirror: -1; }
+/* Chrome before 120 has no :dir(). */
+:host-context([dir="rtl"]) .frame { --_mirror: -1; }
+.frame:dir(ltr) { --_mirror: 1 !important; }
+.frame[dir="rtl"] { --_mirror: -1; }
 
 /* form */
 .field { display: grid; gap: 6px; }
@@ -37,6 +42,8 @@ input:not([type="checkbox"], [type="radio"], [type="file"]), select, textarea {
   border: 1px solid var(--_line-strong); border-radius: var(--_radius-small);
 }
 textarea { resize: vertical; }
+/* An empty field with dir="auto" would run from left to right. */
+textarea:placeholder-shown { direction: inherit; unicode-bidi: normal; }
 input::placeholder, textarea::placeholder { color: var(--_muted); opacity: 1; }
 input[type="checkbox"], input[type="radio"] { width: 18px; height: 18px; accent-color: var(--_accent); }
 .row { display: flex; flex-wrap: wrap; align-items: center; gap: 8px; }

@@ -23,7 +23,7 @@ export const MESSAGE_STYLE = `
 .text { display: inline; white-space: pre-wrap; }
 .emoji { display: block; font-size: calc(2.25 * var(--_size)); line-height: 1.2; }
 .when {
-  float: inline-end; display: inline-flex; align-items: center; gap: 4px; margin-block: 6px -2px; margin-inline: 12px 0;
+  float: right; float: inline-end; display: inline-flex; align-items: center; gap: 4px; margin-block: 6px -2px; margin-inline: 12px 0;
   font-size: calc(0.75 * var(--_size)); color: var(--_muted); font-variant-numeric: tabular-nums;
 }
 .own:not(.failed) .when { color: inherit; }

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // What both kinds of view have around their panes: the bar about the connection, and the border
 // to the page for keys and links.
 
@@ -6,7 +5,10 @@ import { element } from "../../elements.js";
 import { isComposing } from "../writing/keys.js";
 import { watchPresence } from "./presence.js";
 
-/** The texts for the causes that a user can tell apart. */
+/** @import { Context } from "../context.js" */
+/** @import { Problem } from "../elements/problems.js" */
+
+/** @type {Record<string, string>} The texts for the causes that a user can tell apart. */
 const TEXT_NAMES = {
   banned: "banned",
   logged_out: "elsewhere",
@@ -19,6 +21,8 @@ const TEXT_NAMES = {
   no_socket: "noSocket",
 };
 
+const HEAD_PARTS = ["talk-face", "talk-name", "talk-about", "typing"];
+
 export class Frame {
   #ui;
   #bar = element("p", {
@@ -30,7 +34,11 @@ export class Frame {
   });
   #idle = element("p", { class: "idle" });
 
-  /** `panes` stand side by side. */
+  /**
+   * `panes` stand side by side.
+   * @param {Context} ui
+   * @param {...HTMLElement} panes
+   */
   constructor(ui, ...panes) {
     this.#ui = ui;
     ui.mount(this.#bar, element("div", { id: "panes", class: "panes" }, panes, this.#idle));
@@ -40,23 +48,35 @@ export class Frame {
       if (href && !ui.emit("link", { href }, true)) event.preventDefault();
     });
     // The bar already says that there is no connection.
-    ui.on("error", (error) => (error.status !== 0 || ui.chat.state === "online") && ui.tell(error));
+    ui.on(
+      "error",
+      (error) =>
+        (!("status" in error && error.status === 0) || ui.chat.state === "online") &&
+        ui.tell(error),
+    );
     ui.listen(window, "beforeunload", (event) => ui.chat.hasUnsavedFiles && event.preventDefault());
     watchPresence(ui);
   }
 
-  /** Show the text `name` in place of a conversation. Null shows none. */
+  /**
+   * Show the text `name` in place of a conversation. Null shows none.
+   * @param {string | null} name
+   */
   drawIdle(name) {
     const { isReady, say } = this.#ui;
+    // The closed pane is hidden, but its head still has names.
+    if (this.#ui.isLoggedOut) for (const id of HEAD_PARTS) this.#ui.part(id).replaceChildren();
     this.#idle.hidden = name === null;
     const text = isReady ? name : this.#bar.hidden && "connecting";
     this.#idle.textContent = text ? say(text) : "";
   }
 
+  /** @param {Problem | null} problem */
   showProblem(problem) {
     const ui = this.#ui;
     if (!problem && !this.#bar.hidden) ui.toast(ui.say("again"));
     this.#bar.hidden = !problem;
+    if (ui.isLoggedOut) ui.closeDialogs();
     if (problem) {
       const hasEnded = ui.chat.state === "ended";
       const { message: why = "", hint: address = "" } = problem.error ?? {};
@@ -81,7 +101,10 @@ export class Frame {
   }
 }
 
-/** The page sees the element as the target of a key, not a field. So typing would fire its shortcuts. */
+/**
+ * The page sees the element as the target of a key, not a field. So typing would fire its shortcuts.
+ * @param {Context} ui
+ */
 function keepKeys(ui) {
   for (const name of ["keydown", "keypress", "keyup"]) {
     ui.listen(ui.root, name, (event) => {

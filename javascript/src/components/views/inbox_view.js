@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The view of <zmqim-chat>: the list with its search, beside the open conversation.
 
 import { PERSON } from "../../client/message.js";
@@ -17,14 +16,28 @@ import { Frame } from "./frame.js";
 import { Talk } from "./talk.js";
 import { talkLayout } from "./talk_layout.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Channel } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Member } from "../dialogs/details.js" */
+/** @import { Act } from "../dialogs/panel.js" */
+/** @import { Problem } from "../elements/problems.js" */
+
+/** @typedef {{open: Conversation, root?: number}} Place */
+
 export class InboxView {
   #ui;
   #frame;
   #list;
-  /** The calls of the app that wait until the client is ready. */
+  #clearSearch;
+  /** @type {(() => void)[]} The calls of the app that wait until the client is ready. */
   #waiting = [];
 
-  /** `place` is what an earlier view of the same user had open. */
+  /**
+   * `place` is what an earlier view of the same user had open.
+   * @param {Context} ui
+   * @param {Place | null} [place]
+   */
   constructor(ui, place) {
     const { part, guarded } = ui;
     this.#ui = ui;
@@ -33,10 +46,11 @@ export class InboxView {
     this.#list = new ConversationList(
       ui,
       part("conversations"),
-      guarded((one) => talk.choose(one)),
+      guarded((/** @type {Conversation} */ one) => talk.choose(one)),
     );
-    const showHit = guarded((conversation, message) => this.#showHit(conversation, message));
-    const searchAgain = connectSearch(ui, part("search"), part("hits"), showHit);
+    const showHit = guarded(this.#showHit.bind(this));
+    const { searchAgain, clear } = connectSearch(ui, part("search"), part("hits"), showHit);
+    this.#clearSearch = clear;
     ui.on("event", ({ type, data: { kind } }) => {
       if (type === "message_updated" && kind !== "reaction" && kind !== "pin") searchAgain();
     });
@@ -53,12 +67,15 @@ export class InboxView {
       guarded(() => showProfile(ui)),
     );
     watchNotices(ui, () => true);
-    if (place)
-      this.#whenReady().then(
-        guarded(() => talk.show(place.open, { focus: false, root: place.root })),
-      );
+    if (place) this.#showWhenReady(place);
   }
 
+  /** @param {Place} place */
+  #showWhenReady({ open, root }) {
+    this.#whenReady().then(this.#ui.guarded(() => this.talk.show(open, { focus: false, root })));
+  }
+
+  /** @returns {Place | null} */
   get place() {
     const { open, thread } = this.talk;
     return open && { open, root: thread?.sequence };
@@ -68,6 +85,7 @@ export class InboxView {
     return this.#ui.part("panes").clientWidth <= NARROW_PX_MAX;
   }
 
+  /** @param {Problem | null} problem */
   showProblem(problem) {
     this.#frame.showProblem(problem);
   }
@@ -76,18 +94,29 @@ export class InboxView {
     this.talk.takeMove();
   }
 
+  /** @param {Conversation | null} conversation */
   focusRow(conversation) {
     this.#list.focus(conversation);
   }
 
+  /** @param {Conversation} group */
   mayAddTo(group) {
     return roleIn(this.#ui, group) !== "member";
   }
 
+  /**
+   * @param {Conversation} group
+   * @param {Act} act
+   */
   groupButtons(group, act) {
     return groupButtons(this.#ui, group, act);
   }
 
+  /**
+   * @param {Conversation} group
+   * @param {Member} member
+   * @param {Act} act
+   */
   memberControls(group, member, act) {
     return memberControls(this.#ui, group, member, act);
   }
@@ -95,9 +124,13 @@ export class InboxView {
   async deleteOpen() {
     const conversation = this.talk.open;
     this.talk.leave();
-    await conversation.delete();
+    await conversation?.delete();
   }
 
+  /**
+   * @param {Channel | null} channel
+   * @param {{thread?: number, message?: number, focus?: boolean}} options
+   */
   async open(channel, { thread = 0, message = 0, focus = false }) {
     const { talk } = this;
     if (!channel) return talk.leave();
@@ -111,6 +144,7 @@ export class InboxView {
     if (message && talk.choices === before) await talk.jump(message);
   }
 
+  /** @param {string} code */
   async join(code) {
     if (!this.#ui.isReady) await this.#whenReady();
     const before = this.talk.choices;
@@ -118,10 +152,15 @@ export class InboxView {
     if (group && this.talk.choices === before) await this.talk.choose(group);
   }
 
+  /** @returns {Promise<void>} */
   #whenReady() {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
+  /**
+   * @param {Conversation} conversation
+   * @param {number} [sequence]
+   */
   async #showHit(conversation, sequence) {
     const { talk } = this;
     if (conversation !== talk.open || !sequence)
@@ -134,24 +173,33 @@ export class InboxView {
     const { chat, part, isReady } = ui;
     const { talk } = this;
     if (isReady) for (const resume of this.#waiting.splice(0)) resume();
+    const { isLoggedOut } = ui;
+    if (isLoggedOut && this.place) {
+      this.#showWhenReady(this.place);
+      return talk.leave();
+    }
     if (talk.open?.isGone) {
       ui.toast(ui.say("left", { name: talk.open.title }));
       return talk.leave();
     }
     this.#frame.drawIdle(talk.open ? null : "chooseChat");
     talk.draw();
-    const { conversations } = chat;
+    const conversations = isLoggedOut ? [] : chat.conversations;
+    if (isLoggedOut) this.#clearSearch();
+    part("search").hidden = isLoggedOut;
     this.#list.draw(conversations, talk.open);
     part("no-chats").hidden = !isReady || conversations.length > 0;
-    const hasLoggedIn = isReady || chat.features.length > 0;
+    const hasLoggedIn = !isLoggedOut && (isReady || chat.features.length > 0);
     part("new-chat").hidden = !hasLoggedIn;
     part("change-name").hidden = !hasLoggedIn || !hasProfile(ui);
-    if (!chat.uid) return;
+    if (isLoggedOut) for (const id of ["own-face", "own-name"]) part(id).replaceChildren();
+    if (!chat.uid || isLoggedOut) return;
     showIfChanged(part("own-face"), face(ui, { type: PERSON, id: chat.uid }));
     part("own-name").textContent = ui.personName(chat.uid);
   }
 }
 
+/** @param {Context} ui */
 function listLayout(ui) {
   const search = {
     id: "search",

@@ -1,12 +1,16 @@
-// @ts-nocheck
 // Asks every few seconds who is online, while the tab is visible and connected. A tab that
 // nobody uses asks less often. This makes calls only if the server pushes no presence.
+
+/** @import { Context } from "../context.js" */
 
 const POLL_MS = 5_000;
 /** After this time without a key or a pointer, it is also the time between two questions. */
 const IDLE_MS = 60_000;
 
-/** Keep `isOnline` of the conversations up to date. */
+/**
+ * Keep `isOnline` of the conversations up to date.
+ * @param {Context} ui
+ */
 export function watchPresence(ui) {
   let isAsking = false;
   let askedAt = 0;

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The view of <zmqim-conversation>. It shows the conversation that the attributes name.
 
 import { GROUP } from "../../client/message.js";
@@ -7,21 +6,36 @@ import { Frame } from "./frame.js";
 import { Talk } from "./talk.js";
 import { talkLayout } from "./talk_layout.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { ChatError } from "../../client/errors.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Problem } from "../elements/problems.js" */
+
 export class SingleView {
   #ui;
   #frame;
+  /** @type {Conversation | null} */
   #wanted = null;
-  /** After a refusal: whether the user's list had the conversation then. Otherwise null. */
+  /**
+   * After a refusal: whether the user's list had the conversation then. Otherwise null.
+   * @type {boolean | null}
+   */
   #wasListed = null;
 
+  /** @param {Context} ui */
   constructor(ui) {
     this.#ui = ui;
     this.#frame = new Frame(ui, talkLayout(ui));
     this.talk = new Talk(ui, null);
     // Requests to join are for <zmqim-chat>, which can answer them.
-    watchNotices(ui, (data) => data.kind !== "requests" && data.channel_id === this.#wanted?.id);
+    watchNotices(
+      ui,
+      (/** @type {Record<string, unknown>} */ data) =>
+        data.kind !== "requests" && data.channel_id === this.#wanted?.id,
+    );
   }
 
+  /** @param {Problem | null} problem */
   showProblem(problem) {
     this.#frame.showProblem(problem);
   }
@@ -45,16 +59,19 @@ export class SingleView {
   }
 
   get #isListed() {
-    return !this.#wanted.isGone && this.#ui.chat.conversations.includes(this.#wanted);
+    const wanted = this.#wanted;
+    return wanted !== null && !wanted.isGone && this.#ui.chat.conversations.includes(wanted);
   }
 
+  /** @param {Conversation | null} wanted */
   async #show(wanted) {
     this.#wanted = wanted;
     this.#wasListed = null;
     if (!wanted) return this.talk.leave();
     try {
       await this.talk.show(wanted, { focus: false });
-    } catch (error) {
+    } catch (thrown) {
+      const error = /** @type {ChatError} */ (thrown);
       if (wanted !== this.#wanted || error.code === "ended" || this.#ui.signal.aborted) return;
       const hint =
         "Check the attributes channel and type, and let your backend add the user to the channel.";

@@ -20,8 +20,9 @@ import { watchVisibility } from "./visibility.js";
 const LOAD_AGAIN_MS = 5_000;
 
 export class Talk {
+  /** @type {import("../../client/conversation.js").Conversation | null} */
   open = null;
-  /** A thread of the open conversation. It shows in place of the messages. */
+  /** @type {import("../../client/threads.js").Thread | null} It shows in place of the messages. */
   thread = null;
   /** How often the user has opened or left a conversation. A late answer opens nothing after that. */
   choices = 0;
