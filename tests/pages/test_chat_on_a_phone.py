@@ -247,7 +247,7 @@ def test_a_person_finds_a_group_mentions_members_and_sends_a_picture(
         page.click(".menu .edit")
         assert page.run(FIELD) == caption
         page.call("Input.insertText", text=" <sunrise>")
-        page.press("Enter")
+        tap(page, "#send")
         page.wait_text("<sunrise>", ".sent .caption")
         wait_for(lambda: backend.search("demo-ben", "sunrise").total, 30, "the new caption")
         page.click("#back")
@@ -415,7 +415,7 @@ def test_the_page_starts_without_its_server_and_without_the_key(
 
 def write(page, text):
     page.write("#text", text)
-    page.press("Enter")
+    page.click("#send")
 
 
 @pytest.fixture
@@ -458,6 +458,7 @@ def test_three_tabs_play_a_thread_in_both_languages(cluster, backend, team, tmp_
     tom.click(".thread-list button")
     (tmp_path / "agenda.txt").write_text("Lunch")
     tom.pick("#file", tmp_path / "agenda.txt")
+    tom.click("#send")
     lin.wait_text("3 条回复", "#messages")
     lin.screenshot(tmp_path / "thread-phone-zh.png")
     assert serious_faults_of(lin) == []

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The controls with which users manage a group. Only <zmqim-chat> has them: on the page of an order
 // or a ticket, the app's backend decides who takes part.
 
@@ -7,17 +6,28 @@ import { element, icon } from "../../elements.js";
 import { askName, askYes } from "../dialogs/dialogs.js";
 import { button, choice } from "../dialogs/panel.js";
 import { avatarRow } from "../files/avatar_row.js";
-import { showInvitations } from "./joining.js";
-import { showMeasures, showRules } from "./measures.js";
-import { showGroupReports } from "./reports.js";
+import { communityDialogs } from "./on_demand.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Member, Role } from "../../client/state/members.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Act } from "../dialogs/panel.js" */
+
+/** @type {(ui: Context, group: Conversation) => Role} */
 export const roleIn = (ui, group) =>
   group.isDisbanded || !ui.allows("groups") ? "member" : group.role;
 
-/** Return two lists of buttons: those of an admin, and those that end the membership. */
+/**
+ * Return two lists of buttons: those of an admin, and those that end the membership.
+ * @param {Context} ui
+ * @param {Conversation} group
+ * @param {Act} act
+ */
 export function groupButtons(ui, group, act) {
   const role = roleIn(ui, group);
+  /** @type {(id: string, work: Parameters<Act>[0], kind?: string) => HTMLButtonElement} */
   const action = (id, work, kind) => Object.assign(button(ui, id, act(work), kind), { id });
+  /** @param {"leave" | "disband"} id */
   const ifSure = (id) => async () =>
     (await askYes(ui, ui.say(`${id}Sure`), ui.say(id))) && group[id]();
   async function rename() {
@@ -28,10 +38,12 @@ export function groupButtons(ui, group, act) {
     const name = await askName(ui, "rename", "groupName", group.title, avatar);
     if (name) await group.update({ name });
   }
+  /** @param {"showInvitations" | "showRules" | "showGroupReports"} name */
+  const shows = (name) => async () => (await communityDialogs(ui))[name](ui, group);
   const forAdmins = [
-    ui.allows("joining") && action("invite", () => showInvitations(ui, group)),
-    (ui.allows("joining") || ui.allows("reports")) && action("rules", () => showRules(ui, group)),
-    ui.allows("reports") && action("reports", () => showGroupReports(ui, group)),
+    ui.allows("joining") && action("invite", shows("showInvitations")),
+    (ui.allows("joining") || ui.allows("reports")) && action("rules", shows("showRules")),
+    ui.allows("reports") && action("reports", shows("showGroupReports")),
     action("rename", rename),
   ];
   const hasOwner =
@@ -45,12 +57,24 @@ export function groupButtons(ui, group, act) {
   ];
 }
 
-/** Return an admin's controls for one member: `{ role, buttons }`. Other users get null. */
+/**
+ * Return an admin's controls for one member: `{ role, buttons }`. Other users get null.
+ * @param {Context} ui
+ * @param {Conversation} group
+ * @param {Member} member
+ * @param {Act} act
+ */
 export function memberControls(ui, group, { uid, role }, act) {
   const ownRole = roleIn(ui, group);
   if (ownRole === "member") return null;
   const name = ui.personName(uid);
   const disabled = (ownRole !== "owner" && role !== "member") || uid === ui.chat.uid;
+  /**
+   * @param {string} kind
+   * @param {string} label
+   * @param {string} drawing
+   * @param {ReturnType<Act>} onclick
+   */
   const control = (kind, label, drawing, onclick) =>
     element(
       "button",
@@ -68,14 +92,19 @@ export function memberControls(ui, group, { uid, role }, act) {
     ["owner", "admin", "member"],
     role,
     ui.say,
-    act(({ value }) => group.setRole([uid], value)),
+    act(({ value }) => group.setRole([uid], /** @type {Role} */ (value))),
   );
   roles.setAttribute("aria-label", ui.say("roleOf", { name }));
   return {
     role: ownRole === "owner" && roles,
     buttons: [
       ui.allows("reports") &&
-        control("measures", "measuresOf", "mute", () => showMeasures(ui, group, uid)),
+        control(
+          "measures",
+          "measuresOf",
+          "mute",
+          ui.guarded(async () => (await communityDialogs(ui)).showMeasures(ui, group, uid)),
+        ),
       control(
         "remove",
         "remove",

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Links to a group: an admin makes them and answers requests, and a visitor opens one.
 
 import { element } from "../../elements.js";
@@ -16,6 +15,16 @@ import {
 } from "../dialogs/panel.js";
 import { problemOf } from "../texts/formats.js";
 
+/** @import { Admin } from "../../client/community/admin.js" */
+/** @import { Link } from "../../client/community/shapes.js" */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Act } from "../dialogs/panel.js" */
+
+/**
+ * @param {Context} ui
+ * @param {Conversation} group
+ */
 export function showInvitations(ui, { admin, id }) {
   showPanel(
     ui,
@@ -43,6 +52,12 @@ export function showInvitations(ui, { admin, id }) {
   );
 }
 
+/**
+ * @param {Context} ui
+ * @param {Admin} admin
+ * @param {{uid: string}} request
+ * @param {Act} act
+ */
 const requestOf = (ui, admin, { uid }, act) =>
   element(
     "div",
@@ -61,15 +76,21 @@ const requestOf = (ui, admin, { uid }, act) =>
     ),
   );
 
+/**
+ * @param {Context} ui
+ * @param {Admin} admin
+ * @param {Link} link
+ * @param {Act} act
+ */
 function linkOf(ui, admin, link, act) {
   const address = element("input", {
     class: "link",
     readonly: true,
-    value: ui.host.inviteAddress(link.code),
+    value: ui.host.inviteAddress?.(link.code),
     "aria-label": ui.say("links"),
   });
   const facts = [
-    ui.say(link.usesMax ? "usesOf" : "uses", link),
+    ui.say(link.usesMax ? "usesOf" : "uses", { uses: link.uses, usesMax: link.usesMax }),
     link.expiresAt && ui.say("until", { time: timeText(ui, link.expiresAt) }),
     link.needsApproval && ui.say("withApproval"),
   ];
@@ -92,8 +113,10 @@ function linkOf(ui, admin, link, act) {
   );
 }
 
+/** @param {Context} ui */
 function askLink(ui) {
   const uses = element("input", { id: "uses-max", type: "number", min: 1 });
+  /** @param {number} value */
   const textOf = (value) => (value ? durationText(ui, value) : ui.say("always"));
   const seconds = choice("link-seconds", [HOUR, DAY, 7 * DAY, 0], 7 * DAY, textOf);
   const approval = element("input", { id: "needs-approval", type: "checkbox" });
@@ -113,7 +136,11 @@ function askLink(ui) {
   });
 }
 
-/** Show the group of a link, and join after a tap. Return the conversation of a member, or null. */
+/**
+ * Show the group of a link, and join after a tap. Return the conversation of a member, or null.
+ * @param {Context} ui
+ * @param {string} code
+ */
 export async function openLink(ui, code) {
   try {
     const { name, memberCount, needsApproval, state } = await ui.chat.previewLink(code);
@@ -133,11 +160,16 @@ export async function openLink(ui, code) {
     if (!group) ui.toast(ui.say("asked"));
     return group;
   } catch (error) {
-    ui.toast(problemOf(ui, error), "bad");
+    ui.toast(problemOf(ui, Object(error)), "bad");
     return null;
   }
 }
 
+/**
+ * @param {Context} ui
+ * @param {string} code
+ * @param {string} title
+ */
 async function offerWithdrawal(ui, code, title) {
   const fields = [element("p", { class: "muted" }, ui.say("asked"))];
   if (!(await ask(ui, { title, button: ui.say("withdrawRequest"), fields, read: () => true })))

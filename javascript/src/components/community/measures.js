@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The rules of a group, and an admin's measures against one member.
 
 import { element } from "../../elements.js";
@@ -15,17 +14,28 @@ import {
   timeText,
 } from "../dialogs/panel.js";
 
+/** @import { Admin } from "../../client/community/admin.js" */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Context } from "../context.js" */
+
 const SLOW_SECONDS = [0, 10, 30, 60, 300, HOUR];
 const MUTE_SECONDS = [600, HOUR, DAY, 7 * DAY];
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} group
+ */
 export function showRules(ui, group) {
   showPanel(
     ui,
     ui.say("rules"),
     async (act) => {
       const { rights, hideHistory, slowSeconds } = await group.rules();
+      /** @param {(control: HTMLInputElement) => Parameters<Admin["setRules"]>[0]} rulesOf */
       const set = (rulesOf) => act((control) => group.admin.setRules(rulesOf(control)));
+      /** @param {string} role */
       const holders = (role) => ui.say(role === "admin" ? "onlyAdmins" : "everybody");
+      /** @param {[string, string]} right */
       const rightOf = ([name, role]) => {
         const onchange = set(({ value }) => ({ rights: { [name]: value } }));
         return setting(
@@ -35,6 +45,7 @@ export function showRules(ui, group) {
         );
       };
       const pauses = [...new Set([...SLOW_SECONDS, slowSeconds])];
+      /** @param {number} seconds */
       const pauseText = (seconds) => (seconds ? durationText(ui, seconds) : ui.say("off"));
       const slow = set(({ value }) => ({ slowSeconds: Number(value) }));
       const hide = set(({ checked }) => ({ hideHistory: checked }));
@@ -59,10 +70,21 @@ export function showRules(ui, group) {
   );
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} group
+ * @param {string} uid
+ */
 export function showMeasures(ui, group, uid) {
   const name = ui.personName(uid);
-  const seconds = choice("mute-seconds", MUTE_SECONDS, HOUR, (value) => durationText(ui, value));
+  /** @param {number} value */
+  const textOf = (value) => durationText(ui, value);
+  const seconds = choice("mute-seconds", MUTE_SECONDS, HOUR, textOf);
 
+  /**
+   * @param {HTMLElement} _
+   * @param {HTMLDialogElement} dialog
+   */
   async function expel(_, dialog) {
     const recall = element("input", { id: "recall-all", type: "checkbox" });
     const question = {

@@ -1,14 +1,22 @@
-// @ts-nocheck
 // Starts a chat or a group, and adds people to a group.
 
 import { askPeople } from "../dialogs/dialogs.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Talk } from "../views/talk.js" */
+
 const GROUP_CREATED = 1001;
 const PEOPLE_ADDED = 1002;
 
+/**
+ * @param {Context} ui
+ * @param {Talk} talk
+ */
 export async function startConversation(ui, talk) {
   const asked = await askPeople(ui, { title: ui.say("who"), button: ui.say("start") });
-  const people = asked?.people.filter((uid) => uid !== ui.chat.uid) ?? [];
+  if (!asked) return;
+  const people = asked.people.filter((uid) => uid !== ui.chat.uid);
   if (people.length === 1) await talk.choose(ui.chat.person(people[0]));
   if (people.length < 2) return;
   const before = talk.choices;
@@ -17,6 +25,10 @@ export async function startConversation(ui, talk) {
   tellAdded(ui, group, people, GROUP_CREATED);
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} group
+ */
 export async function addMembers(ui, group) {
   const asked = await askPeople(ui, {
     title: ui.say("addMembers"),
@@ -28,7 +40,13 @@ export async function addMembers(ui, group) {
   tellAdded(ui, group, asked.people, PEOPLE_ADDED);
 }
 
-/** The server writes no notice about new members into the history, so the element does. */
+/**
+ * The server writes no notice about new members into the history, so the element does.
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {string[]} uids
+ * @param {number} type
+ */
 function tellAdded(ui, conversation, uids, type) {
   const me = ui.chat.uid;
   const content = `${me} added ${uids.join(", ")}`; // For apps that do not know the type.

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Reports: a person makes one and learns its outcome, and a group's admin answers it.
 
 import { PERSON } from "../../client/message.js";
@@ -8,12 +7,26 @@ import { button, buttons, choice, showPanel, timeText } from "../dialogs/panel.j
 import { describe } from "../messages/summaries.js";
 import { showMeasures } from "./measures.js";
 
+/** @import { Report, Reason, Outcome } from "../../client/community/shapes.js" */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Child } from "../../elements.js" */
+/** @import { Context } from "../context.js" */
+
+/** @type {Reason[]} */
 const REASONS = ["spam", "harassment", "inappropriate", "illegal", "other"];
 
-/** Report a message. Without one, report the other person or the group. */
+/**
+ * Report a message. Without one, report the other person or the group.
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {Message} [message]
+ */
 export async function askReport(ui, conversation, message) {
   const kind = message ? "message" : conversation.type === PERSON ? "user" : "group";
-  const reason = choice("reason", REASONS, "spam", (one) => ui.say(`reason_${one}`));
+  /** @param {string} one */
+  const textOf = (one) => ui.say(`reason_${one}`);
+  const reason = choice("reason", REASONS, "spam", textOf);
   const comment = element("input", { id: "comment", maxlength: 1000, autocomplete: "off" });
   const isSure = await ask(ui, {
     title: ui.say(`report_${kind}`, { name: ui.personName(conversation.id) }),
@@ -22,11 +35,13 @@ export async function askReport(ui, conversation, message) {
     read: () => true,
   });
   if (!isSure) return;
-  await conversation.report(reason.value, { message, comment: comment.value });
+  await conversation.report(REASONS[reason.selectedIndex], { message, comment: comment.value });
   ui.toast(ui.say("reported"));
 }
 
+/** @param {Context} ui */
 export function showOwnReports(ui) {
+  /** @param {Report} report */
   const outcomeOf = ({ outcome, note, groupOutcome }) => [
     element(
       "p",
@@ -39,14 +54,20 @@ export function showOwnReports(ui) {
   showPanel(ui, ui.say("myReports"), async () => listOf(ui, await ui.chat.reports(), outcomeOf));
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} group
+ */
 export function showGroupReports(ui, group) {
   showPanel(ui, ui.say("reports"), async (act) => {
+    /** @type {(id: string, outcome: Outcome) => HTMLButtonElement} */
     const resolution = (id, outcome) =>
       button(
         ui,
         outcome,
         act(() => group.admin.resolve(id, outcome)),
       );
+    /** @param {Report} report */
     const buttonsOf = ({ id, uid }) => {
       const measures = {
         class: "button small",
@@ -64,6 +85,11 @@ export function showGroupReports(ui, group) {
   });
 }
 
+/**
+ * @param {Context} ui
+ * @param {Report[]} reports
+ * @param {(report: Report) => Child | Child[]} restOf
+ */
 function listOf(ui, reports, restOf) {
   if (!reports.length) return [element("p", { class: "muted" }, ui.say("noReports"))];
   return reports.map((report) => {

@@ -2,7 +2,7 @@
 
 import { GROUP, PERSON } from "../../client/message.js";
 import { element, icon } from "../../elements.js";
-import { askReport } from "../community/reports.js";
+import { communityDialogs } from "../community/on_demand.js";
 import { avatarOf, face, nameOf } from "../faces.js";
 import { askYes } from "./dialogs.js";
 import { button, buttons, choice, fillerOf, setting } from "./panel.js";
@@ -176,7 +176,7 @@ const reportButton = (ui, conversation, act) =>
   button(
     ui,
     "report",
-    act(() => askReport(ui, conversation)),
+    act(async () => (await communityDialogs(ui)).askReport(ui, conversation)),
   );
 
 /**

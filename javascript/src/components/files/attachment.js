@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Draws the file of a message: a picture, a player, or a card. The page loads only files of its own
 // server. A file of another host is a link, so that no sender learns who reads the message.
 
@@ -6,6 +5,13 @@ import { fileIdIn } from "../../client/files/shapes.js";
 import { element, icon } from "../../elements.js";
 import { fileName, lengthText, sizeText } from "../texts/formats.js";
 import { showViewer } from "./viewer.js";
+
+/** @import { Attachment as Described } from "../../client/files/shapes.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
+
+/** @typedef {Described["kind"] | "upload" | "unsent" | "gone" | "foreign"} Form */
+/** @typedef {{content: HTMLElement, renew?: () => void}} Drawing */
 
 const WIDTH_MAX = 420;
 const HEIGHT_MAX = 320;
@@ -20,13 +26,21 @@ export class Attachment {
   #actions;
   #root = element("div", { class: "attachment" });
   #shows = "";
-  #renew = null;
-  /** The url that the browser could not show, and the url that the server does not have. */
+  /** @type {Drawing["renew"]} */
+  #renew;
+  /** @type {string | null} The url that the browser could not show. */
   #brokenUrl = null;
+  /** @type {string | null} The url that the server does not have. */
   #goneUrl = null;
+  /** @type {(() => void) | null} */
   #cancelRetry = null;
   #doubts = 0;
 
+  /**
+   * @param {Context} ui
+   * @param {Message} message
+   * @param {{discard: (message: Message) => unknown}} actions
+   */
   constructor(ui, message, actions) {
     this.#ui = ui;
     this.#message = message;
@@ -36,6 +50,7 @@ export class Attachment {
   /** Return the element, and renew its progress and addresses. */
   draw() {
     const { file } = this.#message;
+    if (!file) return this.#root;
     const form = this.#formOf(file);
     // A new caption must not restart a player.
     const shows = `${form} ${form === "audio" || form === "video" ? file.url : this.#message.version}`;
@@ -49,21 +64,31 @@ export class Attachment {
     return this.#root;
   }
 
+  /**
+   * @param {Described} file
+   * @returns {Form}
+   */
   #formOf({ kind, url }) {
     if (this.#message.progress !== null) return "upload";
     const isEmbedded = /^data:/i.test(url);
     if (!isEmbedded && this.#message.state !== "sent") return "unsent";
     if (url === this.#goneUrl || this.#ui.chat.fileAddress(url) === null) return "gone";
     if (isEmbedded) return kind === "picture" && url !== this.#brokenUrl ? kind : "gone";
-    if (!fileIdIn(url)) return URL.canParse(url) ? "foreign" : "gone";
+    if (!fileIdIn(url)) return isAddress(url) ? "foreign" : "gone";
     return url === this.#brokenUrl ? "file" : kind;
   }
 
+  /**
+   * @param {Form} form
+   * @param {Described} file
+   * @returns {Drawing}
+   */
   #build(form, file) {
     const message = this.#message;
     const fail = () => this.#fail(file.url);
-    if (form === "upload") return upload(this.#ui, message, () => this.#actions.discard(message));
-    if (form === "picture") return picture(this.#ui, message, fail);
+    if (form === "upload")
+      return upload(this.#ui, message, file, () => this.#actions.discard(message));
+    if (form === "picture") return picture(this.#ui, message, file, fail);
     if (form === "audio" || form === "video") return player(this.#ui, file, fail);
     if (form === "file") return download(this.#ui, file);
     if (form === "unsent")
@@ -80,15 +105,16 @@ export class Attachment {
     };
   }
 
+  /** @param {string} url */
   async #fail(url) {
     const address = fileIdIn(url) && this.#ui.chat.fileAddress(url);
-    const answer = address && (await fetch(address, { method: "HEAD" }).catch(() => null));
+    const answer = address ? await fetch(address, { method: "HEAD" }).catch(() => null) : null;
     if (answer?.status === 404) this.#goneUrl = url;
     // The server may have come back between the failure and this question.
     else if (address && (!answer?.ok || (this.#cancelRetry && !this.#doubts++)))
       return this.#loadLater();
     this.#brokenUrl = url;
-    if (this.#message.file) this.draw();
+    this.draw();
   }
 
   /** The file keeps its form and its place while the server is away. */
@@ -102,6 +128,23 @@ export class Attachment {
   }
 }
 
+/** @param {string} url */
+function isAddress(url) {
+  try {
+    return Boolean(new URL(url));
+  } catch {
+    return false;
+  }
+}
+
+/**
+ * @template {"a" | "div"} Tag
+ * @param {Context} ui
+ * @param {Tag} tag
+ * @param {string} drawing
+ * @param {Described} file
+ * @param {...(Node | string)} about
+ */
 const card = (ui, tag, drawing, file, ...about) =>
   element(
     tag,
@@ -115,14 +158,24 @@ const card = (ui, tag, drawing, file, ...about) =>
     ),
   );
 
-/** The address of a private file is empty until the server has signed it. */
+/**
+ * The address of a private file is empty until the server has signed it.
+ * @param {Element} target
+ * @param {string} attribute
+ * @param {string | null} address
+ */
 function point(target, attribute, address) {
   if (address && target.getAttribute(attribute) !== address)
     target.setAttribute(attribute, address);
 }
 
-function upload(ui, message, onclick) {
-  const { file } = message;
+/**
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {Described} file
+ * @param {() => unknown} onclick
+ */
+function upload(ui, message, file, onclick) {
   const bar = element("progress", { "aria-label": ui.say("uploading") });
   const amount = element("span", { "aria-hidden": "true" });
   const content = card(ui, "div", "file", file, bar, amount);
@@ -135,12 +188,16 @@ function upload(ui, message, onclick) {
     ),
   );
   function renew() {
-    bar.value = message.progress;
-    amount.textContent = `${Math.floor(100 * message.progress)}% · ${sizeText(ui, file.size)}`;
+    bar.value = message.progress ?? 1;
+    amount.textContent = `${Math.floor(100 * (message.progress ?? 1))}% · ${sizeText(ui, file.size)}`;
   }
   return { content, renew };
 }
 
+/**
+ * @param {Context} ui
+ * @param {Described} file
+ */
 function download(ui, file) {
   const content = card(
     ui,
@@ -156,8 +213,13 @@ function download(ui, file) {
   };
 }
 
-function picture(ui, message, fail) {
-  const { file } = message;
+/**
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {Described} file
+ * @param {() => unknown} fail
+ */
+function picture(ui, message, file, fail) {
   const alt = ui.say("pictureOf", { name: ui.personName(message.sender) });
   let thumbnail = Boolean(fileIdIn(file.url)) && !/\.gif$/i.test(file.name); // A thumbnail does not move.
   const onclick = () => showViewer(ui, message, image);
@@ -178,20 +240,28 @@ function picture(ui, message, fail) {
   return { content, renew };
 }
 
-/** The thumbnail of a very long picture has only a part of it. */
+/**
+ * The thumbnail of a very long picture has only a part of it.
+ * @param {Described} file
+ */
 function shownPart({ width, height }) {
   if (height > 4 * width) return { width, height: 2 * width };
   return { width: width > 8 * height ? 2 * height : width, height };
 }
 
+/**
+ * @param {Context} ui
+ * @param {Described} file
+ * @param {() => unknown} fail
+ */
 function player(ui, file, fail) {
-  const media = element(file.kind, {
+  const media = element(file.kind === "video" ? "video" : "audio", {
     controls: true,
     playsinline: true,
     "aria-label": fileName(ui, file),
   });
   media.preload = fileIdIn(file.cover) ? "none" : "metadata";
-  if (file.kind === "video") sized(media, file);
+  if (media instanceof HTMLVideoElement) sized(media, file);
   const link = element(
     "a",
     { class: "media-name small", download: true },
@@ -214,7 +284,7 @@ function player(ui, file, fail) {
   function renew() {
     const address = ui.chat.fileAddress(file.url);
     point(link, "href", ui.chat.fileAddress(file.url, { download: true }));
-    if (!media.poster && fileIdIn(file.cover))
+    if (!media.hasAttribute("poster") && fileIdIn(file.cover))
       point(media, "poster", ui.chat.fileAddress(file.cover));
     if (!address || address === media.src || (media.src && !media.error)) return;
     // A signed address can expire during a film. The player goes on with the new address.
@@ -231,12 +301,17 @@ function player(ui, file, fail) {
   return { content: element("div", {}, media, link), renew };
 }
 
-/** Give a picture or video its size before it loads, so that the page does not jump. */
+/**
+ * Give a picture or video its size before it loads, so that the page does not jump.
+ * @template {HTMLImageElement | HTMLVideoElement} Target
+ * @param {Target} target
+ * @param {Described} file
+ */
 function sized(target, file) {
   const [width, height] = file.width && file.height ? [file.width, file.height] : [320, 180];
   const scale = Math.min(file.kind === "video" ? 4 : 1, WIDTH_MAX / width, HEIGHT_MAX / height);
   const sides = [width, height].map((side) => Math.max(SIDE_MIN, Math.round(scale * side)));
   target.width = sides[0];
-  target.style.aspectRatio = sides.join("/");
+  target.style.setProperty("aspect-ratio", sides.join("/"));
   return target;
 }

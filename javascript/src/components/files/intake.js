@@ -1,16 +1,31 @@
-// @ts-nocheck
 // The three ways in which a person gives an element files: pick, paste and drop.
 
-/** Call `take(files)` with each list of files. */
+/** @import { Context } from "../context.js" */
+
+/**
+ * During an edit or a voice note, the composer has no button for files, and takes none.
+ * @param {Context} ui
+ */
+const takesFiles = ({ part }) =>
+  Boolean(part("add-file").offsetParent ?? part("add-picture").offsetParent);
+
+/**
+ * Call `take(files)` with each list of files.
+ * @param {Context} ui
+ * @param {(files: File[]) => void} take
+ */
 export function watchFiles(ui, take) {
-  const pick = (accept) => Object.assign(ui.part("file"), { accept }).click();
+  const field = /** @type {HTMLInputElement} */ (ui.part("file"));
+  /** @param {string} accept */
+  const pick = (accept) => Object.assign(field, { accept }).click();
   ui.part("add-file").addEventListener("click", () => pick(""));
   ui.part("add-picture").addEventListener("click", () => pick("image/*"));
-  ui.part("file").addEventListener("change", ({ target }) => {
-    take([...target.files]);
-    target.value = "";
+  field.addEventListener("change", () => {
+    take([...(field.files ?? [])]);
+    field.value = "";
   });
   ui.part("text").addEventListener("paste", (event) => {
+    if (!event.clipboardData || !takesFiles(ui)) return;
     const { files, types } = event.clipboardData;
     // An office program adds a picture of the copied text.
     if (!files.length || (types.includes("text/plain") && types.includes("text/html"))) return;
@@ -20,9 +35,12 @@ export function watchFiles(ui, take) {
   watchDrops(ui, take);
 }
 
+/**
+ * @param {Context} ui
+ * @param {(files: File[]) => void} take
+ */
 function watchDrops(ui, take) {
-  const canSend = () =>
-    ui.part("composer").offsetParent !== null && !ui.root.querySelector("dialog[open]");
+  const canSend = () => takesFiles(ui) && !ui.root.querySelector("dialog[open]");
   let isFromPage = false;
   ui.listen(window, "dragstart", () => (isFromPage = true));
   ui.listen(window, "dragend", () => (isFromPage = false));

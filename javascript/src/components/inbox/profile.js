@@ -2,7 +2,7 @@
 
 import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
-import { showOwnReports } from "../community/reports.js";
+import { communityDialogs } from "../community/on_demand.js";
 import { askName, askYes } from "../dialogs/dialogs.js";
 import { button, showPanel } from "../dialogs/panel.js";
 import { avatarRow } from "../files/avatar_row.js";
@@ -57,7 +57,12 @@ function accountRow(ui) {
     "div",
     { class: "row" },
     Boolean(ui.host.logOut) && action("logOut", logOut),
-    ui.allows("reports") && button(ui, "myReports", () => showOwnReports(ui)),
+    ui.allows("reports") &&
+      button(
+        ui,
+        "myReports",
+        ui.guarded(async () => (await communityDialogs(ui)).showOwnReports(ui)),
+      ),
     ui.allows("account") && [
       action("exportData", download),
       action("eraseAccount", erase, "danger"),

@@ -1,7 +1,7 @@
 // @ts-nocheck
 // What a user can do with a message of the open conversation.
 
-import { askReport } from "../community/reports.js";
+import { communityDialogs } from "../community/on_demand.js";
 import { askTarget } from "../dialogs/dialogs.js";
 import { nameOf } from "../faces.js";
 import { copyText } from "./clipboard.js";
@@ -39,7 +39,7 @@ export function messageActions(ui, talk, composer) {
     edit: (message) => composer.edit(message),
     recall: (message) => talk.open.recall(message),
     stop: (message) => talk.open.stop(message),
-    report: (message) => askReport(ui, talk.open, message),
+    report: async (message) => (await communityDialogs(ui)).askReport(ui, talk.open, message),
     react: (message, emoji, on) => talk.open.react(message, emoji, on),
     pin: (message) => talk.open.pin(message, !message.isPinned),
   };

@@ -2,6 +2,8 @@
 // The menu of a message: reactions, reply, copy, pin, edit, recall, report, and who has read it.
 
 import { element, icon } from "../../elements.js";
+import { iconButton } from "../drawing.js";
+import { pickEmoji } from "../emoji/index.js";
 import { wordsOf } from "./summaries.js";
 
 const EMOJIS = ["👍", "❤️", "😂", "😮", "🎉", "🙏"];
@@ -41,10 +43,13 @@ export function showMenu(ui, anchor, conversation, message, actions) {
     const onclick = choice(actions.react, emoji, !isSet);
     return element("button", { "aria-pressed": String(isSet), onclick }, emoji);
   });
+  const more = iconButton(ui, "more-emoji", "plus", "moreEmoji");
+  const pick = () => pickEmoji(ui, anchor, (emoji) => actions.react(message, emoji, true));
+  more.addEventListener("click", choice(ui.guarded(pick)));
   const menu = element(
     "dialog",
     { class: "menu", "aria-label": ui.say("actions") },
-    element("div", { class: "menu-emojis" }, emojis),
+    element("div", { class: "menu-emojis" }, emojis, more),
     item("reply"),
     ui.chat.hasThreads &&
       Boolean(conversation.threads && actions.thread) &&

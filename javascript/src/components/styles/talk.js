@@ -29,6 +29,7 @@ export const TALK_STYLE = `
 }
 .composer textarea { field-sizing: content; min-height: 44px; min-width: 0; max-height: 180px; padding: 10px 16px; border-radius: min(22px, var(--_radius) * 2); resize: none; }
 .composer .icon-button { height: 44px; }
+#add-emoji { margin-inline-start: -8px; }
 .send {
   display: grid; place-items: center; flex: none; width: 44px; height: 44px; padding: 0; border: 0;
   border-radius: min(22px, var(--_radius) * 2); background: var(--_accent); color: var(--_on-accent);
@@ -67,7 +68,8 @@ export const TALK_STYLE = `
 .tray { display: flex; flex: none; gap: 8px; width: 100%; max-width: 860px; margin: 0 auto; padding-block: 6px 0; padding-inline: 68px 20px; overflow-x: auto; list-style: none; }
 .tray li { position: relative; flex: none; }
 .tray img, .tray-file { width: 88px; height: 88px; border: 1px solid var(--_line); border-radius: var(--_radius); background: var(--_surface); object-fit: cover; }
-.tray-file { display: grid; grid-template-columns: minmax(0, 1fr); align-content: end; gap: 4px; padding: 8px; }
+.tray-file { display: grid; grid-template-columns: minmax(0, 1fr); align-content: end; justify-items: start; width: 160px; padding: 6px 10px; }
+.tray-file .truncate { max-width: 100%; }
 .tray-file svg { width: 24px; height: 24px; color: var(--_accent); }
 .tray .icon-button { position: absolute; top: 4px; inset-inline-end: 4px; width: 28px; height: 28px; border-radius: 50%; background: #0b1412c0; color: #fff; }
 .tray .icon-button svg { width: 16px; height: 16px; }
@@ -127,6 +129,7 @@ export const TALK_STYLE = `
 .menu button[aria-pressed="true"] { background: var(--_accent-soft); }
 .menu-emojis { display: flex; margin-bottom: 4px; padding-bottom: 4px; border-bottom: 1px solid var(--_line); font-size: calc(1.25 * var(--_size)); }
 .menu-emojis button { flex: 1; padding: 0; font-family: "Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif; }
+#more-emoji { height: auto; }
 .menu-item { display: flex; align-items: center; gap: 12px; width: 100%; padding: 0 10px; }
 .menu-item.recall { color: var(--_bad); }
 .menu-readers { margin-top: 4px; padding: 8px 10px 4px; border-top: 1px solid var(--_line); }

@@ -3,9 +3,9 @@
 import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
 import { groupButtons, memberControls, roleIn } from "../community/group_controls.js";
-import { openLink } from "../community/joining.js";
 import { addMembers, startConversation } from "../community/new_members.js";
 import { watchNotices } from "../community/notices.js";
+import { communityDialogs } from "../community/on_demand.js";
 import { iconButton, showIfChanged } from "../drawing.js";
 import { face } from "../faces.js";
 import { ConversationList } from "../inbox/conversation_list.js";
@@ -60,7 +60,7 @@ export class InboxView {
     );
     part("add-members").addEventListener(
       "click",
-      guarded(() => addMembers(ui, talk.open)),
+      guarded(() => talk.open && addMembers(ui, talk.open)),
     );
     part("change-name").addEventListener(
       "click",
@@ -148,6 +148,7 @@ export class InboxView {
   async join(code) {
     if (!this.#ui.isReady) await this.#whenReady();
     const before = this.talk.choices;
+    const { openLink } = await communityDialogs(this.#ui);
     const group = await openLink(this.#ui, code);
     if (group && this.talk.choices === before) await this.talk.choose(group);
   }

@@ -53,7 +53,7 @@ export function talkLayout(ui) {
         "p",
         { class: "quote" },
         element("strong", { id: "subject-title", class: "truncate" }),
-        element("span", { id: "subject-text", class: "truncate" }),
+        element("span", { id: "subject-text", class: "truncate", dir: "auto" }),
       ),
       iconButton(ui, "end-subject", "close", "cancel"),
     ),
@@ -71,6 +71,9 @@ function composerLayout(ui) {
     "aria-autocomplete": "list",
     "aria-controls": "offers",
   };
+  const emoji = iconButton(ui, "add-emoji", "smile", "emoji");
+  emoji.setAttribute("part", "emoji-button");
+  emoji.setAttribute("aria-haspopup", "dialog");
   return element(
     "form",
     { id: "composer", class: "composer", part: "composer" },
@@ -84,6 +87,7 @@ function composerLayout(ui) {
     element("input", { id: "file", type: "file", multiple: true, hidden: true }),
     iconButton(ui, "add-file", "clip", "addFile"),
     iconButton(ui, "add-picture", "picture", "addPicture"),
+    emoji,
     element("slot", { name: "tools" }),
     element("textarea", { ...field, "aria-label": ui.say("writeHere") }),
     iconButton(ui, "record", "microphone", "record"),

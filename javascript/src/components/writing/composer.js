@@ -1,145 +1,199 @@
-// @ts-nocheck
-// The field in which a person writes: a new message, a reply, the caption of a picture, or the new
+// The field in which a person writes: a new message, a reply, the caption of a file, or the new
 // text of an own message.
 
+import { pickEmoji } from "../emoji/index.js";
 import { watchFiles } from "../files/intake.js";
-import { picturePayload } from "../files/pictures.js";
+import { loaded } from "../loading.js";
 import { mayEdit } from "../messages/menu.js";
 import { describe, isNotice, nameFor, wordsOf } from "../messages/summaries.js";
 import { Drafts } from "./drafts.js";
+import { growing } from "./growth.js";
 import { isComposing } from "./keys.js";
 import { MemberOffers } from "./member_offers.js";
 import { mentionsAfterEdit, mentionsIn, uidsMentionedBy } from "./mentions.js";
-import { Recorder } from "./recorder.js";
 import { isPicture, Tray } from "./tray.js";
+
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message, Payload } from "../../client/message.js" */
+/** @import { Thread } from "../../client/threads/thread.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Place } from "./drafts.js" */
+/** @import { Recorder } from "./recorder.js" */
 
 export class Composer {
   #ui;
   #field;
+  #fit;
   #drafts;
   #sent;
-  #conversation = null;
-  /** The conversation, or its thread, that gets the messages. */
-  #place = null;
-  /** The message that the person answers or edits: { message, isEdit }, or null. */
-  #subject = null;
+  /** @type {{conversation: Conversation, place: Place} | null} `place` gets the messages. */
+  #open = null;
+  /** @type {Message | null} The own message whose text stands in the field. */
+  #edited = null;
   #offers;
   #tray;
-  #recorder;
+  /** @type {Recorder | null} */
+  #recorder = null;
+  #hasPreloaded = false;
 
-  /** `sent(place)` is called after each new message. */
+  /**
+   * @param {Context} ui
+   * @param {(place: Place) => unknown} sent Is called after each new message.
+   */
   constructor(ui, sent) {
+    const { part, guarded } = ui;
     this.#ui = ui;
-    this.#field = ui.part("text");
+    this.#field = /** @type {HTMLTextAreaElement} */ (part("text"));
+    this.#fit = growing(ui, this.#field, part("composer"));
     this.#drafts = new Drafts(ui.chat);
-    this.#offers = new MemberOffers(ui, this.#field, ui.part("offers"), (uids) => {
-      if (!this.#subject?.isEdit) this.#drafts.setMentioned(this.#place, uids);
+    this.#offers = new MemberOffers(ui, this.#field, part("offers"), (uids) => {
+      if (this.#open && !this.#edited) this.#drafts.setMentioned(this.#open.place, uids);
     });
-    this.#tray = new Tray(ui, ui.part("tray"), () => this.#focus());
-    this.#recorder = new Recorder(ui, () => this.draw());
+    this.#tray = new Tray(ui, part("tray"), () => this.#focus());
     this.#sent = sent;
-    const submit = ui.guarded((event) => this.#submit(event));
-    this.#ui.part("composer").addEventListener("submit", submit);
-    this.#ui.part("end-subject").addEventListener("click", () => this.#begin(null));
+    const submit = guarded((/** @type {Event} */ event) => this.#submit(event));
+    /** @type {(id: string, work: () => unknown) => void} */
+    const onClick = (id, work) => part(id).addEventListener("click", guarded(work));
+    part("composer").addEventListener("submit", submit);
+    onClick("end-subject", () => this.#endSubject());
+    onClick("record", async () => (await this.#loadRecorder()).start());
+    onClick("add-emoji", () => pickEmoji(ui, part("add-emoji"), (one) => this.insertText(one)));
     this.#field.addEventListener("input", () => {
-      if (this.#subject?.isEdit) return;
-      this.#drafts.set(this.#place, this.#field.value);
-      if (this.#field.value) this.#conversation.typing();
+      this.#fit();
+      if (!this.#open || this.#edited) return;
+      this.#drafts.set(this.#open.place, this.#field.value);
+      if (this.#field.value) this.#open.conversation.typing();
     });
     this.#field.addEventListener("keydown", (event) => {
       if (isComposing(event) || this.#offers.takeKey(event)) return;
-      if (event.key === "Enter" && !event.shiftKey) submit(event);
+      if (sends(event)) submit(event);
       if (event.key === "ArrowUp") this.#editLast(event);
       if (event.key === "Escape" && this.#subject) {
         event.preventDefault();
-        this.#begin(null);
+        this.#endSubject();
       }
     });
-    watchFiles(
-      this.#ui,
-      ui.guarded((files) => this.#takeFiles(files)),
-    );
+    watchFiles(ui, (files) => {
+      this.#tray.add(files);
+      this.#focus();
+    });
   }
 
-  /** Show the draft of a conversation, or of its thread. */
+  /**
+   * Show the draft of a conversation, or of its thread.
+   * @param {Conversation} conversation
+   * @param {Thread | null} thread
+   */
   open(conversation, thread) {
     const place = thread ?? conversation;
-    this.#conversation = conversation;
-    this.#place = place;
+    this.#open = { conversation, place };
     this.#tray.open(place);
-    this.#recorder.open(place);
+    this.#recorder?.open(place);
     this.#show(null);
   }
 
   close() {
-    this.#recorder.open(null);
+    this.#open = null;
+    this.#recorder?.open(null);
   }
 
+  /** @param {Message} [message] Let the draft answer this message, or none. */
   reply(message) {
-    this.#begin({ message, isEdit: false });
+    if (this.#open) this.#drafts.setAnswered(this.#open.place, message);
+    this.#begin(null);
   }
 
-  /** Put the text of a message into the field. The draft comes back afterwards. */
+  /** @param {Message} message Put its text into the field. The draft comes back afterwards. */
   edit(message) {
-    this.#begin({ message, isEdit: true });
+    this.#begin(message);
   }
 
-  /** Write a text at the caret, as if the user had typed it. */
+  /** @param {string} text Write it at the caret, as if the user had typed it. */
   insertText(text) {
     this.#field.setRangeText(text, this.#field.selectionStart, this.#field.selectionEnd, "end");
     this.#field.focus();
     this.#field.dispatchEvent(new Event("input"));
   }
 
-  /** Arrow Up in an empty field edits the user's last message. */
+  /** @param {KeyboardEvent} event Arrow Up in an empty field edits the user's last message. */
   #editLast(event) {
-    if (
-      this.#field.value ||
-      this.#subject ||
-      event.altKey ||
-      event.ctrlKey ||
-      event.metaKey ||
-      event.shiftKey
-    )
-      return;
+    const hasModifier = event.altKey || event.ctrlKey || event.metaKey || event.shiftKey;
+    const isEmpty = !this.#field.value && !this.#subject && !this.#tray.files.length;
+    if (!this.#open || !isEmpty || hasModifier) return;
     const { chat } = this.#ui;
-    const last = this.#place.messages.findLast((one) => one.sender === chat.uid && !isNotice(one));
-    if (this.#place.hasNewer || !last || !mayEdit(chat, last)) return;
+    const { messages, hasNewer } = this.#open.place;
+    const last = messages.findLast((one) => one.sender === chat.uid && !isNotice(one));
+    if (hasNewer || !last || !mayEdit(chat, last)) return;
     event.preventDefault();
     this.edit(last);
   }
 
   /** Draw the parts above the field. Messages and members can change while the person writes. */
   draw() {
-    const { message, isEdit } = this.#subject ?? {};
+    if (!this.#open) return;
+    const { part, say, chat } = this.#ui;
+    const { conversation, place } = this.#open;
+    const isEdit = this.#edited !== null;
     this.#offers.draw();
-    if (isEdit || this.#ui.part("composer").hidden) this.#recorder.stop();
+    if (isEdit || part("composer").hidden) this.#recorder?.stop();
     const showsNote = this.#showsNote;
-    this.#ui.part("note").hidden = this.#ui.part("drop-note").hidden = !showsNote;
-    this.#field.hidden = showsNote;
+    part("note").hidden = part("drop-note").hidden = !showsNote;
+    this.#field.hidden = part("add-emoji").hidden = showsNote;
+    const takesFiles = !showsNote && !isEdit;
+    const hasWaiting = this.#tray.files.length > 0;
+    part("add-file").hidden = part("record").hidden = !takesFiles || !chat.files;
     // Without [files], a picture still fits into its message.
-    const hasFiles = Boolean(this.#ui.chat.files);
-    this.#ui.part("add-file").hidden = showsNote || !hasFiles;
-    this.#ui.part("add-picture").hidden = showsNote || hasFiles;
-    this.#ui.part("record").hidden = showsNote || isEdit || !hasFiles;
-    this.#ui.part("tray").hidden = isEdit || showsNote || this.#tray.files.length === 0;
-    const invitation = this.#place === this.#conversation ? "writeHere" : "replyInThread";
-    this.#field.placeholder = this.#ui.say(
-      (isEdit ? message.file : this.#tray.files.some(isPicture)) ? "addCaption" : invitation,
-    );
-    this.#ui.part("subject").hidden = !message;
-    this.#ui.part("subject-text").textContent = message
-      ? describe(this.#ui, message, this.#ui.chat.uid)
-      : "";
-    if (!message) return;
-    const name = nameFor(this.#ui, message.sender, this.#ui.chat.uid);
-    this.#ui.part("subject-title").textContent = this.#ui.say(isEdit ? "editing" : "replyTo", {
-      name,
-    });
+    part("add-picture").hidden = !takesFiles || Boolean(chat.files);
+    part("tray").hidden = !takesFiles || !hasWaiting;
+    const invitation = place === conversation ? "writeHere" : "replyInThread";
+    const isCaption = this.#edited ? this.#edited.file : hasWaiting;
+    this.#field.placeholder = say(isCaption ? "addCaption" : invitation);
+    this.#drawSubject(conversation, place);
+    this.#preload();
+  }
+
+  /**
+   * @param {Conversation} conversation
+   * @param {Place} place
+   */
+  #drawSubject(conversation, place) {
+    const ui = this.#ui;
+    const subject = this.#subject;
+    // After a reload, an old message may be beyond the loaded ones.
+    const answered =
+      subject &&
+      (conversation.find(subject.sequence) ?? place.messages.find(({ id }) => id === subject.id));
+    const message = this.#edited ?? answered;
+    const text = message ? describe(ui, message, ui.chat.uid) : ui.say("earlier");
+    ui.part("subject").hidden = !subject;
+    ui.part("subject-text").textContent = subject ? text : "";
+    if (!subject) return;
+    const name = nameFor(ui, subject.sender, ui.chat.uid);
+    ui.part("subject-title").textContent = ui.say(this.#edited ? "editing" : "replyTo", { name });
+  }
+
+  /** The message that the person edits or answers. */
+  get #subject() {
+    return this.#edited ?? (this.#open && this.#drafts.answered(this.#open.place));
   }
 
   get #showsNote() {
-    return this.#recorder.hasNote && !this.#subject?.isEdit;
+    return Boolean(this.#recorder?.hasNote) && !this.#edited;
+  }
+
+  /** Voice notes and pictures must work without a network, so their code comes before its use. */
+  #preload() {
+    const { chat, isReady } = this.#ui;
+    if (this.#hasPreloaded || !isReady || chat.state !== "online") return;
+    this.#hasPreloaded = true;
+    (chat.files ? this.#loadRecorder() : import("../files/pictures.js")).catch(() => {});
+  }
+
+  async #loadRecorder() {
+    const { Recorder } = await loaded(this.#ui, import("./recorder.js"));
+    this.#recorder ??= new Recorder(this.#ui, () => this.draw());
+    this.#recorder.open(this.#open?.place ?? null);
+    return this.#recorder;
   }
 
   #focus() {
@@ -147,108 +201,142 @@ export class Composer {
     this.#field.focus();
   }
 
-  #begin(subject) {
-    this.#show(subject);
+  #endSubject() {
+    if (this.#edited) this.#begin(null);
+    else this.reply();
+  }
+
+  /** @param {Message | null} edited */
+  #begin(edited) {
+    this.#show(edited);
     this.#field.focus();
   }
 
-  #show(subject) {
-    this.#subject = subject;
+  /** @param {Message | null} edited Show the text of this message, or else the draft. */
+  #show(edited) {
+    if (!this.#open) return;
+    const { conversation, place } = this.#open;
+    this.#edited = edited;
     this.#offers.open(
-      this.#conversation,
-      subject?.isEdit ? uidsMentionedBy(subject.message) : this.#drafts.mentioned(this.#place),
+      conversation,
+      edited ? uidsMentionedBy(edited) : this.#drafts.mentioned(place),
     );
-    this.#field.value = subject?.isEdit ? wordsOf(subject.message) : this.#drafts.get(this.#place);
+    this.#field.value = edited ? wordsOf(edited) : this.#drafts.get(place);
     this.draw();
+    this.#fit();
   }
 
+  /** @param {Event} event */
   #submit(event) {
     event.preventDefault();
-    if (this.#showsNote) return this.#sendNote();
+    if (!this.#open) return;
+    const { conversation, place } = this.#open;
+    if (this.#showsNote) return this.#sendNote(place);
     this.#field.focus();
     const content = this.#field.value.trim();
-    if (this.#subject?.isEdit) {
-      return (content || this.#subject.message.file) && this.#save(this.#subject, content);
-    }
-    const place = this.#place;
+    const edited = this.#edited;
+    if (edited) return (content || edited.file) && this.#save(conversation, edited, content);
     const files = this.#tray.take();
     if (!content && !files.length) return;
-    const replyTo = this.#subject?.message;
+    const replyTo = this.#drafts.answered(place);
     const mention = mentionsIn(this.#ui, content, this.#offers.members);
-    const isCaption = files.some(isPicture);
-    this.#drafts.set(place, "");
-    this.#drafts.setMentioned(place, []);
+    this.#drafts.clear(place);
     this.#show(null);
-    if (content && !isCaption) place.send(content, { replyTo, mention });
-    this.#sendFiles(files, replyTo, isCaption ? captionFields(content, mention) : {}).catch(
-      this.#ui.tell,
-    );
+    if (files.length)
+      return this.#sendFiles(place, files, replyTo, captionFields(content, mention));
+    place.send(content, { replyTo, mention });
     this.#sent(place);
   }
 
-  async #sendNote() {
-    const place = this.#place;
-    const replyTo = this.#subject?.message;
-    this.#show(null);
-    const file = await this.#recorder.take();
-    if (!file.size) return this.#ui.toast(this.#ui.say("emptyNote"), "bad");
+  /** @param {Place} place */
+  async #sendNote(place) {
+    const replyTo = this.#drafts.answered(place);
+    this.#drafts.setAnswered(place);
+    const file = await this.#recorder?.take();
+    if (!file?.size) return this.#ui.toast(this.#ui.say("emptyNote"), "bad");
     place.sendFile(file, { replyTo });
     this.#sent(place);
   }
 
-  /** Store an edit. If the server refuses it, the new text stays in the field. */
-  async #save(subject, content) {
+  /**
+   * Store an edit. If the server refuses it, the new text stays in the field.
+   * @param {Conversation} conversation
+   * @param {Message} message
+   * @param {string} content
+   */
+  async #save(conversation, message, content) {
     if (this.#field.readOnly) return;
-    const { message } = subject;
     const before = wordsOf(message);
     const mention = mentionsAfterEdit(this.#ui, message, before, content, this.#offers.members);
     this.#field.readOnly = true;
     try {
-      if (content !== before) await this.#conversation.edit(message, content, { mention });
-      if (this.#subject === subject) this.#show(null);
+      if (content !== before) await conversation.edit(message, content, { mention });
+      if (this.#edited === message) this.#show(null);
     } finally {
       this.#field.readOnly = false;
     }
   }
 
-  /** A picture waits for its caption, and the files that come with it wait too. */
-  #takeFiles(files) {
-    if (this.#tray.files.length || files.some(isPicture)) {
-      this.#tray.add(files);
-      this.#focus();
-      return;
-    }
-    const replyTo = this.#subject?.isEdit ? undefined : this.#subject?.message;
-    if (replyTo) this.#show(null);
-    return this.#sendFiles(files, replyTo);
-  }
-
-  /** The first picture gets the fields of the `caption`. */
-  async #sendFiles(files, replyTo, caption = {}) {
-    const place = this.#place; // Another one may be open when a picture is ready.
-    const first = files.findIndex(isPicture);
+  /**
+   * The first picture gets the fields of the `caption`, or else the first file.
+   * @param {Place} place
+   * @param {File[]} files
+   * @param {Message | undefined} replyTo
+   * @param {Caption} caption
+   */
+  async #sendFiles(place, files, replyTo, caption) {
+    const first = Math.max(0, files.findIndex(isPicture));
     for (const [index, file] of files.entries()) {
       const fields = index === first ? caption : {};
       if (this.#ui.chat.files) place.sendFile(file, { replyTo, fields });
       else {
-        const payload = await picturePayload(file, fields).catch(() =>
-          this.#ui.toast(this.#ui.say("onlyPictures"), "bad"),
-        );
+        const payload = await this.#shrunk(file, fields).catch(this.#ui.tell);
         if (payload) place.send(payload, { replyTo });
-        else if (fields.content) this.#giveBack(place, fields.content);
+        else if (fields.content) this.#giveBack(place, fields.content, replyTo);
       }
       this.#sent(place);
     }
   }
 
-  /** Put the caption of a picture that was not sent in front of the draft. */
-  #giveBack(place, text) {
+  /**
+   * Return the payload that has a picture inside, or nothing if the browser cannot read it.
+   * @param {File} file
+   * @param {Payload} fields
+   */
+  async #shrunk(file, fields) {
+    const ui = this.#ui;
+    const { picturePayload } = await loaded(ui, import("../files/pictures.js"));
+    return picturePayload(file, fields).catch(() => ui.toast(ui.say("onlyPictures"), "bad"));
+  }
+
+  /**
+   * Put the caption of a picture that was not sent in front of the draft.
+   * @param {Place} place
+   * @param {string} text
+   * @param {Message} [replyTo]
+   */
+  #giveBack(place, text, replyTo) {
     this.#drafts.set(place, `${text} ${this.#drafts.get(place)}`.trim());
-    if (place === this.#place && !this.#subject?.isEdit) this.#show(this.#subject);
+    this.#drafts.setAnswered(place, this.#drafts.answered(place) ?? replyTo);
+    if (place === this.#open?.place && !this.#edited) this.#show(null);
   }
 }
 
-/** A caption has the same fields as a text. */
+/**
+ * True for the key that sends. A phone has no Shift+Enter, so there Enter makes a line.
+ * @param {KeyboardEvent} event
+ */
+const sends = ({ key, shiftKey, ctrlKey, metaKey }) =>
+  key === "Enter" && !shiftKey && (ctrlKey || metaKey || !matchMedia("(pointer: coarse)").matches);
+
+/** @typedef {{content?: string, mention?: {all: 1} | {uids: string[]}}} Caption */
+
+/**
+ * A caption has the same fields as a text.
+ * @param {string} content
+ * @param {string[] | "all"} mention
+ * @returns {Caption}
+ */
 function captionFields(content, mention) {
   if (!mention.length) return content ? { content } : {};
   return { content, mention: mention === "all" ? { all: 1 } : { uids: mention } };

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The list that offers the members of a group after an @. The focus stays in the field, so a phone
 // keeps its keyboard.
 
@@ -9,6 +8,9 @@ import { isComposing } from "./keys.js";
 import { MemberFinder } from "./member_finder.js";
 import { AT, mentionName } from "./mentions.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Context } from "../context.js" */
+
 const OFFERS_MAX = 8;
 /** The null stands for all members. */
 const EVERYBODY = null;
@@ -17,20 +19,28 @@ export class MemberOffers {
   #ui;
   #field;
   #list;
+  /** @type {Conversation | null} */
   #conversation = null;
-  /** The uids in the list, and the index of the one that Enter takes. */
+  /** @type {(string | null)[]} The uids in the list, and the index of the one that Enter takes. */
   #offers = [];
   #chosen = 0;
   #drawn = "";
-  /** The text up to the @ whose list the person has closed. */
+  /** @type {string | null} The text up to the @ whose list the person has closed. */
   #dismissed = null;
   #isComposing = false;
+  /** @type {MemberFinder | null} */
   #finder = null;
-  /** The uids that the person has taken for this draft. They may be beyond the loaded members. */
+  /** @type {string[]} The uids that the person has taken for this draft, loaded members or not. */
   #taken = [];
   #keep;
 
-  /** `keep(uids)` stores the taken uids with the draft. */
+  /**
+   * `keep(uids)` stores the taken uids with the draft.
+   * @param {Context} ui
+   * @param {HTMLTextAreaElement} field
+   * @param {HTMLElement} list
+   * @param {(uids: string[]) => void} keep
+   */
   constructor(ui, field, list, keep) {
     this.#keep = keep;
     this.#ui = ui;
@@ -43,6 +53,10 @@ export class MemberOffers {
     list.addEventListener("mousedown", (event) => event.preventDefault()); // A tap causes this event too.
   }
 
+  /**
+   * @param {Conversation} conversation
+   * @param {string[]} taken
+   */
   open(conversation, taken) {
     this.#conversation = conversation;
     this.#dismissed = null;
@@ -55,18 +69,22 @@ export class MemberOffers {
   /** The members whom the text can mention, each as { uid }. */
   get members() {
     const loaded = (this.#conversation?.members ?? []).map(({ uid }) => uid);
-    const uids = loaded.length ? new Set([...loaded, ...this.#finder.uids, ...this.#taken]) : [];
+    const found = this.#finder?.uids ?? [];
+    const uids = loaded.length ? new Set([...loaded, ...found, ...this.#taken]) : [];
     return [...uids].map((uid) => ({ uid }));
   }
 
-  /** Return true if the key was meant for the list. */
+  /**
+   * Return true if the key was meant for the list.
+   * @param {KeyboardEvent} event
+   */
   takeKey(event) {
     const count = this.#offers.length;
     if (!count || isComposing(event) || event.shiftKey) return false;
     const step = { ArrowDown: 1, ArrowUp: count - 1 }[event.key];
     if (step !== undefined) this.#choose((this.#chosen + step) % count);
     else if (event.key === "Enter" || event.key === "Tab") this.#take(this.#offers[this.#chosen]);
-    else if (event.key === "Escape") this.#dismissed = this.#typed()?.before;
+    else if (event.key === "Escape") this.#dismissed = this.#typed()?.before ?? null;
     else return false;
     event.preventDefault();
     this.draw();
@@ -85,7 +103,7 @@ export class MemberOffers {
     this.#choose(0);
   }
 
-  /** Return the text before the last @, and the words from there to the caret. */
+  /** Return the text before the last at sign, and the words from there to the caret. */
   #typed() {
     const { value, selectionEnd } = this.#field;
     const at = [...value.slice(0, selectionEnd).matchAll(AT)].at(-1);
@@ -94,14 +112,17 @@ export class MemberOffers {
       : null;
   }
 
+  /** @param {string} words */
   #offersFor(words) {
     const { members } = this;
     // After a space the name may be complete, and then Enter must send.
     if (!members.length || /^\s|\s$|\n/.test(words)) return [];
     const uids = members.map(({ uid }) => uid);
+    /** @param {string} uid */
     const isNamed = (uid) =>
       fits(this.#ui.personName(uid), words) || fits(this.#ui.handleOf(uid), words);
-    const isFound = (uid) => this.#finder.words === words && this.#finder.uids.includes(uid);
+    /** @param {string} uid */
+    const isFound = (uid) => this.#finder?.words === words && this.#finder.uids.includes(uid);
     const offers = uids.filter(
       (uid) => uid !== this.#ui.chat.uid && (isNamed(uid) || isFound(uid)),
     );
@@ -112,13 +133,19 @@ export class MemberOffers {
     return [...offers.slice(0, OFFERS_MAX), ...(isEverybody ? [EVERYBODY] : [])];
   }
 
+  /** @param {string} words */
   #findMore(words) {
-    if (this.#ui.chat.state !== "online" || !this.#conversation.hasMoreMembers) return;
+    if (this.#ui.chat.state !== "online" || !this.#conversation?.hasMoreMembers) return;
     // The words after a taken name are the message.
+    /** @param {string} uid */
     const isTaken = (uid) => words.startsWith(`${mentionName(this.#ui, uid, this.members)} `);
-    if (!this.#taken.some(isTaken)) this.#finder.want(words);
+    if (!this.#taken.some(isTaken)) this.#finder?.want(words);
   }
 
+  /**
+   * @param {string | null} uid
+   * @param {number} index
+   */
   #optionOf(uid, index) {
     const isPerson = uid !== EVERYBODY;
     const name = isPerson ? this.#ui.personName(uid) : this.#ui.say("everybody");
@@ -133,15 +160,17 @@ export class MemberOffers {
     );
   }
 
+  /** @param {number} index */
   #choose(index) {
     this.#chosen = index;
     const options = [...this.#list.children];
-    options.forEach((option, at) => (option.ariaSelected = String(at === index)));
+    options.forEach((option, at) => option.setAttribute("aria-selected", String(at === index)));
     options[index]?.scrollIntoView({ block: "nearest" });
     if (options[index]) this.#field.setAttribute("aria-activedescendant", options[index].id);
     else this.#field.removeAttribute("aria-activedescendant");
   }
 
+  /** @param {string | null} uid */
   #take(uid) {
     const field = this.#field;
     // This ends the word of an input method, which would otherwise write it once more.

@@ -1,5 +1,7 @@
-// @ts-nocheck
 // The names that can follow an @, and the members whom a text mentions with them.
+
+/** @import { Message } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
 
 /** A Chinese input method can write the wide sign. In a mail address, the sign follows a letter. */
 export const AT = /(?<!\w)[@＠]/g;
@@ -7,12 +9,20 @@ export const AT = /(?<!\w)[@＠]/g;
 const MENTIONED_MAX = 50;
 const EVERYBODY = ["all", "所有人"];
 
+/** @type {(ui: Context, uid: string) => string[]} */
 const namesOf = (ui, uid) => [ui.personName(uid), ui.handleOf(uid), uid];
 
-/** Return "all", or the uids of the mentioned members. The longest name counts, so "@Ann Lee" does
- * not mention Ann. */
+/**
+ * Return "all", or the uids of the mentioned members. The longest name counts, so "@Ann Lee" does
+ * not mention Ann.
+ * @param {Context} ui
+ * @param {string} text
+ * @param {{uid: string}[]} members
+ * @returns {string[] | "all"}
+ */
 export function mentionsIn(ui, text, members) {
   if (!members.length) return [];
+  /** @type {{uid: string | null, name: string}[]} */
   const names = members.flatMap(({ uid }) =>
     namesOf(ui, uid).map((name) => ({ uid, name: name.toLowerCase() })),
   );
@@ -28,10 +38,14 @@ export function mentionsIn(ui, text, members) {
       const longest = Math.max(...fitting.map(({ name }) => name.length));
       return fitting.filter(({ name }) => name.length === longest).map(({ uid }) => uid);
     });
-  return uids.includes(null) ? "all" : [...new Set(uids)];
+  return uids.every((uid) => uid !== null) ? [...new Set(uids)] : "all";
 }
 
-/** Return the uids in a message's payload. Another app may have written anything there. */
+/**
+ * Return the uids in a message's payload. Another app may have written anything there.
+ * @param {Message} message
+ * @returns {string[]}
+ */
 export function uidsMentionedBy(message) {
   const { uids } = Object(message.payload.mention);
   return Array.isArray(uids)
@@ -39,8 +53,15 @@ export function uidsMentionedBy(message) {
     : [];
 }
 
-/** Return the mentions of a message after its text changes from `before` to `after`, or undefined
- * if they stay. A mention that `before` does not show stays, as that of a renamed member. */
+/**
+ * Return the mentions of a message after its text changes from `before` to `after`, or undefined
+ * if they stay. A mention that `before` does not show stays, as that of a renamed member.
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {string} before
+ * @param {string} after
+ * @param {{uid: string}[]} members
+ */
 export function mentionsAfterEdit(ui, message, before, after, members) {
   const [old, now] = [before, after].map((text) => mentionsIn(ui, text, members));
   if (JSON.stringify(old) === JSON.stringify(now)) return undefined;
@@ -50,8 +71,14 @@ export function mentionsAfterEdit(ui, message, before, after, members) {
   return [...new Set([...now, ...unseen])];
 }
 
-/** Return a name that mentions only this member. */
+/**
+ * Return a name that mentions only this member.
+ * @param {Context} ui
+ * @param {string} uid
+ * @param {{uid: string}[]} members
+ */
 export function mentionName(ui, uid, members) {
+  /** @param {string} name */
   const isClear = (name) => {
     const mentioned = mentionsIn(ui, `@${name}`, members);
     return mentioned.length === 1 && mentioned[0] === uid;

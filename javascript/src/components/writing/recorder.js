@@ -1,28 +1,36 @@
-// @ts-nocheck
 // Records a voice note. During a recording, a bar with the time stands in place of the text field.
 
 import { lengthText } from "../texts/formats.js";
+
+/** @import { Context } from "../context.js" */
+/** @import { Place } from "./drafts.js" */
+
+/** @typedef {{recorder: MediaRecorder, file: Promise<File>, seconds: number}} Note */
 
 /** At this length the microphone goes off, and the note waits for Send or Delete. */
 const SECONDS_MAX = 600;
 const TICK_MS = 250;
 const BITS_PER_SECOND = 96_000;
-/** The endings by type. AAC comes first, because every phone plays it. */
+/** @type {Record<string, string>} The endings by type. AAC comes first, because every phone plays it. */
 const ENDINGS = { "audio/mp4;codecs=mp4a.40.2": "m4a", "audio/webm": "webm", "audio/mp4": "m4a" };
 
 export class Recorder {
   #ui;
   #changed;
-  /** Each conversation keeps its unsent note: { recorder, file, seconds }. `file` is a promise. */
+  /** @type {Map<Place | null, Note>} Each conversation and thread keeps its unsent note. */
   #notes = new Map();
+  /** @type {Place | null} */
   #conversation = null;
   #isAsking = false;
 
-  /** `changed()` is called when a note has begun or has gone. */
+  /**
+   * `changed()` is called when a note has begun or has gone.
+   * @param {Context} ui
+   * @param {() => void} changed
+   */
   constructor(ui, changed) {
     this.#ui = ui;
     this.#changed = changed;
-    this.#ui.part("record").addEventListener("click", () => this.#start());
     this.#ui.part("drop-note").addEventListener("click", () => {
       this.take();
       this.#ui.part("record").focus();
@@ -35,7 +43,10 @@ export class Recorder {
     return this.#notes.has(this.#conversation);
   }
 
-  /** Show the note of a conversation, or of none. The microphone never stays on out of sight. */
+  /**
+   * Show the note of a conversation, or of none. The microphone never stays on out of sight.
+   * @param {Place | null} conversation
+   */
   open(conversation) {
     if (conversation !== this.#conversation) this.stop();
     this.#conversation = conversation;
@@ -50,14 +61,14 @@ export class Recorder {
 
   /** End the note, and return its file. */
   take() {
-    const { file } = this.#notes.get(this.#conversation);
+    const file = this.#notes.get(this.#conversation)?.file;
     this.stop();
     this.#notes.delete(this.#conversation);
     this.#changed();
     return file;
   }
 
-  async #start() {
+  async start() {
     if (this.#isAsking) return;
     const conversation = this.#conversation;
     let microphone = null;
@@ -66,12 +77,12 @@ export class Recorder {
       microphone = await navigator.mediaDevices.getUserMedia({ audio: true });
       if (conversation === this.#conversation)
         this.#notes.set(conversation, this.#record(microphone));
-    } catch ({ name }) {
+    } catch (error) {
       this.#ui.toast(
         this.#ui.say(
           !isSecureContext
             ? "microphoneNeedsHttps"
-            : name === "NotAllowedError"
+            : Object(error).name === "NotAllowedError"
               ? "microphoneDenied"
               : "noMicrophone",
         ),
@@ -85,13 +96,18 @@ export class Recorder {
     this.#ui.part("send").focus();
   }
 
+  /**
+   * @param {MediaStream} microphone
+   * @returns {Note}
+   */
   #record(microphone) {
-    const type = Object.keys(ENDINGS).find((one) => MediaRecorder.isTypeSupported(one));
+    const type =
+      Object.keys(ENDINGS).find((one) => MediaRecorder.isTypeSupported(one)) ?? "audio/mp4";
     const recorder = new MediaRecorder(microphone, {
       mimeType: type,
       audioBitsPerSecond: BITS_PER_SECOND,
     });
-    const note = { recorder, seconds: 0 };
+    /** @type {Blob[]} */
     const pieces = [];
     recorder.ondataavailable = ({ data }) => pieces.push(data);
     recorder.start();
@@ -102,12 +118,13 @@ export class Recorder {
       this.#draw();
     }, TICK_MS);
     // A recorder also stops by itself, for example when its headset is unplugged.
-    note.file = new Promise((resolve) => (recorder.onstop = resolve)).then(() => {
+    const file = new Promise((resolve) => (recorder.onstop = resolve)).then(() => {
       clearInterval(timer);
       release(microphone);
       this.#draw();
       return new File(pieces, `${this.#ui.say("voiceNote")}.${ENDINGS[type]}`, { type });
     });
+    const note = { recorder, file, seconds: 0 };
     return note;
   }
 
@@ -121,6 +138,7 @@ export class Recorder {
   }
 }
 
+/** @param {MediaStream | null} microphone */
 function release(microphone) {
   for (const track of microphone?.getTracks() ?? []) track.stop();
 }

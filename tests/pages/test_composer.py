@@ -1,0 +1,157 @@
+"""The message field of the elements: waiting files, drafts, Enter, its height, and emoji."""
+
+import re
+from contextlib import closing
+
+import pytest
+from helpers.clients.me_rig import ALL_FEATURES
+from helpers.real.axe import faults_of
+from helpers.real.drawings import landscape
+from helpers.real.running_cluster import RunningCluster, topology_text
+
+from zmqim.client import BlockingBackend, text_payload
+
+pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
+
+FIELD = "deep.querySelector('#text')"
+FOCUSED = "deep.activeElement.textContent"
+SUBJECT = "deep.querySelector('#subject')"
+# Chromium then behaves as Firefox and WebKit do.
+WITHOUT_FIELD_SIZING = """
+const supports = CSS.supports;
+CSS.supports = (...given) => !given[0].includes("field-sizing") && supports(...given);
+const replace = CSSStyleSheet.prototype.replaceSync;
+CSSStyleSheet.prototype.replaceSync = function (text) {
+  replace.call(this, text.replaceAll("field-sizing", "unknown"));
+};"""
+
+
+@pytest.fixture(scope="module")
+def cluster(tmp_path_factory):
+    text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra=ALL_FEATURES))
+    text += "[files]\nfile_bytes_max = 1_048_576\n"
+    with closing(RunningCluster(tmp_path_factory.mktemp("cluster"), text)) as running:
+        yield running.up()
+
+
+@pytest.fixture
+def backend(cluster):
+    return BlockingBackend(cluster.http, cluster.api_key)
+
+
+def visit(chromium, cluster, uid, script=""):
+    page = chromium.open("about:blank")
+    page.call("Page.addScriptToEvaluateOnNewDocument", source=script)
+    page.go(f"{cluster.http}/chat/#key={cluster.api_key}&as={uid}&with=demo-ben")
+    page.wait_text("pizza", "#messages")
+    return page
+
+
+def choose(page, message, entry):
+    page.click(f"{message} .more")
+    page.click(f".menu {entry}")
+
+
+def test_a_draft_keeps_its_question_and_files_wait_for_their_caption(
+    cluster, backend, chromium, tmp_path
+):
+    backend.send("demo-cy", "demo-ann", text_payload("lunch?"))
+    backend.send("demo-ben", "demo-ann", text_payload("delete the backups?"))
+    backend.send("demo-ann", "demo-ben", text_payload("pizza"))
+    page = visit(chromium, cluster, "demo-ann")
+    choose(page, ".message", ".reply")
+    page.write("#text", "no, see this")
+
+    # Neither an edit, another chat nor a reload ends the answer.
+    choose(page, ".own", ".edit")
+    assert page.run("deep.querySelector('#add-file').hidden")
+    page.press("Escape")
+    page.click("text=demo-cy")
+    page.wait(f"{SUBJECT}.hidden && {FIELD}.value === ''")
+    page.click("text=demo-ben")
+    page.reload()
+    page.wait_text("delete the backups?", "#subject")
+    assert "backups" not in page.run("JSON.stringify(sessionStorage)")
+
+    sizes = {"wrong.txt": 5, "film.mov": 2_000_000, "plan.pdf": 48_000}
+    for name, size in sizes.items():
+        (tmp_path / name).write_bytes(bytes(size))
+    page.pick("#file", *(tmp_path / name for name in sizes))
+    page.wait_text("film.mov · Not sent: a file can have at most 1 MB", ".toasts")
+    page.click("#tray button")
+    assert faults_of(page) == []
+    assert len(backend.history("demo-ann", "demo-ben")) == 2
+    page.press("Enter")
+    page.wait_text("no, see this", ".sent .caption")
+    question, _, sent = backend.history("demo-ben", "demo-ann")
+    assert (sent.json["name"], sent.json["content"]) == ("plan.pdf", "no, see this")
+    assert sent.json["reply"]["message_seq"] == 1
+    assert sent.json["reply"]["from_uid"] == "demo-ben"
+
+    # The next draft answers nothing, and a recall takes the words out of a draft's quote.
+    assert page.run(f"{SUBJECT}.hidden")
+    choose(page, ".message", ".reply")
+    backend.recall("demo-ben", question)
+    page.wait_text("recalled", "#subject")
+    page.click("#end-subject")
+    (tmp_path / "hills.jpg").write_bytes(landscape())
+    page.pick("#file", tmp_path / "plan.pdf", tmp_path / "hills.jpg")
+    page.write("#text", "the view")
+    page.click("#send")
+    page.wait("deep.querySelectorAll('.own.sent').length === 4")
+    later = [one.json for one in backend.history("demo-ann", "demo-ben")[-2:]]
+    assert [(one.get("content"), "reply" in one) for one in later] == [
+        (None, False),
+        ("the view", False),
+    ]
+    assert page.errors == []
+    page.close()
+
+
+def test_the_field_grows_takes_emoji_and_makes_lines_on_a_phone(cluster, backend, chromium):
+    backend.send("demo-ben", "demo-dan", text_payload("pizza"))
+    page = visit(chromium, cluster, "demo-dan", WITHOUT_FIELD_SIZING)
+    low = page.run(f"{FIELD}.offsetHeight")
+    fits = f"{FIELD}.scrollHeight === {FIELD}.clientHeight && {FIELD}.offsetHeight"
+
+    # The keyboard reaches each part of the picker.
+    page.write("#text", "hi")
+    page.click("#add-emoji")
+    page.wait(f"{FOCUSED} === '😀'")
+    assert faults_of(page) == []
+    page.press("ArrowRight")
+    page.press("Enter")
+    page.wait(f"{FIELD}.value === 'hi😁' && deep.activeElement === {FIELD}")
+    choose(page, ".message", "#more-emoji")
+    page.wait(f"{FOCUSED} === '😀'")
+    page.call(
+        "Input.dispatchKeyEvent", type="keyDown", key="Tab", windowsVirtualKeyCode=9, modifiers=8
+    )
+    page.press("ArrowRight")
+    page.wait_text("People", ".picker-head")
+    page.run("""{ const tones = deep.querySelector('.picker select');
+      tones.selectedIndex = 3; tones.dispatchEvent(new Event('change')); }""")
+    page.press("Tab")
+    emoji = page.run(FOCUSED)
+    assert emoji[1:] == "\N{EMOJI MODIFIER FITZPATRICK TYPE-4}"
+    page.press("Enter")
+    page.wait_text(emoji, ".reactions")
+
+    # A narrower field needs more lines for the same text.
+    words = " and some more words"
+    page.write("#text", words)
+    assert page.run(fits) == low
+    page.show(width=390)
+    page.call("Emulation.setTouchEmulationEnabled", enabled=True)
+    tall = page.wait(f"({fits}) > {low} && {FIELD}.offsetHeight")
+    page.press("Enter")
+    page.call("Input.insertText", text="eggs")
+    assert page.run(fits) > tall
+    page.reload()
+    page.wait(f"{FIELD} && ({fits}) > {tall}")
+    page.click("#send")
+    page.wait(f"deep.querySelector('.own.sent') && ({fits}) === {low}")
+    sent = backend.history("demo-dan", "demo-ben")[-1]
+    assert sent.json["content"] == f"hi😁{words}\neggs"
+    assert page.errors == []
+    page.close()

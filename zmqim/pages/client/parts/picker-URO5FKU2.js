@@ -1,0 +1,30 @@
+// Built from javascript/src. Do not edit.
+import{O as A,a as l,d as j}from"./chunk-XWRKN4VU.js";import"./chunk-75VWJLHZ.js";var k='"Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif',w=["","🏻","🏼","🏽","🏾","🏿"],g=[{name:"faces",sign:"😀",ranges:`1f600-1f637 1f641-1f644 263a 2639 1f910-1f917 1f920-1f925 1f927-1f92f 1f970-1f976
+      1f978-1f97a 1f9d0 1fae0-1fae5 1fae8-1fae9 1f479-1f47b 1f47d-1f480 1f4a9 1f638-1f640 1f648-1f64a`},{name:"people",sign:"👋",ranges:`1f446-1f450 270a-270d 261d 1f590-1f596 1f918-1f91f 1f90c 1f90f 1f932-1f933 1faf0-1faf8
+      1f64b-1f64f 1f645-1f647 1f4aa 1f440-1f445 1f9e0 1f926 1f930-1f931 1f934-1f939 1f466-1f478 1f47c
+      1f481-1f483 1f485-1f487 1f574-1f575 1f57a 1f9b8-1f9b9 1f9cd-1f9cf 1f9d1-1f9df 1f3c3 1f6b6`},{name:"nature",sign:"🐻",ranges:`1f400-1f43f 1f980-1f9ae 1f54a 1f577-1f578 1f490 1f940 1f330-1f344 1fab0-1fabf 2600-2604
+      2614 2618 26a1 26c4-26c5 26c8 2744 1f308 1f30a 1f311-1f32c 1f525 1f4a7`},{name:"food",sign:"🍎",ranges:"1f345-1f37f 1f32d-1f32f 1f382 2615 1f942-1f944 1f950-1f96f 1f9c0-1f9cb 1fad0-1fadc"},{name:"leisure",sign:"⚽",ranges:`26bd-26be 1f3c0-1f3c2 1f3c4-1f3d3 1f3f8-1f3f9 26f3 26f7-26f9 1f6b4-1f6b5 1f93a-1f93e 1f941
+      1f945-1f94f 1f380-1f381 1f383-1f393 1f396-1f3bf 265f 1f9e7-1f9e9 1f9f8 1fa80-1fa88`},{name:"travel",sign:"🚗",ranges:`1f680-1f6a9 1f6b2 1f6e3-1f6fc 2708 2693 26f0-26f2 26f4-26f5 26fa 26fd 26e9-26ea 1f3d4-1f3f0
+      1f54b-1f54d 1f5fa-1f5ff 1f300-1f307 1f309 1f30b-1f310 1f9ed 1f9f3`},{name:"objects",sign:"💡",ranges:`1f4a1 1f4b0-1f4ff 231a-231b 23f0-23f3 260e 2702 2709 270f 1f50b-1f517 1f526-1f52e 1f56f-1f570
+      1f576 1f587-1f58d 1f5a5-1f5d3 1f451-1f462 1f484 1f488-1f48a 1f48d-1f48e 1f6aa 1f6bd 1f6bf 1f6c1
+      1f6cb 1f6cd-1f6cf 1f6d2 1f6e0-1f6e1 1f9e2-1f9e6 1f9ea-1f9ec 1f9ee-1f9f2 1f9f4-1f9f7 1f9f9-1f9ff
+      1fa70-1fa74 1fa78-1fa7c 1fa90-1faaf`},{name:"symbols",sign:"❤️",ranges:`2764 1f9e1 1f493-1f49f 1f5a4 1f90d-1f90e 1fa75-1fa77 1f48b-1f48c 1f4a2-1f4a6 1f4a8 1f4ab-1f4af
+      2728 2b50 2705 2714 274c 274e 2753-2757 203c 2049 26a0 26d4 1f6ab 1f6d1 267b 262e-262f 2648-2653
+      2660-2666 2795-2797 27a1 2b05-2b07 1f191-1f19a 1f500-1f50a 1f518-1f524 1f534-1f53d 1f7e0-1f7eb`}],_="􏿽",I="️",N=f=>f.split(/\s+/).flatMap(o=>{let[e,n=e]=o.split("-").map(a=>parseInt(a,16));return Array.from({length:n-e+1},(a,t)=>String.fromCodePoint(e+t))});function P(f){let o=document.createElement("canvas").getContext("2d");if(!o)return f;o.font=`32px ${k}`;let e=t=>{let{width:r,actualBoundingBoxRight:i,actualBoundingBoxAscent:p}=o.measureText(t);return[r,i,p].join()},n=e(_),a=f.filter(
+t=>e(t)!==n);return a.length?a:f}var C=(f,o)=>P(N(f).filter(e=>new RegExp("\\p{Emoji}","u").test(e))).map(e=>o&&new RegExp("(?![👪👯🤼])\\p{Emoji_Modifier_Base}","u").test(e)?e+o:new RegExp("\\p{Emoji_Presentation}","u").test(e)?e:e+I);var v=8,y=8,T=`
+.menu.picker[open] { display: flex; flex-direction: column; gap: 4px; height: 360px; max-height: calc(100dvh - 16px); overflow: hidden; }
+@media (min-width: 720px) { .menu.picker { width: 352px; } }
+.picker-groups, .picker-emoji { display: grid; grid-template-columns: repeat(${v}, minmax(0, 1fr)); font: calc(1.5 * var(--_size))/1 ${k}; }
+.picker-groups { padding-bottom: 4px; border-bottom: 1px solid var(--_line); }
+.picker-emoji { flex: 1; align-content: start; min-height: 0; overflow-y: auto; overscroll-behavior: contain; }
+.menu.picker button { padding: 0; outline-offset: -2px; }
+.picker [aria-selected="true"] { box-shadow: inset 0 -3px var(--_accent); }
+.picker-head { display: flex; align-items: center; gap: 8px; padding-inline-start: 8px; }
+.picker-head strong { flex: 1; }
+.picker-head select { width: auto; min-height: 36px; padding: 2px 6px; font-family: ${k}; }
+@media (forced-colors: active) { .picker [aria-selected="true"] { text-decoration: underline; } }
+`,S={group:g[0],tone:w[0]};function z(f,o,e){if(f.root.querySelector(".picker[open]"))return;let n=j(T);f.root.adoptedStyleSheets.includes(n)||(f.root.adoptedStyleSheets=[...f.root.adoptedStyleSheets,n]);let a=l("strong",{id:"emoji-group",class:"truncate"}),t=l("div",{class:"picker-emoji",role:"tabpanel","aria-labelledby":a.id}),r=g.map(c=>{let d=f.say(`emoji_${c.name}`),x=()=>c===S.group||m({group:c});return l("button",{...{role:"tab","aria-label":d,title:d},onclick:x,onfocus:x},c.sign)}),i=l("\
+select",{"aria-label":f.say("skinTone")},w.map(c=>l("option",{value:c,selected:c===S.tone},`✋${c}`))),p=A(f,"close-picker","close","close"),h=l("div",{class:"picker-groups",role:"tablist"},r),s=l("dialog",{class:"menu picker","aria-label":f.say("emoji")},l("div",{class:"picker-head"},a,i,p),h,t);function m(c){let{group:d,tone:x}=Object.assign(S,c);a.textContent=f.say(`emoji_${d.name}`),i.hidden=d.name!=="people"&&d.name!=="leisure",r.forEach((u,b)=>{u.setAttribute("aria-selected",String(g[b]===
+d)),u.tabIndex=g[b]===d?0:-1});let E=C(d.ranges,x).map((u,b)=>l("button",{tabindex:b?-1:0,autofocus:!b,onclick:()=>{s.close(),e(u)}},u));t.replaceChildren(...E),t.scrollTop=0}O(h),O(t),i.addEventListener("change",()=>m({tone:i.value})),p.addEventListener("click",()=>s.close()),s.addEventListener("click",c=>B(s,c)&&s.close()),s.addEventListener("close",()=>s.remove()),m({}),f.showDialog(s),L(s,o.getBoundingClientRect())}function B(f,{target:o,clientX:e,clientY:n}){let{left:a,right:t,top:r,bottom:i}=f.
+getBoundingClientRect();return o===f&&(e<a||e>t||n<r||n>i)}function O(f){f.addEventListener("keydown",o=>{let e=[...f.querySelectorAll("button")],n=e.findIndex(r=>r===o.target),a=getComputedStyle(f).direction==="rtl"?-1:1,t={ArrowRight:n+a,ArrowLeft:n-a,ArrowDown:n+v,ArrowUp:n-v,Home:0,End:e.length-1}[o.key];t===void 0||o.altKey||(o.preventDefault(),e[t]&&(e.forEach((r,i)=>r.tabIndex=i===t?0:-1),e[t].focus()))})}function L(f,{left:o,right:e,top:n,bottom:a}){let{offsetWidth:t,offsetHeight:r}=f,i=(s,m)=>`${Math.
+max(y,Math.min(s,m-y))}px`,p=getComputedStyle(f).direction==="rtl"?e-t:o,h=n>r+2*y?n-r-y:a;f.style.setProperty("--left",i(p,innerWidth-t)),f.style.setProperty("--top",i(h,innerHeight-r))}export{z as showPicker};

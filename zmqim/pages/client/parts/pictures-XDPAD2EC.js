@@ -1,0 +1,3 @@
+// Built from javascript/src. Do not edit.
+var g=[1280,960,720,540,400,280],d=[.8,.65,.5];async function w(n,h){let c=6e4-new Blob([JSON.stringify(h)]).size,e=await createImageBitmap(n);for(let r of g){let i=Math.min(1,r/Math.max(e.width,e.height)),t=document.createElement("canvas");t.width=Math.max(1,Math.round(i*e.width)),t.height=Math.max(1,Math.round(i*e.height));let a=t.getContext("2d");a.fillStyle="white",a.fillRect(0,0,t.width,t.height),a.drawImage(e,0,0,t.width,t.height);for(let s of d){let o=t.toDataURL("image/jpeg",s);if(o.length<=
+c)return{type:2,url:o,width:t.width,height:t.height,...h}}}throw new Error("the picture stays too large")}export{w as picturePayload};
