@@ -142,6 +142,6 @@ class Model:
         return {("details", "number", kind) for kind in kinds if kind in CHANGES}
 
     def _is_for_backend(self, message):
-        is_hidden = not message.exists or self.is_blocked(message)
+        is_hidden = not message.exists or (self.blocks_author and message.sender == AUTHOR)
         skips_hidden = self.defaults not in ("", "0.7")
         return message.sequence > self.hidden_upto and not (is_hidden and skips_hidden)
