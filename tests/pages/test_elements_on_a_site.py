@@ -260,3 +260,11 @@ def test_a_user_reads_and_writes_in_webkit(site, tmp_path):
         assert tab.run(OWN_BUBBLE) == LIGHT
         site.tell("You are welcome.")
         tab.wait(f"{shows('You are welcome', '#messages')} && chat.chat.unread === 0")
+
+        height = "inside('#text').offsetHeight"
+        one_line = tab.run(height)
+        for key in ("one", "Shift+Enter", "two", "Shift+Enter", "three"):
+            tab.press(key)
+        tab.wait(f"{height} > {one_line} + 40")
+        tab.press("Enter")
+        tab.wait(f"{height} === {one_line} && {shows('three', '#messages')}")
