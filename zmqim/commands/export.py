@@ -1,16 +1,19 @@
 """Write the history in a backup as JSON Lines with its files. `zmqim import` reads them again.
 
 Usage:
-  zmqim export DIR FOLDER [--name NAME] [--also DIR]... [--json]
+  zmqim export DIR FOLDER [--format N] [--name NAME] [--also DIR]... [--json]
 
 Arguments:
   DIR          A folder of backups, which `zmqim backup create` has made.
   FOLDER       A new or empty folder. It gets history.jsonl and files/.
 
 Options:
+  --format N   2 also has the rights: hidden history, bans, blocks, mutes and each person's marks.
+               Format 1 drops them, and is for the programs that read it [default: 1].
   --name NAME  The backup; the newest one if you leave it out.
   --also DIR   Another folder with backups of the same cluster, from another host.
-  --json       For programs: {"name", "time", "file", "counts", "left_out", "damaged_files"}.
+  --json       For programs: {"name", "time", "file", "counts", "left_out", "damaged_files",
+               "dropped_rights"}.
 
 The export has nothing that was deleted, recalled, expired or erased before the backup. If the
 backup lacks an uploaded file, the command exports everything else, and ends with exit code 6.
@@ -43,6 +46,7 @@ from zmqim.commands.parts.wukongim.importing import shown_progress
 from zmqim.errors import EXIT_DATA_DAMAGED, EXIT_OK, UsageError
 from zmqim.exporting.export import LINES_NAME, export_history
 from zmqim.formats.words import amount
+from zmqim.importing.readers.fields import FORMAT_VERSIONS
 from zmqim.importing.report import Steps
 from zmqim.system.paths import absolute_path
 
@@ -52,6 +56,9 @@ def run(arguments: Mapping[str, Any]) -> int:
     os.umask(0o077)
     folder, backups = absolute_path(arguments["FOLDER"]), folders_of(arguments)
     check_paths(folder)
+    version = {str(one): one for one in FORMAT_VERSIONS}.get(arguments["--format"])
+    if version is None:
+        raise UsageError(f"There is no format {arguments['--format']!r}.", hint="Write --format 2.")
     for backup in backups:
         if folder.resolve().is_relative_to(backup.resolve()):
             raise UsageError(
@@ -67,7 +74,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             after_interruption("Nothing was exported. You can run the command again."),
             shown_progress() as progress,
         ):
-            summary = export_history(found, folder, int(time() * 1_000), Steps(progress))
+            summary = export_history(found, folder, int(time() * 1_000), Steps(progress), version)
     if arguments["--json"]:
         print_json(
             {
@@ -77,6 +84,7 @@ def run(arguments: Mapping[str, Any]) -> int:
                 "counts": facts_of_counts(summary.counts),
                 "left_out": dict(summary.left_out),
                 "damaged_files": summary.flaw_count,
+                "dropped_rights": dict(summary.dropped_rights),
             }
         )
     else:
@@ -85,6 +93,12 @@ def run(arguments: Mapping[str, Any]) -> int:
         print_others(found)
         for what, count in summary.left_out.items():
             print(f"Left out: {what} ({count:,})")
+    if dropped := ", ".join([f"{what} ({n:,})" for what, n in summary.dropped_rights.items()]):
+        print(
+            f"Warning: format 1 drops these rights: {dropped}. After an import, people could read"
+            " and do more or less than now. Add --format 2 to keep them.",
+            file=sys.stderr,
+        )
     if not summary.flaw_count:
         return EXIT_OK
     lacking = f"The export lacks {amount(summary.flaw_count, 'file')}."

@@ -5,11 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import suppress
 from datetime import UTC, datetime, timedelta
+from itertools import chain
 from typing import Final
 
 import msgspec
 
-from zmqim.chat.channels import is_topic, named_in, peer_of, shown_sender
+from zmqim.chat.channels import is_topic, named_in, shown_sender
 from zmqim.chat.codes import REPLY_SETTING, ChannelType, MessageFlag
 from zmqim.chat.features.files.model import BY_MESSAGE, STORED
 from zmqim.chat.features.groups.model import GroupRow
@@ -30,9 +31,9 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.expiry import end_of_send
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
-from zmqim.chat.roles import GROUP_TYPE
+from zmqim.exporting.channel_states import ChannelStates
 from zmqim.exporting.message_ids import MessageIds
-from zmqim.exporting.output import Line, Output
+from zmqim.exporting.output import Line, Output, place_of
 from zmqim.exporting.payloads import content_of
 from zmqim.exporting.people import People
 from zmqim.ids import is_over, ms_of
@@ -73,28 +74,40 @@ class ChannelExport:
         self._has_changes = state.changes.counter(channel.chan16).change > 0
         self._has_files = bool(state.rows.scan(BY_MESSAGE, (channel.chan16,), 1))
         self._has_streams = bool(state.rows.scan(STREAM, (channel.chan16,), 1))
+        self._is_whole = output.version > 1
+        self._states = ChannelStates(state, channel, hlc, people, ids, output)
         self._last_sequence = 0
         """The sequence of the last exported message."""
 
     def write(self, steps: Steps) -> None:
-        """Write the group, its members, the messages with their reactions, and the read marks."""
-        head, left_out = self._channel.head, self._output.summary.left_out
+        """Write the group, its members, the messages with their reactions, and the marks."""
+        head = self._channel.head
         is_direct = self._type == ChannelType.PERSON
         # The other heads hold the system uids, the lists of a person, or messages for programs.
         is_internal = not self._type or (is_direct and "@" not in self._name)
-        if is_internal or head.command or self._type == ChannelType.TEMPORARY or head.disband:
+        if head.command or self._type == ChannelType.TEMPORARY:
             return
+        if is_internal:
+            self._states.write_lists()
+        elif head.disband and not self._is_whole:
+            self._output.summary.dropped_rights["disbanded groups"] += 1
+        else:
+            self._write_history(steps, is_direct=is_direct)
+            self._states.write(chain(self._named, self._members()))
+
+    def _write_history(self, steps: Steps, *, is_direct: bool) -> None:
+        head, left_out = self._channel.head, self._output.summary.left_out
         if not is_direct:
             self._write_group()
-        if head.last_sequence:
-            self._ids.clear()
+        self._ids.clear()
         for row in self._messages():
             self._write_message(row)
             steps.advance()
         if not self._last_sequence:
             return
         self._counts["direct chats"] += is_direct
-        if head.floors or (head.controls is not None and head.controls.hidden_upto):
+        hides = head.floors or (head.controls is not None and head.controls.hidden_upto)
+        if hides and not self._is_whole:
             left_out["rules that hide a channel's earlier messages from some readers"] += 1
         for uid in self._named:
             self._write_mark(uid)
@@ -105,7 +118,9 @@ class ChannelExport:
     def _write_group(self) -> None:
         group = group_of(self._state, self._channel) or GroupRow()
         self._output.write_profile({"kind": "group", **self._place()}, group.profile)
-        for uid in self._members():
+        # The order of the roles decides who inherits the group.
+        first = list(filter(self._is_current, group.roles)) if self._is_whole else []
+        for uid in chain(first, (uid for uid in self._members() if uid not in first)):
             role = {"role": group.roles[uid]} if uid in group.roles else {}
             self._output.write({"kind": "member", **self._place(), "uid": uid, **role})
 
@@ -133,11 +148,13 @@ class ChannelExport:
 
     def _write_message(self, row: MessageRow) -> None:
         send = decode_send(row.operation)
-        if (
-            send.flags & DELETED_FLAG
-            or is_over(end_of_send(send, row.hlc), ms_of(self._reader.hlc))
-            or self._people.is_erased_after(send.from_uid, row.hlc)
+        if self._people.is_erased_after(send.from_uid, row.hlc):
+            return
+        if send.flags & DELETED_FLAG or is_over(
+            end_of_send(send, row.hlc), ms_of(self._reader.hlc)
         ):
+            if self._is_whole:
+                self._write_trace(row, send)
             return
         uid, number = shown_sender(send.from_uid), send.client_msg_no
         own_id, needs_number = self._ids.add(row.sequence, uid, number, row.message_id)
@@ -161,9 +178,25 @@ class ChannelExport:
             line["payload"] = {"type": 1, "content": line.pop("text")}
         self._output.write(line)
         self._counts["replies"] += bool(thread)
+        self._ids.has_replies |= bool(thread)
         self._last_sequence = row.sequence
         if self._has_changes:
             self._write_reactions(row.sequence, own_id)
+
+    def _write_trace(self, row: MessageRow, send: SendMessage) -> None:
+        """Write a sender's last message although it is gone, but without its content and its id.
+        It has marked the channel as read, and has opened the sender's profile to the others."""
+        state, channel, uid = self._state, self._channel, send.from_uid
+        lasts = state.senders.last(channel, uid), state.threads.last_outside(channel, uid)
+        if row.sequence not in lasts or not shown_sender(uid):
+            return
+        own_id = self._ids.add_deleted(row.sequence)
+        optional = {"thread": self._thread_of(send, own_id), "expire": send.expire}
+        line = self._start_of_message(own_id, uid, row.hlc) | {"deleted": True}
+        self._output.write(line | {name: value for name, value in optional.items() if value})
+        self._counts["deleted messages"] += 1
+        self._counts["replies"] += bool(optional["thread"])
+        self._last_sequence = row.sequence
 
     def _start_of_message(self, own_id: str, sender: str, hlc: int) -> Line:
         moment = _EPOCH + timedelta(milliseconds=ms_of(hlc))
@@ -230,9 +263,4 @@ class ChannelExport:
             self._output.write({"kind": "read", **self._place(uid), "uid": uid, "id": message})
 
     def _place(self, uid: str = "") -> Line:
-        """Return the fields that name the channel in a line of the user `uid`."""
-        if self._type == GROUP_TYPE:
-            return {"channel": self._name}
-        if self._type == ChannelType.PERSON and uid in self._named:
-            return {"to": peer_of(self._name, uid)}
-        return {"channel": self._name, "channel_type": self._type}
+        return place_of(self._type, self._name, uid)

@@ -20,6 +20,7 @@ from zmqim.exporting.channels import ChannelExport
 from zmqim.exporting.message_ids import MessageIds
 from zmqim.exporting.output import Output, Summary
 from zmqim.exporting.people import People
+from zmqim.exporting.user_states import write_users
 from zmqim.ids import stamp_from
 from zmqim.importing.report import Steps
 from zmqim.importing.scratch import open_scratch
@@ -37,7 +38,9 @@ _FILES: Final = "files"
 _PAGE_ROWS: Final = 1_000
 
 
-def export_history(found: BackupSet, folder: Path, now_ms: int, steps: Steps) -> Summary:
+def export_history(
+    found: BackupSet, folder: Path, now_ms: int, steps: Steps, version: int = 1
+) -> Summary:
     """Write the lines and the files into an empty folder, or nothing. Leave out the messages that
     have expired at `now_ms`. Raise `DamagedData` if the backup is damaged or lacks partitions."""
     if found.missing:
@@ -49,7 +52,7 @@ def export_history(found: BackupSet, folder: Path, now_ms: int, steps: Steps) ->
     with _exporting_into(folder) as work, open_scratch(work / "scratch") as scratch:
         backups = list(dict.fromkeys([source.folder for source in found.sources]))
         with (work / LINES_NAME).open("wb") as file:
-            output = Output(file, folder / _FILES, backups)
+            output = Output(file, folder / _FILES, backups, version)
             people, ids = People(scratch), MessageIds(scratch)
             steps.begin("Reading the users")
             for source in found.sources:
@@ -60,8 +63,11 @@ def export_history(found: BackupSet, folder: Path, now_ms: int, steps: Steps) ->
             for source in found.sources:
                 hlc = stamp_from(source.partition.clock, now_ms)
                 with _state_of(source, len(found.sources), work / "rows") as state:
+                    write_users(state, people, output)
                     for channel in _channels_of(state):
                         ChannelExport(state, channel, hlc, people, ids, output).write(steps)
+            if version > 1 and people.report_count:
+                output.summary.left_out["reports to moderators"] = people.report_count
             output.finish()
         # The lines get their name last, so a file with this name is always whole.
         (work / LINES_NAME).rename(folder / LINES_NAME)

@@ -7,6 +7,10 @@ client_msg_no is unique only for its sender, and an id must be unique in the cha
 from __future__ import annotations
 
 from sqlite3 import Connection
+from typing import Final
+
+_NO_CONTENT: Final = "@"
+"""Stands for the sender of a deleted message. No uid has this name."""
 
 
 class MessageIds:
@@ -15,10 +19,15 @@ class MessageIds:
     def __init__(self, scratch: Connection) -> None:
         self._execute = scratch.execute
         self._execute("CREATE TABLE ids (sequence INTEGER PRIMARY KEY, id UNIQUE, uid)")
+        self._execute("CREATE TABLE leavers (removal, hidden, last)")
+        self._execute("CREATE INDEX removals ON leavers (removal)")
+        self.has_replies = False
 
     def clear(self) -> None:
         """Begin the next channel."""
         self._execute("DELETE FROM ids")
+        self._execute("DELETE FROM leavers")
+        self.has_replies = False
 
     def add(self, sequence: int, uid: str, number: str, message_id: int) -> tuple[str, bool]:
         """Return the id for a message with the client_msg_no `number`, and True if the line must
@@ -36,13 +45,34 @@ class MessageIds:
         """Return an id for a deleted root that tells nothing about that message."""
         return self._add_unique(sequence, f"root of {first_reply}", None)
 
+    def add_deleted(self, sequence: int) -> str:
+        """Return an id for a deleted message that stays as a place in the channel."""
+        return self._add_unique(sequence, f"deleted {sequence}", _NO_CONTENT)
+
+    def add_leaver(self, removal: int, hidden: int, last: int) -> None:
+        """Note that a member who left at the log index `removal` reads after `hidden` to `last`."""
+        self._execute("INSERT INTO leavers VALUES (?, ?, ?)", (removal, hidden, last))
+
+    def has_leaver(self, sequence: int, after: int, before: int) -> bool:
+        """Return True if a member who left between two log indexes reads a message."""
+        query = (
+            "SELECT 1 FROM leavers WHERE removal > ? AND removal < ? AND hidden < ? AND last >= ?"
+        )
+        return bool(self._execute(query, (after, before, sequence, sequence)).fetchone())
+
+    def with_content(self, sequence: int) -> str:
+        """Return the id of an exported message that is not deleted, or ""."""
+        query = "SELECT id FROM ids WHERE sequence = ? AND uid != ?"
+        row = self._execute(query, (sequence, _NO_CONTENT)).fetchone()
+        return "" if row is None else str(row[0])
+
     def of(self, sequence: int) -> str:
         """Return the id of an exported message, or ""."""
         row = self._execute("SELECT id FROM ids WHERE sequence = ?", (sequence,)).fetchone()
         return "" if row is None else str(row[0])
 
     def last_upto(self, sequence: int) -> str:
-        """Return the id of the last message with content up to `sequence`, or ""."""
+        """Return the id of the last message up to `sequence`, or "". Skip deleted roots."""
         query = "SELECT id FROM ids WHERE sequence <= ? AND uid IS NOT NULL"
         row = self._execute(f"{query} ORDER BY sequence DESC LIMIT 1", (sequence,)).fetchone()
         return "" if row is None else str(row[0])

@@ -14,12 +14,14 @@ from typing import BinaryIO, Final
 import msgspec
 
 from zmqim.backup.files.copies import flaw_of, whole_copy
+from zmqim.chat.channels import named_in, peer_of
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.files.ids import file_id_in
 from zmqim.chat.features.files.model import FileRow
 from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
 from zmqim.exporting.payloads import on_one_line
 from zmqim.files.objects import Expected
-from zmqim.importing.readers.fields import FORMAT_VERSION
+from zmqim.importing.states import COUNTED_AS, Value
 from zmqim.store.folder.files import make_folders, sync_written
 
 FLAWS_KEPT_MAX: Final = 20
@@ -39,6 +41,8 @@ class Summary:
     """The exported things, under the names that an import counts."""
     left_out: Counter[str] = field(default_factory=Counter)
     """The things that users can still see, but that the lines cannot hold."""
+    dropped_rights: Counter[str] = field(default_factory=Counter)
+    """The rights and restrictions that only format 2 holds."""
     flaw_count: int = 0
     flaws: list[str] = field(default_factory=list)
     """A sentence for each of the first files that are missing or damaged in the backup."""
@@ -47,13 +51,14 @@ class Summary:
 class Output:
     """The folder of one export."""
 
-    def __init__(self, lines: BinaryIO, files: Path, backups: Sequence[Path]) -> None:
+    def __init__(self, lines: BinaryIO, files: Path, backups: Sequence[Path], version: int) -> None:
         """`files` is the folder for the files, beside the lines."""
         self.summary = Summary()
+        self.version = version
         self._lines = lines
         self._files = files
         self._backups = backups
-        lines.write(_encode({"kind": "format", "version": FORMAT_VERSION}) + b"\n")
+        lines.write(_encode({"kind": "format", "version": version}) + b"\n")
 
     def write(self, line: Line) -> None:
         """Write and count a line."""
@@ -61,11 +66,23 @@ class Output:
         self.summary.counts[_COUNTED_AS.get(kind) or kind + "s"] += 1
         self._lines.write(_encode(line) + b"\n")
 
+    def write_state(self, value: Value, fields: Line) -> None:
+        """Write a line of format 2. In format 1, count the right that gets lost."""
+        if self.version > 1:
+            self.summary.counts[COUNTED_AS] += 1
+            line, body = {"kind": value.kind, **fields}, _encode(value)
+            if body != b"{}":
+                line["value"] = msgspec.Raw(body)
+            self._lines.write(_encode(line) + b"\n")
+        elif value.has_rights:
+            self.summary.dropped_rights[value.rights] += 1
+
     def write_profile(self, line: Line, profile: Profile) -> None:
         """Write the line of a user or a group. A user needs none without a field."""
         fields: Line = {"name": profile.name} if profile.name else {}
         if profile.avatar.endswith(f"/me/files/{file_id_in(profile.avatar)}"):
-            self.summary.left_out["uploaded avatars"] += 1
+            if self.version < 2:  # Otherwise the avatar has a line of its own.
+                self.summary.left_out["uploaded avatars"] += 1
         elif profile.avatar:
             fields["avatar"] = profile.avatar
         if profile.extra != NO_PROFILE.extra:
@@ -101,3 +118,12 @@ class Output:
         """Make the lines durable."""
         self._lines.flush()
         os.fsync(self._lines.fileno())
+
+
+def place_of(channel_type: int, channel_id: str, uid: str = "") -> Line:
+    """Return the fields that name a channel in a line of the user `uid`."""
+    if channel_type == ChannelType.GROUP:
+        return {"channel": channel_id}
+    if channel_type == ChannelType.PERSON and uid in named_in(channel_type, channel_id):
+        return {"to": peer_of(channel_id, uid)}
+    return {"channel": channel_id, "channel_type": channel_type}

@@ -14,11 +14,19 @@ import msgspec
 
 from zmqim.backup.folder import Source
 from zmqim.backup.rows_file import read_rows
-from zmqim.chat.features.conversations.model import CONVERSATION, PARKED, decode_conversation
+from zmqim.chat.channels import canonical_channel_id
+from zmqim.chat.features.conversations.model import (
+    CONVERSATION,
+    PARKED,
+    ConversationRow,
+    decode_conversation,
+)
 from zmqim.chat.features.erasure_jobs.model import OPEN_JOB
 from zmqim.chat.features.owners.model import OWNER
 from zmqim.chat.features.owners.rows import decode_owner
+from zmqim.chat.features.postponed.model import POSTPONED, postponed_in
 from zmqim.chat.features.profiles.model import NO_PROFILE, PROFILE, Profile, ProfileRow
+from zmqim.chat.features.reports.model import REPORT
 from zmqim.chat.schema.catalog import kind_of_row
 
 _CACHED_UIDS: Final = 10_000
@@ -27,8 +35,11 @@ _STAMP_BYTES: Final = 8
 """SQLite has no integers without a sign."""
 _SCHEMA: Final = """
     CREATE TABLE profiles (uid PRIMARY KEY, body) WITHOUT ROWID;
-    CREATE TABLE positions (uid, type, channel, sequence, PRIMARY KEY (uid, type, channel))
+    CREATE TABLE positions (uid, type, channel, sequence, body, PRIMARY KEY (type, channel, uid))
         WITHOUT ROWID;
+    CREATE TABLE postponed (
+        type, channel, sequence, uid, PRIMARY KEY (type, channel, sequence, uid)
+    ) WITHOUT ROWID;
     CREATE TABLE erasures (uid, stamp, PRIMARY KEY (uid, stamp)) WITHOUT ROWID;
 """
 _decode_profile: Final = msgspec.msgpack.Decoder(ProfileRow).decode
@@ -38,6 +49,7 @@ class People:
     """The users of one backup. Read all partitions before the first question."""
 
     def __init__(self, scratch: Connection) -> None:
+        self.report_count = 0
         self._scratch = scratch
         self._erased_at = lru_cache(_CACHED_UIDS)(self._read_erasure)
         scratch.executescript(_SCHEMA)
@@ -52,7 +64,18 @@ class People:
                     row = decode_conversation(body)
                     name = kind.uid_in(key), row.channel_type, row.channel_id
                     read = max(row.read, row.joined, row.deleted)
-                    execute("INSERT OR REPLACE INTO positions VALUES (?, ?, ?, ?)", (*name, read))
+                    execute(
+                        "INSERT OR REPLACE INTO positions VALUES (?, ?, ?, ?, ?)",
+                        (*name, read, body),
+                    )
+                elif kind is POSTPONED:
+                    uid = kind.uid_in(key)
+                    for one in postponed_in(body):
+                        channel = canonical_channel_id(one.channel_type, one.channel_id, uid)
+                        place = one.channel_type, channel, one.sequence, uid
+                        execute("INSERT OR IGNORE INTO postponed VALUES (?, ?, ?, ?)", place)
+                elif kind is REPORT:
+                    self.report_count += 1
                 elif kind is PROFILE:
                     execute("INSERT INTO profiles VALUES (?, ?)", (kind.uid_in(key), body))
                 elif kind is OWNER or kind is OPEN_JOB:
@@ -72,6 +95,17 @@ class People:
         query = "SELECT sequence FROM positions WHERE uid = ? AND type = ? AND channel = ?"
         row = self._scratch.execute(query, (uid, channel_type, channel_id)).fetchone()
         return None if row is None else int(row[0])
+
+    def conversations(self, channel_type: int, name: str) -> Iterator[tuple[str, ConversationRow]]:
+        """Yield the rows that users have for a channel."""
+        query = "SELECT uid, body FROM positions WHERE type = ? AND channel = ? ORDER BY uid"
+        for uid, body in self._scratch.execute(query, (channel_type, name)):
+            yield uid, decode_conversation(body)
+
+    def postponed(self, channel_type: int, name: str) -> Iterator[tuple[str, int]]:
+        """Return the uid and the sequence of each postponed message in a channel."""
+        query = "SELECT uid, sequence FROM postponed WHERE type = ? AND channel = ?"
+        return self._scratch.execute(query, (channel_type, name))
 
     def is_erased_after(self, uid: str, hlc: int) -> bool:
         """Return True if an erasure of `uid` is under way, or has come after the stamp `hlc`.

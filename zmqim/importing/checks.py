@@ -21,6 +21,7 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.changes.model import EMOJI_BYTES_MAX
+from zmqim.chat.features.controls.model import RIGHTS
 from zmqim.chat.features.files.model import FILES_PER_MESSAGE_MAX
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.chat.features.profiles.model import NO_PROFILE, ProfilePatch, check_patch
@@ -28,8 +29,19 @@ from zmqim.chat.roles import ADMIN, GROUP_TYPE, MEMBER, OWNER
 from zmqim.errors import WireError
 from zmqim.ids import Channel
 from zmqim.importing import notes
-from zmqim.importing.records import Attached, Group, Member, Message, Reaction, Read, Record, User
+from zmqim.importing.records import (
+    Attached,
+    Group,
+    Member,
+    Message,
+    Reaction,
+    Read,
+    Record,
+    State,
+    User,
+)
 from zmqim.importing.report import Report
+from zmqim.importing.states import VALUES, Account, Controls, Needs, value_of
 from zmqim.limits import DAY_MS, EXPIRE_SECONDS_MAX, STRING_BYTES_MAX, UID_BYTES_MAX
 from zmqim.topology import Topology
 
@@ -38,6 +50,8 @@ NAMES_CACHED_MAX: Final = 20_000
 name can get a further fault."""
 NO_CHANNEL: Final[Channel] = (0, "")
 """The channel of a user's record."""
+OF_USERS: Final[Channel] = (CHANNEL_TYPE_MAX + 1, "")
+"""Stands for the channel of each `State` of a user. It sorts after all real channels."""
 ROLES: Final = (OWNER, ADMIN, MEMBER)
 _PERSON: Final = int(ChannelType.PERSON)
 _SETTING_MAX: Final = 0xFF
@@ -94,6 +108,8 @@ class RecordChecks:
             return NO_CHANNEL
         if isinstance(record, Group | Member):
             return self._group(record)
+        if isinstance(record, State):
+            return self._state(record)
         if isinstance(record, Reaction) and not 0 < len(record.emoji.encode()) <= EMOJI_BYTES_MAX:
             raise _Fault(f"An emoji needs 1 to {EMOJI_BYTES_MAX} bytes.")
         return self._chat(record, record.uid)
@@ -112,6 +128,29 @@ class RecordChecks:
             raise _Fault(f"The role {record.role[:40]!r} is unknown. Use {', '.join(ROLES)}.")
         if record.role != MEMBER and name[0] != GROUP_TYPE:
             raise _Fault(f"Only a channel of type {GROUP_TYPE} has roles.")
+        return name
+
+    def _state(self, record: State) -> Channel:
+        """A list can name any uid, so only `account` makes a user, and needs a valid uid."""
+        needs, uid = VALUES[record.kind].needs, record.uid
+        if max(len(uid.encode()), len(record.to.encode())) > STRING_BYTES_MAX:
+            raise _Fault(f"A uid has more than {STRING_BYTES_MAX:,} bytes.")
+        if record.kind == Account.kind or not (record.channel or is_valid_uid(uid)):
+            self._check_uid(uid)
+        if record.kind == Controls.kind:
+            value = value_of(record.kind, record.value)
+            if isinstance(value, Controls) and not set(value.for_admins) <= set(RIGHTS):
+                raise _Fault(f"`for_admins` can have only {', '.join(RIGHTS)}.")
+        for file in record.files:
+            self._check_file(file)
+        if record.channel:
+            name = self._named(record.channel_type, record.channel)
+        elif Needs.CHANNEL in needs:
+            name = self._named(_PERSON, person_channel_id(uid, record.to))
+        else:
+            return OF_USERS
+        if Needs.GROUP in needs and name[0] != GROUP_TYPE:
+            raise _Fault(f"Only a channel of type {GROUP_TYPE} has a `{record.kind}`.")
         return name
 
     def _chat(self, record: Message | Reaction | Read, uid: str) -> Channel:

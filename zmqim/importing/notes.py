@@ -161,6 +161,9 @@ NEW_READERS: Final = Reason(
 CHANGED_SINCE: Final = Reason(
     "changes", _OUT, "Left out: changes of messages, profiles and roles that the cluster has"
 )
+STORED_STATE: Final = Reason(
+    "stored-rights", _OUT, "Left out: rights and marks of users and channels that the cluster has"
+)
 APPLIED: Final = Reason(
     "applied", _NONE, "Changed: stored messages and groups, by --apply-changes", harmless=True
 )

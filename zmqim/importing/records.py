@@ -130,4 +130,19 @@ class Read(_Record):
     channel_type: int = GROUP_TYPE
 
 
-Record = User | Group | Member | Message | Reaction | Read
+class State(_Record):
+    """A line of format 2. `zmqim.importing.states` says which fields each kind has."""
+
+    kind: str
+    value: bytes
+    """JSON that fits the kind."""
+    rank: int
+    uid: str = ""
+    channel: str = ""
+    to: str = ""
+    channel_type: int = GROUP_TYPE
+    id: str = ""
+    files: tuple[Attached, ...] = ()
+
+
+Record = User | Group | Member | Message | Reaction | Read | State

@@ -13,7 +13,7 @@ from msgspec.structs import replace
 from zmqim.ids import Channel
 from zmqim.importing import notes
 from zmqim.importing.checks import NO_CHANNEL, ROLES, RecordChecks
-from zmqim.importing.records import Group, Member, Message, Reaction, Read, Record, User
+from zmqim.importing.records import Group, Member, Message, Reaction, Read, Record, State, User
 from zmqim.importing.report import Report
 from zmqim.limits import MB
 from zmqim.topology import Topology
@@ -23,13 +23,14 @@ _ROW_BYTES: Final = 200
 """Approximate memory for a waiting row, without its record."""
 _CHAIN_MAX: Final = 16
 """Longest chain of replies to replies with the same time that the sorter turns round."""
-_STAGE_OF: Final = {User: 0, Group: 1, Member: 2, Message: 3, Reaction: 4, Read: 5}
+_STAGE_OF: Final = {User: 0, Group: 1, Member: 2, Message: 3, Reaction: 4, Read: 5, State: 6}
 """The order within a channel. Only members follow threads, so they come before the messages."""
 _MESSAGE: Final = _STAGE_OF[Message]
 
 _encode: Final = msgspec.msgpack.Encoder().encode
 _decode: Final = msgspec.msgpack.Decoder(Record).decode
 _decode_user: Final = msgspec.msgpack.Decoder(User).decode
+_decode_with_files: Final = msgspec.msgpack.Decoder(Message | State).decode
 _decode_message: Final = msgspec.msgpack.Decoder(Message).decode
 
 # `rank` is the time of a message, or the role of a member. `place` is the position in the input.
@@ -110,11 +111,11 @@ class SortedRecords:
         for uid, body in self._scratch.execute("SELECT uid, body FROM uids"):
             yield User("", 0, uid) if body is None else _decode_user(body)
 
-    def with_files(self) -> Iterator[tuple[Channel, Message]]:
-        """Yield the messages that have files."""
+    def with_files(self) -> Iterator[tuple[Channel, Message | State]]:
+        """Yield the messages that have files, and the avatars."""
         query = "SELECT type, channel, body FROM records WHERE has_files"
         for channel_type, channel_id, body in self._scratch.execute(query):
-            yield (channel_type, channel_id), _decode_message(body)
+            yield (channel_type, channel_id), _decode_with_files(body)
 
     def channels(self) -> Iterator[tuple[Channel, Iterator[Record]]]:
         """Yield each channel with its records: group, members, messages, reactions and marks."""
@@ -133,6 +134,20 @@ class SortedRecords:
 
     def _row_of(self, name: Channel, record: Record, body: bytes) -> tuple[object, ...]:
         self.count += 1
+        if isinstance(record, State):
+            has_files = bool(record.files)
+            self.file_count += has_files
+            return (
+                *name,
+                _STAGE_OF[State],
+                record.rank,
+                self.count,
+                0,
+                None,
+                None,
+                has_files,
+                body,
+            )
         if not isinstance(record, Message):
             rank = ROLES.index(record.role) if isinstance(record, Member) else 0
             return (*name, _STAGE_OF[type(record)], rank, self.count, 0, None, None, False, body)

@@ -118,13 +118,19 @@ class _Run:
         topology, onto, report = self._topology, self._onto, self._report
         for_files = (onto and onto.files_topology) or topology
         reuses = onto is not None and onto.reuses_files
-        # The old cluster's place can have objects that its backup does not name.
-        files = ImportedFiles(
-            for_files, data.path, self._scratch, report, is_dry=False, keeps_ids=not reuses
-        )
         progress, adds = _backup_progress(report), self.records.file_count > 0
         old_files = FileRestorer(
             for_files, data.path, progress, reuses=reuses, say=report.say, adds_files=adds
+        )
+        # The old cluster's place can have objects that its backup does not name.
+        files = ImportedFiles(
+            for_files,
+            data.path,
+            self._scratch,
+            report,
+            is_dry=False,
+            keeps_ids=not reuses,
+            place=old_files,
         )
         sources = () if onto is None else onto.backup.sources
         with (

@@ -49,9 +49,10 @@ def backed_up(cluster, folder, where=ROWS):
     return folder / "backup"
 
 
-def exported(backup, folder, now_ms):
+def exported(backup, folder, now_ms, version=1):
     """Export a backup into `folder`, and return the file with the lines."""
-    summary = export_history(backup_set([backup]), folder, now_ms, Steps(lambda sentence: None))
+    steps = Steps(lambda sentence: None)
+    summary = export_history(backup_set([backup]), folder, now_ms, steps, version)
     assert summary.flaws == []
     return folder / LINES_NAME
 

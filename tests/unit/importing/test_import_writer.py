@@ -515,8 +515,8 @@ def test_an_import_runs_again_after_a_kill(run, tmp_path, file_place):
     assert subprocess.run([sys.executable, "-c", KILLED, *words], check=False).returncode == -9
     assert {one.name for one in data.iterdir()} - {"files"} == {".restoring"}  # S3 has spools.
     new = run(message(1, files=files), tables=place.table(), data=data)
-    assert place.objects()[files_of(new, 1)[0].file_id] == b"content"
-    assert new.notes[notes.UNKNOWN_FILES] == 1
+    assert place.objects() == {files_of(new, 1)[0].file_id: b"content"}
+    assert notes.UNKNOWN_FILES not in new.notes
 
 
 # ---- onto a backup -------------------------------------------------------------------------------

@@ -5,6 +5,8 @@ recalls. So the new cluster needs an empty place, unless the operator says that 
 
 A restore that fails keeps its objects. Until its end the place has a mark, which names the data
 folder. So the next restore into that folder knows that no cluster uses these objects, and goes on.
+An import lists the ids of its files beside the mark before it stores them. So the run after a kill
+deletes exactly these files.
 """
 
 from __future__ import annotations
@@ -20,8 +22,9 @@ from typing import Final
 
 from zmqim.backup.files.copies import copy_path, flaw_of, saved_objects, whole_copy
 from zmqim.backup.folder import Source
+from zmqim.chat.features.files.ids import is_file_id
 from zmqim.errors import DamagedData, UsageError, ZmqimError
-from zmqim.files.objects import CHUNK_BYTES, Expected, Say, file_id_of
+from zmqim.files.objects import CHUNK_BYTES, Expected, Say, file_id_of, thumbnail_key
 from zmqim.files.store import FileStore
 from zmqim.files.together import for_each
 from zmqim.gateway.file_upkeep import open_store
@@ -29,6 +32,7 @@ from zmqim.store.folder.files import disk_errors
 from zmqim.topology import Topology
 
 _MARK: Final = "unfinished-restore-"
+_LIST: Final = "-ids-"
 
 
 class FileRestorer:
@@ -55,7 +59,7 @@ class FileRestorer:
         self.lost: set[str] = set()
         """Those of `absent` that had not ended."""
         self.unknown_count = 0
-        """Number of objects that an earlier run of an import has left in the place."""
+        """Number of objects that an earlier run of an import may have left, but has not listed."""
         self._topology = topology
         self._data = data
         self._progress = progress
@@ -68,6 +72,8 @@ class FileRestorer:
         self._mark = _MARK + hashlib.sha256(os.fsencode(data.resolve())).hexdigest()[:16]
         self._marks: set[str] = set()
         """The marks in the place."""
+        self._lists: set[str] = set()
+        """The lists of ids in the place."""
         self._own: set[str] = set()
         """The objects that this restore or its earlier runs have stored."""
 
@@ -93,13 +99,33 @@ class FileRestorer:
                     asyncio.run(self._remove_marks())
             raise
 
+    async def announce(self, store: FileStore, file_ids: Sequence[str]) -> None:
+        """Store the ids of the files that an import stores next."""
+        key = f"{self._mark}{_LIST}{len(self._lists)}"
+        self._lists.add(key)
+        await store.put_bytes(key, " ".join(file_ids).encode())
+
+    async def _remove_announced(self, store: FileStore) -> None:
+        """Delete the files of a killed import into the same folder."""
+        for key in [one for one in self._lists if one.startswith(self._mark)]:
+            async with store.open(key) as reading:
+                listed = b"".join([chunk async for chunk in reading.chunks])
+            ids = list(filter(is_file_id, listed.decode(errors="replace").split()))
+            await for_each(ids, store.remove)
+            for file_id in ids:
+                self._sizes.pop(file_id, None)
+                self._sizes.pop(thumbnail_key(file_id), None)
+            await store.delete(key)
+            self._lists.remove(key)
+
     async def _restore(self, sources: Sequence[Source]) -> None:
         async with open_store(self._topology, self._data, self._say) as store:
             async for key, size in store.objects():
                 if key.startswith(_MARK):
-                    self._marks.add(key)
+                    (self._lists if _LIST in key else self._marks).add(key)
                 else:
                     self._sizes[key] = size
+            await self._remove_announced(store)
             if not self.reuses:
                 await self._claim(store, sources)
             folders = list(dict.fromkeys(one.folder for one in sources))
@@ -112,7 +138,7 @@ class FileRestorer:
         if self._marks == {self._mark}:
             others.difference_update(one.key for _, one in _objects_in(sources))
             if self._adds_files:
-                # A killed import has left them. They stay, because nothing proves that.
+                # A killed import of 0.7 may have left them. Nothing proves that, so they stay.
                 self.unknown_count, others = len(others), set()
         if others:
             unfinished = " An unfinished restore has left files there." if self._marks else ""
@@ -155,6 +181,7 @@ class FileRestorer:
 
     async def _remove_marks(self) -> None:
         async with open_store(self._topology, self._data, self._say) as store:
+            await for_each(self._lists, store.delete)
             await for_each(self._marks, store.delete)
 
 

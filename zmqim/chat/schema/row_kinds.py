@@ -1,4 +1,4 @@
-"""The declaration of a row kind. Backups, restores and erasures read these declarations.
+"""The declaration of a row kind. Backups, restores, erasures and exports read it.
 
 Every key is ``partition u16 | install u32 | tag | parts``. The keys here begin at the tag.
 """
@@ -54,6 +54,30 @@ class Fate(Enum):
     """A rule of the feature deletes the row, or removes its content."""
 
 
+class Lines:
+    """The kinds of line in which `zmqim export --format 2` writes a row."""
+
+    def __init__(self, *kinds: str) -> None:
+        self.kinds = kinds
+
+
+class Omitted(Enum):
+    """Why an export has no line for a row."""
+
+    DERIVED = auto()
+    """An import computes the row from other lines."""
+    GONE = auto()
+    """The row tells of deleted content or of an erased user, which the export lacks."""
+    OF_CLUSTER = auto()
+    """The row serves the logs, requests or sessions of the present cluster."""
+    DELIVERY = auto()
+    """The row serves a notification, a command or a live stream. An import sends none."""
+    SECRET = auto()
+    """The row lets its holder log in as a user, or reach a device."""
+    MODERATION = auto()
+    """The row is for moderators only. It can have deleted content and the names of reporters."""
+
+
 CHAN_BYTES: Final = 16
 _NUMBER_BYTES: Final = 8
 _LENGTH_BYTES: Final = 4
@@ -72,6 +96,8 @@ class RowKind:
     """The fate when the message in the key is deleted, erased with its sender, or too old."""
     with_user: Fate
     """The fate when the user in the key is erased."""
+    export: Lines | Omitted | None = None
+    """A test fails for a feature's row with None."""
 
     def __post_init__(self) -> None:
         has_owner = self.key[:1] in ((Part.CHANNEL,), (Part.USER,))

@@ -16,10 +16,21 @@ from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadValue, shown
 from zmqim.importing.readers.local_files import file_below, is_address
 from zmqim.importing.readers.times import TimeReader
-from zmqim.importing.records import Attached, Group, Member, Message, Reaction, Read, Record, User
+from zmqim.importing.records import (
+    Attached,
+    Group,
+    Member,
+    Message,
+    Reaction,
+    Read,
+    Record,
+    State,
+    User,
+)
 from zmqim.importing.report import Report
+from zmqim.importing.states import VALUES, Avatar, Needs, value_of
 
-FORMAT_VERSION: Final = 1
+FORMAT_VERSIONS: Final = (1, 2)
 KINDS: Final = ("message", "member", "user", "group", "reaction", "read")
 NO_JSON: Final = msgspec.Raw(b"null")
 
@@ -67,6 +78,14 @@ class Fields(msgspec.Struct, forbid_unknown_fields=True, gc=False):
     extra: msgspec.Raw = NO_JSON
     role: str | None = None
     emoji: str | None = None
+    value: msgspec.Raw = NO_JSON
+
+
+def _fields_of_state(needs: Needs) -> set[str]:
+    own = {"value", "id"} if Needs.MESSAGE in needs else {"value"}
+    if Needs.CHANNEL in needs:
+        return own | {"channel", "channel_type", "to", "uid"}
+    return own | ({"uid", "to"} if Needs.PEER in needs else {"uid"})
 
 
 _PROFILE: Final = {"name", "avatar", "extra"}
@@ -75,9 +94,11 @@ _OWN_FIELDS: Final = {
     "user": {"uid", *_PROFILE},
     "group": {"channel", "channel_type", *_PROFILE},
     "member": {"channel", "channel_type", "uid", "role"},
-    "message": {*Fields.__struct_fields__} - {"version", "role", "emoji", *_PROFILE},
+    "message": {*Fields.__struct_fields__} - {"version", "role", "emoji", "value", *_PROFILE},
     "reaction": {*_PLACE, "emoji"},
     "read": _PLACE,
+    **{kind: _fields_of_state(one.needs) for kind, one in VALUES.items()},
+    Avatar.kind: {"channel", "uid", "value", "files"},
 }
 _FOREIGN_FIELDS: Final = {
     kind: [name for name in Fields.__struct_fields__ if name not in {"kind", *own}]
@@ -104,13 +125,15 @@ class RecordMaker:
         channel_type = fields.channel_type or GROUP_TYPE
         if kind == "message":
             return self._message(fields, line)
-        if kind not in KINDS:
+        if kind not in KINDS and kind not in VALUES:
             raise BadValue(
                 f"There is no kind {shown(kind)}{did_you_mean(kind[:20], KINDS)}. The kinds are"
                 f" {', '.join(KINDS)}."
             )
         if fields.deleted:
             raise BadValue(f"Only a message can be `deleted`. Leave this {kind} out.")
+        if kind in VALUES:
+            return self._state(fields, line)
         if kind in ("user", "group"):
             profile = fields.name or "", fields.avatar or "", _object(fields, "extra") or b"{}"
             if kind == "user":
@@ -127,6 +150,29 @@ class RecordMaker:
         if fields.id is None:
             raise BadValue('The read mark has no `id`. Write "" if the user has read nothing.')
         return Read(source, line, str(fields.id), uid, channel, to, channel_type)
+
+    def _state(self, fields: Fields, line: int) -> State:
+        body = _object(fields, "value") or b"{}"
+        try:
+            value = value_of(fields.kind, body)
+        except msgspec.DecodeError as error:
+            raise BadValue(f"The `value` of the {fields.kind} does not fit: {error}.") from None
+        record = State(self.source, line, fields.kind, body, value.rank, _text_of(fields.uid))
+        if Needs.UID in value.needs and fields.uid is None:
+            raise BadValue(f"The {fields.kind} has no `uid`.")
+        if Needs.CHANNEL in value.needs:
+            record.channel, record.to = _place(fields)
+            record.channel_type = fields.channel_type or GROUP_TYPE
+        if Needs.PEER in value.needs:
+            record.to = _needed(fields, "to")
+        if Needs.MESSAGE in value.needs:
+            record.id = _needed(fields, "id")
+        if isinstance(value, Avatar):
+            record.channel = _text_of(fields.channel)
+            if bool(record.channel) == bool(record.uid) or len(fields.files or ()) != 1:
+                raise BadValue("An avatar needs one entry in `files`, and `uid` or `channel`.")
+            record.files = tuple(map(self._attached, fields.files or ()))
+        return record
 
     def _message(self, fields: Fields, line: int) -> Message:
         if fields.uid is None:
@@ -176,11 +222,13 @@ class RecordMaker:
                 )
                 message.text = with_file_name(message.text, one.name or "")
                 continue
-            path = file_below(self._folder, one.path)
-            name = one.name
-            if name is None:
-                name = PurePosixPath(one.path.replace("\\", "/")).name
-            message.files += (Attached(str(path), name, one.content_type or "", one.id or ""),)
+            message.files += (self._attached(one),)
+
+    def _attached(self, file: FileFields) -> Attached:
+        path, name = file_below(self._folder, file.path), file.name
+        if name is None:
+            name = PurePosixPath(file.path.replace("\\", "/")).name
+        return Attached(str(path), name, file.content_type or "", file.id or "")
 
 
 def foreign_fields(fields: Fields) -> list[str]:

@@ -14,7 +14,7 @@ from zmqim.formats.toml_tables import did_you_mean
 from zmqim.importing.notes import FIELDS_LEFT_OUT
 from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
-from zmqim.importing.readers.fields import FORMAT_VERSION, Fields, RecordMaker, foreign_fields
+from zmqim.importing.readers.fields import FORMAT_VERSIONS, Fields, RecordMaker, foreign_fields
 from zmqim.importing.readers.text_files import lines_of, whole_characters
 from zmqim.importing.records import Record
 from zmqim.importing.report import Report
@@ -47,7 +47,7 @@ def read_json_lines(
                 for text in foreign_fields(fields):
                     report.note(FIELDS_LEFT_OUT, maker.source, number, text)
                 return [record]
-            if fields.version != FORMAT_VERSION:
+            if fields.version not in FORMAT_VERSIONS:
                 raise BadFile(_sentence_of_version(fields.version), number)
             report.used()
         except BadValue as fault:
@@ -78,6 +78,6 @@ def _fields_of(line: str) -> Fields:
 
 def _sentence_of_version(version: int | None) -> str:
     return (
-        f"The file has version {version} of the format, and this zmqim reads version"
-        f" {FORMAT_VERSION}. Use the zmqim that wrote the file."
+        f"The file has version {version} of the format, and this zmqim reads up to version"
+        f" {FORMAT_VERSIONS[-1]}. Use the zmqim that wrote the file."
     )

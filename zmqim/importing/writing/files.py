@@ -11,14 +11,23 @@ import os
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import AsyncExitStack, contextmanager, suppress
 from functools import partial
+from itertools import islice
 from pathlib import Path
 from sqlite3 import Connection
 from typing import Final, NamedTuple
 
 import msgspec
 
+from zmqim.backup.files.restorer import FileRestorer
 from zmqim.chat.features.files.ids import RANDOM_BYTES, is_file_id, make_file_id, route_of
-from zmqim.chat.features.files.model import STORED, Attachment, FileInfo, FileRow
+from zmqim.chat.features.files.model import (
+    STORED,
+    Attachment,
+    FileInfo,
+    FileRow,
+    group_avatar,
+    user_avatar,
+)
 from zmqim.chat.features.files.rows import bound_to
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.client.files.shapes import StoredFile
@@ -35,7 +44,7 @@ from zmqim.gateway.file_upkeep import open_store
 from zmqim.http_api.files.addresses import url_of
 from zmqim.http_api.files.media_types import media_type_of
 from zmqim.ids import Channel
-from zmqim.importing.records import Attached, Message
+from zmqim.importing.records import Attached, Message, State
 from zmqim.importing.report import Report
 from zmqim.importing.writing.channel_log import ChannelLog
 from zmqim.importing.writing.target import Target
@@ -46,10 +55,13 @@ _SCHEMA: Final = """
     CREATE TABLE files (file_id PRIMARY KEY, type, channel, id, number, info);
     CREATE INDEX files_of_messages ON files (type, channel, id, number);
 """
+_BATCH_RECORDS: Final = 256
+"""Number of the records whose files one list in the store announces."""
 _decode_info: Final = msgspec.msgpack.Decoder(FileInfo).decode
 
 Stored = tuple[str, FileInfo]
 """The id and the description of a file."""
+WithFiles = tuple[Channel, Message | State]
 
 
 class _Unusable(Exception):
@@ -74,8 +86,11 @@ class ImportedFiles:
         *,
         is_dry: bool,
         keeps_ids: bool,
+        place: FileRestorer | None = None,
     ) -> None:
-        """With `is_dry`, the store gets no file. Without `keeps_ids`, all files get new ids."""
+        """With `is_dry`, the store gets no file. Without `keeps_ids`, all files get new ids.
+        `place` learns each id before the store gets the file."""
+        self._place = place
         self.stored_bytes = 0
         self._topology = topology
         self._settings = topology.files or FileSettings()
@@ -98,14 +113,17 @@ class ImportedFiles:
                     asyncio.run(self._remove_all())
             raise
 
-    def store(self, messages: Iterable[tuple[Channel, Message]], target: Target) -> None:
+    def store(self, messages: Iterable[WithFiles], target: Target) -> None:
         """Store the bytes of these messages' files."""
         asyncio.run(self._store_all(messages, target))
 
     def of(self, name: Channel, message: Message) -> list[Stored]:
         """Return the files of a message that `store` has got."""
+        return self._of(name, message.id)
+
+    def _of(self, name: Channel, key: str | bytes) -> list[Stored]:
         query = "SELECT file_id, info FROM files WHERE type = ? AND channel = ? AND id = ?"
-        rows = self._scratch.execute(f"{query} ORDER BY number", (*name, message.id))
+        rows = self._scratch.execute(f"{query} ORDER BY number", (*name, key))
         return [(file_id, _decode_info(info)) for file_id, info in rows]
 
     def described(self, files: Sequence[Stored]) -> list[StoredFile]:
@@ -130,22 +148,51 @@ class ImportedFiles:
             row = FileRow(file_id, STORED, to, info, hlc)
             log.tables.files.put(bound_to(row, send, log.channel.chan16, log.last_sequence, hlc))
 
-    async def _store_all(self, messages: Iterable[tuple[Channel, Message]], target: Target) -> None:
+    def bind_avatar(self, target: Target, record: State, address: str, to: Attachment) -> str:
+        """Write the row of an avatar, and return its address in the new cluster."""
+        name, old_id = _owner_of(record), record.files[0].file_id
+        file_id, info = self._of(name, _key_of(record))[0]
+        row = FileRow(file_id, STORED, to, info, target.hlc, bound=target.hlc)
+        target.of_channel(name).files.put(row)
+        self._report.counts["files"] += 1
+        return address if file_id == old_id else url_of(self._settings, file_id)
+
+    def drop_avatar(self, target: Target, record: State) -> None:
+        """Leave the file of a record, if it has one, to the new cluster's clean-up."""
+        if record.files:
+            name, hlc = _owner_of(record), target.hlc
+            file_id, info = self._of(name, _key_of(record))[0]
+            to = group_avatar(name[1], "") if record.channel else user_avatar(name[1])
+            target.of_channel(name).files.put(FileRow(file_id, STORED, to, info, hlc, hlc))
+
+    async def _store_all(self, messages: Iterable[WithFiles], target: Target) -> None:
         async with AsyncExitStack() as opened:
             store = await opened.enter_async_context(self._open_store())
             tools = _Tools(store, Thumbnails(), LocationRemover())
             opened.push_async_callback(tools.thumbnails.close)
             opened.push_async_callback(tools.locations.close)
-            await for_each(messages, partial(self._store_message, tools, target))
+            left = iter(messages)
+            while batch := [self._with_ids(target, *one) for one in islice(left, _BATCH_RECORDS)]:
+                if self._place is not None:
+                    await self._place.announce(store, [one for _, ids in batch for one in ids])
+                await for_each(batch, partial(self._store_message, tools))
 
-    async def _store_message(
-        self, tools: _Tools, target: Target, item: tuple[Channel, Message]
-    ) -> None:
-        name, message = item
-        for number, file in enumerate(message.files):
-            file_id = self._id_for(target, name, file)
-            row = (file_id, *name, message.id, number, msgspec.msgpack.encode(FileInfo(0)))
+    def _with_ids(
+        self, target: Target, name: Channel, record: Message | State
+    ) -> tuple[Message | State, list[str]]:
+        key: str | bytes = record.id
+        if isinstance(record, State):
+            name, key = _owner_of(record), _key_of(record)
+        ids = []
+        for number, file in enumerate(record.files):
+            ids.append(self._id_for(target, name, file))
+            row = (ids[-1], *name, key, number, msgspec.msgpack.encode(FileInfo(0)))
             self._scratch.execute("INSERT INTO files VALUES (?, ?, ?, ?, ?, ?)", row)
+        return record, ids
+
+    async def _store_message(self, tools: _Tools, item: tuple[Message | State, list[str]]) -> None:
+        message, ids = item
+        for file_id, file in zip(ids, message.files, strict=True):
             try:
                 info = await self._store_file(tools, file_id, file)
             except _Unusable as error:
@@ -203,3 +250,13 @@ class ImportedFiles:
 
     def _open_store(self) -> FileStore:
         return open_store(self._topology, self._data, self._report.say)
+
+
+def _owner_of(avatar: State) -> Channel:
+    to = group_avatar(avatar.channel, "") if avatar.channel else user_avatar(avatar.uid)
+    return to.channel_type, to.channel_id
+
+
+def _key_of(avatar: State) -> bytes:
+    """Return a key that no other line has. The id of a message is a text, and never equals it."""
+    return f"{avatar.line} {avatar.source}".encode()

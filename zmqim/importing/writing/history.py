@@ -10,14 +10,17 @@ from zmqim.chat.channels import named_in
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.ids import Channel
 from zmqim.importing import notes
-from zmqim.importing.records import Group, Member, Message, Reaction, Record
+from zmqim.importing.checks import OF_USERS
+from zmqim.importing.records import Group, Member, Message, Reaction, Read, Record, State
 from zmqim.importing.report import Report
 from zmqim.importing.writing.changes import LaterChanges, Leavers
 from zmqim.importing.writing.channel_import import SCHEMA, ChannelImport, Job
+from zmqim.importing.writing.channel_states import StateWriter
 from zmqim.importing.writing.conversations import ConversationWriter
 from zmqim.importing.writing.files import ImportedFiles
 from zmqim.importing.writing.members import end_group, write_group, write_members
 from zmqim.importing.writing.messages import MessageWriter
+from zmqim.importing.writing.user_states import write_user_states
 
 
 def write_history(job: Job, files: ImportedFiles) -> None:
@@ -28,14 +31,23 @@ def write_history(job: Job, files: ImportedFiles) -> None:
         report.begin("Storing files", records.file_count)
         files.store(_new_with_files(job), job.target)
     report.begin("Writing users")
+    old_index = job.target.index
+    job.target.index += 1  # So a user's version tells whether this import has added the user.
     job.users.write(records.users())
     report.begin("Writing channels", records.count)
     for name, of_channel in records.channels():
-        _write_channel(ChannelImport(job, name), _counted(of_channel, report), files)
+        counted: Iterator[Any] = _counted(of_channel, report)
+        if name == OF_USERS:
+            write_user_states(job, counted, files, old_index)
+        else:
+            _write_channel(ChannelImport(job, name), counted, files)
 
 
-def _new_with_files(job: Job) -> Iterator[tuple[Channel, Message]]:
+def _new_with_files(job: Job) -> Iterator[tuple[Channel, Message | State]]:
     for name, message in job.records.with_files():
+        if isinstance(message, State):
+            yield name, message
+            continue
         work = ChannelImport(job, name)
         if not (work.stored_sequence(message) or work.obstacle_of(message)):
             yield name, message
@@ -52,6 +64,7 @@ def _write_channel(work: ChannelImport, records: Iterator[Any], files: ImportedF
     leavers, changes = Leavers(work), LaterChanges(work)
     messages = MessageWriter(work, files, leavers, changes)
     conversations = ConversationWriter(work)
+    states: Iterator[State] = iter(())
     for kind, of_kind in groupby(records, type):
         some: Iterator[Any] = of_kind
         if kind in (Group, Member) and not work.is_new:
@@ -64,12 +77,16 @@ def _write_channel(work: ChannelImport, records: Iterator[Any], files: ImportedF
             messages.write(some)
         elif kind is Reaction:
             messages.react(some)
-        else:
+        elif kind is Read:
             conversations.keep_marks(some)
+        else:
+            states = some  # They come last, and correct what the other records have led to.
+            break
     leavers.settle(has_news=False)
     changes.apply()
     end_group(work)
     conversations.write()
+    StateWriter(work, files).write(states)
     _count_channel(work)
     work.job.target.wrote()
 

@@ -90,7 +90,7 @@ def test_a_wrong_line_is_a_fault_and_the_others_are_read(tmp_path, line, cause):
         (json.dumps([MESSAGE]), "jq -c"),
         (json.dumps([MESSAGE], indent=2), "jq -c"),
         (json.dumps(MESSAGE, indent=2), "jq -c"),
-        ({"kind": "format", "version": 2}, "version 2"),
+        ({"kind": "format", "version": 3}, "version 3"),
     ],
 )
 def test_another_format_is_one_fault(tmp_path, content, cause):

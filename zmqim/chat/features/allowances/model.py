@@ -12,7 +12,7 @@ from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.messages.model import SendMessage, Sent
 from zmqim.chat.schema.checks import check_channel_type, check_count
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Part, RowKind
 from zmqim.errors import WireError
 
 WAIT_MS_END: Final = 1 << 40
@@ -20,7 +20,12 @@ WAIT_MS_END: Final = 1 << 40
 _LIMITS_MAX: Final = 16
 
 ALLOWANCE: Final = RowKind(
-    b"qa", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+    b"qa",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.MEASURE,
+    export=Lines("allowance"),
 )
 
 

@@ -16,7 +16,7 @@ from zmqim.chat.features.messages.model import MessageRow, MessagesFound, Stream
 from zmqim.chat.schema.checks import check_name, no_check
 from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import PAYLOAD_BYTES_MAX
 
@@ -47,13 +47,28 @@ UPDATES_MAX: Final = 200
 _OF_MESSAGE: Final = (Part.CHANNEL, Part.SEQUENCE)
 
 COUNTER: Final = RowKind(
-    b"cc", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"cc",
+    (Part.CHANNEL,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 STATE: Final = RowKind(
-    b"cs", _OF_MESSAGE, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"cs",
+    _OF_MESSAGE,
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 FEED: Final = RowKind(
-    b"cf", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"cf",
+    (Part.CHANNEL, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """The sequence of the message whose newest change has this number."""
 EDIT: Final = RowKind(
@@ -62,10 +77,16 @@ EDIT: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.DELETED,
     with_user=Fate.KEPT,
+    export=Lines("edit"),
 )
 """An `EditRow`. The number falls as the edit's log index rises, so the newest edit comes first."""
 EDIT_REQUEST: Final = RowKind(
-    b"cq", (*_OF_MESSAGE, Part.TEXT), Backup.COPIED, with_message=Fate.DELETED, with_user=Fate.KEPT
+    b"cq",
+    (*_OF_MESSAGE, Part.TEXT),
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 """The `FirstAnswer` of the edit with this id."""
 REACTION: Final = RowKind(
@@ -74,24 +95,52 @@ REACTION: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.DELETED,
     with_user=Fate.DELETED,
+    export=Lines("reaction"),
 )
 """The emojis with which the user reacted."""
 TALLY: Final = RowKind(
-    b"ct", _OF_MESSAGE, Backup.COPIED, with_message=Fate.DELETED, with_user=Fate.KEPT
+    b"ct",
+    _OF_MESSAGE,
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """The count of each emoji, in the order of their first use."""
 PIN: Final = RowKind(
-    b"cp", _OF_MESSAGE, Backup.COPIED, with_message=Fate.DELETED, with_user=Fate.KEPT
+    b"cp",
+    _OF_MESSAGE,
+    Backup.COPIED,
+    with_message=Fate.DELETED,
+    with_user=Fate.KEPT,
+    export=Lines("pin"),
 )
 RECALLED: Final = RowKind(
-    b"cu", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"cu",
+    (Part.CHANNEL, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.GONE,
 )
 """Two bitmaps for a block of sequences: all recalled messages, and those with a red dot."""
 ERASURE: Final = RowKind(
-    b"cx", (Part.NUMBER,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"cx",
+    (Part.NUMBER,),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.GONE,
 )
 """The uid of the partition's erasure with this number. Number 0 has the count of erasures."""
-EPOCH: Final = RowKind(b"cy", (), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT)
+EPOCH: Final = RowKind(
+    b"cy",
+    (),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
+)
 """The content epoch, which a restore writes into all partitions. Without this row it is 0."""
 
 

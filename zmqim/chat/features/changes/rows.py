@@ -234,7 +234,8 @@ class Changes:
             edit = self._edit_before(chan16, sequence, removed_at or _INDEX_MAX)
             if edit is not None:
                 message = replace(message, operation=encode(replace(send, payload=edit.payload)))
-                fields.update(_version_fields(edit.version, edit.hlc))
+                if edit.version:  # An import stores the first text as version 0.
+                    fields.update(_version_fields(edit.version, edit.hlc))
         if removed_at:
             return message, fields
         tally = self.tally(chan16, sequence)

@@ -16,7 +16,7 @@ from zmqim.chat.features.profiles.model import (
 )
 from zmqim.chat.roles import ADMIN, MEMBER, check_group_type
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
 
 MUTED_MAX = 1_000
@@ -34,14 +34,31 @@ RIGHTS: Final = (SEND, ADD, PIN, MENTION_ALL)
 
 _OF_USER: Final = (Part.CHANNEL, Part.USER)
 MUTED: Final = RowKind(
-    b"jm", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+    b"jm",
+    _OF_USER,
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.MEASURE,
+    export=Lines("mute"),
 )
 """The time at which the user's mute ends. The row outlasts the membership."""
 LAST_SEND: Final = RowKind(
-    b"js", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+    b"js",
+    _OF_USER,
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.MEASURE,
+    export=Lines("last_send"),
 )
 """The time of the user's last message in slow mode."""
-HIDDEN: Final = RowKind(b"jh", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT)
+HIDDEN: Final = RowKind(
+    b"jh",
+    _OF_USER,
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Lines("hidden"),
+)
 """The last sequence that is hidden from a member. The row stays with the member's tombstone,
 because a former member reads the history too."""
 NEWCOMER: Final = RowKind(
@@ -50,10 +67,16 @@ NEWCOMER: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.KEPT,
     with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """Lists each row `jh` by its sequence, so that a stream finds the users who must not see it."""
 RECALLED_UPTO: Final = RowKind(
-    b"jx", _OF_USER, Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"jx",
+    _OF_USER,
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.GONE,
 )
 """The sequence up to which a removal has recalled all messages of the user."""
 

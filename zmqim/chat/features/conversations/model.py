@@ -14,11 +14,16 @@ from zmqim.chat.features.threads.model import ThreadBadges
 from zmqim.chat.roles import MEMBER
 from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Part, RowKind
 from zmqim.limits import HEADS_PER_QUERY_MAX, MEMBERS_PER_ENTRY_MAX
 
 CONVERSATION: Final = RowKind(
-    b"N", (Part.USER, Part.CHANNEL), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"N",
+    (Part.USER, Part.CHANNEL),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Lines("read", "conversation", "no_conversation"),
 )
 LIST_TYPE: Final = int(ChannelType.TEMPORARY)
 PARKED: Final = RowKind(
@@ -27,6 +32,7 @@ PARKED: Final = RowKind(
     Backup.CONVERTED,
     with_message=Fate.KEPT,
     with_user=Fate.DELETED,
+    export=Lines("read", "conversation"),
 )
 """A `ConversationRow` that is set aside."""
 

@@ -12,7 +12,7 @@ from typing import Final
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value, encode
 from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 from zmqim.limits import KB, UID_BYTES_MAX
 
 DEVICES_MAX: Final = 16
@@ -24,11 +24,21 @@ DEVICE_USERS_MAX: Final = 200
 _HASH_BYTES: Final = 16
 
 DEVICES: Final = RowKind(
-    b"nd", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"nd",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.SECRET,
 )
 """All devices of a user in one row, because most look-ups find none."""
 CLAIM: Final = RowKind(
-    b"nc", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"nc",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.SECRET,
 )
 """A `Claim`. The token's `key_of` stands in the place of a uid."""
 

@@ -12,19 +12,34 @@ from typing import Final
 from zmqim.chat.encoding import Operation, Query, Result
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
 
 OPEN_JOB: Final = RowKind(
-    b"wj", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"wj",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.GONE,
 )
 """An unfinished `ErasureJob`. The row outlasts each erasure but the job's own."""
 LAST_PURGE: Final = RowKind(
-    b"wp", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"wp",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.GONE,
 )
 """The `ErasureJob` of the user's last finished purge."""
 MAKER: Final = RowKind(
-    b"wm", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+    b"wm",
+    (Part.CHANNEL, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.MEASURE,
+    export=Lines("maker"),
 )
 """Names the first owner of a group, also after this user has left. The body is the group's id."""
 

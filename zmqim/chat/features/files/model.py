@@ -26,7 +26,7 @@ from zmqim.chat.schema.checks import (
     no_check,
 )
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
 
 FILE_NAME_BYTES_MAX: Final = 1_024
@@ -53,40 +53,49 @@ HELD: Final = 3
 file in an edit. Only moderators read the file."""
 
 
-def _kind(tag: bytes, backup: Backup, *key: Part) -> RowKind:
-    return RowKind(tag, key, backup, with_message=Fate.OWN_RULE, with_user=Fate.OWN_RULE)
+def _kind(tag: bytes, backup: Backup, export: Lines | Omitted, *key: Part) -> RowKind:
+    return RowKind(tag, key, backup, Fate.OWN_RULE, Fate.OWN_RULE, export)
 
 
 _CHANNEL_NAME: Final = (Part.NUMBER, Part.TEXT)
 """The type and the id of a channel. It has no `chan16` if a file comes before its first message."""
 
-ERASED_UPLOADER: Final = _kind(b"fe", Backup.CONVERTED, Part.USER)
+ERASED_UPLOADER: Final = _kind(b"fe", Backup.CONVERTED, Omitted.GONE, Part.USER)
 """A mark: the stamp up to which the files of a user have ended."""
-DELETED_BEGINNING: Final = _kind(b"fb", Backup.CONVERTED, Part.CHANNEL)
+DELETED_BEGINNING: Final = _kind(b"fb", Backup.CONVERTED, Omitted.GONE, Part.CHANNEL)
 """A mark: the sequence up to which the files of a channel have ended."""
-EXPELLED_SENDER: Final = _kind(b"fc", Backup.CONVERTED, Part.CHANNEL, Part.USER)
+EXPELLED_SENDER: Final = _kind(b"fc", Backup.CONVERTED, Omitted.GONE, Part.CHANNEL, Part.USER)
 """A mark: the stamp up to which the files of a user's messages in a channel have ended, and the
 place in BY_UPLOADER that the sweeps have reached."""
-FILE: Final = _kind(b"ff", Backup.CONVERTED, Part.TEXT)
+FILE: Final = _kind(b"ff", Backup.CONVERTED, Lines("message", "avatar"), Part.TEXT)
 """The `FileRow` with this id. All further kinds follow from these rows."""
-USAGE: Final = _kind(b"fq", Backup.FOR_REPLAY, Part.USER)
+USAGE: Final = _kind(b"fq", Backup.FOR_REPLAY, Omitted.DERIVED, Part.USER)
 """The bytes that the files of a user count in this partition."""
 
 # Each key of an index ends with the id of a file. Only BY_UPLOADER can have a body: the size with
 # which the file's thumbnail counts in USAGE.
-BY_UPLOADER: Final = _kind(b"fu", Backup.FOR_REPLAY, Part.USER, Part.NUMBER, Part.TEXT)
-WAITING: Final = _kind(b"fw", Backup.FOR_REPLAY, *_CHANNEL_NAME, Part.USER, Part.TEXT, Part.TEXT)
-BY_MESSAGE: Final = _kind(b"fm", Backup.FOR_REPLAY, Part.CHANNEL, Part.SEQUENCE, Part.TEXT)
-BY_AGE: Final = _kind(b"ft", Backup.FOR_REPLAY, Part.NUMBER, Part.NUMBER, Part.TEXT)
-AVATARS: Final = _kind(b"fa", Backup.FOR_REPLAY, *_CHANNEL_NAME, Part.TEXT)
-BY_END: Final = _kind(b"fd", Backup.FOR_REPLAY, Part.NUMBER, Part.TEXT)
-REMOVALS: Final = _kind(b"fx", Backup.FOR_REPLAY, Part.NUMBER, Part.TEXT)
+BY_UPLOADER: Final = _kind(
+    b"fu", Backup.FOR_REPLAY, Omitted.DERIVED, Part.USER, Part.NUMBER, Part.TEXT
+)
+WAITING: Final = _kind(
+    b"fw", Backup.FOR_REPLAY, Omitted.DERIVED, *_CHANNEL_NAME, Part.USER, Part.TEXT, Part.TEXT
+)
+BY_MESSAGE: Final = _kind(
+    b"fm", Backup.FOR_REPLAY, Omitted.DERIVED, Part.CHANNEL, Part.SEQUENCE, Part.TEXT
+)
+BY_AGE: Final = _kind(
+    b"ft", Backup.FOR_REPLAY, Omitted.DERIVED, Part.NUMBER, Part.NUMBER, Part.TEXT
+)
+AVATARS: Final = _kind(b"fa", Backup.FOR_REPLAY, Omitted.DERIVED, *_CHANNEL_NAME, Part.TEXT)
+BY_END: Final = _kind(b"fd", Backup.FOR_REPLAY, Omitted.DERIVED, Part.NUMBER, Part.TEXT)
+REMOVALS: Final = _kind(b"fx", Backup.FOR_REPLAY, Omitted.GONE, Part.NUMBER, Part.TEXT)
 HOLD: Final = RowKind(
     b"mh",
     (Part.CHANNEL, Part.SEQUENCE),
     Backup.COPIED,
     with_message=Fate.DELETED,
     with_user=Fate.KEPT,
+    export=Omitted.MODERATION,
 )
 """The time in milliseconds until which a report holds the files of a message. The feature of
 reports lists this row, because no other row depends on it."""

@@ -11,11 +11,16 @@ from zmqim.chat.features.announcements.model import Announce
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 from zmqim.limits import FOLLOWER_NAME_BYTES_MAX, HEADS_PER_QUERY_MAX
 
 FOLLOWER: Final = RowKind(
-    b"Z", (Part.TEXT,), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"Z",
+    (Part.TEXT,),
+    Backup.CONVERTED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 
 

@@ -19,7 +19,7 @@ from zmqim.chat.features.profiles.model import (
 from zmqim.chat.roles import ADMIN, MEMBER, OWNER, check_group_type
 from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import UID_BYTES_MAX
 
@@ -37,22 +37,47 @@ KEY_BYTES: Final = 16
 KINDS: Final = ("create", "add", "remove", "leave", "update", "set_role", "disband")
 
 GROUP: Final = RowKind(
-    b"gg", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"gg",
+    (Part.CHANNEL,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Lines("group", "member", "ownership"),
 )
 RESERVATIONS: Final = RowKind(
-    b"gr", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+    b"gr",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.MEASURE,
+    export=Lines("made_groups"),
 )
 """A list with each `Reservation` of the user's last day."""
 SUCCESSION: Final = RowKind(
-    b"hg", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"hg",
+    (Part.CHANNEL,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Lines("ownership"),
 )
 """One byte: 1 if the group has got an heir (`zmqim.chat.features.groups.heirs`)."""
 BANNED_HEIRS: Final = RowKind(
-    b"hb", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"hb",
+    (Part.CHANNEL,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Lines("banned_heir"),
 )
 """The `BannedHeirs` that a gateway found when an owner last went."""
 INVITED: Final = RowKind(
-    b"gi", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"gi",
+    (Part.CHANNEL, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Lines("invited"),
 )
 """Another user has added this member, who had not asked for it."""
 

@@ -7,7 +7,7 @@ from typing import Final
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Part, RowKind
 from zmqim.limits import HEADS_PER_QUERY_MAX, UID_BYTES_MAX
 
 SIGHTINGS_MAX: Final = 500
@@ -15,7 +15,12 @@ SIGHTINGS_MAX: Final = 500
 a further entry."""
 
 LAST_SEEN: Final = RowKind(
-    b"sl", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"sl",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Lines("last_seen"),
 )
 
 

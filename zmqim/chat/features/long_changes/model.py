@@ -25,7 +25,7 @@ from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX, UID_BYTES_MAX
 
@@ -37,7 +37,12 @@ UNDER_WAY: Final[Rejected] = Rejected(
 """The answer to a change that must wait."""
 
 UPLOAD: Final[RowKind] = RowKind(
-    b"lu", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"lu",
+    (Part.CHANNEL, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 """The number of parts in an upload that no `ChangeSet` has used yet."""
 PART: Final[RowKind] = RowKind(
@@ -46,10 +51,16 @@ PART: Final[RowKind] = RowKind(
     Backup.COPIED,
     with_message=Fate.KEPT,
     with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 """The uids in one part of an upload."""
 WORK: Final[RowKind] = RowKind(
-    b"lw", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"lw",
+    (Part.CHANNEL,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 """The change of a channel that is under way."""
 

@@ -9,7 +9,7 @@ import msgspec
 from zmqim.chat.encoding import Directed, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import MESSAGES_BY_MAX
 
@@ -19,6 +19,7 @@ MESSAGE: Final = RowKind(
     Backup.CONVERTED,
     with_message=Fate.OWN_RULE,
     with_user=Fate.KEPT,
+    export=Lines("message"),
 )
 """A message (`zmqim.chat.features.messages.body`). Sealing replaces a deleted one with a marker."""
 DUPLICATE: Final = RowKind(
@@ -27,18 +28,34 @@ DUPLICATE: Final = RowKind(
     Backup.LEFT_OUT,
     with_message=Fate.KEPT,
     with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """The sequence of the message that the user sent under this client_msg_no."""
 SENDER: Final = RowKind(
-    b"Y", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"Y",
+    (Part.CHANNEL, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Lines("message"),
 )
 """The last sequence of a sender who is no longer in the head."""
 LOW_ID: Final = RowKind(
-    b"oi", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"oi",
+    (Part.CHANNEL, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """By id: the sequence of an imported message whose id is not above all earlier ids."""
 HIGHEST_ID: Final = RowKind(
-    b"os", (Part.CHANNEL, Part.SEQUENCE), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"os",
+    (Part.CHANNEL, Part.SEQUENCE),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """The highest id before a message with a LOW_ID. Sequence 0 marks a channel with such messages."""
 

@@ -11,7 +11,7 @@ from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_name
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import HEADS_PER_QUERY_MAX, UID_BYTES_MAX
 
@@ -24,14 +24,25 @@ SETTINGS: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.KEPT,
     with_user=Fate.DELETED,
+    export=Lines("settings"),
 )
 """By user, channel type and channel id: the `Settings`, unless they are the default."""
 MENTIONS: Final = RowKind(
-    b"vm", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"vm",
+    (Part.CHANNEL, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.DERIVED,
 )
 """The sequences of the last messages that mention a member, newest first, in 8 bytes each."""
 MENTIONS_OF_ALL: Final = RowKind(
-    b"va", (Part.CHANNEL,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"va",
+    (Part.CHANNEL,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 EDITED_MENTION: Final = RowKind(
     b"ve",
@@ -39,6 +50,7 @@ EDITED_MENTION: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.DELETED,
     with_user=Fate.DELETED,
+    export=Omitted.DELIVERY,
 )
 """An `EditedMention`, by message and by the member whose mention an edit has added or removed."""
 EDITED_MENTION_OF_ALL: Final = RowKind(
@@ -47,6 +59,7 @@ EDITED_MENTION_OF_ALL: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.DELETED,
     with_user=Fate.KEPT,
+    export=Omitted.DELIVERY,
 )
 
 

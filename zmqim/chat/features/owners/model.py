@@ -16,26 +16,51 @@ from zmqim.chat.encoding import Done, Operation, Result
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.schema.checks import check_channel_type, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.ring.partitions import partition_of
 
 FENCE: Final = RowKind(
-    b"uf", (Part.USER,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+    b"uf",
+    (Part.USER,),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.OWN_RULE,
+    export=Omitted.GONE,
 )
 """In each partition: the lowest owner number with which an erased uid may send."""
 FENCE_FILTER: Final = RowKind(
-    b"ub", (Part.NUMBER,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"ub",
+    (Part.NUMBER,),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.GONE,
 )
 """A block of the bitmap in which each uid with a fence has set one bit."""
 ERASED_AT: Final = RowKind(
-    b"ue", (Part.USER,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+    b"ue",
+    (Part.USER,),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.OWN_RULE,
+    export=Omitted.GONE,
 )
 """In each partition: the stamp before which the messages of a uid are from an erased owner."""
 OWNER: Final = RowKind(
-    b"uo", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"uo",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.GONE,
 )
 FORMER_MEMBER: Final = RowKind(
-    b"xf", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.MEASURE
+    b"xf",
+    (Part.CHANNEL, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.MEASURE,
+    export=Lines("erased_member"),
 )
 """The uid was in this group before an own erasure. Admins can still mute or bar the uid, and no
 plain member can add it. Unlike a tombstone, the row gives no right to read."""

@@ -24,7 +24,7 @@ from zmqim.chat.features.conversations.model import (
 )
 from zmqim.chat.schema.checks import check_count, check_ids, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 
@@ -33,7 +33,12 @@ LISTS_AT_ONCE_MAX: Final = 250
 sends another request."""
 
 LIST_STATE: Final = RowKind(
-    b"km", (Part.USER, Part.TEXT), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"km",
+    (Part.USER, Part.TEXT),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.OF_CLUSTER,
 )
 QUEUED: Final = RowKind(
     b"kq",
@@ -41,6 +46,7 @@ QUEUED: Final = RowKind(
     Backup.FOR_REPLAY,
     with_message=Fate.KEPT,
     with_user=Fate.DELETED,
+    export=Omitted.OF_CLUSTER,
 )
 """A place in a user's queue: `ListState.oldest`, and the id of the list."""
 WATCHER: Final = RowKind(
@@ -49,6 +55,7 @@ WATCHER: Final = RowKind(
     Backup.FOR_REPLAY,
     with_message=Fate.KEPT,
     with_user=Fate.OWN_RULE,
+    export=Omitted.OF_CLUSTER,
 )
 """A user whose partition must learn of the list's next message."""
 

@@ -9,29 +9,70 @@ import msgspec
 from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 
-APPLIED: Final = RowKind(b"A", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT)
+APPLIED: Final = RowKind(
+    b"A",
+    (),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
+)
 """The last applied entry: index, term, clock, last message id, counters."""
-CONFIG: Final = RowKind(b"K", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT)
+CONFIG: Final = RowKind(
+    b"K",
+    (),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
+)
 """The configuration of the group, and the index of its log entry."""
 NOTICE: Final = RowKind(
-    b"V", (Part.NUMBER,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"V",
+    (Part.NUMBER,),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 """The notice of this log index until it is acknowledged, unless the notice is a message."""
 OUTBOX: Final = RowKind(
-    b"X", (Part.NUMBER,), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"X",
+    (Part.NUMBER,),
+    Backup.CONVERTED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 REQUEST: Final = RowKind(
-    b"R", (Part.REST,), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"R",
+    (Part.REST,),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 REQUEST_AGE: Final = RowKind(
-    b"Q", (Part.NUMBER, Part.REST), Backup.FOR_REPLAY, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"Q",
+    (Part.NUMBER, Part.REST),
+    Backup.FOR_REPLAY,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
 )
 """Finds old request ids by their stamps."""
 
 
-VERSION: Final = RowKind(b"F", (), Backup.CONVERTED, with_message=Fate.KEPT, with_user=Fate.KEPT)
+VERSION: Final = RowKind(
+    b"F",
+    (),
+    Backup.CONVERTED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.OF_CLUSTER,
+)
 
 HASHLESS_VERSION: Final = 3
 """The first log version that a partition records. From this version on, markers keep no hash."""

@@ -7,7 +7,7 @@ from typing import Final
 from zmqim.chat.encoding import Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_count, check_name
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Part, RowKind
 from zmqim.limits import UID_BYTES_MAX
 
 TITLE_CHARACTERS_MAX: Final = 128
@@ -22,7 +22,12 @@ BLOCKED_MAX = 2_000
 """Maximum size to which /user/block fills a blacklist. When reached: status 409."""
 
 PROFILE: Final = RowKind(
-    b"pp", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"pp",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Lines("user", "chosen_profile"),
 )
 
 

@@ -11,7 +11,7 @@ from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_ids
 from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 
 READ_EVENT: Final = "message_read"
 POSITIONS_PER_QUERY_MAX: Final = 500
@@ -24,7 +24,12 @@ READ_EVENT_MEMBERS_MAX: Final = 100
 reached: only the reader's devices and the authors do, if they have asked for `details`."""
 
 TICKS: Final = RowKind(
-    b"rt", (Part.CHANNEL,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"rt",
+    (Part.CHANNEL,),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 TYPES_WITHOUT_TICKS_ROW: Final = (ChannelType.PERSON, ChannelType.AGENT, ChannelType.TEMPORARY)
 

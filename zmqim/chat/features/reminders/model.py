@@ -13,7 +13,7 @@ from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX
 
@@ -32,11 +32,21 @@ sends another request."""
 _ID_BYTES_MAX: Final = 64
 
 PLAN: Final = RowKind(
-    b"rp", (Part.USER,), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"rp",
+    (Part.USER,),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.DELIVERY,
 )
 """The user's `Plan`, unless it is empty."""
 PLAN_DUE: Final = RowKind(
-    b"rd", (Part.NUMBER, Part.USER), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"rd",
+    (Part.NUMBER, Part.USER),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.DELIVERY,
 )
 """By `Plan.due_ms`: the users with a plan."""
 REMINDED: Final = RowKind(
@@ -45,6 +55,7 @@ REMINDED: Final = RowKind(
     Backup.LEFT_OUT,
     with_message=Fate.KEPT,
     with_user=Fate.DELETED,
+    export=Omitted.DELIVERY,
 )
 """The last `Reminded`s of a conversation, newest first."""
 

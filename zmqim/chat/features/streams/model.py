@@ -9,7 +9,7 @@ import msgspec
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
 from zmqim.chat.schema.checks import check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
 from zmqim.limits import PAYLOAD_BYTES_MAX
 
@@ -19,6 +19,7 @@ EVENT: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.OWN_RULE,
     with_user=Fate.KEPT,
+    export=Omitted.DELIVERY,
 )
 EVENT_ID: Final = RowKind(
     b"Ei",
@@ -26,6 +27,7 @@ EVENT_ID: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.OWN_RULE,
     with_user=Fate.KEPT,
+    export=Omitted.DELIVERY,
 )
 """The number of an event. The key ends with the xxh3_128 hash of the event id."""
 STREAM_NAME: Final = RowKind(
@@ -34,6 +36,7 @@ STREAM_NAME: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.OWN_RULE,
     with_user=Fate.KEPT,
+    export=Omitted.DELIVERY,
 )
 """The sequence of a message with a stream, by its client_msg_no and sender."""
 OPEN_STREAM: Final = RowKind(
@@ -42,6 +45,7 @@ OPEN_STREAM: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.OWN_RULE,
     with_user=Fate.KEPT,
+    export=Omitted.DELIVERY,
 )
 """Marks a stream with an open lane."""
 STREAM: Final = RowKind(
@@ -50,6 +54,7 @@ STREAM: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.OWN_RULE,
     with_user=Fate.KEPT,
+    export=Lines("message"),
 )
 LANE_SNAPSHOT: Final = RowKind(
     b"Et",
@@ -57,6 +62,7 @@ LANE_SNAPSHOT: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.OWN_RULE,
     with_user=Fate.KEPT,
+    export=Lines("message"),
 )
 """The snapshot of the lane with this event key."""
 

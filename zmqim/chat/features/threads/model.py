@@ -12,7 +12,7 @@ from zmqim.chat.features.threads.event_shapes import ThreadEvent
 from zmqim.chat.schema.checks import check_ids, no_check
 from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 
 THREAD_UPDATED: Final = EventKind("thread.updated", ThreadEvent, "A thread has changed.")
 ROOT_SHIFT: Final = 8
@@ -29,7 +29,12 @@ COUNTED_REPLIES_MAX: Final = 100
 not count as unread."""
 
 THREAD: Final = RowKind(
-    b"th", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"th",
+    (Part.CHANNEL, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """By root: the `ThreadRow`. The row goes with the last reply, and not with the root."""
 REPLY: Final = RowKind(
@@ -38,6 +43,7 @@ REPLY: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.KEPT,
     with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """By root and sequence: a `Reply`. The rules delete this row together with its row ROOT_OF."""
 ROOT_OF: Final = RowKind(
@@ -46,14 +52,25 @@ ROOT_OF: Final = RowKind(
     Backup.COPIED,
     with_message=Fate.DELETED,
     with_user=Fate.DELETED,
+    export=Omitted.DERIVED,
 )
 """By reply and sender: the root. So a deletion or an erasure need not read the reply."""
 REPLY_RUN: Final = RowKind(
-    b"tu", (Part.CHANNEL, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"tu",
+    (Part.CHANNEL, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """By its first sequence: a `ReplyRun`."""
 PARTICIPANT: Final = RowKind(
-    b"tf", (Part.CHANNEL, Part.USER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"tf",
+    (Part.CHANNEL, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Lines("threads"),
 )
 
 

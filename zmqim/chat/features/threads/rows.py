@@ -262,20 +262,20 @@ class Threads:
             added = [root for root, one in follows if adder and one.added_by[:1] == adder]
             replaced = added[0] if len(added) > ADDED_THREADS_MAX else follows[0][0]
             del kept[replaced]
-        self._put_user(channel, uid, replace(row, follows=kept))
+        self.put_user(channel, uid, replace(row, follows=kept))
         return replaced
 
     def note_reply(self, channel: Channel, uid: str) -> None:
         """Note that the channel's last message is a reply of `uid`, before `Senders` notes it."""
         row, sent = self.participant(channel, uid), self.last_outside(channel, uid)
         replied = channel.head.last_sequence
-        self._put_user(channel, uid, Participant(row.follows, replied, sent, row.left))
+        self.put_user(channel, uid, Participant(row.follows, replied, sent, row.left))
 
     def note_left(self, channel: Channel, uid: str, root: int) -> None:
         """Remember that the user does not want a thread."""
         row = self.participant(channel, uid)
         left = [*[one for one in row.left if one != root], root][-FOLLOWED_THREADS_MAX:]
-        self._put_user(channel, uid, replace(row, left=tuple(left)))
+        self.put_user(channel, uid, replace(row, left=tuple(left)))
 
     def last_outside(self, channel: Channel, uid: str) -> int:
         """Return the last message of `uid` that is no reply. It marks the channel as read."""
@@ -285,7 +285,7 @@ class Threads:
         row = self.participant(channel, uid)
         return row.sent_before if row.replied == sent else sent
 
-    def _put_user(self, channel: Channel, uid: str, row: Participant) -> None:
+    def put_user(self, channel: Channel, uid: str, row: Participant) -> None:
         self.are_used = True
         self._rows.put(PARTICIPANT, (channel.chan16, uid), encode_extended(row, 3))
 

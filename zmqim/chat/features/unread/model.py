@@ -5,15 +5,20 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.schema.feature import Feature
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Omitted, Part, RowKind
 
 # A restore deletes messages without a note. So it drops these rows, and counts read the messages.
 GONE_FROM: Final = RowKind(
-    b"vg", (Part.CHANNEL, Part.NUMBER), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"vg",
+    (Part.CHANNEL, Part.NUMBER),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DERIVED,
 )
 """By the number of a span: the time in milliseconds from which one of its messages may be gone."""
 NOTED_AFTER: Final = RowKind(
-    b"vn", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"vn", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT, export=Omitted.DERIVED
 )
 """The stamp after which the rows GONE_FROM know all messages of the partition."""
 

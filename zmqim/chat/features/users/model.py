@@ -9,18 +9,33 @@ import msgspec
 from zmqim.chat.encoding import Done, Operation, Query, Result
 from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 
 USER: Final = RowKind(
-    b"S", (Part.USER,), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+    b"S",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.OWN_RULE,
+    export=Lines("account"),
 )
 """A person's bans. An erasure leaves only the note that the person was erased."""
 TOKEN: Final = RowKind(
-    b"T", (Part.USER, Part.REST), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.DELETED
+    b"T",
+    (Part.USER, Part.REST),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.SECRET,
 )
 """A login token. The key ends with the device flag in 4 bytes."""
 LOGOUT: Final = RowKind(
-    b"lo", (Part.USER, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.KEPT
+    b"lo",
+    (Part.USER, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Lines("logout"),
 )
 """The time of the last logout. The key ends with the device flag plus 1, or with 0 for every flag.
 The row outlasts an erasure, because the user's JWTs would be valid again without it."""
@@ -28,7 +43,12 @@ ANY_LOGOUT: Final = 2**40
 NEWEST_JWT: Final = ANY_LOGOUT + 1
 """Two more ends of such keys: for the last logout of any flag, and for the time of `NoteJwt`."""
 ENDINGS: Final = RowKind(
-    b"le", (Part.USER, Part.NUMBER), Backup.COPIED, with_message=Fate.KEPT, with_user=Fate.OWN_RULE
+    b"le",
+    (Part.USER, Part.NUMBER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.OWN_RULE,
+    export=Omitted.OF_CLUSTER,
 )
 """The number of changes that have ended sessions. The key ends as for LOGOUT. An erasure is such
 a change, and leaves only the row for every flag."""

@@ -1,0 +1,211 @@
+"""The lines that format 2 adds."""
+
+import json
+import time
+
+import pytest
+from helpers.causes.moving import export_of, moved, seen_by, written
+from helpers.causes.scene import Stage, encoded
+from helpers.clients.file_rig import TEAM, photo
+from helpers.disks.round_trip import TOPOLOGY_TEXT, exported, imported
+from helpers.repository import TESTS
+
+from zmqim.backup.folder import backup_set
+from zmqim.chat.channels import person_channel_id
+from zmqim.chat.schema.catalog import ROW_KINDS
+from zmqim.chat.schema.row_kinds import Backup, Lines
+from zmqim.commands import export
+from zmqim.errors import UsageError
+from zmqim.importing import notes
+from zmqim.importing.options import Onto, Options
+from zmqim.importing.readers.choices import Choices
+from zmqim.importing.readers.fields import KINDS
+from zmqim.importing.readers.inputs import Inputs
+from zmqim.importing.report import FaultyInput, Report
+from zmqim.importing.states import VALUES
+from zmqim.importing.writer import import_history
+from zmqim.node.folders import DataFolder
+from zmqim.topology import parse
+
+NOW_MS, SOON_MS = int(time.time() * 1_000), int(time.time() * 1_000) + 10**8
+G, ANN, CHAT = {"channel": "g"}, {"uid": "ann"}, {"uid": "bob", "to": "ann"}
+BOB, CY = G | {"uid": "bob"}, G | {"uid": "cy"}
+LINK = {"link_id": "l", "digest": "AAAA", "created_at": 1, "expires_at": 0, "uses_max": 3}
+FILE = {"path": "a.txt", "name": "a.txt"}
+
+
+def line(kind, place, **value):
+    return {"kind": kind, **place} | ({"value": value} if value else {})
+
+
+def message(number, place, **more):
+    return line("message", place) | {"id": number, "time": 1_700_000_000, "text": "Hi", **more}
+
+
+HISTORY = [
+    line("member", G | ANN) | {"role": "owner"},
+    line("member", BOB),
+    message("1", G | ANN),
+    message("2", BOB, thread="1"),
+    message("3", G | ANN),
+    message("1", CHAT),
+]
+STATES = [
+    line("account", ANN, send_ban=True),
+    line("system_user", {"uid": "robot"}),
+    line("chosen_profile", ANN),
+    line("block", CHAT),
+    line("friend", ANN | {"to": "bob"}),
+    line("friend", ANN | {"to": "cy"}, is_former=True),
+    line("last_seen", ANN, is_hidden=True),
+    line("logout", ANN, devices=1, time=5),
+    line("allowance", ANN, time=5, waits_ms=[1, 2]),
+    line("made_groups", ANN, times=[5]),
+    line("flags", G, disband=True),
+    line("controls", G, for_admins=["pin"], slow_seconds=5, hides_history=True),
+    line("life", G, number=2),
+    line("ownership", G, has_heir=True, skips_banned=True),
+    *[line(kind, CY) for kind in ("banned_heir", "maker", "barred", "erased_member", "denied")],
+    *[line(kind, BOB) for kind in ("invited", "allowed")],
+    line("mute", BOB, until=SOON_MS),
+    line("last_send", BOB, time=5),
+    line("link", G | ANN, **LINK, needs_approval=True),
+    line("join_request", CY, link_id="l", asked_at=5),
+    line("used_links", BOB, link_ids=["l"]),
+    line("hidden", BOB, upto="1"),
+    line("hidden", CHAT, upto="1"),
+    line("dropped", {"channel": person_channel_id("ann", "bob"), "channel_type": 1}, upto="1"),
+    line("no_conversation", CHAT),
+    line("former_member", G | {"uid": "di"}, order=1, upto="1", is_of_former_group=True),
+    line("edit", G | {"id": "1"}, order=2, version=1, time=1_700_000_001_000, payload="e30="),
+    line("former_member", CY, order=3, upto="2"),
+    line("edit", G | {"id": "1"}, order=4, version=2, time=1_700_000_002_000),
+    line("pin", G | {"id": "3"}),
+    line("conversation", BOB, joined="1", read="2", deleted="1", marked_unread=2),
+    line("settings", CHAT, notify="none", pinned=True),
+    line("postponed", CHAT | {"id": "1"}),
+    line("threads", BOB, follows=[{"root": "1", "read": "1", "mentions": ["2"]}], left=["3"]),
+]
+
+
+def saved(folder, lines):
+    (folder / "a.txt").write_text("a face")
+    (folder / "in.jsonl").write_text("\n".join(map(json.dumps, lines)))
+    return folder / "in.jsonl"
+
+
+def without_order(one):
+    value = {name: found for name, found in one.get("value", {}).items() if name != "order"}
+    return one | {"value": value}
+
+
+def lines_of(path):
+    return [without_order(json.loads(one)) for one in path.read_bytes().splitlines()]
+
+
+def run_import(folder, path, report, options=None, mapping=None):
+    records = Inputs(Choices(), report).records([path], (), mapping)
+    topology = parse(TOPOLOGY_TEXT, "t.toml")
+    import_history(records, topology, DataFolder(folder / "new"), options or Options(), report)
+
+
+def test_each_kind_of_row_says_how_it_is_exported_or_why_not():
+    assert [tag for tag, kind in ROW_KINDS.items() if kind.export is None] == []
+    written_rows = [kind for kind in ROW_KINDS.values() if isinstance(kind.export, Lines)]
+    assert {name for kind in written_rows for name in kind.export.kinds} == {*KINDS, *VALUES}
+    assert [kind.tag for kind in written_rows if kind.backup is Backup.LEFT_OUT] == []
+
+
+def test_the_manual_has_each_kind_of_line():
+    page = (TESTS.parent / "docs/reference/history-format.md").read_text()
+    assert [kind for kind in VALUES if f"`{kind}`" not in page] == []
+
+
+def test_each_kind_of_line_returns_from_an_import_in_any_order(tmp_path):
+    avatars = [line("avatar", one, address="/a") | {"files": [FILE]} for one in (ANN, G)]
+    assert {one["kind"] for one in STATES + avatars} == set(VALUES)
+    backup, report = imported(saved(tmp_path, STATES[::-1] + avatars + HISTORY), tmp_path)
+    assert report.notes == {}
+    found = lines_of(exported(backup, tmp_path / "out", NOW_MS, 2))
+    assert [one for one in map(without_order, STATES) if one not in found] == []
+    files = [one["files"][0] for one in found if one["kind"] == "avatar"]
+    assert [(tmp_path / "out" / one["path"]).read_text() for one in files] == ["a face"] * 2
+
+
+def test_format_1_has_no_new_line_and_warns_of_the_rights_that_it_drops(tmp_path, capsys):
+    lines = [one for one in STATES if one["kind"] != "flags"] + HISTORY
+    backup, _ = imported(saved(tmp_path, lines), tmp_path)
+    words = {"DIR": str(backup), "--name": None, "--also": [], "--json": False}
+    assert export.run(words | {"FOLDER": str(tmp_path / "1"), "--format": "1"}) == 0
+    warning = capsys.readouterr().err
+    for part in ("blocks (1)", "bans of users (1)", "hidden histories (2)", "--format 2"):
+        assert part in warning
+    assert {one["kind"] for one in lines_of(tmp_path / "1/history.jsonl")} <= {"format", *KINDS}
+    assert export.run(words | {"FOLDER": str(tmp_path / "2"), "--format": "2"}) == 0
+    assert "Warning" not in capsys.readouterr().err
+    with pytest.raises(UsageError, match="no format '3'"):
+        export.run(words | {"FOLDER": str(tmp_path / "3"), "--format": "3"})
+
+
+def test_a_stored_cluster_keeps_its_own_rights(tmp_path):
+    backup, _ = imported(saved(tmp_path, HISTORY), tmp_path)
+    late = [line("block", CHAT), line("mute", BOB, until=SOON_MS), line("account", {"uid": "new"})]
+    late.append(line("avatar", ANN, address="/a") | {"files": [FILE]})
+    report = Report()
+    run_import(tmp_path, saved(tmp_path, late), report, Options(onto=Onto(backup_set([backup]))))
+    assert report.note_counts == {notes.STORED_STATE: 3}
+    assert notes.STORED_STATE.needs_consent
+
+
+def test_a_mapping_reaches_the_new_lines(tmp_path):
+    (tmp_path / "map.csv").write_text("old,new\nann,anna\nbob,rob\ng,team\n")
+    path = saved(tmp_path, [line("block", CHAT), line("mute", BOB, until=5)])
+    block, mute = Inputs(Choices(), Report()).records([path], (), tmp_path / "map.csv")
+    assert (block.uid, block.to, mute.uid, mute.channel) == ("rob", "anna", "rob", "team")
+
+
+def test_each_wrong_line_is_a_fault(tmp_path):
+    wrong = {
+        "missing required field `until`": line("mute", BOB),
+        "unknown field `colour`": line("pin", G | {"id": "1"}, colour=1),
+        "has no `uid`": line("barred", G),
+        "Only a channel of type 2": line("barred", CHAT),
+        "`for_admins` can have only": line("controls", G, for_admins=["fly"]),
+        "one entry in `files`": line("avatar", ANN, address="/a"),
+        "which the channel lacks": line("hidden", BOB, upto="99"),
+        "has a `member` line too": line("former_member", BOB),
+    }
+    report = Report()
+    with pytest.raises(FaultyInput):
+        run_import(tmp_path, saved(tmp_path, [*wrong.values(), *HISTORY]), report, Options(True))
+    faults = sorted(report.faults, key=lambda fault: fault.line)
+    assert [part for part, fault in zip(wrong, faults, strict=True) if part not in fault.text] == []
+
+
+def test_a_group_keeps_its_rules_its_link_its_avatar_and_the_texts_of_a_former_member(tmp_path):
+    with Stage(tmp_path) as old:
+        old.done("/group/add", **TEAM, uids=["cy", "di", "ed"])
+        sent = old.sent("ann", "team", '{"content": "first"}')["message_idstr"]
+        for version, leaver in enumerate(["cy", "di"]):
+            old.done("/group/remove", **TEAM, uids=[leaver])
+            edit = {"expected_version": str(version), "request_id": leaver, "message_id": sent}
+            text = encoded({"type": 1, "content": f"without {leaver}"})
+            old.done("/message/update", **TEAM, login_uid="ann", payload=text, **edit)
+        old.done("/group/mute", **TEAM, uids=["bob"], seconds=3_600)
+        old.done("/channel/blacklist_add", **TEAM, uids=["ed"])
+        link = old.call(old.tokens["ann"], "/group/link_create", **TEAM).json()
+        upload = {"content": photo(), "headers": old.login_of("ann")}
+        avatar = old.client.post("/me/user/avatar", **upload).json()["url"]
+        (tmp_path / "1").mkdir()
+        with moved(old, tmp_path / "1") as new:
+            people = ("ann", "bob", "cy", "di", "ed", "eve")
+            seen = [seen_by(new, uid, TEAM) for uid in people]
+            assert seen == [seen_by(old, uid, TEAM) for uid in people]
+            assert [one["messages"][0]["content"] for one in seen[2:4]] == ["first", "without cy"]
+            wrote = [written(new, uid, TEAM, "Hi") for uid in people]
+            assert wrote == [written(old, uid, TEAM, "Hi") for uid in people]
+            assert [one is True for one in wrote] == [True] + [False] * 5
+            assert new.call(new.tokens["eve"], "/group/join", code=link["code"]).is_success
+            assert new.client.get(avatar, headers=new.login_of("bob")).is_success
+        old.done("/channel/clear", **TEAM, message_seq=1)
+        assert '"payload' not in export_of(old, tmp_path / "2").read_text()
