@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{U as r,f as o}from"../client/parts/chunk-XWRKN4VU.js";import"../client/parts/chunk-75VWJLHZ.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{U as r,f as o}from"../client/parts/chunk-6YNUYBZZ.js";import"../client/parts/chunk-75VWJLHZ.js";o("zmqim-conversation",r);export{r as ConversationElement};

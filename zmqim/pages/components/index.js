@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{A as te,B as b,C as W,D as M,E as S,H as oe,I as ae,K as k,L as X,M as se,N as ne,O as Y,P as re,Q as B,R as ie,S as ce,T as $,U as le,a as r,b as L,c as U,e as G,f as _,g as z,h as J,i as Q,j as V,k as T,m as P,r as F,s as N,v as K,w as Z,x as ee,y as A,z as H}from"../client/parts/chunk-XWRKN4VU.js";import{g as O,h as q}from"../client/parts/chunk-75VWJLHZ.js";var me=`
+import{A as te,B as b,C as W,D as M,E as S,H as oe,I as ae,K as k,L as X,M as se,N as ne,O as Y,P as re,Q as B,R as ie,S as ce,T as $,U as le,a as r,b as L,c as U,e as G,f as _,g as z,h as J,i as Q,j as V,k as T,m as P,r as F,s as N,v as K,w as Z,x as ee,y as A,z as H}from"../client/parts/chunk-6YNUYBZZ.js";import{g as O,h as q}from"../client/parts/chunk-75VWJLHZ.js";var me=`
 /* conversations */
 .people {
   display: flex; flex: none; flex-direction: column; width: clamp(240px, 34%, 320px); min-height: 0;

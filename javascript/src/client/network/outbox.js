@@ -1,12 +1,7 @@
 // Sends messages in their order, and keeps each until the server answers. A repeat has the same
 // client_msg_no, so the server stores the message once.
 
-import {
-  asChatError,
-  ChatError,
-  isLongLimit,
-  storageFailed,
-} from "../errors.js";
+import { asChatError, ChatError, isLongLimit, storageFailed } from "../errors.js";
 import { fileIdIn } from "../files/shapes.js";
 import { newMessage } from "../message.js";
 import { inTurns, sleep, within } from "../tasks.js";
@@ -75,9 +70,7 @@ export class Outbox {
 
   async #read() {
     try {
-      const rows = JSON.parse(
-        (await this.#storage?.getItem(this.#key)) ?? "[]",
-      );
+      const rows = JSON.parse((await this.#storage?.getItem(this.#key)) ?? "[]");
       const later = [...this.waiting];
       for (const { channel, message, ...rest } of rows) {
         this.add({
@@ -95,9 +88,7 @@ export class Outbox {
 
   /** @param {Promise<unknown>} work If it fails, the messages are still sent. */
   #useStorage(work) {
-    return work.catch((error) =>
-      this.#session.emit("error", storageFailed(error)),
-    );
+    return work.catch((error) => this.#session.emit("error", storageFailed(error)));
   }
 
   /** Follow a change of the connection. */
@@ -112,10 +103,7 @@ export class Outbox {
       const { room, message } = entry;
       message.progress = null;
       this.#failed.set(message, entry);
-      room.timeline.fail(
-        message,
-        new ChatError("cancelled", "the message was cancelled"),
-      );
+      room.timeline.fail(message, new ChatError("cancelled", "the message was cancelled"));
     }
     this.#remove(...entries);
   }
@@ -126,8 +114,7 @@ export class Outbox {
     this.waiting = this.waiting.filter((one) => one !== entry);
     const files = this.waiting.filter((one) => one.job);
     // A text overtakes the file that it answers, and its payload must be the same at each repeat.
-    if (!job && files.some((one) => one.message.number === entry.quoted))
-      entry.quoted = "";
+    if (!job && files.some((one) => one.message.number === entry.quoted)) entry.quoted = "";
     Object.assign(message, {
       state: "sending",
       problem: null,
@@ -138,12 +125,8 @@ export class Outbox {
       ? files.length >= WAITING_FILES_MAX
       : this.waiting.length - files.length >= WAITING_MAX;
     if (JSON.stringify(message.payload).length > PAYLOAD_LENGTH_MAX) {
-      this.fail(
-        entry,
-        new ChatError("too_large", "a payload has at most 64 KB"),
-      );
-    } else if (isFull)
-      this.fail(entry, new ChatError("outbox_full", "too many messages wait"));
+      this.fail(entry, new ChatError("too_large", "a payload has at most 64 KB"));
+    } else if (isFull) this.fail(entry, new ChatError("outbox_full", "too many messages wait"));
     else {
       this.waiting.push(entry);
       this.changed();
@@ -182,8 +165,7 @@ export class Outbox {
     const first = () => this.waiting.find((one) => Boolean(one.job) === hasJob);
     for (;;) {
       const entry = first();
-      if (entry || this.#session.connection.state === "online")
-        await this.restore();
+      if (entry || this.#session.connection.state === "online") await this.restore();
       // An entry that came during the wait can be newer than a message of another tab.
       if (entry === first()) return entry;
     }
@@ -191,8 +173,7 @@ export class Outbox {
 
   /** Store `waiting` after a change, and go on with it. */
   changed() {
-    for (const entry of this.waiting)
-      if (entry.quoted) this.#completeReply(entry);
+    for (const entry of this.waiting) if (entry.quoted) this.#completeReply(entry);
     this.#session.changed();
     this.#session.copy?.unsent.keep();
     // An earlier write would replace the messages from before the reload.
@@ -208,17 +189,11 @@ export class Outbox {
   #flush = inTurns(async () => {
     const { connection, rooms } = this.#session;
     const checked = new Set();
-    for (
-      let entry;
-      (entry = await this.next(false)) && connection.state === "online";
-    ) {
+    for (let entry; (entry = await this.next(false)) && connection.state === "online";) {
       const { room, message, life } = entry;
       try {
         if (life !== undefined) {
-          if (
-            Date.now() - message.time > LIFE_TRUSTED_MS &&
-            !checked.has(room)
-          ) {
+          if (Date.now() - message.time > LIFE_TRUSTED_MS && !checked.has(room)) {
             checked.add(room);
             await rooms.read(room).catch(() => null);
             continue;
@@ -229,19 +204,15 @@ export class Outbox {
             });
           }
         }
-        if (
-          Date.now() - message.time > FILE_TRUSTED_MS &&
-          !(await this.#checkFile(message))
-        )
+        if (Date.now() - message.time > FILE_TRUSTED_MS && !(await this.#checkFile(message)))
           return;
-        const { messageId: id, messageSeq: sequence } =
-          await connection.request("send", {
-            channelId: room.channel.id,
-            channelType: room.channel.type,
-            clientMsgNo: message.number,
-            payload: message.payload,
-            header: { redDot: true },
-          });
+        const { messageId: id, messageSeq: sequence } = await connection.request("send", {
+          channelId: room.channel.id,
+          channelType: room.channel.type,
+          clientMsgNo: message.number,
+          payload: message.payload,
+          header: { redDot: true },
+        });
         const stored = newMessage({ ...message, state: "sent", id, sequence });
         // After a reload, the push of the first attempt can come before this answer.
         if (!room.take(stored, false)) room.timeline.put(stored);
@@ -269,19 +240,15 @@ export class Outbox {
   async #checkFile(message) {
     const { api, connection } = this.#session;
     const id = fileIdIn(message.file?.url);
-    const found = id
-      ? await api.insist("/file/sign", { file_ids: [id] }).catch(() => null)
-      : null;
-    if (found?.files.length === 0)
-      throw new ChatError("file_not_found", "the file has expired");
+    const found = id ? await api.insist("/file/sign", { file_ids: [id] }).catch(() => null) : null;
+    if (found?.files.length === 0) throw new ChatError("file_not_found", "the file has expired");
     return connection.state === "online";
   }
 
   /** @param {Entry} entry A reply gets the id and sequence of its message once that is stored. */
   #completeReply(entry) {
     const { room, message, quoted } = entry;
-    const { id, sequence } =
-      room.timeline.withNumber({ ...message, number: quoted }) ?? {};
+    const { id, sequence } = room.timeline.withNumber({ ...message, number: quoted }) ?? {};
     if (!id) return;
     Object.assign(Object(message.payload.reply), {
       message_id: id,

@@ -59,7 +59,6 @@ export function useClient(host, given, update) {
       use.login === login &&
       tokenSourceOf(use.host) === source &&
       use.host.isConnected &&
-      use.own.source === source &&
       !use.own.isOutdated,
   );
   const own = shared?.own ?? new OwnClient(host, source);
