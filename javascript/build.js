@@ -48,6 +48,23 @@ const GROUPS = [
 /** The number of files that a page loads before the elements show anything. */
 const FIRST_FILES_MAX = 3;
 
+/**
+ * Puts the licence of each library into the built file that has its code.
+ * @type {import("esbuild").Plugin}
+ */
+const LICENCES = {
+  name: "licences",
+  setup(plugin) {
+    plugin.onLoad({ filter: /node_modules/, namespace: "file" }, ({ path }) => {
+      const [folder, name] = /^.*node_modules.((?:@[^/\\]+.)?[^/\\]+)/.exec(path) ?? [];
+      const file = readdirSync(folder).find((one) => /^licen[cs]e/i.test(one));
+      if (!file) throw new Error(`${name} has no licence file.`);
+      const licence = readFileSync(join(folder, file), "utf8");
+      return { contents: `/*! ${name}\n\n${licence}*/\n${readFileSync(path, "utf8")}` };
+    });
+  },
+};
+
 /** @type {import("esbuild").BuildOptions} */
 const OPTIONS = {
   absWorkingDir: SOURCE,
@@ -63,6 +80,8 @@ const OPTIONS = {
   external: ["react"],
   banner: { js: "// Built from javascript/src. Do not edit." },
   ignoreAnnotations: true, // `sideEffects` in package.json would drop the imports of the groups.
+  legalComments: "inline",
+  preserveSymlinks: true,
   metafile: true,
   write: false,
 };
@@ -135,7 +154,7 @@ async function built() {
     ...OPTIONS,
     entryPoints: ENTRIES.map((path) => ({ in: `entry:${path}`, out: path.replace(/\.js$/, "") })),
     splitting: true,
-    plugins: [wholeGroups(plain.metafile?.inputs ?? {})],
+    plugins: [LICENCES, wholeGroups(plain.metafile?.inputs ?? {})],
   });
   const first = loadedBy(shared.metafile?.outputs ?? {}, [
     relative(SOURCE, join(PAGES, "components/index.js")),

@@ -20,6 +20,8 @@ export class Conversation {
     /** @returns {number} The time of the last message or of the join, or 0. */
     get time(): number;
     get unread(): number;
+    /** @returns {number} The unread messages begin at this sequence. 0 if all are read. */
+    get firstUnread(): number;
     /** @param {Message} message A message that has just arrived. */
     isUnread(message: Message): boolean;
     /** True if an unread message mentions the user. */
@@ -68,8 +70,11 @@ export class Conversation {
     /** @param {number} sequence Afterwards `messages` has this message and those around it. */
     jumpTo(sequence: number): Promise<void>;
     showNewest(): void;
-    /** Mark the messages as read. This does nothing if all are marked, so each drawing can call it. */
-    markRead(): void;
+    /**
+     * Mark the messages as read. This does nothing if all are marked, so each drawing can call it.
+     * @param {Message} [last] The messages after this one stay unread.
+     */
+    markRead(last?: Message): void;
     /**
      * Return how many members have read a message, and the first of them.
      * @param {Message} message
@@ -78,6 +83,18 @@ export class Conversation {
     readers(message: Message, limit?: number): Promise<{
         count: number;
         uids: string[];
+    }>;
+    /**
+     * Return a page of the users who have reacted. `next` is the next page's `cursor`, or "".
+     * @param {Message} message
+     * @returns {Promise<{users: {uid: string, emojis: string[]}[], next: string}>}
+     */
+    reactors(message: Message, cursor?: string): Promise<{
+        users: {
+            uid: string;
+            emojis: string[];
+        }[];
+        next: string;
     }>;
     /**
      * Put a message into the outbox, and return it. Its `state` later becomes "sent" or "failed".
@@ -99,6 +116,12 @@ export class Conversation {
         replyTo?: Message;
         fields?: Payload;
     }): import("./message.js").Message & Partial<import("./message.js").Message>;
+    /**
+     * Press a button of a message. Return the answer, which has the button's text and value.
+     * @param {Message} message
+     * @param {import("./message.js").Button} button One of `message.buttons`.
+     */
+    press(message: Message, { text, value }: import("./message.js").Button): import("./message.js").Message & Partial<import("./message.js").Message>;
     /** @param {Message} original A message of any conversation. The server copies its files. */
     forward(original: Message): import("./message.js").Message & Partial<import("./message.js").Message>;
     /** @param {Message} message A failed message. */

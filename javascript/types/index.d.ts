@@ -7,6 +7,7 @@ export type Report = import("./community/shapes.js").Report;
 export type Rules = import("./community/shapes.js").Rules;
 export type Attachment = import("./files/shapes.js").Attachment;
 export type Source = import("./network/transfer.js").Source;
+export type Button = import("./message.js").Button;
 export type Channel = import("./message.js").Channel;
 export type Lane = import("./message.js").Lane;
 export type Stream = import("./message.js").Stream;

@@ -40,6 +40,7 @@ export function applyEvent(message: Message, type: string, { msg_event_seq: sequ
  * @property {Record<string, Lane | undefined>} lanes The lanes beside the text, by their names.
  */
 /** @typedef {{count: number, lastSequence: number, lastSender: string, lastTime: number}} Summary */
+/** @typedef {{text: string, value: string}} Button */
 /** @typedef {Record<string, any>} Json An object as the server sends it. */
 export const PERSON: 1;
 export const GROUP: 2;
@@ -93,6 +94,10 @@ export class Message {
     get file(): import("./files/shapes.js").Attachment | null;
     /** @returns {number} The sequence of the message that this one answers, or 0. */
     get replyTo(): number;
+    /** @returns {Button[]} The answers that the message offers. */
+    get buttons(): Button[];
+    /** The value of the button whose press has sent this message, or "". */
+    get pressed(): string;
     /** @param {string} uid */
     mentions(uid: string): boolean;
 }
@@ -145,6 +150,10 @@ export type Summary = {
     lastSequence: number;
     lastSender: string;
     lastTime: number;
+};
+export type Button = {
+    text: string;
+    value: string;
 };
 /**
  * An object as the server sends it.

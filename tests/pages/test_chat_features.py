@@ -177,6 +177,8 @@ def test_a_quote_jumps_to_an_old_message_and_scrolling_leaves_no_gap(chat):
     reply = {"type": 1, "content": "yes", "reply": {"message_seq": 30}}
     chat.backend.send(chat.ben, chat.ann, reply)
     ann = chat.open(chat.ann)
+    ann.wait_text("Unread messages", ".divider")
+    ann.click("#newest")
     ann.wait_text("line 30", at(130, ".quote"))
     ann.click(at(130, ".quote"))
     wait_in_window(ann, 30)

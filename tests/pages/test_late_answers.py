@@ -179,6 +179,8 @@ def test_the_next_person_gets_no_message_and_no_draft_of_the_last_one(tab: Tab) 
 def test_a_reconnect_during_paging_leaves_no_gap(tab: Tab) -> None:
     for number in range(41):
         tab.receive("demo-zoe", str(number))
+    wait_for(lambda: tab.unread() == 41, 30, "the conversation")
+    tab.post("/conversations/clearUnread", uid=tab.uid, channel_id="demo-zoe", channel_type=1)
     page = tab.chat()
     tab.hold("messagesync")
     page.run("deep.querySelector('#scroll').scrollTop = 0")

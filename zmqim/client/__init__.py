@@ -1,7 +1,7 @@
 """The Python SDK (docs/build/python-sdk.md): `Client` is a user's session. `Backend` makes the
 calls of your server program, and `Me` those of one user."""
 
-from zmqim.client.answers import Changes, Hits, Purge, Receipts
+from zmqim.client.answers import Changes, Hits, Purge, Reactors, Receipts
 from zmqim.client.backend import (
     ALL_DEVICES,
     APP,
@@ -27,7 +27,7 @@ from zmqim.client.groups import (
 )
 from zmqim.client.lanes import Lane
 from zmqim.client.me import Me
-from zmqim.client.messages import Message, Reaction, Sent, ThreadSummary, text_payload
+from zmqim.client.messages import Button, Message, Reaction, Sent, ThreadSummary, text_payload
 from zmqim.client.presence import Presence
 from zmqim.client.reports import AuditEntry, Report
 from zmqim.client.threads import FollowedThread
@@ -42,6 +42,7 @@ __all__ = [
     "AuditEntry",
     "Backend",
     "BlockingBackend",
+    "Button",
     "Changes",
     "Client",
     "ClientClosed",
@@ -65,6 +66,7 @@ __all__ = [
     "Profile",
     "Purge",
     "Reaction",
+    "Reactors",
     "Receipts",
     "RefusedByServer",
     "Report",

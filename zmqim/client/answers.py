@@ -31,6 +31,16 @@ class Receipts(NamedTuple):
     has_more: bool
 
 
+class Reactors(NamedTuple):
+    """A page of the users who have reacted to a message."""
+
+    emojis: dict[str, list[str]]
+    """The emojis of each uid."""
+    cursor: str
+    """The cursor for the next page."""
+    has_more: bool
+
+
 class Purge(NamedTuple):
     """The progress of a user's purge."""
 

@@ -19,7 +19,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.codes import ChannelType, Reason
 from zmqim.client import http
-from zmqim.client.answers import Changes, Hits, Purge, Receipts
+from zmqim.client.answers import Changes, Hits, Purge, Reactors, Receipts
 from zmqim.client.core import refusal
 from zmqim.client.files.calls import FileCalls, send_with_files
 from zmqim.client.files.transfer import Progress, Source, Transfers
@@ -415,6 +415,12 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
         found = await self.call("/channel/pins", _seen_by(uid, channel_id, channel_type))
         return [message_of_row(row) for row in found["messages"]]
 
+    async def reactors(self, uid: str, message: Message, *, cursor: str = "") -> Reactors:
+        """Return a page of the users who have reacted to a message, with their emojis."""
+        page = await self.call("/message/reactions", {**_target(uid, message), "cursor": cursor})
+        emojis = {one["uid"]: one["emojis"] for one in page["users"]}
+        return Reactors(emojis, page["next_cursor"], bool(page["more"]))
+
     async def receipts(
         self, uid: str, message: Message, *, cursor: str = "", limit: int = 100
     ) -> Receipts:
@@ -528,6 +534,7 @@ class BlockingBackend:
     threads = _blocking(Backend.threads)
     follow_thread = _blocking(Backend.follow_thread)
     mark_thread_read = _blocking(Backend.mark_thread_read)
+    reactors = _blocking(Backend.reactors)
     receipts = _blocking(Backend.receipts)
     changes = _blocking(Backend.changes)
     set_profile = _blocking(Backend.set_profile)

@@ -187,6 +187,7 @@ class Me:
     threads = _own(Backend.threads)
     follow_thread = _own(Backend.follow_thread)
     mark_thread_read = _own(Backend.mark_thread_read)
+    reactors = _own(Backend.reactors)
     receipts = _own(Backend.receipts)
     changes = _own(Backend.changes)
     search = _own(Backend.search)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import json
 from base64 import b64decode
-from collections.abc import AsyncIterable, Mapping
+from collections.abc import AsyncIterable, Iterable, Mapping
 from dataclasses import dataclass
 from functools import partial
 from typing import Any, NamedTuple, Protocol
@@ -22,6 +22,9 @@ from zmqim.wkproto.packets import Setting
 
 TEXT_CONTENT = 1
 """The `type` of a text message in the JSON payloads of the SDKs."""
+BUTTONS_MAX = 12
+"""Maximum number of buttons of a message. When reached: `text_payload` refuses, and a reader
+leaves the others out."""
 MARK_FIELD = "exchange"
 """The field of a payload with the mark of an answer whose client_msg_no cannot carry it."""
 
@@ -60,6 +63,13 @@ class Reaction(NamedTuple):
     users: int
     """Number of users who have set the emoji."""
     is_mine: bool
+
+
+class Button(NamedTuple):
+    """An answer that a message offers. An empty `value` stands for the text."""
+
+    text: str
+    value: str = ""
 
 
 class ThreadSummary(NamedTuple):
@@ -169,6 +179,37 @@ class Message(msgspec.Struct, frozen=True, dict=True):
         """The picture, audio, video or other file of the message."""
         return attachment_in(self.json)
 
+    @property
+    def buttons(self) -> tuple[Button, ...]:
+        """The answers that the message offers."""
+        given = self.json.get("buttons")
+        rows = given[:BUTTONS_MAX] if isinstance(given, list) else []
+        pairs = [(_text_in(row, "text"), _text_in(row, "value")) for row in rows]
+        return tuple(Button(text, value or text) for text, value in pairs if text.strip())
+
+    @property
+    def pressed(self) -> str:
+        """The value of the button whose press has sent this message, or ""."""
+        return _text_in(self.json, "pressed") if self.reply_to else ""
+
+    @property
+    def reply_to(self) -> int:
+        """The sequence of the message that this one quotes, or 0."""
+        quoted = self.json.get("reply")
+        sequence = quoted.get("message_seq") if isinstance(quoted, dict) else 0
+        return sequence if type(sequence) is int and 0 < sequence < 1 << 32 else 0
+
+    async def press(self, button: Button) -> Sent:
+        """Send the answer of one of `buttons`, as a press in the elements does."""
+        quoted = {
+            "message_id": str(self.message_id),
+            "message_seq": self.message_seq,
+            "from_uid": self.from_uid,
+            "from_name": self.from_uid,
+        }
+        answer = {"content": button.text, "pressed": button.value or button.text, "reply": quoted}
+        return await self.reply({"type": TEXT_CONTENT, **answer})
+
     async def reply(
         self,
         payload: Payload | AsyncIterable[str] | PiecesWithLanes,
@@ -270,9 +311,22 @@ def check_types(kind: type, **arguments: object) -> None:
             raise TypeError(f"{name} must be of type {kind.__name__}, but {value!r} is {given}.")
 
 
-def text_payload(text: str) -> bytes:
-    """Return `text` as the JSON payload that every SDK shows as a text message."""
-    return payload_bytes({"type": TEXT_CONTENT, "content": text})
+def _text_in(fields: object, name: str) -> str:
+    value = fields.get(name) if isinstance(fields, dict) else None
+    return utf8(value).decode() if isinstance(value, str) else ""
+
+
+def text_payload(text: str, *, buttons: Iterable[Button | str] = ()) -> bytes:
+    """Return `text` as the JSON payload that every SDK shows as a text message. The elements show
+    `buttons` below it."""
+    offered = [Button(one) if isinstance(one, str) else one for one in buttons]
+    if isinstance(buttons, str | Button):
+        raise TypeError("buttons is a list, also for one button.")
+    if len(offered) > BUTTONS_MAX or not all(one.text.strip() for one in offered):
+        raise UsageError(f"A message has at most {BUTTONS_MAX} buttons, and each needs a text.")
+    rows = [{"text": one.text, "value": one.value or one.text} for one in offered]
+    fields = {"buttons": rows} if rows else {}
+    return payload_bytes({"type": TEXT_CONTENT, "content": text, **fields})
 
 
 def utf8(text: str) -> bytes:

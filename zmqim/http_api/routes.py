@@ -27,6 +27,7 @@ _PAGE_ORDER: Final = (
     "messages.streams.stopping",
     "messages.changes.handlers",
     "messages.changes.feed",
+    "messages.changes.reactors",
     "messages.deletion",
     "users.purge",
     "files.handlers",

@@ -102,6 +102,11 @@ export class Conversation {
     return this.#room.unread.count;
   }
 
+  /** @returns {number} The unread messages begin at this sequence. 0 if all are read. */
+  get firstUnread() {
+    return this.#room.unread.first;
+  }
+
   /** @param {Message} message A message that has just arrived. */
   isUnread(message) {
     return !message.isDeleted && this.#room.isUnread(message);
@@ -266,8 +271,11 @@ export class Conversation {
     this.#session.changed();
   }
 
-  /** Mark the messages as read. This does nothing if all are marked, so each drawing can call it. */
-  markRead() {
+  /**
+   * Mark the messages as read. This does nothing if all are marked, so each drawing can call it.
+   * @param {Message} [last] The messages after this one stay unread.
+   */
+  markRead(last) {
     const { isOpen, isGone, history, timeline, unread, row, marks } = this.#room;
     const { api, connection } = this.#session;
     if (isGone || connection.state === "asleep") return;
@@ -279,9 +287,10 @@ export class Conversation {
         if (one.sequence === Math.max(sequence, row.read_seq ?? 0) + 1) sequence = one.sequence;
       }
     }
-    const before = unread.count;
+    if (last?.sequence) sequence = Math.min(sequence, last.sequence);
+    const [before, first] = [unread.count, unread.first];
     if (before) unread.readUpTo(sequence);
-    if (unread.count === before) {
+    if (unread.count === before && unread.first === first) {
       // An own message ends the count and moves `read_seq`, but gives the earlier senders no tick.
       const isOwn = (/** @type {Message | undefined} */ one) => one?.sender === api.uid;
       const marked = row.marked_seq || (isOwn(timeline.find(row.read_seq)) ? 0 : row.read_seq);
@@ -307,6 +316,16 @@ export class Conversation {
       limit,
     });
     return { count: found.read_count, uids: found.readers };
+  }
+
+  /**
+   * Return a page of the users who have reacted. `next` is the next page's `cursor`, or "".
+   * @param {Message} message
+   * @returns {Promise<{users: {uid: string, emojis: string[]}[], next: string}>}
+   */
+  async reactors(message, cursor = "") {
+    const found = await this.#call("/message/reactions", { message_id: message.id, cursor });
+    return { users: found.users, next: found.next_cursor };
   }
 
   // ---- writing ----
@@ -340,6 +359,16 @@ export class Conversation {
     return this.#add(payload, { file, given: Object.keys(copy) }, replyTo);
   }
 
+  /**
+   * Press a button of a message. Return the answer, which has the button's text and value.
+   * @param {Message} message
+   * @param {import("./message.js").Button} button One of `message.buttons`.
+   */
+  press(message, { text, value }) {
+    const thread = message.threadRoot || undefined;
+    return this.send({ type: TEXT, content: text, pressed: value, thread }, { replyTo: message });
+  }
+
   /** @param {Message} original A message of any conversation. The server copies its files. */
   forward(original) {
     if (!original.id || original.isDeleted)
@@ -352,6 +381,8 @@ export class Conversation {
       mention: undefined,
     };
     if (this.#session.hasThreads) delete payload.thread;
+    // A press would answer the user who has forwarded the message.
+    if (original.buttons.length) delete payload.buttons;
     return this.#add(payload, fileFieldsIn(payload).length ? {} : null);
   }
 

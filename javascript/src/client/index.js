@@ -11,6 +11,7 @@ export { GROUP, Message, PERSON, SYSTEM_UID } from "./message.js";
 /** @typedef {import("./community/shapes.js").Rules} Rules */
 /** @typedef {import("./files/shapes.js").Attachment} Attachment */
 /** @typedef {import("./network/transfer.js").Source} Source */
+/** @typedef {import("./message.js").Button} Button */
 /** @typedef {import("./message.js").Channel} Channel */
 /** @typedef {import("./message.js").Lane} Lane */
 /** @typedef {import("./message.js").Stream} Stream */

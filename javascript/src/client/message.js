@@ -18,6 +18,7 @@ import { decoded } from "./payloads.js";
  * @property {Record<string, Lane | undefined>} lanes The lanes beside the text, by their names.
  */
 /** @typedef {{count: number, lastSequence: number, lastSender: string, lastTime: number}} Summary */
+/** @typedef {{text: string, value: string}} Button */
 /** @typedef {Record<string, any>} Json An object as the server sends it. */
 
 export const PERSON = 1;
@@ -26,6 +27,8 @@ export const GROUP = 2;
 export const SYSTEM_UID = "____system";
 export const TEXT = 1;
 const STREAM_SETTING = 2;
+/** Maximum number of buttons of a message. When reached: the others are left out. */
+const BUTTONS_MAX = 12;
 
 export class Message {
   /** The sender's name for the message (client_msg_no). */
@@ -80,6 +83,22 @@ export class Message {
   get replyTo() {
     const sequence = Object(this.payload.reply).message_seq;
     return Number.isInteger(sequence) && sequence > 0 && sequence < 2 ** 32 ? sequence : 0;
+  }
+
+  /** @returns {Button[]} The answers that the message offers. */
+  get buttons() {
+    const { buttons } = this.payload;
+    return (Array.isArray(buttons) ? buttons.slice(0, BUTTONS_MAX) : [])
+      .map((one) => ({
+        text: stringOf(one?.text),
+        value: stringOf(one?.value) || stringOf(one?.text),
+      }))
+      .filter(({ text }) => text.trim());
+  }
+
+  /** The value of the button whose press has sent this message, or "". */
+  get pressed() {
+    return this.replyTo ? stringOf(this.payload.pressed) : "";
   }
 
   /** @param {string} uid */

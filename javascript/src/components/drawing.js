@@ -32,9 +32,10 @@ export function showIfChanged(parent, ...children) {
 /**
  * Let `parent` have exactly these children. Children that stay keep their focus.
  * @param {Element} parent
- * @param {Element[]} children
+ * @param {(Element | false | null | undefined | "")[]} parts Empty ones are left out.
  */
-export function arrange(parent, children) {
+export function arrange(parent, parts) {
+  const children = parts.filter((one) => !!one);
   const root = /** @type {ShadowRoot} */ (parent.getRootNode());
   const focused = /** @type {HTMLElement | null} */ (root.activeElement);
   // Old parts go first. Otherwise the parts behind them would move, and lose a click.

@@ -10,3 +10,15 @@
  */
 export const loaded = (ui, loading) =>
   loading.catch((cause) => Promise.reject(new Error(ui.say("notLoaded"), { cause })));
+
+/**
+ * Return a function that gives the module to `use`: at once if it is there, or else when it has come.
+ * @template Module
+ * @param {() => Promise<Module>} load
+ * @returns {(use: (module: Module) => unknown) => Promise<void>}
+ */
+export function onDemand(load) {
+  /** @type {Module | undefined} */
+  let module;
+  return async (use) => void (await use((module ??= await load())));
+}

@@ -1,6 +1,8 @@
 export class Unread {
     get count(): number;
     get isMentioned(): boolean;
+    /** No message before this sequence is unread. 0 if all are read. */
+    get first(): number;
     /** @param {import("../message.js").Json} row A row of the overview. */
     takeRow(row: import("../message.js").Json): void;
     /**

@@ -18,6 +18,8 @@ export class Thread {
     get isFollowed(): boolean;
     /** True if the user follows the thread, and has not read a reply. */
     get isUnread(): boolean;
+    /** @returns {number} The unread replies begin at this sequence. 0 if all are read. */
+    get firstUnread(): number;
     /** True if an unread reply mentions the user. */
     get isMentioned(): boolean;
     /** Follow the thread, or leave it. */
@@ -38,8 +40,11 @@ export class Thread {
     /** @param {number} sequence Afterwards an open thread has this reply and those around it. */
     jumpTo(sequence: number): Promise<void>;
     showNewest(): void;
-    /** Mark the replies as read. This does nothing if all are marked, so each drawing can call it. */
-    markRead(): void;
+    /**
+     * Mark the replies as read. This does nothing if all are marked, so each drawing can call it.
+     * @param {Message} [upTo] The replies after this one stay unread.
+     */
+    markRead(upTo?: Message): void;
     /**
      * Put a reply into the outbox, and return it.
      * @param {string | import("../message.js").Payload} content

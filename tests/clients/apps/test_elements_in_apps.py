@@ -105,7 +105,9 @@ def project(tmp_path_factory):
     run(source, "git", "-c", "user.name=a", "-c", "user.email=a@localhost", "commit", "-m", "All")
     shutil.copytree(Path(__file__).parent, folder, dirs_exist_ok=True)
     (folder / "package.json").write_text('{"type": "module"}')
-    run(folder, "npm", "install", "--offline", "--no-audit", f"git+{source.as_uri()}")
+    library = ROOT / "javascript/node_modules/linkify-it"  # It stands in for the registry.
+    options = ("--offline", "--no-audit", "--ignore-scripts")
+    run(folder, "npm", "install", *options, library, f"git+{source.as_uri()}")
     for name in ("react", "react-dom", "vue", "@types"):
         (folder / "node_modules" / name).symlink_to(TESTS / "clients/node_modules" / name)
     return folder

@@ -278,7 +278,8 @@ USER_CALLS = {
     "/channel/member_search": Place(1, "talker", lambda scene: {"text": "a"}),
     **_each(
         Place(1, "sender"),
-        "/messages /message /message/byclientmsgno /message/eventsync /message/receipts",
+        """/messages /message /message/byclientmsgno /message/eventsync /message/receipts
+        /message/reactions""",
     ),
     **_each(
         Place(1, "admin"),

@@ -1,4 +1,4 @@
-"""Reads the feed of a channel's changes, and its pins."""
+"""Reads the feed of a channel's changes, its pins, and who has reacted."""
 
 from __future__ import annotations
 
@@ -15,11 +15,14 @@ from zmqim.chat.features.changes.model import (
     ChangesQuery,
     Cursor,
     PinsQuery,
+    Reactors,
+    ReactorsQuery,
 )
 from zmqim.chat.features.history.rows import is_deleted, size_of_messages
 from zmqim.chat.features.messages.model import MessageRow, MessagesFound, StreamView
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.blocked import HASH_BYTES, is_blocked
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of
 from zmqim.limits import PULL_BYTES_MAX
@@ -35,6 +38,21 @@ def read_pins(state: Tables, query: PinsQuery, hlc: int) -> MessagesFound:
     # If the streams are too large, the last messages come without theirs.
     streams = reader.with_streams(shown, WITH_SNAPSHOTS)[1]
     return MessagesFound(shown, streams=streams, epoch=state.changes.epoch)
+
+
+def read_reactors(state: Tables, query: ReactorsQuery, hlc: int) -> Reactors:
+    """Return a page of the users who have reacted, without blocked ones. A removed member gets
+    none."""
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    reader = Reader(state, channel, query.login_uid, hlc, False, query.blocked)
+    message = None if reader.is_removed else reader.message(query.sequence)
+    if message is None or is_deleted(message):
+        return Reactors({})
+    # With a row more for each block, the page is full however many of them have reacted.
+    count = query.limit + 1 + len(reader.blocks) // HASH_BYTES
+    found = state.changes.emojis_by_user(channel.chan16, query.sequence, count, query.after)
+    uids = [uid for uid in found if uid == reader.uid or not is_blocked(reader.blocks, uid)]
+    return Reactors({uid: found[uid] for uid in uids[: query.limit]}, len(uids) > query.limit)
 
 
 def read_changes(state: Tables, query: ChangesQuery, hlc: int) -> ChangesPage:
@@ -81,4 +99,8 @@ def _needs_reset(reader: Reader, start: Cursor, end: Cursor) -> bool:
     return erased is None or any(state.senders.last(channel, uid) for uid in erased)
 
 
-ANSWERS: Final[QueryRules] = {ChangesQuery: read_changes, PinsQuery: read_pins}
+ANSWERS: Final[QueryRules] = {
+    ChangesQuery: read_changes,
+    PinsQuery: read_pins,
+    ReactorsQuery: read_reactors,
+}

@@ -28,6 +28,7 @@ HIDDEN_REACTIONS_MAX = 2_000
 When reached: further messages show all their reactions."""
 REACTIONS_KEY: Final = encode("reactions")
 """Each encoded `MessageRow` with reactions has these bytes."""
+HASH_BYTES: Final = 8
 _PERSON: Final = int(ChannelType.PERSON)
 
 

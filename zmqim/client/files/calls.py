@@ -85,6 +85,8 @@ class FileCalls(ABC):
                 payload[field] = copy["url"]
         if message.thread_seq:  # In any other message, `thread` is a field of the app.
             payload.pop("thread", None)
+        if message.buttons:  # A press would answer the user who has forwarded the message.
+            del payload["buttons"]
         return {name: value for name, value in payload.items() if name not in ("reply", "mention")}
 
     async def download(

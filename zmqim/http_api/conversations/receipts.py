@@ -6,15 +6,14 @@ from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 
-from zmqim.chat.features.messages.model import DELETED_FLAG, MessagesBy, decode_send
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
-from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import LoginUid, MessageId, OptionalText, Text, TypeNumber, about
 from zmqim.http_api.conversations.positions import positions_of_members
 from zmqim.http_api.partitions.names import channel_read_by
+from zmqim.http_api.partitions.undeleted import undeleted_message
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 
@@ -75,19 +74,11 @@ async def message_receipts(data: ReceiptsRequest, caller: GivenCaller) -> Receip
     """List who has read a message. Each member has one position in a channel, which
     /conversations/clearUnread moves."""
     channel = data.channel_type, channel_read_by(data.channel_type, data.channel_id, data.login_uid)
-    query = MessagesBy(*channel, data.login_uid, message_ids=[data.message_id])
-    found = await caller.read(query)
-    message = decode_send(found.messages[0].operation) if found.messages else None
-    if message is None or message.flags & DELETED_FLAG:
-        raise Problem(
-            404,
-            "message_not_found",
-            f"the channel has no message {data.message_id}",
-            hint="check the channel and login_uid; a deleted message has no receipts",
-        )
-    sequence = found.messages[0].sequence
+    sequence, sender = await undeleted_message(
+        caller, channel, data.login_uid, data.message_id, "receipts"
+    )
     positions = await positions_of_members(caller, channel, sequence)
-    positions.pop(message.from_uid, None)
+    positions.pop(sender, None)
     readers = [uid for uid, one in positions.items() if one.read >= sequence]
     following = sorted(uid for uid in readers if uid > data.cursor)
     page = following[: min(data.limit or READERS_PAGE, READERS_PAGE_MAX)]

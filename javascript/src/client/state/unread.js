@@ -2,7 +2,7 @@
 
 export class Unread {
   /** The server's count up to the sequence `last`. */
-  #counted = { count: 0, last: 0, mention: 0 };
+  #counted = { count: 0, last: 0, mention: 0, read: 0 };
   /** @type {Map<number, boolean>} Later unread messages, and whether each mentions the user. */
   #pushed = new Map();
   /** A read position that the server's count does not have yet, or 0. */
@@ -19,10 +19,17 @@ export class Unread {
     return this.#counted.mention > this.#read || [...this.#pushed.values()].includes(true);
   }
 
+  /** No message before this sequence is unread. 0 if all are read. */
+  get first() {
+    const { count, last, read } = this.#counted;
+    if (count && last > this.#read) return Math.max(read, this.#read) + 1;
+    return this.#pushed.size ? [...this.#pushed.keys()].reduce((a, b) => Math.min(a, b)) : 0;
+  }
+
   /** @param {import("../message.js").Json} row A row of the overview. */
   takeRow(row) {
     const last = row.last_msg_seq;
-    this.#counted = { count: row.unread, last, mention: row.mention_seq };
+    this.#counted = { count: row.unread, last, mention: row.mention_seq, read: row.read_seq ?? 0 };
     if (row.read_seq >= this.#read) this.#read = 0;
     this.#forgetUpTo(last);
   }

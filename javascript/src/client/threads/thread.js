@@ -51,6 +51,14 @@ export class Thread {
     return this.#has("unread");
   }
 
+  /** @returns {number} The unread replies begin at this sequence. 0 if all are read. */
+  get firstUnread() {
+    if (!this.isUnread) return 0;
+    const { badges, threadMarks } = this.#room;
+    const root = this.sequence;
+    return Math.max(root, badges.readTo(root), threadMarks.seenTo(root)) + 1;
+  }
+
   /** True if an unread reply mentions the user. */
   get isMentioned() {
     return this.#has("mentioned");
@@ -137,14 +145,23 @@ export class Thread {
     this.#replies.showNewest();
   }
 
-  /** Mark the replies as read. This does nothing if all are marked, so each drawing can call it. */
-  markRead() {
+  /**
+   * Mark the replies as read. This does nothing if all are marked, so each drawing can call it.
+   * @param {Message} [upTo] The replies after this one stay unread.
+   */
+  markRead(upTo) {
     if (!this.isUnread || this.#session.connection.state === "asleep") return;
     const { timeline, history, row, threadMarks } = this.#room;
     const { isOpen, isLoaded, stored, root, completeTo } = this.#replies;
+    const end = upTo?.sequence || Infinity;
+    if (end < this.firstUnread) return;
     /** @param {number} sequence */
     const mark = (sequence, seenTo = sequence) =>
-      threadMarks.add({ thread: this.sequence, sequence, seenTo });
+      threadMarks.add({
+        thread: this.sequence,
+        sequence: Math.min(sequence, end),
+        seenTo: Math.min(seenTo, end),
+      });
     if (!isOpen || isLoaded) return mark(Math.max(timeline.lastSequence, row.last_msg_seq));
     // The user cannot have seen the replies in a gap. The root's summary tells if there is one.
     const { count, lastSequence: last = 0 } = root?.thread ?? {};

@@ -7,7 +7,7 @@ import { ClientElement } from "./client_element.js";
 /** @import { Message } from "../../client/message.js" */
 /** @import { Lookup } from "../texts/lookup.js" */
 /** @import { Problem } from "./problems.js" */
-/** @import { People, Renderer } from "./types.js" */
+/** @import { MessageMenu, People, Renderer } from "./types.js" */
 
 export class TalkElement extends ClientElement {
   constructor() {
@@ -20,6 +20,8 @@ export class TalkElement extends ClientElement {
     this.usesMarkdown;
     /** @type {People | undefined} */
     this.people;
+    /** @type {MessageMenu | undefined} */
+    this.messageMenu;
     /** @type {boolean | undefined} The browser's Back button leaves a conversation, a thread or a picture. */
     this.backButton;
   }
@@ -56,4 +58,10 @@ export class TalkElement extends ClientElement {
 }
 
 ClientElement.addAttributes(TalkElement, { backButton: Boolean });
-ClientElement.addProperties(TalkElement, ["renderers", "markdown", "usesMarkdown", "people"]);
+ClientElement.addProperties(TalkElement, [
+  "renderers",
+  "markdown",
+  "usesMarkdown",
+  "people",
+  "messageMenu",
+]);

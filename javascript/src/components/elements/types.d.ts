@@ -25,6 +25,19 @@ export interface People {
   isOffered?(uid: string): boolean;
 }
 
+/** An entry of a message's menu. The built-in entries "react" and "readers" have only a name. */
+export interface MenuEntry {
+  name?: string;
+  text?: string;
+  run?: () => unknown;
+}
+
+/** Return the entries of a message's menu. It gets the built-in ones. */
+export type MessageMenu = (
+  entries: MenuEntry[],
+  about: { message: Message; conversation: Conversation },
+) => MenuEntry[] | undefined;
+
 export interface ElementEvents {
   "zmqim-open": CustomEvent<{ conversation: Conversation | null; thread: Thread | null }>;
   "zmqim-unread": CustomEvent<{ count: number }>;
@@ -68,6 +81,7 @@ export class TalkElement extends ClientElement {
   people?: People;
   /** The browser's Back button leaves a conversation, a thread or a picture. */
   backButton?: boolean;
+  messageMenu?: MessageMenu;
   /** Write a text into the message field, at the caret. */
   insertText(text: string): void;
 }

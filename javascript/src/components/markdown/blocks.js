@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Reads Markdown line by line, and builds its blocks: paragraphs, headings, code, quotes, lists and
 // tables. The rules follow CommonMark and GitHub's tables.
 //
@@ -7,6 +6,14 @@
 
 import { element } from "../../elements.js";
 import { inlineNodes } from "./inline.js";
+
+/** @typedef {{copyLabel: string, copy: (code: string) => unknown}} Options */
+/** @typedef {{node: HTMLElement, mark?: string, indent?: number}} Container A quote has only its node. */
+/** @typedef {{kind: "paragraph", node: HTMLElement, before: string, line: string}} Paragraph */
+/** @typedef {{kind: "indented"} | {kind: "fenced", fence: string, indent: number}} CodeStart */
+/** @typedef {CodeStart & {node: HTMLElement, gap: string}} Code */
+/** @typedef {(string | null)[]} Alignments The class of each column. */
+/** @typedef {{kind: "table", node: HTMLElement, alignments: Alignments}} Table */
 
 /** Maximum depth of quotes and lists. When reached: further marks are text. */
 const DEPTH_MAX = 12;
@@ -18,44 +25,57 @@ const ITEM = /^(?:[-+*]|(\d{1,9})[.)])(?=[ \t]|$)/;
 const RULE = /^(?:-{3,}|\*{3,}|_{3,})$/;
 const UNDERLINE = /^(?:=+|-+)$/;
 const COLUMN = /^(:?)-+(:?)$/;
+/** @type {Record<string, string>} */
 const ALIGNMENTS = { ":-": "md-left", "-:": "md-right", ":-:": "md-center" };
 
 export class Blocks {
   #root;
   #options;
-  /** The open containers, outermost first: { node } for a quote, { node, mark, indent } for an item. */
+  /** @type {Container[]} The open containers, outermost first. */
   #containers = [];
-  /** A leaf is replaced and never changed, so that the end of a preview can restore it. */
+  /** @type {Paragraph | Code | Table | null} A leaf is replaced and never changed, so that the end of a preview can restore it. */
   #leaf = null;
-  /** During a preview, the functions that take it back. */
+  /** @type {(() => unknown)[] | null} During a preview, the functions that take it back. */
   #undo = null;
-  /** What each paragraph shows now. */
+  /** @type {WeakMap<Node, {text: string, isStreaming: boolean}>} What each paragraph shows now. */
   #drawn = new WeakMap();
   #isStreaming = false;
 
+  /**
+   * @param {HTMLElement} root
+   * @param {Options} options
+   */
   constructor(root, options) {
     this.#root = root;
     this.#options = options;
   }
 
-  /** Show the last line of the text, until `undoPreview`. */
+  /**
+   * Show the last line of the text, until `undoPreview`.
+   * @param {string} line
+   * @param {boolean} isStreaming
+   */
   preview(line, isStreaming) {
     const [containers, leaf] = [[...this.#containers], this.#leaf];
     this.#undo = [() => ([this.#containers, this.#leaf] = [containers, leaf])];
     this.#isStreaming = isStreaming;
     if (line) this.read(line);
     // The row of dashes that proves a table has not come yet.
-    if (isStreaming && this.#leaf?.line?.startsWith("|"))
-      this.#startTable(cellsOf(this.#leaf.line).map(() => null));
+    if (isStreaming && this.#leaf?.kind === "paragraph" && this.#leaf.line.startsWith("|"))
+      this.#startTable(
+        this.#leaf,
+        cellsOf(this.#leaf.line).map(() => null),
+      );
     this.#drawParagraph(isStreaming);
     this.#isStreaming = false;
   }
 
   undoPreview() {
-    while (this.#undo?.length) this.#undo.pop()();
+    while (this.#undo?.length) this.#undo.pop()?.();
     this.#undo = null;
   }
 
+  /** @param {string} line */
   read(line) {
     let rest = line.endsWith("\r") ? line.slice(0, -1) : line;
     let depth = 0;
@@ -70,7 +90,10 @@ export class Blocks {
     this.#readLeaf(rest, depth);
   }
 
-  /** Return true if the line belongs to open code, or makes a table or a heading of a paragraph. */
+  /**
+   * Return true if the line belongs to open code, or makes a table or a heading of a paragraph.
+   * @param {string} line
+   */
   #continueLeaf(line) {
     const leaf = this.#leaf;
     const text = line.trim();
@@ -79,18 +102,18 @@ export class Blocks {
       const isEnd =
         !isIndented && text.startsWith(leaf.fence) && text === leaf.fence[0].repeat(text.length);
       if (isEnd) this.#leaf = null;
-      else this.#addCode(dedent(line, leaf.indent));
+      else this.#addCode(leaf, dedent(line, leaf.indent));
       return true;
     }
     if (leaf?.kind === "indented") {
       // Empty lines count only if more code follows.
       if (!text) this.#leaf = { ...leaf, gap: `${leaf.gap}\n` };
-      else if (isIndented) this.#addCode(dedent(line, CODE_INDENT));
+      else if (isIndented) this.#addCode(leaf, dedent(line, CODE_INDENT));
       return !text || isIndented;
     }
     if (leaf?.kind !== "paragraph" || isIndented) return false;
     if (UNDERLINE.test(text)) {
-      this.#removeParagraph();
+      this.#removeParagraph(leaf);
       this.#addHeading(text[0] === "=" ? 1 : 2, leaf.before + leaf.line);
       return true;
     }
@@ -98,11 +121,18 @@ export class Blocks {
     const isTable =
       columns.length && columns.every(Boolean) && leaf.line.includes("|") && !ITEM.test(text);
     if (!isTable || columns.length !== cellsOf(leaf.line).length) return false;
-    this.#startTable(columns.map(([, left, right]) => ALIGNMENTS[`${left}-${right}`]));
+    this.#startTable(
+      leaf,
+      columns.map((one) => one && ALIGNMENTS[`${one[1]}-${one[2]}`]),
+    );
     return true;
   }
 
-  /** Open a quote or an item if the line begins one. Return the rest of the line, or null. */
+  /**
+   * Open a quote or an item if the line begins one. Return the rest of the line, or null.
+   * @param {string} line
+   * @param {number} depth
+   */
   #startContainer(line, depth) {
     const indent = indentOf(line);
     const text = dedent(line, indent);
@@ -124,9 +154,8 @@ export class Blocks {
     this.#close(depth);
     const start = Number(number ?? 1) === 1 ? null : Number(number);
     const list =
-      previous?.mark === mark
-        ? previous.node.parentNode
-        : this.#add(element(number ? "ol" : "ul", { start }));
+      (previous?.mark === mark && previous.node.parentElement) ||
+      this.#add(element(number ? "ol" : "ul", { start }));
     const gap = isEmpty || indentOf(rest) > CODE_INDENT ? 1 : indentOf(rest);
     this.#containers.push({
       node: this.#add(element("li"), list),
@@ -136,6 +165,10 @@ export class Blocks {
     return dedent(rest, gap);
   }
 
+  /**
+   * @param {string} line
+   * @param {number} depth
+   */
   #readLeaf(line, depth) {
     const leaf = this.#leaf;
     const text = line.trim();
@@ -155,8 +188,7 @@ export class Blocks {
     this.#close(depth);
     if (!text) return;
     if (isIndented) {
-      this.#startCode({ kind: "indented" }, "");
-      this.#addCode(dedent(line, CODE_INDENT));
+      this.#addCode(this.#startCode({ kind: "indented" }, ""), dedent(line, CODE_INDENT));
     } else if (fence) {
       const [language] = (fence[2] ?? fence[4]).trim().split(/\s/, 1);
       this.#startCode({ kind: "fenced", fence: fence[1] ?? fence[3], indent }, language);
@@ -166,19 +198,27 @@ export class Blocks {
     else this.#leaf = { kind: "paragraph", node: this.#add(element("p")), before: "", line: text };
   }
 
-  /** End the leaf, and the containers from `depth` on. */
+  /**
+   * End the leaf, and the containers from `depth` on.
+   * @param {number} depth
+   */
   #close(depth) {
     this.#drawParagraph(false);
     this.#leaf = null;
     this.#containers.length = depth;
   }
 
+  /**
+   * @template {ChildNode} Added
+   * @param {Added} node
+   */
   #add(node, parent = this.#containers.at(-1)?.node ?? this.#root) {
     parent.append(node);
     this.#undo?.push(() => node.remove());
     return node;
   }
 
+  /** @param {boolean} isStreaming */
   #drawParagraph(isStreaming) {
     if (this.#leaf?.kind !== "paragraph") return;
     const { node, before, line } = this.#leaf;
@@ -189,15 +229,19 @@ export class Blocks {
     node.replaceChildren(inlineNodes(text, isStreaming));
   }
 
-  #removeParagraph() {
-    const { node } = this.#leaf;
+  /** @param {Paragraph} paragraph */
+  #removeParagraph({ node }) {
     const parent = node.parentNode;
     node.remove();
-    this.#undo?.push(() => parent.append(node));
+    this.#undo?.push(() => parent?.append(node));
     this.#leaf = null;
   }
 
-  /** A real heading would put a stranger's text into the outline of the app's page. */
+  /**
+   * A real heading would put a stranger's text into the outline of the app's page.
+   * @param {number} level
+   * @param {string} text
+   */
   #addHeading(level, text) {
     this.#add(
       element(
@@ -208,6 +252,11 @@ export class Blocks {
     );
   }
 
+  /**
+   * @param {CodeStart} leaf
+   * @param {string} language
+   * @returns {Code}
+   */
   #startCode(leaf, language) {
     const { copyLabel, copy } = this.#options;
     const node = element("code");
@@ -221,28 +270,42 @@ export class Blocks {
     this.#add(
       element("div", { class: "md-code" }, bar, element("pre", { dir: "ltr", tabindex: 0 }, node)),
     );
-    this.#leaf = { ...leaf, node, gap: "" };
+    return (this.#leaf = { ...leaf, node, gap: "" });
   }
 
-  #addCode(line) {
-    this.#add(document.createTextNode(this.#leaf.gap + line), this.#leaf.node);
-    this.#leaf = { ...this.#leaf, gap: "\n" };
+  /**
+   * @param {Code} leaf
+   * @param {string} line
+   */
+  #addCode(leaf, line) {
+    this.#add(document.createTextNode(leaf.gap + line), leaf.node);
+    this.#leaf = { ...leaf, gap: "\n" };
   }
 
-  /** Make the last line of the paragraph the head of a table. */
-  #startTable(alignments) {
-    const { before, line } = this.#leaf;
+  /**
+   * Make the last line of the paragraph the head of a table.
+   * @param {Paragraph} leaf
+   * @param {Alignments} alignments
+   */
+  #startTable(leaf, alignments) {
+    const { before, line } = leaf;
     if (before) {
-      this.#leaf = { ...this.#leaf, before: before.slice(0, -1), line: "" };
+      this.#leaf = { ...leaf, before: before.slice(0, -1), line: "" };
       this.#drawParagraph(false);
-    } else this.#removeParagraph();
+    } else this.#removeParagraph(leaf);
     const [head, node] = [element("thead"), element("tbody")];
     this.#add(element("div", { class: "md-table", tabindex: 0 }, element("table", {}, head, node)));
     this.#addRow(head, "th", line, alignments);
     this.#leaf = { kind: "table", node, alignments };
   }
 
-  /** A short row gets no empty cells. Otherwise a text of n letters could ask for n² cells. */
+  /**
+   * A short row gets no empty cells. Otherwise a text of n letters could ask for n² cells.
+   * @param {HTMLElement} section
+   * @param {"th" | "td"} tag
+   * @param {string} line
+   * @param {Alignments} alignments
+   */
   #addRow(section, tag, line, alignments) {
     const row = element("tr");
     const cells = cellsOf(line).slice(0, alignments.length);
@@ -255,7 +318,11 @@ export class Blocks {
   }
 }
 
-/** Return the line without the mark or the indent of a container, or null if the line ends it. */
+/**
+ * Return the line without the mark or the indent of a container, or null if the line ends it.
+ * @param {Container} container
+ * @param {string} line
+ */
 function within({ indent }, line) {
   const found = indentOf(line);
   if (indent) return found >= indent || !line.trim() ? dedent(line, indent) : null;
@@ -263,23 +330,31 @@ function within({ indent }, line) {
   return found < CODE_INDENT && text[0] === ">" ? dedent(text.slice(1), 1) : null;
 }
 
+/** @param {string} text */
 const isRule = (text) => RULE.test(text.replace(/[ \t]/g, ""));
 
+/** @param {string} letter */
 const widthOf = (letter) => (letter === " " ? 1 : letter === "\t" ? CODE_INDENT : 0);
 
+/** @param {string} line */
 function indentOf(line) {
   let columns = 0;
   for (let at = 0; widthOf(line[at]); at += 1) columns += widthOf(line[at]);
   return columns;
 }
 
-/** Return the line with an indent that is smaller by up to `columns`. */
+/**
+ * Return the line with an indent that is smaller by up to `columns`.
+ * @param {string} line
+ * @param {number} columns
+ */
 function dedent(line, columns) {
   let at = 0;
   for (; columns > 0 && widthOf(line[at]); at += 1) columns -= widthOf(line[at]);
   return line.slice(at);
 }
 
+/** @param {string} line */
 function cellsOf(line) {
   const cells = [""];
   for (const [part] of line.matchAll(/\\\|?|\||[^\\|]+/g)) {

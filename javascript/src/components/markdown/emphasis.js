@@ -1,12 +1,28 @@
-// @ts-nocheck
 // Decides which runs of `*`, `_` and `~` are emphasis, by the rules of CommonMark 0.31.
+
+/**
+ * @typedef {object} Run
+ * @property {string} text
+ * @property {string} mark
+ * @property {number} length
+ * @property {boolean} canOpen
+ * @property {boolean} canClose
+ * @property {("s" | "strong" | "em")[]} opens
+ * @property {number} closeCount
+ */
 
 const SPACE = /\s/;
 const PUNCTUATION = /[\p{P}\p{S}]/u;
 /** These scripts have no spaces. By CommonMark's rules, `**注意：**这里` would show its stars. */
 const WITHOUT_SPACES = /[\p{sc=Han}\p{sc=Hiragana}\p{sc=Katakana}\p{sc=Hangul}]/u;
 
-/** Return the piece for the run from `start` to `end`. Its `text` has the marks that stay unused. */
+/**
+ * Return the piece for the run from `start` to `end`. Its `text` has the marks that stay unused.
+ * @param {string} text
+ * @param {number} start
+ * @param {number} end
+ * @returns {Run}
+ */
 export function runAt(text, start, end) {
   const before = [...text.slice(Math.max(0, start - 2), start)].at(-1) ?? " ";
   const [after = " "] = text.slice(end, end + 2);
@@ -26,10 +42,15 @@ export function runAt(text, start, end) {
   };
 }
 
-/** Note in each run the tags that it opens, innermost first, and how many it closes. */
+/**
+ * Note in each run the tags that it opens, innermost first, and how many it closes.
+ * @param {Run[]} runs
+ * @param {boolean} isStreaming
+ */
 export function pairRuns(runs, isStreaming) {
+  /** @type {Run[]} */
   const openers = [];
-  /** For each kind of closer, the openers below this index are known not to fit. */
+  /** @type {Map<string, number>} For each kind of closer, the openers below this index are known not to fit. */
   const floors = new Map();
   for (const run of runs) {
     const kind = `${run.mark}${run.canOpen}${run.length % 3}`;
@@ -55,6 +76,10 @@ export function pairRuns(runs, isStreaming) {
   }
 }
 
+/**
+ * @param {string} inner
+ * @param {string} outer
+ */
 function touchesWord(inner, outer) {
   if (SPACE.test(inner)) return false;
   return (
@@ -65,16 +90,25 @@ function touchesWord(inner, outer) {
   );
 }
 
+/** @param {Run} run */
 const hasMarks = ({ text, mark }) => text.length >= (mark === "~" ? 2 : 1);
 
-/** The rule of three keeps the inner stars of `*a**b**c*` together. */
+/**
+ * The rule of three keeps the inner stars of `*a**b**c*` together.
+ * @param {Run} opener
+ * @param {Run} closer
+ */
 function fits(opener, closer) {
   if (opener.mark !== closer.mark) return false;
   const isAmbiguous = opener.mark !== "~" && (opener.canClose || closer.canOpen);
   return !isAmbiguous || (opener.length + closer.length) % 3 !== 0 || closer.length % 3 === 0;
 }
 
-/** Let a run open one tag with up to `countMax` marks. Return the number of marks used. */
+/**
+ * Let a run open one tag with up to `countMax` marks. Return the number of marks used.
+ * @param {Run} run
+ * @param {number} countMax
+ */
 function open(run, countMax) {
   const count = Math.min(2, countMax, run.text.length);
   run.opens.push(run.mark === "~" ? "s" : count === 2 ? "strong" : "em");

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Shows the Markdown that assistants write, also while it streams.
 //
 // The text is a stranger's. So this folder builds nodes and never HTML, loads no picture, links
@@ -20,7 +19,10 @@ export class Markdown {
   /** The whole lines that `#blocks` has read for good. */
   #read = "";
 
-  /** A block of code gets a button with the text `copyLabel`. A click calls `copy(code)`. */
+  /**
+   * A block of code gets a button with the text `copyLabel`. A click calls `copy(code)`.
+   * @param {import("./blocks.js").Options} options
+   */
   constructor({ copyLabel, copy }) {
     this.#options = { copyLabel, copy };
     this.#blocks = new Blocks(this.node, this.#options);
@@ -29,6 +31,7 @@ export class Markdown {
   /**
    * Show `text`, and return the node. While `isStreaming`, marks that are still open count as closed.
    * If the text has only grown, all nodes stay, except those of the last line and its paragraph.
+   * @param {string} text
    */
   show(text, { isStreaming = false } = {}) {
     // With dir="auto", Chromium needs time for each new child that grows with the number of children.
@@ -40,7 +43,7 @@ export class Markdown {
       this.#read = "";
     }
     const lines = text.slice(this.#read.length).split("\n");
-    const last = lines.pop();
+    const last = lines.pop() ?? "";
     for (const line of lines) this.#blocks.read(line);
     this.#read = text.slice(0, text.length - last.length);
     this.#blocks.preview(isStreaming && ONLY_MARKS.test(last) ? "" : last, isStreaming);

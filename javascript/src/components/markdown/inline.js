@@ -1,16 +1,20 @@
-// @ts-nocheck
 // Builds the nodes of one paragraph, heading or cell: emphasis, code, links and line breaks.
 //
 // A scan cuts the text into pieces. A piece is a text, a node, a run of `*`, `_` or `~`, or one end
 // of a link. Runs learn which tags they open and close. A second pass nests the pieces.
 
 import { element } from "../../elements.js";
+import { SCHEME, webAddress } from "./addresses.js";
 import { pairRuns, runAt } from "./emphasis.js";
+
+/** @import { Run } from "./emphasis.js" */
+
+/** @typedef {{node?: Node, address?: URL | null, opensLink?: URL, closesLink?: boolean}} Content */
+/** @typedef {Content & Partial<Run>} Piece */
 
 /** Maximum depth of emphasis and links. When reached: deeper text gets no element of its own. */
 const DEPTH_MAX = 12;
 
-const SCHEME = /^https?:\/\//i;
 const MARK =
   /\\[!-/:-@[-`{-~\n]|\n|<br ?\/?>|`+|\*+|_+|~{2,}|!?\[|\]|<https?:\/\/[^\s<>]+>|\bhttps?:\/\/|&#?\w{1,8};/gi;
 /** The address and the title behind a label. An address may have one level of parentheses. */
@@ -38,7 +42,11 @@ const ENTITIES = new Map(
   }),
 );
 
-/** Return a fragment. While `isStreaming`, the end of the text closes all open marks. */
+/**
+ * Return a fragment. While `isStreaming`, the end of the text closes all open marks.
+ * @param {string} text
+ * @param {boolean} isStreaming
+ */
 export function inlineNodes(text, isStreaming) {
   // Marks at the end may be half of a longer mark.
   let end = text.length;
@@ -47,17 +55,22 @@ export function inlineNodes(text, isStreaming) {
 }
 
 class Scan {
+  /** @type {Piece[]} */
   pieces = [];
   #text;
   #isStreaming;
   #at = 0;
-  /** The runs that no link has enclosed yet. */
+  /** @type {Run[]} The runs that no link has enclosed yet. */
   #runs = [];
-  /** The open brackets: { piece, runCount }. */
+  /** @type {{piece: Piece, runCount: number}[]} The open brackets. */
   #brackets = [];
-  /** For each length, the places of the runs of backticks that lie ahead, the nearest last. */
+  /** @type {Map<number, number[]>} For each length, the places of the runs of backticks that lie ahead, the nearest last. */
   #backticks = new Map();
 
+  /**
+   * @param {string} text
+   * @param {boolean} isStreaming
+   */
   constructor(text, isStreaming) {
     this.#text = text;
     this.#isStreaming = isStreaming;
@@ -66,7 +79,7 @@ class Scan {
       index,
     } of [...text.matchAll(/`+/g)].reverse()) {
       if (!this.#backticks.has(length)) this.#backticks.set(length, []);
-      this.#backticks.get(length).push(index);
+      this.#backticks.get(length)?.push(index);
     }
     for (let mark; (mark = this.#match(MARK));) {
       this.pieces.push({ text: text.slice(this.#at, mark.index) });
@@ -77,11 +90,16 @@ class Scan {
     pairRuns(this.#runs, isStreaming);
   }
 
+  /** @param {RegExp} pattern */
   #match(pattern) {
     pattern.lastIndex = this.#at;
     return pattern.exec(this.#text);
   }
 
+  /**
+   * @param {string} mark
+   * @returns {Piece}
+   */
   #pieceFor(mark) {
     if (mark.endsWith("\n") || /^<b/i.test(mark)) return { node: element("br") };
     switch (mark[0]) {
@@ -98,20 +116,21 @@ class Scan {
       case "!":
       case "[":
         this.#brackets.push({ piece: { text: mark }, runCount: this.#runs.length });
-        return this.#brackets.at(-1).piece;
+        return this.#brackets[this.#brackets.length - 1].piece;
       case "*":
       case "_":
       case "~":
         this.#runs.push(runAt(this.#text, this.#at - mark.length, this.#at));
-        return this.#runs.at(-1);
+        return this.#runs[this.#runs.length - 1];
       default:
         return this.#bareAddress(mark);
     }
   }
 
+  /** @param {string} mark */
   #code(mark) {
     const places = this.#backticks.get(mark.length) ?? [];
-    while (places.at(-1) < this.#at) places.pop();
+    while (places[places.length - 1] < this.#at) places.pop();
     if (!places.length && !this.#isStreaming) return { text: mark };
     const end = places.pop() ?? this.#text.length;
     const code = this.#text.slice(this.#at, end).replaceAll("\n", " ");
@@ -122,10 +141,10 @@ class Scan {
 
   /** A picture becomes a link too: its address could carry the conversation to a stranger. */
   #closeBracket() {
-    const { piece, runCount } = this.#brackets.pop() ?? {};
+    const { piece, runCount = 0 } = this.#brackets.pop() ?? {};
     const target = piece && this.#match(TARGET);
     const address = target && webAddress(unescaped(target[1] ?? target[2]));
-    if (address) {
+    if (piece && target && address) {
       this.#at += target[0].length;
       Object.assign(piece, { text: "", opensLink: address });
       pairRuns(this.#runs.splice(runCount), false);
@@ -138,8 +157,9 @@ class Scan {
     return { text: "" };
   }
 
+  /** @param {string} scheme */
   #bareAddress(scheme) {
-    const found = scheme + this.#match(ADDRESS)[0];
+    const found = scheme + (this.#match(ADDRESS)?.[0] ?? "");
     const start = this.#at - scheme.length;
     const mayGrow = this.#isStreaming && start + found.length === this.#text.length;
     // The punctuation behind an address belongs to the sentence.
@@ -153,16 +173,22 @@ class Scan {
   }
 }
 
-/** Return a fragment with the pieces inside the elements that they open and close. */
+/**
+ * Return a fragment with the pieces inside the elements that they open and close.
+ * @param {Piece[]} pieces
+ */
 function nest(pieces) {
   const fragment = document.createDocumentFragment();
-  /** The open elements. A level that gets no element repeats its parent. */
+  /** @type {ParentNode[]} The open elements. A level that gets no element repeats its parent. */
   const parents = [fragment];
+  /** @type {{node: HTMLElement, address: URL} | null} */
   let link = null;
+  /** @param {HTMLElement | null} node */
   const open = (node) => {
-    const parent = parents.at(-1);
+    const parent = parents[parents.length - 1];
     parents.push(node && parents.length <= DEPTH_MAX ? parent.appendChild(node) : parent);
   };
+  /** @param {URL} address */
   const openLink = (address) => {
     const node = link
       ? null
@@ -171,21 +197,27 @@ function nest(pieces) {
     if (node?.parentNode) link = { node, address };
   };
   const close = () => {
-    if (parents.pop() !== link?.node || parents.at(-1) === link.node) return;
+    const closed = parents.pop();
+    if (!link || closed !== link.node || parents.at(-1) === link.node) return;
     showHost(link.node, link.address);
     link = null;
   };
   for (const { text, node, address, opensLink, closesLink, opens = [], closeCount = 0 } of pieces) {
     for (let count = 0; count < closeCount; count += 1) close();
-    if (address || opensLink) openLink(address ?? opensLink);
-    if (node || text) parents.at(-1).append(node ?? text);
+    const [target, content] = [address ?? opensLink, node ?? text];
+    if (target) openLink(target);
+    if (content) parents[parents.length - 1].append(content);
     if (address || closesLink) close();
     for (const tag of opens.reverse()) open(element(tag));
   }
   return fragment;
 }
 
-/** A label can lie about its address. So the host follows, unless the label begins with it. */
+/**
+ * A label can lie about its address. So the host follows, unless the label begins with it.
+ * @param {HTMLElement} link
+ * @param {URL} address
+ */
 function showHost(link, { host, href }) {
   if (!link.textContent.trim()) link.replaceChildren(href);
   const [shown] = link.textContent.replace(SCHEME, "").split(/[/?#]/, 1);
@@ -193,12 +225,11 @@ function showHost(link, { host, href }) {
     link.after(element("span", { class: "md-host", dir: "ltr" }, ` (${host})`));
 }
 
-/** Return the URL, or null unless the text is an address with http or https. */
-const webAddress = (text) => (SCHEME.test(text) && URL.canParse(text) ? new URL(text) : null);
-
+/** @param {string} text */
 const unescaped = (text) =>
   text.replace(/\\([!-/:-@[-`{-~])|&#?\w{1,8};/g, (found, letter) => letter ?? letterOf(found));
 
+/** @param {string} entity */
 function letterOf(entity) {
   const name = entity.slice(1, -1);
   if (!/^#(?:\d+|x[\da-f]+)$/i.test(name)) return ENTITIES.get(name) ?? entity;

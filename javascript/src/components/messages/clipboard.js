@@ -1,9 +1,14 @@
-// @ts-nocheck
 // Copies a text to the clipboard.
 
 import { element } from "../../elements.js";
 
-/** Call this during a click. */
+/** @import { Context } from "../context.js" */
+
+/**
+ * Call this during a click.
+ * @param {Context} ui
+ * @param {string} text
+ */
 export async function copyText(ui, text) {
   const isCopied = navigator.clipboard
     ? await navigator.clipboard.writeText(text).then(
@@ -15,7 +20,11 @@ export async function copyText(ui, text) {
   else ui.toast(ui.say("notCopied"), "bad");
 }
 
-/** A page without HTTPS has no `navigator.clipboard`, as on a phone in a developer's network. */
+/**
+ * A page without HTTPS has no `navigator.clipboard`, as on a phone in a developer's network.
+ * @param {Context} ui
+ * @param {string} text
+ */
 function copySelection(ui, text) {
   const focused = ui.root.activeElement;
   const field = element("textarea", { class: "visually-hidden", readonly: true }, text);
@@ -23,6 +32,6 @@ function copySelection(ui, text) {
   field.select();
   const isCopied = document.execCommand("copy");
   field.remove();
-  focused?.focus();
+  if (focused instanceof HTMLElement) focused.focus();
   return isCopied;
 }

@@ -1,14 +1,19 @@
-// @ts-nocheck
 // The content of a message: a node of the app, a file, Markdown or plain text. Each node stays as
 // long as it can, so that a reaction neither stops a video nor ends a selection.
 
 import { element } from "../../elements.js";
 import { arrange } from "../drawing.js";
 import { Attachment } from "../files/attachment.js";
+import { prepareViewer } from "../files/viewer.js";
 import { Markdown } from "../markdown/index.js";
 import { copyText } from "./clipboard.js";
 import { withLinks } from "./links.js";
 import { describe, isNotice, usesMarkdown } from "./summaries.js";
+
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Actions } from "./actions.js" */
 
 const ONLY_EMOJI =
   /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(?:\u{200D}\p{Extended_Pictographic}\u{FE0F}?)*){1,3}$/u;
@@ -19,24 +24,36 @@ export class Content {
   #message;
   #actions;
   #shows = "";
+  /** @type {HTMLElement | null} */
   #node = null;
+  /** @type {Attachment | null} */
   #attachment = null;
+  /** @type {Markdown | null} */
   #markdown = null;
-  /** A node of the app lies outside of the shadow root, where the app's styles apply: { holder, slot }. */
+  /** @type {{holder: HTMLElement, slot: HTMLElement} | null} A node of the app lies outside of the shadow root, where the app's styles apply. */
   #slotted = null;
 
+  /**
+   * @param {Context} ui
+   * @param {Message} message
+   * @param {Actions} actions
+   */
   constructor(ui, message, actions) {
     this.#ui = ui;
     this.#message = message;
     this.#actions = actions;
   }
 
-  /** Return the element for the present state of the message. */
+  /**
+   * Return the element for the present state of the message.
+   * @param {Conversation} conversation
+   * @returns {HTMLElement}
+   */
   draw(conversation) {
     const { host, chat } = this.#ui;
     const message = this.#message;
     const { payload, stream, version, isDeleted } = message;
-    const renderer = Number.isInteger(payload.type) && host.renderers?.[payload.type];
+    const renderer = Number.isInteger(payload.type) && host.renderers?.[Number(payload.type)];
     const isMarkdown = usesMarkdown(this.#ui, message);
     const text =
       message.text || (stream || message.file ? "" : describe(this.#ui, message, chat.uid));
@@ -46,8 +63,9 @@ export class Content {
       this.#shows = shows;
       const own =
         (renderer && this.#ask(() => renderer(message, { chat, conversation }))) ||
-        (isMarkdown && host.markdown && this.#ask(() => host.markdown(text, message)));
+        (isMarkdown && host.markdown && this.#ask(() => host.markdown?.(text, message)));
       if (!own) this.end();
+      if (message.file?.kind === "picture") prepareViewer();
       this.#node = own
         ? this.#slot(own)
         : message.file
@@ -67,7 +85,10 @@ export class Content {
     this.#slotted = null;
   }
 
-  /** Any user may have written the payload, so one failing renderer must not stop the others. */
+  /**
+   * Any user may have written the payload, so one failing renderer must not stop the others.
+   * @param {() => Node | null | undefined} render
+   */
   #ask(render) {
     try {
       return render();
@@ -82,6 +103,7 @@ export class Content {
     }
   }
 
+  /** @param {Node} node */
   #slot(node) {
     if (!this.#slotted) {
       const name = `zmqim-content-${++slotCount}`;
@@ -93,6 +115,7 @@ export class Content {
     return slot;
   }
 
+  /** @param {string} text */
   #rich(text) {
     const ui = this.#ui;
     const isStreaming = Boolean(this.#message.stream?.isOpen);
@@ -101,11 +124,12 @@ export class Content {
       copy: (code) => copyText(ui, code),
     });
     const node = this.#markdown.show(text, { isStreaming });
-    const around = node.parentNode ?? element("div", { class: "text rich" });
-    arrange(around, [node, this.#caret()].filter(Boolean));
+    const around = node.parentElement ?? element("div", { class: "text rich" });
+    arrange(around, [node, this.#caret()]);
     return around;
   }
 
+  /** @param {string} text */
   #plain(text) {
     if (isNotice(this.#message)) return element("span", {}, text);
     const kind = `text ${ONLY_EMOJI.test(text) ? "emoji" : ""}`;

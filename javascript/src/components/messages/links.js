@@ -1,24 +1,30 @@
-// @ts-nocheck
-// Turns the web addresses in a text into links. Only http and https count, so no link runs a script.
+// Turns the addresses in a text into links. The first text that may have one loads the finder.
 
 import { element } from "../../elements.js";
+import { onDemand } from "../loading.js";
 
-/** An address ends at a space, a quote, an invisible character or Chinese punctuation. */
-const ADDRESS = /(https?:\/\/[^\s<>"“”\p{C}\u3000-\u303f\uff00-\uff65]{1,2000})/iu;
+const MAY_HAVE_LINK = /:\/\/|www\.|\S@\S/i;
+const withFinder = onDemand(() => import("./link_finder.js"));
 
-/** Return the parts of a text: strings and links. */
-export const withLinks = (text) =>
-  text.split(ADDRESS).flatMap((part, index) => (index % 2 ? linkAndRest(part) : part));
-
-function linkAndRest(text) {
-  // The punctuation behind an address belongs to the sentence.
-  const punctuation = text.includes("(") ? ".,;:!?'" : ".,;:!?')";
-  let end = text.length;
-  while (punctuation.includes(text[end - 1])) end -= 1;
-  const href = text.slice(0, end);
-  if (!URL.canParse(href)) return [text];
-  return [
-    element("a", { href, target: "_blank", rel: "noopener noreferrer" }, href),
-    text.slice(end),
-  ];
+/**
+ * Return a text with its links. Without a network, it may stay plain.
+ * @param {string} text
+ */
+export function withLinks(text) {
+  if (!MAY_HAVE_LINK.test(text)) return text;
+  const node = element("span", {}, text);
+  withFinder(({ linksIn }) => {
+    let at = 0;
+    const parts = linksIn(text).flatMap(({ start, end, href }) => {
+      const before = text.slice(at, start);
+      at = end;
+      return [before, linkTo(href, text.slice(start, end))];
+    });
+    node.replaceChildren(...parts, text.slice(at));
+  }).catch(console.warn);
+  return node;
 }
+
+/** @type {(href: string, text: string) => HTMLElement} */
+const linkTo = (href, text) =>
+  element("a", { href, target: "_blank", rel: "noopener noreferrer", dir: "ltr" }, text);

@@ -1,73 +1,136 @@
-// @ts-nocheck
 // The menu of a message: reactions, reply, copy, pin, edit, recall, report, and who has read it.
+// The app's `messageMenu` can add entries, and remove these.
 
 import { element, icon } from "../../elements.js";
 import { iconButton } from "../drawing.js";
 import { pickEmoji } from "../emoji/index.js";
 import { wordsOf } from "./summaries.js";
 
+/** @import { Chat } from "../../client/chat.js" */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Thread } from "../../client/threads/thread.js" */
+/** @import { Context } from "../context.js" */
+/** @import { MenuEntry } from "../elements/types.js" */
+/** @import { Actions } from "./actions.js" */
+
 const EMOJIS = ["👍", "❤️", "😂", "😮", "🎉", "🙏"];
 const READERS_SHOWN = 10;
 const MARGIN_PX = 8;
+/** @type {Record<string, string>} The icons that lack the name of their entry. */
+const ICONS = { thread: "chat", report: "warning", reactors: "person" };
 
+/**
+ * @param {Message} message
+ * @param {number} seconds
+ */
 const isInTime = ({ time }, seconds) => Date.now() - time < 1000 * seconds;
 
+/**
+ * @param {Chat} chat
+ * @param {Message} message
+ */
 export const mayEdit = ({ uid, timeLimits }, message) =>
   message.sender === uid &&
   !message.stream &&
   Boolean(message.id && (message.text || message.file)) &&
   isInTime(message, timeLimits.edit);
 
-/** Show the menu beside `anchor`. `actions` has react, reply, copy, forward, pin, edit, recall
- * and report. Outside a thread, it also has thread. */
-export function showMenu(ui, anchor, conversation, message, actions) {
+/**
+ * Return the built-in entries.
+ * @param {Context} ui
+ * @param {{conversation: Conversation, thread: Thread | null}} place
+ * @param {Message} message
+ * @param {Actions} actions
+ * @returns {MenuEntry[]}
+ */
+function entriesOf(ui, { conversation, thread }, message, actions) {
   const isOwn = message.sender === ui.chat.uid;
   const mayRecall =
     (conversation.role !== "member" && ui.allows("groups")) ||
     (isOwn && isInTime(message, ui.chat.timeLimits.recall));
-  const choice =
-    (act, ...given) =>
-    () => {
+  /**
+   * @param {"reply" | "thread" | "copy" | "forward" | "pin" | "edit" | "recall" | "report" | "reactors"} name
+   * @param {string} text
+   */
+  const entry = (name, text = name) => ({
+    name,
+    text: ui.say(text),
+    run: () => actions[name](message),
+  });
+  return [
+    { name: "react" },
+    entry("reply"),
+    ui.chat.hasThreads &&
+      Boolean(conversation.threads) &&
+      !thread &&
+      entry("thread", "replyInThread"),
+    Boolean(wordsOf(message)) && entry("copy", "copyText"),
+    message.reactions.length > 0 && entry("reactors", "whoReacted"),
+    entry("forward"),
+    entry("pin", message.isPinned ? "unpin" : "pin"),
+    mayEdit(ui.chat, message) && entry("edit"),
+    mayRecall && entry("recall"),
+    !isOwn && ui.allows("reports") && entry("report"),
+    isOwn && { name: "readers" },
+  ].filter((one) => one !== false);
+}
+
+/**
+ * Show the menu beside `anchor`.
+ * @param {Context} ui
+ * @param {Element} anchor
+ * @param {{conversation: Conversation, thread: Thread | null}} open
+ * @param {Message} message
+ * @param {Actions} actions
+ */
+export function showMenu(ui, anchor, open, message, actions) {
+  const { conversation } = open;
+  const builtIn = entriesOf(ui, open, message, actions);
+  const names = builtIn.map(({ name }) => name);
+  const entries = ui.host.messageMenu?.(builtIn, { message, conversation }) ?? builtIn;
+  /** @param {() => unknown} run */
+  const choice = (run) =>
+    ui.guarded(() => {
       menu.close();
-      act(message, ...given);
-    };
-  const item = (name, text = name, drawing = name) =>
-    element(
+      return run();
+    });
+  /** @param {MenuEntry} entry */
+  function nodeOf({ name = "", text, run }) {
+    const isBuiltIn = names.includes(name);
+    if (isBuiltIn && name === "react")
+      return element("div", { class: "menu-emojis" }, emojis, more);
+    if (isBuiltIn && name === "readers") return readersOf(ui, conversation, message);
+    if (!run) return null;
+    return element(
       "button",
-      { class: `menu-item ${name}`, onclick: choice(actions[name]) },
-      icon(drawing),
-      ui.say(text),
+      { class: `menu-item ${isBuiltIn ? name : "of-app"}`, onclick: choice(run) },
+      isBuiltIn && icon(ICONS[name] ?? name),
+      text,
     );
+  }
   const emojis = EMOJIS.map((emoji) => {
     const isSet = Boolean(message.reactions?.some((one) => one.emoji === emoji && one.mine));
-    const onclick = choice(actions.react, emoji, !isSet);
+    const onclick = choice(() => actions.react(message, emoji, !isSet));
     return element("button", { "aria-pressed": String(isSet), onclick }, emoji);
   });
   const more = iconButton(ui, "more-emoji", "plus", "moreEmoji");
   const pick = () => pickEmoji(ui, anchor, (emoji) => actions.react(message, emoji, true));
-  more.addEventListener("click", choice(ui.guarded(pick)));
-  const menu = element(
-    "dialog",
-    { class: "menu", "aria-label": ui.say("actions") },
-    element("div", { class: "menu-emojis" }, emojis, more),
-    item("reply"),
-    ui.chat.hasThreads &&
-      Boolean(conversation.threads && actions.thread) &&
-      item("thread", "replyInThread", "chat"),
-    Boolean(wordsOf(message)) && item("copy", "copyText"),
-    item("forward"),
-    item("pin", message.isPinned ? "unpin" : "pin"),
-    mayEdit(ui.chat, message) && item("edit"),
-    mayRecall && item("recall"),
-    !isOwn && ui.allows("reports") && item("report", "report", "warning"),
-    isOwn && readersOf(ui, conversation, message),
-  );
+  more.addEventListener("click", choice(pick));
+  const nodes = entries.map(nodeOf).filter((one) => one !== null);
+  if (!nodes.length) return;
+  const menu = element("dialog", { class: "menu", "aria-label": ui.say("actions") }, nodes);
   menu.addEventListener("click", (event) => event.target === menu && menu.close());
   menu.addEventListener("close", () => menu.remove());
   ui.showDialog(menu);
   place(menu, anchor.getBoundingClientRect());
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {Message} message
+ */
 function readersOf(ui, conversation, message) {
   const line = element("p", { class: "menu-readers muted small truncate" }, "…");
   conversation.readers(message, READERS_SHOWN).then(
@@ -82,7 +145,11 @@ function readersOf(ui, conversation, message) {
   return line;
 }
 
-/** Put the menu below its button, or above it if the window ends there. */
+/**
+ * Put the menu below its button, or above it if the window ends there.
+ * @param {HTMLElement} menu
+ * @param {DOMRect} button
+ */
 function place(menu, { left, top, bottom }) {
   const { offsetWidth: width, offsetHeight: height } = menu;
   const x = Math.max(MARGIN_PX, Math.min(left, innerWidth - width - MARGIN_PX));

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Draws the messages of the open conversation or thread.
 
 import { PERSON } from "../../client/message.js";
@@ -10,13 +9,40 @@ import { Content } from "./content.js";
 import { fillRow, menuButton } from "./message_row.js";
 import { describe, isNotice, nameFor } from "./summaries.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Thread } from "../../client/threads/thread.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Actions } from "./actions.js" */
+
+/** @typedef {{sequence: number, name: string, text: string}} Quote */
+/**
+ * The parts of a drawn message that outlast its changes.
+ * @typedef {object} Row
+ * @property {HTMLElement} item
+ * @property {HTMLButtonElement} more
+ * @property {HTMLElement} bubble
+ * @property {Content} content
+ * @property {HTMLElement | null} [link]
+ * @property {HTMLElement} [stop]
+ * @property {{shows: string, node: HTMLElement}} [buttons]
+ * @property {HTMLElement} [dayLine]
+ * @property {string} [shows]
+ */
+
 const QUOTE_LENGTH_MAX = 200;
 const TOGETHER_MS = 5 * 60_000;
 const DAY_MS = 86_400_000;
+/** @type {Intl.DateTimeFormatOptions} */
 const DAY_OF_YEAR = { weekday: "long", day: "numeric", month: "long" };
+/** @type {Intl.DateTimeFormatOptions} */
 const FULL_DAY = { dateStyle: "long" };
 
-/** Return the messages to show. The root of a thread stands above its oldest reply. */
+/**
+ * Return the messages to show. The root of a thread stands above its oldest reply.
+ * @param {Conversation} conversation
+ * @param {Thread | null} thread
+ */
 export function messagesOf(conversation, thread) {
   if (!thread) return conversation.messages;
   return thread.root && !thread.hasOlder ? [thread.root, ...thread.messages] : thread.messages;
@@ -26,18 +52,24 @@ export class MessageList {
   #ui;
   #list;
   #actions;
-  /** The row of each drawn message: { item, more, bubble, content, link, stop, dayLine, shows }. */
+  /** @type {Map<Message, Row>} */
   #rows = new Map();
   #repliesLine = element("li", { class: "replies-line" });
   #noRootLine;
   #emptyLine;
+  #divider;
 
-  /** `actions` has retry, discard, menu, react, stop, jump and thread. */
+  /**
+   * @param {Context} ui
+   * @param {HTMLElement} list
+   * @param {Actions} actions
+   */
   constructor(ui, list, actions) {
     this.#ui = ui;
     this.#list = list;
     this.#actions = actions;
     this.#noRootLine = element("li", { class: "notice" }, ui.say("noRoot"));
+    this.#divider = element("li", { class: "divider", part: "divider" }, ui.say("firstUnread"));
     this.#emptyLine = element(
       "li",
       { class: "empty" },
@@ -46,18 +78,33 @@ export class MessageList {
     ui.atEnd(() => this.clear());
   }
 
-  /** Draw `messages` from the index `start` to before `end`. */
-  draw(conversation, thread, messages, start, end) {
+  /**
+   * Draw `messages` from the index `start` to before `end`. The divider stands before the
+   * first message of another person from the sequence `divider` on.
+   * @param {Conversation} conversation
+   * @param {Thread | null} thread
+   * @param {Message[]} messages
+   * @param {{start: number, end: number, divider: number}} part
+   */
+  draw(conversation, thread, messages, { start, end, divider }) {
     const ui = this.#ui;
     const me = ui.chat.uid;
     const showsStart = thread && !thread.hasOlder && start === 0;
     const root = showsStart ? thread.root : null;
     const unsent = conversation.threads?.unsent;
+    const unread = divider && messages.find((one) => one.sequence >= divider && one.sender !== me);
+    // The message at the divider may not be loaded yet.
+    const isDivided =
+      unread !== messages[0] ||
+      messages[0]?.sequence === divider ||
+      !(thread ?? conversation).hasOlder;
+    /** @type {HTMLElement[]} */
     const items = showsStart && !root && thread.isLoaded ? [this.#noRootLine] : [];
     this.#keepOnly(new Set(messages.slice(start, end)));
     for (let index = start; index < end; index++) {
       const [before, message, next] = [messages[index - 1], messages[index], messages[index + 1]];
       if (!before || dayOf(before) !== dayOf(message)) items.push(this.#dayLine(message));
+      if (message === unread && isDivided) items.push(this.#divider);
       const row = this.#rowOf(message);
       fillRow(ui, row, message, {
         me,
@@ -72,8 +119,8 @@ export class MessageList {
           message.sequence <= conversation.readSequence,
         mayStop: ui.allows("stop") && mayStop(message, conversation, me),
         inGroup: conversation.type !== PERSON,
-        isFirst: before === root || !areTogether(before, message),
-        isLast: message === root || !areTogether(message, next),
+        isFirst: before === root || message === unread || !areTogether(before, message),
+        isLast: message === root || next === unread || !areTogether(message, next),
       });
       items.push(row.item);
       if (message !== root) continue;
@@ -88,10 +135,13 @@ export class MessageList {
     arrange(this.#list, items);
   }
 
-  /** Mark the message to which the user has jumped. */
+  /**
+   * Mark the message to which the user has jumped.
+   * @param {Message} [message]
+   */
   highlight(message) {
     this.#list.querySelector("[aria-current]")?.removeAttribute("aria-current");
-    this.#rows.get(message)?.item.setAttribute("aria-current", "true");
+    if (message) this.#rows.get(message)?.item.setAttribute("aria-current", "true");
   }
 
   clear() {
@@ -99,6 +149,7 @@ export class MessageList {
     this.#list.replaceChildren();
   }
 
+  /** @param {Set<Message>} messages */
   #keepOnly(messages) {
     for (const [message, { content }] of this.#rows) {
       if (messages.has(message)) continue;
@@ -107,19 +158,23 @@ export class MessageList {
     }
   }
 
-  /** These parts stay when the message changes, because a browser drops a click on a part that is gone. */
+  /**
+   * These parts stay when the message changes, because a browser drops a click on a part that is gone.
+   * @param {Message} message
+   * @returns {Row}
+   */
   #rowOf(message) {
-    if (!this.#rows.has(message)) {
-      this.#rows.set(message, {
-        item: Object.assign(element("li"), { message }),
-        more: menuButton(this.#ui, message, this.#actions),
-        bubble: element("div", { class: "bubble" }),
-        content: new Content(this.#ui, message, this.#actions),
-      });
-    }
-    return this.#rows.get(message);
+    const row = this.#rows.get(message) ?? {
+      item: Object.assign(element("li"), { message }),
+      more: menuButton(this.#ui, message, this.#actions),
+      bubble: element("div", { class: "bubble" }),
+      content: new Content(this.#ui, message, this.#actions),
+    };
+    this.#rows.set(message, row);
+    return row;
   }
 
+  /** @param {Message} message */
   #dayLine(message) {
     const row = this.#rowOf(message);
     row.dayLine ??= element("li", { class: "day" });
@@ -128,21 +183,37 @@ export class MessageList {
   }
 }
 
+/** @param {Message} message */
 const dayOf = ({ time }) => new Date(time).setHours(0, 0, 0, 0);
 
+/**
+ * @param {Message | undefined} one
+ * @param {Message | undefined} other
+ */
 function areTogether(one, other) {
   if (!one || !other || isNotice(one) || isNotice(other)) return false;
   const isSoon = other.time - one.time < TOGETHER_MS;
   return one.sender === other.sender && isSoon && dayOf(one) === dayOf(other);
 }
 
+/**
+ * @param {Context} ui
+ * @param {number} time
+ */
 function dayText(ui, time) {
   const ago = Math.round((new Date().setHours(0, 0, 0, 0) - time) / DAY_MS);
   const name = ["today", "yesterday"][ago];
   return name ? ui.say(name) : ui.formatTime(ago < 300 ? DAY_OF_YEAR : FULL_DAY, time);
 }
 
-/** Return the present state of the message that a reply quotes, or null if this is no reply. */
+/**
+ * Return the present state of the message that a reply quotes, or null if this is no reply.
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {Conversation} conversation
+ * @param {string} me
+ * @returns {Quote | null}
+ */
 function quoteOf(ui, message, conversation, me) {
   const sequence = message.replyTo;
   if (!sequence) return null;

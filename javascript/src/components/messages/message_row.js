@@ -1,4 +1,3 @@
-// @ts-nocheck
 // Draws one message: its bubble, and the buttons around it.
 
 import { PERSON } from "../../client/message.js";
@@ -11,7 +10,35 @@ import { endOf, sourcesOf, statusOf, stopRow } from "./answer.js";
 import { withLinks } from "./links.js";
 import { isNotice, wordsOf } from "./summaries.js";
 
-/** Fill a row of the `MessageList`. `place` tells how the message stands among the others. */
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
+/** @import { Link } from "../threads/links.js" */
+/** @import { Actions } from "./actions.js" */
+/** @import { Row, Quote } from "./message_list.js" */
+
+/**
+ * How a message stands among the others.
+ * @typedef {object} Place
+ * @property {string} me
+ * @property {Conversation} conversation
+ * @property {Actions} actions
+ * @property {Quote | null} quote
+ * @property {Link | null} link
+ * @property {boolean} isRead
+ * @property {boolean} mayStop
+ * @property {boolean} inGroup
+ * @property {boolean} isFirst
+ * @property {boolean} isLast
+ */
+
+/**
+ * Fill a row of the `MessageList`.
+ * @param {Context} ui
+ * @param {Row} row
+ * @param {Message} message
+ * @param {Place} place
+ */
 export function fillRow(ui, row, message, place) {
   const { item, more, bubble } = row;
   const { payload, state, problem, stream } = message;
@@ -40,11 +67,11 @@ export function fillRow(ui, row, message, place) {
   row.shows = shows;
   more.disabled = !message.id;
   row.link = place.link && linkRow(ui, row.link, place.link, () => place.actions.thread(message));
-  item.dataset.sequence = message.sequence;
+  item.dataset.sequence = String(message.sequence);
   if (isNotice(message)) {
     item.className = "notice";
     item.removeAttribute("aria-busy");
-    arrange(item, [content, row.link].filter(Boolean));
+    arrange(item, [content, row.link]);
     return;
   }
   const isOwn = message.sender === place.me;
@@ -73,21 +100,28 @@ export function fillRow(ui, row, message, place) {
       isOwn && stateOf(ui, message, place.isRead),
     ),
   ];
-  arrange(bubble, inBubble.filter(Boolean));
+  arrange(bubble, inBubble);
   const inRow = [
     more,
     !isOwn &&
       place.inGroup &&
       (place.isLast ? face(ui, sender) : element("span", { class: "face none" })),
     bubble,
+    buttonsRow(ui, row, message, place),
     row.link,
     place.mayStop && stopRow(ui, row, message, place.actions),
-    state === "failed" && failure(ui, message, place.actions),
+    state === "failed" && problem && failure(ui, message, problem, place.actions),
   ];
-  arrange(item, inRow.filter(Boolean));
+  arrange(item, inRow);
 }
 
+/**
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {Actions} actions
+ */
 export function menuButton(ui, message, { menu }) {
+  /** @param {{currentTarget: Element}} event */
   const onclick = (event) => menu(event.currentTarget, message);
   const properties = {
     class: "icon-button more",
@@ -97,6 +131,10 @@ export function menuButton(ui, message, { menu }) {
   return element("button", { ...properties, onclick }, icon("more"));
 }
 
+/**
+ * @param {Quote} quote
+ * @param {Actions} actions
+ */
 const quoteButton = ({ sequence, name, text }, { jump }) =>
   element(
     "button",
@@ -105,6 +143,10 @@ const quoteButton = ({ sequence, name, text }, { jump }) =>
     element("span", { class: "truncate" }, text),
   );
 
+/**
+ * @param {Message} message
+ * @param {Actions} actions
+ */
 function reactionsOf(message, { react }) {
   if (!message.reactions?.length) return null;
   const buttons = message.reactions.map(({ emoji, count, mine = false }) => {
@@ -118,19 +160,68 @@ function reactionsOf(message, { react }) {
   return element("span", { class: "reactions" }, buttons);
 }
 
+/**
+ * Return the answers that a message offers. They stay in their `row`, so that no click is lost.
+ * @param {Context} ui
+ * @param {Row} row
+ * @param {Message} message
+ * @param {Place} place
+ */
+function buttonsRow(ui, row, message, { me, actions }) {
+  const { buttons } = message;
+  if (!buttons.length) return null;
+  const shows = JSON.stringify(buttons);
+  if (row.buttons?.shows === shows) return row.buttons.node;
+  const nodes = buttons.map((button) => {
+    /** @param {MouseEvent} event A double click sends one answer. */
+    const onclick = (event) => event.detail < 2 && actions.press(message, button);
+    const properties = {
+      class: "button small",
+      part: "answer",
+      dir: "auto",
+      disabled: message.sender === me,
+    };
+    return element(
+      "button",
+      { ...properties, onclick },
+      element("span", { class: "truncate" }, button.text),
+    );
+  });
+  const node = element(
+    "div",
+    { class: "answers", role: "group", "aria-label": ui.say("answers") },
+    nodes,
+  );
+  row.buttons = { shows, node };
+  return node;
+}
+
+/** @param {Message} message */
 function captionOf(message) {
   const text = wordsOf(message);
   return text ? element("div", { class: "text caption", dir: "auto" }, withLinks(text)) : null;
 }
 
+/**
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {boolean} isRead
+ */
 function stateOf(ui, { state }, isRead) {
   if (state === "failed") return element("span", { class: "state" }, icon("warning"));
   if (state === "sending") return mark(ui, "clock", "sending");
   return isRead ? mark(ui, "ticks", "read") : mark(ui, "tick", "sent");
 }
 
-function failure(ui, message, { retry, discard }) {
+/**
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {NonNullable<Message["problem"]>} problem
+ * @param {Actions} actions
+ */
+function failure(ui, message, problem, { retry, discard }) {
   // The second click of a double click would hit the message that has moved to this place.
+  /** @type {(act: (message: Message) => unknown) => (event: MouseEvent) => unknown} */
   const once = (act) => (event) => event.detail < 2 && act(message);
   return element(
     "div",
@@ -138,9 +229,9 @@ function failure(ui, message, { retry, discard }) {
     element(
       "span",
       {},
-      ui.say("failed", { problem: problemOf(ui, message.problem, ui.chat.files?.bytesMax) }),
+      ui.say("failed", { problem: problemOf(ui, problem, ui.chat.files?.bytesMax) }),
     ),
-    !["file_too_large", "file_lost"].includes(message.problem.code) &&
+    !["file_too_large", "file_lost"].includes(problem.code) &&
       element("button", { class: "button quiet small", onclick: once(retry) }, ui.say("retry")),
     element("button", { class: "button quiet small", onclick: once(discard) }, ui.say("discard")),
   );

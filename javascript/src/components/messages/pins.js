@@ -1,19 +1,28 @@
-// @ts-nocheck
 // The bar with the pinned messages. A click jumps to the shown pin, and shows the pin before it.
 
 import { element, icon } from "../../elements.js";
 import { describe } from "./summaries.js";
 
-/** Fill the bar, and return the function that draws a list of pins into it. */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
+
+/**
+ * Fill the bar, and return the function that draws a list of pins into it.
+ * @param {Context} ui
+ * @param {HTMLElement} bar
+ * @param {(sequence: number) => unknown} jump
+ * @returns {(pins: Message[]) => void}
+ */
 export function pinsBar(ui, bar, jump) {
   const title = element("strong");
   const text = element("span", { class: "truncate" });
   let clicks = 0;
-  let shown = null;
+  /** @type {Message | undefined} */
+  let shown;
   bar.append(icon("pin"), title, text);
   bar.addEventListener("click", () => {
     clicks += 1;
-    jump(shown.sequence);
+    if (shown) jump(shown.sequence);
   });
   return (pins) => {
     const count = pins.length;

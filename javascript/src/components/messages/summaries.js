@@ -1,26 +1,46 @@
-// @ts-nocheck
 // Messages and conversations in a few words.
 
 import { GROUP } from "../../client/message.js";
 import { fileName } from "../texts/formats.js";
 
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
+
 const NAMES_MAX = 200;
 const SUMMARY_LENGTH_MAX = 400;
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ */
 export const typingIn = (ui, { typers }) =>
   typers.length ? ui.say("typing", { names: ui.listed(typers.map(ui.personName)) }) : "";
 
-/** Any client may have written the payload, so its type can be anything. */
+/**
+ * Any client may have written the payload, so its type can be anything.
+ * @param {Message} message
+ */
 const typeOf = ({ payload }) => (typeof payload.type === "number" ? payload.type : "?");
 
-export const isNotice = (message) => typeOf(message) >= 1000 || message.isDeleted;
+/** @param {Message} message */
+export const isNotice = (message) => Number(typeOf(message)) >= 1000 || message.isDeleted;
 
-/** Return the uids that a notice about a group names. */
+/**
+ * Return the uids that a notice about a group names.
+ * @param {Message} message
+ * @returns {string[]}
+ */
 function peopleIn({ payload }) {
   const extra = Array.isArray(payload.extra) ? payload.extra.slice(0, NAMES_MAX) : [];
   return extra.map((one) => one?.uid).filter((uid) => uid && typeof uid === "string");
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {string} me
+ */
 export function previewOf(ui, { type, last }, me) {
   if (!last) return "";
   const text = describe(ui, last, me).slice(0, 200);
@@ -29,10 +49,16 @@ export function previewOf(ui, { type, last }, me) {
   return type === GROUP ? ui.say("says", { name: nameFor(ui, last.sender, me), text }) : text;
 }
 
-/** Return the text of a message, or the caption of its file. */
+/**
+ * Return the text of a message, or the caption of its file.
+ * @param {Message} message
+ */
 export const wordsOf = ({ text, file }) => (file ? file.caption : text);
 
-/** A summary has one line, in which the marks of Markdown would only disturb. */
+/**
+ * A summary has one line, in which the marks of Markdown would only disturb.
+ * @param {string} text
+ */
 const withoutMarks = (text) =>
   text
     .slice(0, SUMMARY_LENGTH_MAX)
@@ -40,11 +66,20 @@ const withoutMarks = (text) =>
     .replace(/!?\[([^[\]]*)\]\([^\s()]*\)/g, "$1")
     .replace(/\B\*([^\s*][^\n*]*)\*\B/g, "$1");
 
+/**
+ * @param {Context} ui
+ * @param {Message} message
+ */
 export const usesMarkdown = ({ host }, message) =>
   Boolean(message.stream || message.text) &&
   Boolean(host.usesMarkdown?.(message) ?? message.stream);
 
-/** Return a message in a few words, also if it is no text. */
+/**
+ * Return a message in a few words, also if it is no text.
+ * @param {Context} ui
+ * @param {Message} message
+ * @param {string} me
+ */
 export function describe(ui, message, me) {
   const { payload, stream, sender, text, file } = message;
   if (stream || text) return (usesMarkdown(ui, message) ? withoutMarks(text) : text) || "…";
@@ -63,4 +98,9 @@ export function describe(ui, message, me) {
   return payload.type === 1 ? "" : ui.say("otherType", { type: typeOf(message) });
 }
 
+/**
+ * @param {Context} ui
+ * @param {string} uid
+ * @param {string} me
+ */
 export const nameFor = (ui, uid, me) => (uid === me ? ui.say("self") : ui.personName(uid));

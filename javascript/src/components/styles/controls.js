@@ -25,7 +25,7 @@ img, svg { display: block; max-width: 100%; }
 :is(input, select, textarea):focus-visible { outline-offset: -1px; }
 
 /* These icons point along the direction of reading. */
-:is(#back, #close-thread, .menu-item.reply, .menu-item.forward) svg { scale: var(--_mirror, 1) 1; }
+:is(#back, #close-thread, .menu-item.reply, .menu-item.forward, .viewer-previous, .viewer-next) svg { scale: var(--_mirror, 1) 1; }
 .frame:dir(rtl) { --_mirror: -1; }
 /* Chrome before 120 has no :dir(). */
 :host-context([dir="rtl"]) .frame { --_mirror: -1; }

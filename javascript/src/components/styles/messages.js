@@ -5,6 +5,8 @@ import { MARKDOWN_STYLES } from "../markdown/styles.js";
 export const MESSAGE_STYLE = `
 .day { align-self: center; margin: 16px 0 12px; color: var(--_muted); font-size: calc(0.8125 * var(--_size)); font-weight: 600; }
 .notice { align-self: center; max-width: 90%; margin: 8px 0; color: var(--_muted); font-size: calc(0.875 * var(--_size)); text-align: center; overflow-wrap: anywhere; }
+.divider { display: flex; align-items: center; gap: 12px; margin-top: 12px; color: var(--_accent); font-size: calc(0.8125 * var(--_size)); font-weight: 600; }
+.divider::before, .divider::after { content: ""; flex: 1; border-top: 1px solid; }
 .message { display: flex; flex-wrap: wrap; align-items: flex-end; gap: 0 8px; margin-top: 2px; }
 .message.first { margin-top: 12px; }
 .message .face { width: 32px; height: 32px; font-size: calc(0.875 * var(--_size)); }
@@ -43,6 +45,10 @@ export const MESSAGE_STYLE = `
 .own .stop-answer { text-align: end; }
 .stop-answer .button { min-height: 36px; border-radius: 18px; }
 .stop-answer .button::before { content: ""; width: 10px; height: 10px; border-radius: 2px; background: currentcolor; }
+.answers { order: 2; display: flex; flex-wrap: wrap; gap: 6px; flex-basis: 100%; min-width: 0; margin: 6px 0 4px; }
+.message:has(.face) .answers { padding-inline-start: 40px; }
+.own .answers { justify-content: flex-end; }
+.answers .button { max-width: 100%; min-height: 36px; border-radius: 18px; color: var(--_accent); }
 .failure { display: flex; flex-wrap: wrap; align-items: center; justify-content: flex-end; flex-basis: 100%; color: var(--_bad); }
 .text.rich, .own-content { display: block; white-space: normal; }
 .bubble:has(.rich) { min-width: 0; }

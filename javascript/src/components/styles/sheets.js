@@ -47,3 +47,14 @@ export function adoptStyles(root, styles) {
   new ResizeObserver(takeScheme).observe(root.host);
   return takeScheme;
 }
+
+/**
+ * Give an element the style of a part that has loaded on demand.
+ * @param {ShadowRoot} root
+ * @param {string} text
+ */
+export function addStyle(root, text) {
+  const sheet = sheetOf(text);
+  if (!root.adoptedStyleSheets.includes(sheet))
+    root.adoptedStyleSheets = [...root.adoptedStyleSheets, sheet];
+}

@@ -74,18 +74,6 @@ export const TALK_STYLE = `
 .tray .icon-button { position: absolute; top: 4px; inset-inline-end: 4px; width: 28px; height: 28px; border-radius: 50%; background: #0b1412c0; color: #fff; }
 .tray .icon-button svg { width: 16px; height: 16px; }
 
-/* a picture on the whole screen */
-.viewer { width: 100%; max-width: none; height: 100%; max-height: none; padding: 0; border: 0; background: #0a0e0d; color-scheme: dark; color: var(--_text); }
-.viewer[open] { display: flex; flex-direction: column; }
-.viewer-head { display: flex; align-items: center; gap: 4px; padding-block: 8px 8px; padding-inline: 16px 8px; }
-.viewer-head strong { flex: 1; }
-.viewer .icon-button { width: 44px; height: 44px; color: inherit; }
-.viewer-picture { display: flex; flex: 1; min-height: 0; padding: 0; overflow: auto; border: 0; background: none; outline-offset: -2px; cursor: zoom-in; }
-.viewer-picture > * { flex: none; width: 100%; height: 100%; margin: auto; object-fit: scale-down; }
-.viewer-picture[aria-pressed="true"] { cursor: zoom-out; }
-.viewer-picture[aria-pressed="true"] > * { width: auto; max-width: 200%; height: auto; }
-.viewer-caption { flex: none; max-height: 25%; padding: 12px 16px 20px; overflow-y: auto; text-align: center; white-space: pre-wrap; overflow-wrap: anywhere; }
-
 /* a row that leads to a conversation or a thread */
 .conversation {
   display: grid; grid-template-columns: auto minmax(0, 1fr) auto; align-items: center; gap: 0 12px;
@@ -120,7 +108,7 @@ export const TALK_STYLE = `
 .subject { display: flex; align-items: center; gap: 10px; width: 100%; max-width: 860px; margin: 0 auto; padding-block: 0 0; padding-inline: 68px 22px; }
 .subject .quote { margin: 0; }
 .menu {
-  inset: var(--top, 0) auto auto var(--left, 0); width: 256px; margin: 0; padding: 6px; border: 1px solid var(--_line);
+  inset: var(--top, 0) auto auto var(--left, 0); width: 256px; max-height: calc(100dvh - 16px); margin: 0; padding: 6px; border: 1px solid var(--_line);
   border-radius: var(--_radius); background: var(--_raised); color: var(--_text); box-shadow: var(--_shadow);
 }
 .menu::backdrop { background: none; }
@@ -131,6 +119,7 @@ export const TALK_STYLE = `
 .menu-emojis button { flex: 1; padding: 0; font-family: "Apple Color Emoji", "Segoe UI Emoji", "Noto Color Emoji", sans-serif; }
 #more-emoji { height: auto; }
 .menu-item { display: flex; align-items: center; gap: 12px; width: 100%; padding: 0 10px; }
+.menu-item.of-app { padding-inline-start: 40px; text-align: start; }
 .menu-item.recall { color: var(--_bad); }
 .menu-readers { margin-top: 4px; padding: 8px 10px 4px; border-top: 1px solid var(--_line); }
 
@@ -139,8 +128,6 @@ export const TALK_STYLE = `
 .talk[data-thread] .talk-head { padding-inline-start: 8px; }
 .talk[data-thread] #messages { margin-top: 0; }
 #threads:has(strong) { background: var(--_accent-soft); }
-.thread-list { max-height: 55dvh; margin: 12px 0 16px; overflow-y: auto; }
-.thread-list .conversation { grid-template-columns: minmax(0, 1fr) auto; outline-offset: -2px; }
 
 @container talk (max-width: 559px) {
   .talk-head { padding-inline-start: 12px; }

@@ -1,28 +1,33 @@
-// @ts-nocheck
-// The bar above a conversation that counts the unread threads, and the list that it opens.
+// The list of the threads that the user follows.
 
-import { element, icon } from "../../elements.js";
+import { element } from "../../elements.js";
 import { arrange, showIfChanged } from "../drawing.js";
 import { describe, nameFor } from "../messages/summaries.js";
+import { addStyle } from "../styles/sheets.js";
 import { shortTime } from "../texts/formats.js";
 import { newsIn, repliesText } from "./links.js";
 
+/** @import { Thread } from "../../client/threads/thread.js" */
+/** @import { ThreadList } from "../../client/threads/thread_list.js" */
+/** @import { Context } from "../context.js" */
+
 const ROOT_LENGTH_MAX = 200;
 
-/** Draw the bar for the `threads` of a conversation. Null hides it. */
-export function drawThreadsBar(ui, bar, threads) {
-  bar.hidden = !threads?.followed.length;
-  if (bar.hidden) return;
-  const count = threads.unread.length;
-  const text = count
-    ? element("strong", {}, ui.say("unreadThreads", { count }))
-    : element("span", {}, ui.say("followedThreads"));
-  showIfChanged(bar, icon("chat"), text);
-}
+const STYLE = `
+.thread-list { max-height: 55dvh; margin: 12px 0 16px; overflow-y: auto; }
+.thread-list .conversation { grid-template-columns: minmax(0, 1fr) auto; outline-offset: -2px; }
+`;
 
-/** Show the followed threads. A click on one calls `choose(thread)`. */
-export async function showFollowed(ui, { threads }, choose) {
+/**
+ * Show the followed threads. A click on one calls `choose(thread)`.
+ * @param {Context} ui
+ * @param {ThreadList} threads
+ * @param {(thread: Thread) => unknown} choose
+ */
+export async function showFollowed(ui, threads, choose) {
+  /** @type {Thread[] | null} */
   let listed = null;
+  /** @type {Map<Thread, HTMLElement>} */
   const rows = new Map();
   const list = element("div", { class: "thread-list" });
   const readAll = element(
@@ -35,6 +40,7 @@ export async function showFollowed(ui, { threads }, choose) {
     { class: "button primary", onclick: () => dialog.close() },
     ui.say("closeThreads"),
   );
+  /** @type {HTMLDialogElement} */
   const dialog = element(
     "dialog",
     { class: "dialog threads", "aria-labelledby": "threads-title" },
@@ -43,14 +49,16 @@ export async function showFollowed(ui, { threads }, choose) {
     element("div", { class: "row end" }, readAll, close),
   );
 
+  /** @param {Thread} thread */
   function rowOf(thread) {
     const onclick = () => {
       dialog.close();
       choose(thread);
     };
-    if (!rows.has(thread)) rows.set(thread, element("button", { class: "conversation", onclick }));
-    showIfChanged(rows.get(thread), ...partsOf(ui, thread, listed ? "noRoot" : "earlier"));
-    return rows.get(thread);
+    const row = rows.get(thread) ?? element("button", { class: "conversation", onclick });
+    rows.set(thread, row);
+    showIfChanged(row, ...partsOf(ui, thread, listed ? "noRoot" : "earlier"));
+    return row;
   }
 
   /** Without a network, the list has the threads that the client knows. */
@@ -58,8 +66,11 @@ export async function showFollowed(ui, { threads }, choose) {
     const shown = threads.followed.filter(
       (one) => one.isUnread || one.root?.thread || listed?.includes(one),
     );
+    /** @param {Thread} thread */
     const last = ({ root, sequence }) => root?.thread?.lastSequence ?? sequence;
-    shown.sort((one, other) => other.isUnread - one.isUnread || last(other) - last(one));
+    shown.sort(
+      (one, other) => Number(other.isUnread) - Number(one.isUnread) || last(other) - last(one),
+    );
     arrange(
       list,
       shown.length
@@ -73,14 +84,20 @@ export async function showFollowed(ui, { threads }, choose) {
   dialog.addEventListener("close", stopDrawing);
   dialog.addEventListener("close", () => dialog.remove());
   draw();
+  addStyle(ui.root, STYLE);
   ui.showDialog(dialog);
   listed = await threads.list();
   draw();
 }
 
+/**
+ * @param {Context} ui
+ * @param {Thread} thread
+ * @param {string} withoutRoot
+ */
 function partsOf(ui, thread, withoutRoot) {
   const { root } = thread;
-  const { count, lastSender, lastTime } = root?.thread ?? {};
+  const { count = 0, lastSender = "", lastTime = 0 } = root?.thread ?? {};
   const title = root
     ? describe(ui, root, ui.chat.uid).slice(0, ROOT_LENGTH_MAX)
     : ui.say(withoutRoot);

@@ -1,4 +1,3 @@
-// @ts-nocheck
 // The pane of the open conversation. It decides what is open, what is loaded and what is read.
 
 import { PERSON } from "../../client/message.js";
@@ -7,22 +6,32 @@ import { hasDetails, showDetails } from "../dialogs/details.js";
 import { showIfChanged } from "../drawing.js";
 import { face, nameOf } from "../faces.js";
 import { lastSeenText } from "../inbox/last_seen.js";
+import { loaded } from "../loading.js";
 import { messageActions } from "../messages/actions.js";
 import { MessageList, messagesOf } from "../messages/message_list.js";
 import { pinsBar } from "../messages/pins.js";
 import { nameFor, typingIn } from "../messages/summaries.js";
 import { problemOf } from "../texts/formats.js";
-import { drawThreadsBar, showFollowed } from "../threads/followed.js";
+import { drawThreadsBar } from "../threads/bar.js";
 import { Composer } from "../writing/composer.js";
+import { Reading } from "./reading.js";
 import { Scroller } from "./scroller.js";
 import { watchVisibility } from "./visibility.js";
+
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Thread } from "../../client/threads/thread.js" */
+/** @import { Context } from "../context.js" */
+/** @import { InboxView } from "./inbox_view.js" */
+
+/** @typedef {{focus?: boolean, root?: number}} Opening `root` is the sequence of a thread. */
 
 const LOAD_AGAIN_MS = 5_000;
 
 export class Talk {
-  /** @type {import("../../client/conversation.js").Conversation | null} */
+  /** @type {Conversation | null} */
   open = null;
-  /** @type {import("../../client/threads.js").Thread | null} It shows in place of the messages. */
+  /** @type {Thread | null} A thread of the open conversation. It shows in place of the messages. */
   thread = null;
   /** How often the user has opened or left a conversation. A late answer opens nothing after that. */
   choices = 0;
@@ -33,33 +42,42 @@ export class Talk {
   #list;
   #drawPins;
   #isSeen;
+  /** @type {Reading | null} */
+  #reading = null;
+  /** @type {(() => void)[]} */
   #releases = [];
   #jumps = 0;
   #unseen = 0;
-  /** The conversation or thread for which a page is on its way. */
+  /** @type {Conversation | Thread | null} The conversation or thread for which a page is on its way. */
   #extending = null;
 
-  /** The shadow root has the `talkLayout`. `inbox` is the view with the list, or null. */
+  /**
+   * The shadow root has the `talkLayout`. `inbox` is the view with the list, or null.
+   * @param {Context} ui
+   * @param {InboxView | null} inbox
+   */
   constructor(ui, inbox) {
     const { part } = ui;
     this.#ui = ui;
     this.#inbox = inbox;
-    this.#composer = new Composer(ui, (place) =>
-      place === this.#shown ? this.#toEnd() : ui.redraw(),
+    this.#composer = new Composer(ui, (/** @type {Conversation | Thread} */ place) =>
+      place === this.#shown ? this.toEnd() : ui.redraw(),
     );
     this.#scroller = new Scroller(part("scroll"), part("messages"));
     this.#list = new MessageList(ui, part("messages"), messageActions(ui, this, this.#composer));
     this.#drawPins = pinsBar(
       ui,
       part("pins"),
-      ui.guarded((sequence) => this.jump(sequence)),
+      ui.guarded((/** @type {number} */ sequence) => this.jump(sequence)),
     );
     this.#isSeen = watchVisibility(ui, part("typing")); // This line stands right below the newest message.
     this.#connectButtons();
     this.#watchMessages();
-    part("scroll").addEventListener("scroll", () =>
-      this.#scroller.takeScroll() ? this.draw() : this.#extend(),
-    );
+    part("scroll").addEventListener("scroll", () => {
+      if (this.#scroller.takeScroll()) this.draw();
+      else this.#extend();
+      this.#reading?.markSoon();
+    });
     const sizes = new ResizeObserver(() => this.draw());
     sizes.observe(part("scroll"));
     // An app's own content can grow after its drawing.
@@ -83,24 +101,32 @@ export class Talk {
 
   #connectButtons() {
     const ui = this.#ui;
+    /**
+     * @param {string} id
+     * @param {() => unknown} work
+     */
     const onClick = (id, work) => ui.part(id).addEventListener("click", ui.guarded(work));
     const mayGoBack = () => ui.emit("back", { conversation: this.open, thread: this.thread }, true);
     onClick("back", () => mayGoBack() && this.leave());
     onClick("close-thread", () => mayGoBack() && this.closeThread());
-    onClick("follow", () => this.thread.follow(!this.thread.isFollowed));
-    onClick("threads", () =>
-      showFollowed(
+    onClick("follow", () => this.thread?.follow(!this.thread.isFollowed));
+    onClick("threads", async () => {
+      const { open } = this;
+      const { showFollowed } = await loaded(ui, import("../threads/followed.js"));
+      if (!open?.threads || open !== this.open || ui.root.querySelector("dialog[open]")) return;
+      await showFollowed(
         ui,
-        this.open,
-        ui.guarded((thread) => this.chooseThread(thread)),
-      ),
-    );
-    onClick("newest", () => this.#toEnd());
-    onClick("show-details", () => showDetails(ui, this.open, this.#inbox));
+        open.threads,
+        ui.guarded((/** @type {Thread} */ thread) => this.chooseThread(thread)),
+      );
+    });
+    onClick("newest", () => this.toEnd());
+    onClick("show-details", () => this.open && showDetails(ui, this.open, this.#inbox));
   }
 
   #watchMessages() {
     const ui = this.#ui;
+    /** @param {Message} message */
     const isForShown = ({ threadRoot }) => threadRoot === (this.thread?.sequence ?? 0);
     ui.on("message", ({ conversation, message }) => {
       const isNews =
@@ -109,6 +135,7 @@ export class Talk {
     });
     ui.on("failed", ({ conversation, message }) => {
       if (conversation === this.open ? isForShown(message) : !this.#inbox) return;
+      if (!message.problem) return;
       const problem = problemOf(ui, message.problem, ui.chat.files?.bytesMax);
       ui.toast(`${nameOf(ui, conversation)} · ${ui.say("failed", { problem })}`, "bad");
     });
@@ -116,39 +143,54 @@ export class Talk {
 
   // ---- what is open ----
 
-  /** Open a conversation as the user's choice. */
+  /**
+   * Open a conversation as the user's choice.
+   * @param {Conversation} conversation
+   * @param {Opening} [options]
+   */
   choose(conversation, options) {
     this.choices += 1;
     return this.show(conversation, options);
   }
 
+  /**
+   * @param {Thread} thread
+   * @param {Opening} [options]
+   */
   chooseThread({ conversation, sequence }, options) {
     return this.choose(conversation, { ...options, root: sequence });
   }
 
-  /** Open a conversation, or its thread with the sequence `root`. Resolve when its messages show. */
+  /**
+   * Open a conversation, or its thread with the sequence `root`. Resolve when its messages show.
+   * @param {Conversation} conversation
+   * @param {Opening} [options]
+   */
   async show(conversation, { focus = true, root = 0 } = {}) {
     const ui = this.#ui;
     if (ui.signal.aborted) return;
     this.thread = root ? conversation.thread(root) : null;
     this.open = conversation;
     this.#hold(conversation, this.thread);
-    const loaded = this.#shown.open();
+    const place = this.thread ?? conversation;
+    const opened = place.open();
+    this.#reading = new Reading(ui, place, this.#scroller, this.#isSeen);
     this.#composer.open(conversation, this.thread);
-    this.#toEnd();
+    this.#follow();
     // On a phone, the keyboard would cover the messages.
     const coversMessages = this.#inbox?.isNarrow || matchMedia("(pointer: coarse)").matches;
     if (focus) ui.part(coversMessages ? "talk-name" : "text").focus();
     ui.emit("open", { conversation, thread: this.thread });
-    await loaded;
+    await opened;
   }
 
   /** Return to the conversation, at the root of the thread. */
   closeThread() {
-    const { sequence } = this.thread;
-    const loaded = this.choose(this.open);
+    if (!this.thread) return;
+    const { conversation, sequence } = this.thread;
+    const opened = this.choose(conversation);
     this.draw(this.#messageAt(sequence));
-    return loaded;
+    return opened;
   }
 
   leave() {
@@ -165,14 +207,22 @@ export class Talk {
     ui.emit("open", { conversation: null, thread: null });
   }
 
-  /** Keep these open, and let go of the earlier ones. Another element may still show those. */
+  /**
+   * Keep these open, and let go of the earlier ones. Another element may still show those.
+   * @param {...(Conversation | Thread | null)} places
+   */
   #hold(...places) {
-    this.#ui.root.querySelector(".menu, .viewer, .threads")?.close();
+    this.#reading?.end();
+    this.#reading = null;
+    for (const dialog of this.#ui.root.querySelectorAll("dialog")) {
+      if (dialog.matches(".menu, .viewer, .threads, .reactor-names")) dialog.close();
+    }
     const earlier = this.#releases;
-    this.#releases = places.filter(Boolean).map(retain);
+    this.#releases = places.filter((one) => one !== null).map(retain);
     for (const release of earlier) release();
   }
 
+  /** @param {string} text */
   insertText(text) {
     if (this.open) this.#composer.insertText(text);
   }
@@ -183,14 +233,23 @@ export class Talk {
     this.#scroller.restore();
   }
 
-  #toEnd() {
-    if (this.#shown.hasNewer) this.#shown.showNewest();
+  /** Go to the newest message as the user's choice, also past unread ones. */
+  toEnd() {
+    this.#reading?.takeMove();
+    this.#shown?.showNewest(); // This also ends a jump that is on its way.
+    this.#follow();
+  }
+
+  #follow() {
+    if (this.#shown?.hasNewer) this.#shown.showNewest();
     this.#scroller.toEnd();
     this.#ui.redraw();
   }
 
+  /** @param {number} sequence */
   #messageAt(sequence) {
-    return messagesOf(this.open, this.thread).find((one) => one.sequence === sequence);
+    const messages = this.open ? messagesOf(this.open, this.thread) : [];
+    return messages.find((one) => one.sequence === sequence);
   }
 
   /** Load a page if the view is near an end of the loaded messages. */
@@ -209,9 +268,13 @@ export class Talk {
     }
   }
 
-  /** Show a message of the open conversation in its place, however old it is. A reply opens its thread. */
+  /**
+   * Show a message of the open conversation in its place, however old it is. A reply opens its thread.
+   * @param {number} sequence
+   */
   async jump(sequence) {
     const { open: conversation, thread } = this;
+    if (!conversation) return;
     const number = ++this.#jumps;
     const before = this.#shown;
     const isShownRoot = sequence === thread?.sequence && !thread.hasOlder;
@@ -220,7 +283,7 @@ export class Talk {
     const place = target ?? conversation;
     if (place !== before)
       this.choose(conversation, { focus: false, root: target?.sequence }).catch(this.#ui.tell);
-    if (!isShownRoot) await place.jumpTo(sequence);
+    if (!isShownRoot) await this.#reading?.during(place.jumpTo(sequence));
     if (place !== this.#shown || number !== this.#jumps) return;
     const message = this.#messageAt(sequence);
     if (!message) this.#ui.toast(this.#ui.say("gone"));
@@ -230,32 +293,46 @@ export class Talk {
 
   // ---- drawing ----
 
-  /** Draw the pane. The message `target` comes into view. */
-  draw(target = null) {
+  /**
+   * Draw the pane. The message `target` comes into view.
+   * @param {Message} [target]
+   */
+  draw(target) {
     const { open, thread } = this;
     const ui = this.#ui;
     if (ui.signal.aborted) return;
     ui.part("talk").hidden = !open;
     ui.part("panes").toggleAttribute("data-open", Boolean(open));
     if (!open) return;
-    this.#drawBars();
+    this.#drawBars(open);
     // The parts around the messages come first, because they decide the height of the view.
     this.#composer.draw();
     const messages = messagesOf(open, thread);
-    const paint = (start, end) => this.#list.draw(open, thread, messages, start, end);
-    this.#scroller.draw(messages, { hasNewer: this.#shown.hasNewer, target }, paint);
+    const { hasNewer } = thread ?? open;
+    const reading = this.#reading;
+    /** @type {(start: number, end: number) => void} */
+    const paint = (start, end) => {
+      this.#list.draw(open, thread, messages, { start, end, divider: reading?.divider ?? 0 });
+    };
+    if (target) reading?.takeMove();
+    this.#scroller.draw(messages, { hasNewer, target }, paint);
+    const divider = reading?.divider;
+    const unread = reading?.settle(messages);
+    if (unread || divider !== reading?.divider) {
+      this.#scroller.draw(messages, { hasNewer, target: unread, atTop: true }, paint);
+    }
+    if (unread) reading?.settle(messages);
     const { isFollowing } = this.#scroller;
     if (isFollowing) this.#unseen = 0;
     ui.part("newest").hidden = isFollowing;
-    ui.part("newest").textContent = this.#unseen
-      ? ui.say("newMessages", { count: this.#unseen })
-      : ui.say("toNewest");
-    if (isFollowing && this.#isSeen()) this.#shown.markRead();
+    const count = thread ? thread.isUnread && this.#unseen : open.unread;
+    ui.part("newest").textContent = count ? ui.say("newMessages", { count }) : ui.say("toNewest");
     this.#extend();
   }
 
-  #drawBars() {
-    const { open, thread } = this;
+  /** @param {Conversation} open */
+  #drawBars(open) {
+    const { thread } = this;
     const ui = this.#ui;
     const { part, say, chat } = ui;
     part("talk").toggleAttribute("data-thread", thread !== null);
@@ -269,11 +346,15 @@ export class Talk {
     part("follow").hidden = !thread?.isFollowed && !(thread?.root && chat.hasThreads);
     part("follow").textContent = say(thread?.isFollowed ? "unfollow" : "follow");
     part("typing").textContent = typingIn(ui, open);
-    drawThreadsBar(ui, part("threads"), thread ? null : open.threads);
+    drawThreadsBar(ui, part("threads"), thread ? undefined : open.threads);
     this.#drawPins(open.pins);
   }
 }
 
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ */
 function about(ui, { type, id, members, isOnline, lastSeen, onlineUids, isDisbanded }) {
   if (isOnline) return ui.say("online");
   if (isDisbanded) return ui.say("disbanded");

@@ -1,10 +1,13 @@
-// @ts-nocheck
 // The parts of the pane that shows a conversation. The views find them by their ids.
 
 import { element, icon } from "../../elements.js";
 import { iconButton } from "../drawing.js";
 
+/** @import { Context } from "../context.js" */
+
+/** @param {Context} ui */
 export function talkLayout(ui) {
+  /** @param {string} name */
   const labelled = (name) => ({ "aria-label": ui.say(name) });
   const properties = {
     class: "talk",
@@ -63,6 +66,7 @@ export function talkLayout(ui) {
   );
 }
 
+/** @param {Context} ui */
 function composerLayout(ui) {
   const field = {
     id: "text",

@@ -31,7 +31,7 @@ GROUP = {"channel_id": "room", "channel_type": 2}
 NO_MEMBER = (403, "channel_not_accessible")
 ONLY_MEMBERS = {
     "/conversations/activate", "/message/update", "/message/recall", "/message/react",
-    "/message/pin", "/message/receipts", "/channel/messageupdates",
+    "/message/pin", "/message/receipts", "/message/reactions", "/channel/messageupdates",
     "/channel/members",
     "/channel/member_search",
     "/message/event",

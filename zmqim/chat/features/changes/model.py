@@ -18,7 +18,7 @@ from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
-from zmqim.limits import PAYLOAD_BYTES_MAX
+from zmqim.limits import PAYLOAD_BYTES_MAX, UID_BYTES_MAX
 
 CHANGES_VERSION: Final = 3
 """The log version from which a partition counts changes."""
@@ -38,6 +38,9 @@ OWN_EMOJIS_MAX: Final = 20
 REACTIONS_MAX: Final = 20_000
 """Maximum number of reactions per message, because one log entry deletes them all. When reached:
 the reaction is rejected."""
+REACTORS_PAGE_MAX: Final = 100
+"""Maximum number of users per page of those who have reacted. When reached: the answer has a
+cursor."""
 PINS_MAX: Final = 50
 """Maximum number of pins per channel, which all fit into one answer. When reached: a further pin is
 rejected."""
@@ -342,6 +345,26 @@ class PinsQuery(Query[MessagesFound], tag=61, frozen=True):
     """As in `MessagesQuery`."""
 
 
+class ReactorsQuery(Query["Reactors"], tag=62, frozen=True):
+    """Read who has reacted to a message, from the user after `after` on."""
+
+    channel_type: int
+    channel_id: str
+    login_uid: str
+    sequence: int
+    after: str = ""
+    limit: int = REACTORS_PAGE_MAX
+    blocked: bytes = b""
+    """As in `MessagesQuery`."""
+
+
+class Reactors(Result, tag=62, frozen=True):
+    """The emojis of each user of a page."""
+
+    emojis: dict[str, list[str]]
+    more: bool = False
+
+
 class ChangesPage(Result, tag=61, frozen=True):
     """Messages in the order of their newest changes. With `reset` the device must read the history
     again. A page has no `cursor` if the reader `is_removed`, or before `CountChanges`."""
@@ -365,6 +388,13 @@ def _check_react(react: React) -> None:
     check_name(react.emoji, EMOJI_BYTES_MAX, "emoji")
     if not react.uid:
         raise WireError("a reaction needs a login_uid")
+
+
+def _check_reactors(query: ReactorsQuery) -> None:
+    if not (0 < query.limit <= REACTORS_PAGE_MAX and 0 < query.sequence < 1 << 63):
+        raise WireError(f"sequence is positive, and limit is 1 to {REACTORS_PAGE_MAX}")
+    if query.after:
+        check_name(query.after, UID_BYTES_MAX, "after")
 
 
 FEATURE: Final = Feature(
@@ -393,6 +423,7 @@ FEATURE: Final = Feature(
     queries=[
         QueryKind(ChangesQuery, Route.CHANNEL, no_check, reads_history=True),
         QueryKind(PinsQuery, Route.CHANNEL, no_check, reads_history=True),
+        QueryKind(ReactorsQuery, Route.CHANNEL, _check_reactors),
     ],
-    results=[Changed, ChangesPage],
+    results=[Changed, ChangesPage, Reactors],
 )

@@ -193,8 +193,10 @@ class Changes:
         else:
             self._rows.delete_one(REACTION, (chan16, sequence, uid))
 
-    def emojis_by_user(self, chan16: bytes, sequence: int) -> dict[str, list[str]]:
-        rows = self._rows.scan(REACTION, (chan16, sequence), None)
+    def emojis_by_user(
+        self, chan16: bytes, sequence: int, limit: int | None = None, after: str = ""
+    ) -> dict[str, list[str]]:
+        rows = self._rows.scan(REACTION, (chan16, sequence), limit, (after,) if after else ())
         return {values[2]: _decode_emojis(body) for values, body in rows}
 
     def remove_reactions(self, chan16: bytes, uid: str, limit: int, hlc: int) -> int:

@@ -1,0 +1,42 @@
+// Finds web addresses and e-mail addresses in a text. No other scheme counts, so no link runs a script.
+
+import { LinkifyIt } from "linkify-it";
+
+/** Chinese has no spaces, so its punctuation ends an address. So does an invisible character. */
+const WORDS = /[^\s“”«»…\p{C}\u3000-\u303f\uff00-\uff65]+/gu;
+/** Chinese or Japanese words can touch the start of an address, and the end of its host. */
+const BORDER =
+  /(?<=[\u3040-\u9fff])(?=https?:\/\/|www\.|[\w.+-]{1,64}@)|(?=[\u3040-\u9fff])(?<=(?:@|www\.|\/\/)[\w.-]{1,250}\.[a-z]{2,24})/i;
+/** Maximum length of an address that begins with "www.". When reached: the link ends there. */
+const LENGTH_MAX = 2_000;
+
+const finder = new LinkifyIt({ fuzzyLink: false, fuzzyEmail: true })
+  .add("ftp:", null)
+  .add("//", null)
+  // Without "www.", the name of a file such as main.py would be a link.
+  .add("www.", {
+    validate: (text, at, self) =>
+      Math.max(0, self.testSchemaAt(`//${text.slice(at, at + LENGTH_MAX)}`, "https:", 0) - 2),
+    normalize: (match) => void (match.url = `https://${match.raw}`),
+  });
+
+/**
+ * Return the links of a text, in their order.
+ * @param {string} text
+ */
+export function linksIn(text) {
+  const links = [];
+  for (const { 0: words, index } of text.matchAll(WORDS)) {
+    let at = index;
+    for (const part of words.split(BORDER)) {
+      for (const { index: start, lastIndex: end, url } of finder.match(part) ?? []) {
+        // The library takes the closing mark of 'this' or *this* for a part of the path.
+        const isEnclosed = "'*".includes(part[end - 1]) && part[start - 1] === part[end - 1];
+        const href = isEnclosed ? url.slice(0, -1) : url;
+        links.push({ start: at + start, end: at + end - Number(isEnclosed), href });
+      }
+      at += part.length;
+    }
+  }
+  return links;
+}
