@@ -4,8 +4,8 @@ import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:f
 
 rmSync("dist", { recursive: true, force: true });
 cpSync("src/client", "dist", { recursive: true });
-cpSync("types", "dist", { recursive: true });
 cpSync("src/components", "dist/components", { recursive: true });
+cpSync("types", "dist", { recursive: true });
 cpSync("../LICENSE", "dist/LICENSE");
 for (const name of ["elements.js", "highlights.js", "icons.js"]) {
   cpSync(`src/${name}`, `dist/${name}`);

@@ -130,12 +130,9 @@ export class Context {
     if (this.#frame.dir !== dir) this.#frame.dir = dir;
   }
 
-  /**
-   * @template {HTMLElement} [Kind=HTMLElement]
-   * @param {string} id
-   * @returns {Kind}
-   */
-  part = (id) => /** @type {Kind} */ (this.root.getElementById(id));
+  part = /** @type {<Kind extends HTMLElement = HTMLElement>(id: string) => Kind} */ (
+    (id) => this.root.getElementById(id)
+  );
 
   /** @param {HTMLDialogElement} dialog */
   showDialog(dialog) {
@@ -181,9 +178,7 @@ export class Context {
 
   /**
    * Return a listener that runs `work`. Its error reaches the user, and not the page's `onerror`.
-   * @template {unknown[]} Given
-   * @param {(...given: Given) => unknown} work
-   * @returns {(...given: Given) => Promise<void>}
+   * @type {<Given extends unknown[]>(work: (...given: Given) => unknown) => (...given: Given) => Promise<void>}
    */
   guarded =
     (work) =>

@@ -5,6 +5,13 @@ import { ChatElement } from "./elements/chat_element.js";
 import { define } from "./elements/client_element.js";
 import { ConversationElement } from "./elements/conversation_element.js";
 
+/** @typedef {import("./elements/types.js").ElementEvents} ElementEvents */
+/** @typedef {import("./elements/types.js").MenuEntry} MenuEntry */
+/** @typedef {import("./elements/types.js").MessageMenu} MessageMenu */
+/** @typedef {import("./elements/types.js").People} People */
+/** @typedef {import("./elements/types.js").Renderer} Renderer */
+/** @typedef {import("./elements/types.js").Texts} Texts */
+
 export { BadgeElement, ChatElement, ConversationElement };
 
 define("zmqim-badge", BadgeElement);

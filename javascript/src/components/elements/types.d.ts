@@ -1,7 +1,10 @@
-// The types that all elements share.
+// The types of the elements that JavaScript cannot declare. tsc makes the others.
 
-import type { Chat, Conversation, Message, Options, Payload } from "zmqim";
+import type { Chat, Conversation, Message, Payload } from "zmqim";
 import type { Thread } from "zmqim/threads";
+import type { BadgeElement } from "./badge_element.js";
+import type { ChatElement } from "./chat_element.js";
+import type { ConversationElement } from "./conversation_element.js";
 
 /** A text is a string, or has a string for each plural form of its `{count}`. */
 export type Texts = Record<string, string | Partial<Record<Intl.LDMLPluralRule, string>>>;
@@ -49,43 +52,11 @@ export interface ElementEvents {
   "zmqim-erased": CustomEvent<object>;
 }
 
-export class ClientElement extends HTMLElement {
-  address?: string;
-  uid?: string;
-  deviceFlag?: number;
-  /** Null says that nobody is logged in. */
-  token?: () => string | null | Promise<string | null>;
-  /** The address that answers with the user's token. */
-  tokenUrl?: string;
-  /** The page's title begins with the number of unread messages. */
-  titleCount?: boolean;
-  /** A hidden tab plays a sound for a new message. */
-  sound?: boolean;
-  /** Further options of the client, such as `offline`. */
-  options?: Partial<Options>;
-  /** The client in use. Set it to share a client of your own. */
-  get chat(): Chat | null;
-  set chat(chat: Chat | null | undefined);
-  theme?: "light" | "dark" | "auto";
-  texts?: Texts;
-}
-
-export class TalkElement extends ClientElement {
-  readonly conversation: Conversation | null;
-  /** By the `type` of a payload. */
-  renderers?: Record<number, Renderer>;
-  /** Draws Markdown in place of the built-in renderer. */
-  markdown?: (text: string, message: Message) => Node;
-  /** By default only streamed answers are Markdown. */
-  usesMarkdown?: (message: Message) => boolean | undefined;
-  people?: People;
-  /** The browser's Back button leaves a conversation, a thread or a picture. */
-  backButton?: boolean;
-  messageMenu?: MessageMenu;
-  /** Write a text into the message field, at the caret. */
-  insertText(text: string): void;
-}
-
 declare global {
   interface GlobalEventHandlersEventMap extends ElementEvents {}
+  interface HTMLElementTagNameMap {
+    "zmqim-badge": BadgeElement;
+    "zmqim-chat": ChatElement;
+    "zmqim-conversation": ConversationElement;
+  }
 }

@@ -1,0 +1,2 @@
+export { BadgeElement };
+import { BadgeElement } from "./elements/badge_element.js";

@@ -1,0 +1,2 @@
+export { ConversationElement };
+import { ConversationElement } from "./elements/conversation_element.js";

@@ -1,0 +1,16 @@
+/**
+ * Return the token, or null if nobody is logged in. After an error, the client asks again.
+ * @param {TokenSource} source
+ * @param {boolean} needsJwt
+ */
+export function readToken(source: TokenSource, needsJwt: boolean): Promise<string | null>;
+export function tokenSourceOf(host: ClientElement): string | TokenFunction | undefined;
+/**
+ * Null: nobody is logged in.
+ */
+export type TokenFunction = () => string | null | Promise<string | null>;
+/**
+ * A function, or the address of the token.
+ */
+export type TokenSource = TokenFunction | string;
+import type { ClientElement } from "./client_element.js";
