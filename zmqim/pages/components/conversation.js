@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{U as r,f as o}from"../client/parts/chunk-6YNUYBZZ.js";import"../client/parts/chunk-75VWJLHZ.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{Z as r,g as o}from"../client/parts/chunk-DIRYSKNC.js";import"../client/parts/chunk-OEDVQDGY.js";o("zmqim-conversation",r);export{r as ConversationElement};

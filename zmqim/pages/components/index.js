@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{A as te,B as b,C as W,D as M,E as S,H as oe,I as ae,K as k,L as X,M as se,N as ne,O as Y,P as re,Q as B,R as ie,S as ce,T as $,U as le,a as r,b as L,c as U,e as G,f as _,g as z,h as J,i as Q,j as V,k as T,m as P,r as F,s as N,v as K,w as Z,x as ee,y as A,z as H}from"../client/parts/chunk-6YNUYBZZ.js";import{g as O,h as q}from"../client/parts/chunk-75VWJLHZ.js";var me=`
+import{A as H,B as te,C as b,D as W,E as M,F as S,I as oe,J as ae,N as k,O as X,P as se,Q as ne,R as Y,S as re,V as B,W as ie,X as ce,Y as $,Z as le,a as r,b as L,c as U,f as G,g as _,h as z,i as J,j as Q,k as V,l as T,n as P,s as F,t as N,w as K,x as Z,y as ee,z as A}from"../client/parts/chunk-DIRYSKNC.js";import{g as O,h as q}from"../client/parts/chunk-OEDVQDGY.js";var me=`
 /* conversations */
 .people {
   display: flex; flex: none; flex-direction: column; width: clamp(240px, 34%, 320px); min-height: 0;
