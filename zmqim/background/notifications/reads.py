@@ -49,7 +49,6 @@ class Reads(Asker):
         self._only_openable = topology.behaviours.badges_lead_to_messages
         self.has_threads = topology.chat.threads
         self.hides_blocked = topology.me.hide_blocked
-        self._reads_blocks = self.hides_blocked
 
     async def devices(self, uids: Sequence[str]) -> list[list[DeviceRow] | None]:
         return await self._each(uids, self.partition_of_user, DevicesQuery, lambda page: page.rows)
@@ -66,7 +65,7 @@ class Reads(Asker):
             sizes = accumulate((len(only.get(uid, ())) for uid in some), initial=0)
             first = [uid for uid, size in zip(some, sizes, strict=False) if size < _NAMES]
             named = {uid: only[uid] for uid in first if uid in only}
-            return ReceiversQuery(first, self._reads_blocks, named)
+            return ReceiversQuery(first, True, named)
 
         return await self._each(uids, self.partition_of_user, query_of, lambda page: page.rows)
 

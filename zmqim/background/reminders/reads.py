@@ -55,7 +55,6 @@ class ReminderReads(Reads):
         self.members_max = topology.reminders.members_max
         self.after_ms = topology.reminders.after_seconds * 1_000
         self._deleting_marks_read = topology.chat.deleting_marks_read
-        self._reads_blocks = True
 
     async def plan(self, uid: str) -> Plan:
         """Return the user's stored plan."""

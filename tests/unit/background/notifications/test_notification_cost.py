@@ -16,6 +16,7 @@ from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.threads.model import ReadThread
 from zmqim.chat.operations import AddMembers, MoveCursor, RemoveMembers, SendMessage
 from zmqim.chat.rules.replies import marked_if_reply
+from zmqim.http_api.partitions.names import channel_of
 from zmqim.releases import CURRENT
 
 pytestmark = pytest.mark.promise("P17", "P20")
@@ -29,8 +30,8 @@ notifications.webpush.contact = "mailto:ops@example.com"
 class Bob:
     """A user with a phone in the groups "0", "1" and so on."""
 
-    def __init__(self, groups):
-        self.rig = MeRig(SETTINGS)
+    def __init__(self, groups, settings=""):
+        self.rig = MeRig(SETTINGS + settings)
         self.partition, self._numbers = self.rig.port.partition, count()
         self.partition.heads_max = 100_000
         self.partition.open()
@@ -61,6 +62,22 @@ class Bob:
         plan, rows = self.meter.plan((GROUP, "0"))
         assert [due.message.sequence for due in plan.due] == [sequence]
         return plan.badge, rows
+
+
+@pytest.mark.parametrize("hides", ["true", "false"])
+def test_a_block_silences_an_earlier_message_in_a_chat_of_two(hides):
+    bob = Bob(1, f"me.hide_blocked = {hides}\n")
+    name = 1, channel_of(1, "eve", "bob")
+    bob.do(SendMessage(*name, "eve", "a", b"{}", 0, RED_DOT))
+    bob.rig.port.settle()
+    for is_blocked in (False, True, False):
+        bob.do(Block(1, "bob", ["eve"], is_blocked))
+        assert len(bob.meter.plan(name)[0].due) == (not is_blocked)
+    bob.do(Block(1, "bob", ["eve"], True))
+    bob.gets(0)
+    plan = bob.meter.plan((GROUP, "0"))[0]
+    # The chat stays unread, and only `hide_blocked` hides the message in the group.
+    assert (len(plan.due), plan.badge) == ((0, 1) if hides == "true" else (1, 2))
 
 
 def costs(groups, threads=0):

@@ -35,6 +35,7 @@ from zmqim.chat.features.devices.model import Claim, DeviceRow, key_of, owner_of
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
 from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted, joined
 from zmqim.chat.features.overview.model import SettingsQuery
+from zmqim.chat.reading.hearers import chat_rings_for
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
 from zmqim.gateway.stored_message import channel_shown
 from zmqim.ids import ms_of
@@ -278,7 +279,9 @@ class Planner:
         plan.is_banned = receiver.is_banned
         has_news = work_item.recounts or bool(work_item.gaps)
         for name, run in work_item.runs.items():
-            if state := telling.before_count(quiet.get(name, "all"), is_banned=plan.is_banned):
+            rings = chat_rings_for(target.uid, *name, receiver.blocked)
+            notify = quiet.get(name, "all") if rings else "none"
+            if state := telling.before_count(notify, is_banned=plan.is_banned):
                 self._tools.skip(target, state, name, run)
             else:
                 has_news = True
@@ -360,11 +363,13 @@ class Planner:
             needs_mention,
             0,
             0,
-            blocked,
+            blocked if self._reads.hides_blocked else b"",
             _shown_in(plan, name),
             plan.row is not None and plan.row.shows_threads,
             row.joined,
         )
+        if not chat_rings_for(plan.target.uid, *name, blocked):
+            return wanted  # The chat stays unread, so the badge counts it.
         run = plan.work_item.runs.get(name)
         if run is not None and telling.tells_read_answer(run, row):
             wanted = replace(wanted, answer=run.last)
