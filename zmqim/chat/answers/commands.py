@@ -37,7 +37,8 @@ def _commands(state: Tables, query: CommandsQuery, hlc: int) -> CommandsPage:
         messages: list[MessageRow] = []
         if wanted.member or not has_ended:
             reader = Reader(state, channel, wanted.member if has_ended else wanted.uid, hlc)
-            messages = _commands_of(reader, wanted, max(1, min(query.limit, PULL_MESSAGES_MAX)))
+            if not has_ended or reader.is_member:
+                messages = _commands_of(reader, wanted, max(1, min(query.limit, PULL_MESSAGES_MAX)))
         room -= size_of_messages(messages)
         if room < 0 and found:
             break

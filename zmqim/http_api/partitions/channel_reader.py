@@ -57,6 +57,14 @@ async def commands_of(
     return [found[number] for number in range(len(wanted))]
 
 
+async def lives_of(caller: Caller, channels: Sequence[Channel]) -> dict[Channel, int]:
+    """Return the present life of each channel's id. Raise `Problem` if a partition is silent."""
+    after_all = 1 << 62  # So that the answer has no command.
+    wanted = [CommandsWanted(*channel, after_all, life=0) for channel in channels]
+    found = await commands_of(caller, wanted, 1)
+    return {channel: one.life for channel, one in zip(channels, found, strict=True)}
+
+
 async def pages_of(
     caller: Caller,
     wanted: Sequence[WantedT],

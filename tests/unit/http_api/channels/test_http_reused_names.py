@@ -160,6 +160,54 @@ def test_a_subscription_to_commands_ends_with_its_group():
     assert receivers() == ["joins", "stays out"]
 
 
+def test_a_former_subscriber_gets_no_command_from_before_joining():
+    shop = Shop()
+
+    def command():
+        return shop.send("ada", "command", header={"sync_once": 1})[1]["data"]["message_id"]
+
+    shop.create("ada")
+    for uid in ("at once", "later", "bound again"):
+        shop.done("/message/cmd/bind", **ORDER, uid=uid)
+    command()
+    shop.done("/channel/delete", **ORDER)
+    shop.create("ada", "at once")
+    shop.done("/message/cmd/bind", **ORDER, uid="bound again")
+    before = command()
+    shop.create("later", "bound again")
+    after = command()
+    assert [
+        [one["message_id"] for one in shop.done("/message/sync", uid=uid)]
+        for uid in ("at once", "bound again", "later")
+    ] == [[before, after], [before, after], [after]]
+
+
+@pytest.mark.parametrize("is_bound", [False, True])
+def test_an_activation_ends_with_its_group(is_bound):
+    shop = Shop()
+
+    def readers():
+        shop.send("ada", "text")
+        shop.send("ada", "command", header={"sync_once": 1})
+        uids = "joins", "stays out"
+        synced = [uid for uid in uids if shop.done("/conversation/sync", uid=uid, msg_count=1)]
+        listed = [uid for uid in uids if shop.done("/conversation/list", uid=uid)["conversations"]]
+        assert synced == listed == [uid for uid in uids if shop.done("/message/sync", uid=uid)]
+        return synced
+
+    shop.create("ada")
+    for uid in ("joins", "stays out"):
+        shop.done("/conversations/activate", uid=uid, channels=[ORDER])
+        if is_bound:
+            shop.done("/message/cmd/bind", **ORDER, uid=uid)
+    assert readers() == ["joins", "stays out"]
+    shop.done("/channel/delete", **ORDER)
+    shop.create("ada", "joins")
+    assert readers() == ["joins"]
+    shop.done("/conversations/activate", uid="stays out", channels=[ORDER])
+    assert readers() == ["joins", "stays out"]
+
+
 def test_measures_stay():
     shop = Shop()
     shop.create("ada", "bob", "kim")

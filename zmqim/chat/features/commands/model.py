@@ -84,7 +84,8 @@ class CommandsWanted(Value, frozen=True):
     taken: list[tuple[int, int]] = msgspec.field(default_factory=list)
     uid: str = ""
     life: int = -1
-    """For a subscription: its life of the channel's id. In another life only `member` reads."""
+    """For a subscription or an activation: its life of the channel's id. In a later life only
+    `member` reads, and only as a member."""
     member: str = ""
 
 

@@ -70,6 +70,8 @@ class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
     when the person read it. No clock can tell that: two hosts stamp the mark and the end."""
     bound_life: int = 0
     """The life of the channel's id in which the person became `bound`."""
+    listed_life: int = 0
+    """The life of the channel's id in which the person last activated the conversation."""
 
 
 decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
@@ -93,6 +95,8 @@ class DeriveConversations(Operation[Done], tag=40, frozen=True):
     version: int
     sequence: int
     commands: int = 0
+    life: int = 0
+    """The present life of the channel's id."""
 
 
 class MoveCursor(Operation[Done], tag=41, frozen=True):
@@ -114,6 +118,8 @@ class MoveCursor(Operation[Done], tag=41, frozen=True):
     request_id: bytes = b""
     ends_upto: int = 0
     """From log version 8 on: as in `ConversationRow`."""
+    life: int = 0
+    """With `listed`: the present life of the channel's id."""
 
 
 class ConversationsQuery(Query["ConversationsPage"], tag=20, frozen=True):
@@ -141,6 +147,7 @@ class HeadWanted(Value, frozen=True):
     - `since`: if it is not 0, the answer can be an empty `HeadView` for a channel without a change
       from this stamp on.
     - `joined`: as in `ConversationRow`. No reply up to this sequence is unread.
+    - `life`: if it is not -1, only a member sees the channel in a later life of its id.
     """
 
     channel_type: int
@@ -152,6 +159,7 @@ class HeadWanted(Value, frozen=True):
     streams: int = 0
     since: int = 0
     joined: int = 0
+    life: int = -1
 
 
 class HeadsQuery(Query["HeadsPage"], tag=21, frozen=True):

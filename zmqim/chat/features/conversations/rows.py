@@ -15,7 +15,7 @@ from collections.abc import Iterable
 from typing import Final
 
 from msgspec import Raw
-from msgspec.structs import replace
+from msgspec.structs import astuple, replace
 
 from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, named_in, route_key_of_user
 from zmqim.chat.encoding import encode, encode_extended
@@ -129,7 +129,8 @@ class Conversations:
             if operation.version > row.version:
                 present = operation.present
                 joined = operation.sequence if present else row.joined
-                keeps_commands = not present or (row.bound and self._has_later_rules())
+                bound = row.bound and operation.life <= row.bound_life
+                keeps_commands = not present or (bound and self._has_later_rules())
                 commands = row.joined_commands if keeps_commands else operation.commands
                 self._put(
                     uid,
@@ -140,6 +141,7 @@ class Conversations:
                         version=operation.version,
                         joined=joined,
                         joined_commands=commands,
+                        bound=bound,
                         hlc=hlc,
                     ),
                 )
@@ -166,6 +168,7 @@ class Conversations:
                 marked_at=at,
                 hlc=hlc,
                 ends_upto=self.ends_after(row, operation.read, operation.ends_upto),
+                listed_life=max(row.listed_life, operation.life),
             ),
         )
 
@@ -331,16 +334,19 @@ def _derived(
 
     `at` has the last sequences of the channel and of its commands.
     """
-    head = channel.head
+    kind, name, life = channel.head.channel_type, channel.head.channel_id, channel.head.life
+    number = 0 if life is None else life.number
     return [
-        Derived(
-            route_key_of_user(part[0]),
-            encode(
-                DeriveConversations(head.channel_type, head.channel_id, part, present, index, *at)
-            ),
-        )
+        outbox_report(DeriveConversations(kind, name, part, present, index, *at, number))
         for part in portions_by_partition(uids, partitions)
     ]
+
+
+def outbox_report(report: DeriveConversations) -> Derived:
+    """Return a report for the outbox. Without a life, it has the same bytes as in 0.7."""
+    tag = report.__struct_config__.tag
+    body = encode(report if report.life else (tag, *astuple(report)[:-1]))
+    return Derived(route_key_of_user(report.uids[0]), body)
 
 
 def portions_by_partition(uids: Iterable[str], partitions: int) -> list[list[str]]:

@@ -10,9 +10,9 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.channels import named_in, route_key_of_user
-from zmqim.chat.encoding import encode
+from zmqim.chat.channels import named_in
 from zmqim.chat.features.conversations.model import DeriveConversations
+from zmqim.chat.features.conversations.rows import outbox_report
 from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.machine.rows.heads import Head
 
@@ -32,7 +32,7 @@ def next_owner_reports(base: Head, log: Head, index: int) -> list[Derived]:
             report = DeriveConversations(
                 base.channel_type, base.channel_id, [uid], True, index, sequence, command
             )
-            reports.append(Derived(route_key_of_user(uid), encode(report)))
+            reports.append(outbox_report(report))
     return reports
 
 
