@@ -18,8 +18,9 @@ Options:
 
 Without TOPOLOGY, the command checks the cluster that runs on the data folder: the time of a write
 to the disk, free space, memory, open files, the clock, the versions, the secrets, the file store,
-and the round trips and the clocks between the hosts. It writes to the disk for a second, which
-makes the cluster a little slower. It says if nobody would hear of a problem.
+the folder and restic for [backup], and the round trips and the clocks between the hosts. It writes
+to the disk for a second, which makes the cluster a little slower. It says if nobody would hear of a
+problem.
 
 It also tries the public address as a user would: the name, the certificate, a login, the socket and
 an upload, and that the backend's API is closed there. For this it logs in as the user zmqim-doctor,
@@ -45,11 +46,13 @@ from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.commands.parts.notification_checks import check_service_key, contact_fault, services_of
 from zmqim.commands.parts.public.checks import check_address
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
-from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
+from zmqim.errors import EXIT_FAILED, EXIT_OK, DeadlinePassed, UsageError
 from zmqim.node.alerts.receivers import read_values
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine
+from zmqim.node.nightly.readiness import check_backups
+from zmqim.node.nightly.runner import QUESTION as BACKUP_QUESTION
 from zmqim.node.public_address import PublicAddress, check_name, read_address
 from zmqim.node.status.summary import reservation, version_notes
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, is_loopback, load
@@ -86,6 +89,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             *check_pictures(topology),
             *check_public(topology),
             *check_evidence(topology),
+            *check_backups(topology.backup, is_service=False),
             *check_alerts(topology, None),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
@@ -148,6 +152,7 @@ def _check_running(cluster: Running, topology: Topology) -> list[Check]:
         *check_public(topology),
         *check_evidence(topology),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
+        *_backups_of_running(cluster),
         *check_alerts(topology, values_of(cluster), cluster.supervisor().get("alert_faults", ())),
         _versions(found["processes"], build_text()),
         *_hosts(cluster, topology),
@@ -157,6 +162,14 @@ def _check_running(cluster: Running, topology: Topology) -> list[Check]:
             f"`zmqim status` shows problems, the first one: {problems[0]}" if problems else "",
         ),
     ]
+
+
+def _backups_of_running(cluster: Running) -> list[Check]:
+    try:
+        answer = cluster.ask_supervisor(f"{BACKUP_QUESTION} check")
+    except (DeadlinePassed, UsageError):
+        return []  # It is of an earlier release, or the check of the cluster names its silence.
+    return [Check(*one) for one in answer.get("checks", ())]
 
 
 def check_public(topology: Topology) -> list[Check]:

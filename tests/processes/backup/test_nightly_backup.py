@@ -10,7 +10,7 @@ import pytest
 from helpers.clients.http_calls import Api
 from helpers.machine.restic_key import replace_key
 from helpers.real.log_archive import backup
-from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 
 from zmqim.cli import main
 from zmqim.node.folders import DataFolder
@@ -74,6 +74,12 @@ def test_a_missed_night_reaches_restic_and_comes_back_on_another_machine(tmp_pat
         # The repository is on the disk of the data too, so it protects against no broken disk.
         left = {one for one in alerts_of(cluster) if one.startswith("backup")}
         assert left == {"backup_on_data_disk"}
+        # Only `zmqim up` has the variables.
+        with monkeypatch.context() as shell:
+            shell.delenv("RESTIC_PASSWORD")
+            checks = json.loads(zmqim("doctor", "--json", "--data", str(cluster.data)).stdout)
+        found = {one["name"]: one["change"] for one in checks["checks"]}
+        assert (found["backups"], found["restic"]) == ("", "")
         assert PASSWORD not in cluster.output() + json.dumps(cluster.log("supervisor"))
     finally:
         cluster.close()

@@ -46,6 +46,7 @@ from zmqim.limits import MB
 from zmqim.node.backup_marks import mark_backup, mark_disk, mark_sent
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.host_secrets import HostSecret
+from zmqim.node.nightly.readiness import WRITE_HINT
 from zmqim.node.nightly.record import Job, Outcome, Step, repository_digest
 from zmqim.store.folder.files import create_folder, disk_errors, write_file
 from zmqim.topology import Topology
@@ -342,9 +343,7 @@ def _failure(step: Step, error: ZmqimError) -> Outcome:
     if lacks_room:
         hint = "Make room on that disk, or lower keep in [backup]."
     elif isinstance(error, DiskError) and number in (errno.EROFS, errno.EACCES):
-        hint = (
-            "Let the user of `zmqim up` write there. After a new folder in [backup], render again."
-        )
+        hint = WRITE_HINT
     text = _one_line(f"{_FAILED[step]} {what} {hint}")
     return Outcome(step, text, has_failed=True, lacks_room=lacks_room)
 

@@ -18,7 +18,8 @@ from random import uniform
 from typing import Final, NamedTuple
 from urllib.parse import quote, unquote
 
-from zmqim.errors import UsageError, ZmqimError
+from zmqim.errors import ZmqimError
+from zmqim.node.nightly.restic_variables import INSTALL_HINT, checked_address
 
 ANSWER_SECONDS_MAX: Final = 90
 """Maximum time for restic to open a repository. restic itself would retry for 15 minutes. When
@@ -34,7 +35,6 @@ _NO_REPOSITORY: Final = re.compile(
 """Before 0.17, restic has no exit code for this. It asks "Is there a repository?" also after a
 fault of the network, so only the reason counts."""
 _PATHS: Final = ("RESTIC_PASSWORD_FILE", "RESTIC_REPOSITORY_FILE", "RESTIC_CACERT")
-_PASSWORDS: Final = ("RESTIC_PASSWORD", "RESTIC_PASSWORD_FILE", "RESTIC_PASSWORD_COMMAND")
 _SECRET_VARIABLE: Final = re.compile(r"(PASSWORD|PASS|SECRET|KEY|KEY_ID|TOKEN|SAS|COMMAND)$")
 _LOGIN: Final = re.compile(r"://(.*)@")
 _HINT: Final = "Check the repository, and restic's variables."
@@ -59,7 +59,7 @@ class Restic:
         environment["TMPDIR"] = str(scratch)
         for name in filter(environment.get, _PATHS):  # restic may run in another folder.
             environment[name] = os.path.abspath(environment[name])
-        address = _address(environment)
+        address = checked_address(environment)
         self.folder: Path | None = None
         """The repository, if it is a folder of this machine."""
         if address.startswith(("local:", "/")) or ":" not in address:
@@ -67,10 +67,6 @@ class Restic:
             address = str(self.folder)
         environment.pop("RESTIC_REPOSITORY_FILE", None)
         environment["RESTIC_REPOSITORY"] = address
-        if not any(map(environment.get, _PASSWORDS)):
-            raise UsageError(
-                "restic has no password.", hint="Set RESTIC_PASSWORD or RESTIC_PASSWORD_FILE."
-            )
 
     def exists(self) -> bool:
         """Return False if restic says that there is no repository. Raise `ZmqimError` if it cannot
@@ -110,7 +106,7 @@ class Restic:
         except OSError as error:
             raise ZmqimError(
                 f"restic cannot be started: {error.strerror}.",
-                hint="Install it, for example with `apt install restic`.",
+                hint=INSTALL_HINT,
             ) from None
         with process:
             try:
@@ -139,21 +135,6 @@ def without_secrets(text: str, environment: Mapping[str, str]) -> str:
         pattern = re.escape(secret) if len(secret) > 3 else rf"(?<!\w){re.escape(secret)}(?!\w)"
         text = re.sub(pattern, "***", text) if secret else text
     return re.sub(r"://\S*@", "://***@", text)
-
-
-def _address(environment: Mapping[str, str]) -> str:
-    address, file = environment.get("RESTIC_REPOSITORY"), environment.get("RESTIC_REPOSITORY_FILE")
-    if file and not address:
-        try:
-            address = os.fsdecode(Path(file).read_bytes()).strip()
-        except OSError as error:
-            raise UsageError(f"RESTIC_REPOSITORY_FILE cannot be read: {error.strerror}.") from None
-    if not address:
-        raise UsageError(
-            "RESTIC_REPOSITORY is not set.",
-            hint="Set restic's variables: docs/operate/backup.md#send-the-backups-away",
-        )
-    return address
 
 
 def _interrupt(process: subprocess.Popen[bytes]) -> None:

@@ -21,6 +21,8 @@ import msgspec
 from zmqim.errors import ZmqimError
 from zmqim.node.backup_marks import backup_ages, unmark_sent
 from zmqim.node.folders import DataFolder
+from zmqim.node.nightly.progress import Progress
+from zmqim.node.nightly.readiness import check_backups
 from zmqim.node.nightly.record import (
     UNSAVED,
     Job,
@@ -42,7 +44,14 @@ if TYPE_CHECKING:
     from structlog.typing import FilteringBoundLogger
 
 QUESTION: Final = "backup"
-"""``backup run [drill] [force]`` gives a ticket, and ``backup show TICKET`` its state."""
+"""``backup run [drill] [force]`` gives a ticket, and ``backup show TICKET`` its state.
+``backup check`` gives the checks for `zmqim doctor`."""
+STALL_SECONDS_MAX: Final = 180
+"""Maximum time for which a backup makes no progress. When reached: that is a problem, until the
+backup goes on."""
+HANG_SECONDS_MAX: Final = 1_800
+"""Maximum time for which a backup without progress may recover. When reached: it is stopped, and
+its step has failed."""
 RUN_SECONDS_MAX: Final = 23 * 3_600
 """Maximum time of one child, so that it ends before the next night. When reached: it is stopped,
 and its step has failed."""
@@ -91,6 +100,7 @@ class _Child:
         except OSError:
             self._close_files()
             raise
+        self.progress = Progress(self.process.pid, now.steady)
 
     def new_outcomes(self) -> list[Outcome]:
         """Return the outcomes that the child has written since the last call."""
@@ -183,6 +193,8 @@ class BackupRunner:
     def answer(self, words: str) -> Mapping[str, object]:
         """Answer `QUESTION`."""
         verb, *rest = words.split(" ")
+        if verb == "check":
+            return {"checks": [list(one) for one in check_backups(self._settings, is_service=True)]}
         if verb == "run":
             return self._ask(drills="drill" in rest, is_forced="force" in rest)
         if (asked := self._asked.get("".join(rest))) is None:
@@ -280,6 +292,23 @@ class BackupRunner:
             self._stop(now, child)
         elif _targets(self._settings) != _targets(child.job.settings):
             self._stop(now, child)
+        else:
+            self._watch_progress(now, child)
+
+    def _watch_progress(self, now: Now, child: _Child) -> None:
+        """Tell of a stall early, but stop the child late: a stop loses the work of its step."""
+        assert self._schedule is not None
+        seconds = child.progress.idle_seconds(now.steady)
+        minutes = (HANG_SECONDS_MAX if seconds >= HANG_SECONDS_MAX else STALL_SECONDS_MAX) // 60
+        text = f"The backup has made no progress for {minutes} minutes"
+        if seconds >= HANG_SECONDS_MAX:
+            self._fail(now, f"{text}, and was stopped. Check disks and network.")
+            self._stop(now, child)
+        elif seconds < STALL_SECONDS_MAX:
+            self._schedule.end_stall()
+        elif self._schedule.note_stall(text := f"{text}. Check disks and network."):
+            self._logger.error("backup stalls", step=self._schedule.step)
+            self._say(text)
 
     def _stop(self, now: Now, child: _Child) -> None:
         if child.kill_at is None:

@@ -63,6 +63,8 @@ class Schedule:
         self._failures: dict[Step, int] = {}
         self._retry_at: dict[Step, float] = {}
         self._due_since: float | None = None
+        self._stalled: tuple[Step, Outcome | None] | None = None
+        """The step that makes no progress, and its fault from before."""
 
     @property
     def step(self) -> Step | None:
@@ -111,6 +113,7 @@ class Schedule:
 
     def take(self, now: Now, outcome: Outcome) -> None:
         """Note the end of a step."""
+        self.end_stall()
         record, step = self.record, outcome.step
         seconds, self._step_began = now.steady - self._step_began, now.steady
         self._left = [one for one in self._left if one is not step]
@@ -145,12 +148,30 @@ class Schedule:
         """
         if Step.MAKE in self._left:
             self.record.owed.discard(Step.SITE)
-        step = Step.MAKE if Step.MAKE in self._left else self.step
-        return Outcome(step, text, has_failed=True) if step else None
+        return self._fault(text)
+
+    def note_stall(self, text: str) -> bool:
+        """Give the running step a fault while it makes no progress. Return True if that is new."""
+        if self._stalled is not None or (fault := self._fault(text)) is None:
+            return False
+        self._stalled = fault.step, self.record.faults.get(fault.step)
+        self.record.faults[fault.step] = fault
+        return True
+
+    def end_stall(self) -> None:
+        """Take back the fault of `note_stall`, if there is one."""
+        if self._stalled is not None:
+            (step, before), self._stalled = self._stalled, None
+            self.record.faults.pop(step, None)
+            self.record.faults.update({step: before} if before else {})
 
     def end(self) -> None:
         """Note that the child has ended. Steps without an outcome stay owed."""
-        self._left = []
+        self._left, self._stalled = [], None
+
+    def _fault(self, text: str) -> Outcome | None:
+        step = Step.MAKE if Step.MAKE in self._left else self.step
+        return Outcome(step, text, has_failed=True) if step else None
 
     def _follow(self, settings: BackupSettings) -> None:
         """Retry at once after a change of the table, and drop the steps that it no longer has."""

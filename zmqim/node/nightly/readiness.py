@@ -1,0 +1,71 @@
+"""Checks that this process has what a backup needs. It writes nothing, and calls no repository.
+
+Only `zmqim up` has the user, the variables and the sandbox of the service. So `zmqim doctor` asks
+it for these checks, if it runs.
+"""
+
+from __future__ import annotations
+
+import os
+import shutil
+from collections.abc import Callable
+from pathlib import Path
+from threading import Thread
+from typing import Final
+
+from zmqim.errors import UsageError
+from zmqim.node.machine_checks import Check
+from zmqim.node.nightly.restic_variables import INSTALL_HINT, checked_address
+from zmqim.topology.backup_settings import BackupSettings
+
+LOOK_SECONDS_MAX = 0.5
+"""Maximum time of one check of the backups, because a dead mount must not hold `zmqim up`. When
+reached: `zmqim doctor` says that the disk does not answer."""
+WRITE_HINT: Final = (
+    "Let the user of `zmqim up` write there. After a new folder in [backup], render again."
+)
+_looks: dict[str, Thread] = {}
+"""The last thread of each check. While it hangs, no other one starts."""
+
+
+def check_backups(settings: BackupSettings | None, *, is_service: bool) -> list[Check]:
+    """Return the checks. Outside the service, restic's variables may be absent."""
+    if settings is None:
+        return []
+    checks = [_in_time("backups", lambda: _folder(Path(settings.folder)))]
+    if settings.restic:
+        checks.append(_in_time("restic", lambda: _restic(is_service=is_service)))
+    return checks
+
+
+def _in_time(name: str, look: Callable[[], tuple[str, str]]) -> Check:
+    found: list[tuple[str, str]] = []
+    if name in _looks:
+        _looks[name].join(LOOK_SECONDS_MAX / 10)
+    if name not in _looks or not _looks[name].is_alive():
+        _looks[name] = Thread(target=lambda: found.append(look()), daemon=True)
+        _looks[name].start()
+        _looks[name].join(LOOK_SECONDS_MAX)
+    late = "a disk does not answer", "Check the mounts for [backup], and run `zmqim doctor` again."
+    return Check(name, *(found[0] if found else late))
+
+
+def _folder(folder: Path) -> tuple[str, str]:
+    place = next(one for one in (folder, *folder.parents) if os.path.exists(one))
+    if not os.path.isdir(place):
+        return f"{folder} cannot be made", f"{place} is no folder. Change folder in [backup]."
+    if not os.access(place, os.W_OK | os.X_OK):
+        return f"{folder} is not writable", f"No backup can be made in {folder}. {WRITE_HINT}"
+    return f"{folder} is writable", ""
+
+
+def _restic(*, is_service: bool) -> tuple[str, str]:
+    if shutil.which("restic") is None:
+        return "not installed", f"[backup] needs restic. {INSTALL_HINT}"
+    if not is_service and not any(name.startswith("RESTIC_REPOSITORY") for name in os.environ):
+        return "installed; its variables are not checked, because they are not set here", ""
+    try:
+        checked_address(os.environ)
+    except UsageError as error:
+        return "its variables are incomplete", f"{error.what} {error.hint}".strip()
+    return "installed, and has its variables; `zmqim backup run` tries the repository", ""
