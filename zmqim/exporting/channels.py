@@ -117,15 +117,22 @@ class ChannelExport:
 
     def _write_group(self) -> None:
         group = group_of(self._state, self._channel) or GroupRow()
-        self._output.write_profile({"kind": "group", **self._place()}, group.profile)
+        line: Line = {"kind": "group", **self._place()}
+        if self._is_whole and self._has_members():
+            line["all_members"] = True
+        self._output.write_profile(line, group.profile)
         # The order of the roles decides who inherits the group.
         first = list(filter(self._is_current, group.roles)) if self._is_whole else []
         for uid in chain(first, (uid for uid in self._members() if uid not in first)):
             role = {"role": group.roles[uid]} if uid in group.roles else {}
             self._output.write({"kind": "member", **self._place(), "uid": uid, **role})
 
+    def _has_members(self) -> bool:
+        """Return True if the channel can have its own list of members."""
+        return self._type in MEMBER_TYPES and not is_topic(self._type, self._name)
+
     def _members(self) -> Iterator[str]:
-        if self._type not in MEMBER_TYPES or is_topic(self._type, self._name):
+        if not self._has_members():
             return
         after = ""
         while rows := self._state.sets.rows(MEMBER_TAG, self._channel, after, _PAGE_ROWS):

@@ -73,6 +73,9 @@ FIELDS_LEFT_OUT: Final = Reason(
     "foreign-fields", _PART, "Left out: fields that belong to another kind of line"
 )
 MERGED: Final = Reason("merged-ids", _NONE, "Check: several old ids get one new id")
+JOINED_LISTS: Final = Reason(
+    "joined-lists", _NONE, "Check: groups that get the members of several different lists"
+)
 
 # Only tables have these reasons.
 COLUMNS_LEFT_OUT: Final = Reason(

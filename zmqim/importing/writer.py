@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Collection, Iterable
 from contextlib import closing, nullcontext
+from copy import copy, deepcopy
 from dataclasses import replace
 from pathlib import Path
 from sqlite3 import Connection
@@ -43,6 +44,7 @@ from zmqim.topology import Topology
 from zmqim.topology.file_settings import FOLDER_DEFAULT
 
 _WORK: Final = ".import"
+_TABLES: Final = "SELECT name FROM sqlite_master WHERE type = 'table'"
 _SCRATCH_COPIES: Final = 2
 """While SQLite sorts, it has each record twice."""
 
@@ -76,6 +78,9 @@ def import_history(
             # An import that will stop only rehearses, to find the writer's reasons too.
             if options.is_dry or (run.lacking() and not report.fault_count):
                 run.rehearse()
+            elif run.needs_trial() and not run.passes_trial():
+                run.rehearse()  # This fills the report, and stops as the trial did.
+                raise FaultyInput("A file has changed during the import. Nothing was imported.")
             else:
                 run.write(data)
 
@@ -98,6 +103,33 @@ class _Run:
         """Return the reasons so far that stop a strict import."""
         options = self._options
         return self._report.unaccepted(options.accepted) if options.is_strict else []
+
+    def needs_trial(self) -> bool:
+        """Return True if a strict import would write outside of its data folder before it knows
+        all reasons. Files go first, and some reasons show only with the messages."""
+        onto = self._onto
+        files = ((onto and onto.files_topology) or self._topology).files
+        is_outside = files is not None and bool(files.bucket or files.has_own_folder)
+        has_files = onto is not None or self.records.file_count > 0
+        return self._options.is_strict and is_outside and has_files and not self._report.fault_count
+
+    def passes_trial(self) -> bool:
+        """Rehearse without a trace in the report, and return False if the import would stop."""
+        trial, scratch = copy(self), self._scratch
+        trial._report = Report(self._report.say)
+        trial._report.ledger = deepcopy(self._report.ledger)
+        tables = set(scratch.execute(_TABLES))
+        with TemporaryDirectory(dir=self._place / _WORK) as place:
+            trial._place = Path(place)
+            try:
+                trial.rehearse()
+            except (FaultyInput, NotAccepted):
+                has_passed = False
+            else:
+                has_passed = True
+        for (name,) in set(scratch.execute(_TABLES)) - tables:
+            scratch.execute(f"DROP TABLE {name}")
+        return has_passed
 
     def rehearse(self) -> None:
         """Write the storages into the temporary folder. The topology's file store gets no call."""

@@ -157,6 +157,22 @@ def test_a_stored_cluster_keeps_its_own_rights(tmp_path):
     assert notes.STORED_STATE.needs_consent
 
 
+def test_a_later_export_gives_no_new_message_to_a_member_who_has_left(tmp_path):
+    def said(number):
+        return {"kind": "message", **BOB, "id": number, "time": NOW_MS - 9 + number, "text": "a"}
+
+    joined = line("conversation", CY, is_listed=True, joined="1")
+    older = [line("member", BOB), line("member", CY), said(1), joined]
+    backups = []
+    for name, lines in (("older", older), ("newer", [line("member", BOB), said(1), said(2)])):
+        (tmp_path / name).mkdir()
+        backups.append(imported(saved(tmp_path / name, lines), tmp_path / name)[0])
+    report, path = Report(), exported(backups[1], tmp_path / "out", NOW_MS, 2)
+    run_import(tmp_path, path, report, Options(onto=Onto(backup_set(backups[:1]))))
+    assert [one.text for one in report.notes[notes.LEAVERS]] == ["The member 'cy' in 'g'."]
+    assert report.counts["messages"] == 1
+
+
 def test_a_mapping_reaches_the_new_lines(tmp_path):
     (tmp_path / "map.csv").write_text("old,new\nann,anna\nbob,rob\ng,team\n")
     path = saved(tmp_path, [line("block", CHAT), line("mute", BOB, until=5)])

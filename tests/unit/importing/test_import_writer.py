@@ -72,6 +72,7 @@ name = "router-1"
 [[storage]]
 name = "storage-1"
 """
+TEXT_OF_OLD = TEXT.replace("partitions = 2", f"partitions = {len(ALL)}")
 AT = "chat.jsonl", 7
 THEN = 1_614_850_200_123
 """A time in 2021."""
@@ -133,8 +134,8 @@ def run(tmp_path, monkeypatch):
     monkeypatch.setattr(target, "CACHED_MAX", 0)
     numbers = count()
 
-    def do(*records, tables="", report=None, data=None, **options):
-        topology, report = parse(TEXT + tables, "t.toml"), report or Report()
+    def do(*records, text=TEXT, tables="", report=None, data=None, **options):
+        topology, report = parse(text + tables, "t.toml"), report or Report()
         data = data or tmp_path / f"new-{next(numbers)}"
         import_history(records, topology, DataFolder(data), Options(**options), report)
         return report if options.get("is_dry") else Imported(data, topology, report)
@@ -367,6 +368,38 @@ def test_a_strict_import_that_stops_leaves_neither_storages_nor_files(run, tmp_p
     with pytest.raises(NotAccepted):
         run(record, tables=place.table(), is_strict=True)
     assert ([one.name for one in tmp_path.iterdir()], place.objects()) == (["a"], {})
+
+
+def test_a_strict_import_calls_no_file_store_before_it_stops(run, tmp_path):
+    store, report = tmp_path / "store", Report()
+    tables = f'[files]\nfolder = "{store}"\n'
+    store.mkdir()
+    record = message(1, thread="0", files=attached(tmp_path, "a", b"content"))
+    with pytest.raises(NotAccepted):
+        run(record, tables=tables, is_strict=True, report=report)
+    assert (list(store.iterdir()), report.note_counts[notes.NO_ROOT]) == ([], 1)
+    new = run(record, tables=tables, is_strict=True, accepted=frozenset([notes.NO_ROOT]))
+    assert (new.report.ledger.records, new.report.counts["files"]) == ((1, 0, 1, 0), 1)
+    assert [one.read_bytes() for one in store.rglob("*") if one.is_file()] == [b"content"]
+
+
+def test_files_that_list_different_members_of_a_group_get_a_note(run):
+    newer = [structs.replace(one, source="newer.jsonl") for one in MEMBERS]
+    assert run(*MEMBERS, *newer[::-1]).notes == {notes.REPEAT: 3}
+    assert run(*MEMBERS, *newer[:2]).notes == {notes.REPEAT: 2, notes.JOINED_LISTS: 1}
+
+
+def test_an_edited_message_keeps_the_time_of_its_edit(run):
+    plain, edited = run(message(1), message(2, edited_ms=THEN + 60_000)).history()
+    assert not plain.extras
+    assert msgpack.decode(edited.extras)["updated_at_ms"] == THEN + 60_000
+
+
+def test_an_imported_edit_leaves_a_message_open_for_later_reactions(run, tmp_path):
+    edited, old = message(1, edited_ms=THEN + 60_000), OldCluster()
+    old.states = NewCluster(run(edited, text=TEXT_OF_OLD).rows, len(ALL)).states
+    new = run(edited, Reaction(*AT, "1", "bob", "👍", "g"), onto=onto(old, tmp_path))
+    assert (new.report.counts["reactions"], new.notes) == (1, {})
 
 
 def test_replies_need_threads(tmp_path):
@@ -643,6 +676,28 @@ def test_onto_removes_who_has_left_or_names_them(run, tmp_path, has_all, has_new
     assert new.conversation("cy").present == stays
     if not stays:
         assert new.state.membership("cy", GROUP, "g").last_sequence == 2
+
+
+def test_onto_keeps_a_member_whom_the_cluster_has_added(run, tmp_path):
+    old = old_cluster()
+    old.add("dan")
+    records = Group(*AT, "g", has_all_members=True), Member(*AT, "g", "ann"), MEMBERS[1]
+    new = run(*records, message(1, since=LATER), onto=onto(old, tmp_path))
+    assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "bob", "dan"]
+    assert new.notes == {notes.LEAVERS: 1, notes.STAYERS: 1}
+
+
+@pytest.mark.parametrize(("caption", "applies"), [("old", True), ("new", False), ("new", True)])
+def test_onto_compares_the_caption_of_a_file(run, tmp_path, caption, applies):
+    old, stored = old_cluster(), {"type": 8, "url": "/me/files/a", "content": "old"}
+    old.do(KEY, SendMessage(GROUP, "g", "ann", "1", json.dumps(stored).encode()))
+    record = message(1, text=caption, files=attached(tmp_path, "a", b"content"))
+    new = run(record, onto=onto(old, tmp_path), applies_changes=applies, tables="[files]\n")
+    assert json.loads(new.sends()[-1].payload) == stored | {
+        "content": caption if applies else "old"
+    }
+    reason = notes.APPLIED if applies else notes.CHANGED_SINCE
+    assert new.notes == ({} if caption == "old" else {reason: 1})
 
 
 def test_onto_applies_edits_and_deletions_with_consent(run, tmp_path):

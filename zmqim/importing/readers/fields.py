@@ -76,6 +76,7 @@ class Fields(msgspec.Struct, forbid_unknown_fields=True, gc=False):
     name: str | None = None
     avatar: str | None = None
     extra: msgspec.Raw = NO_JSON
+    all_members: Flag = None
     role: str | None = None
     emoji: str | None = None
     value: msgspec.Raw = NO_JSON
@@ -92,9 +93,10 @@ _PROFILE: Final = {"name", "avatar", "extra"}
 _PLACE: Final = {"channel", "channel_type", "to", "id", "uid"}
 _OWN_FIELDS: Final = {
     "user": {"uid", *_PROFILE},
-    "group": {"channel", "channel_type", *_PROFILE},
+    "group": {"channel", "channel_type", "all_members", *_PROFILE},
     "member": {"channel", "channel_type", "uid", "role"},
-    "message": {*Fields.__struct_fields__} - {"version", "role", "emoji", "value", *_PROFILE},
+    "message": {*Fields.__struct_fields__}
+    - {"version", "all_members", "role", "emoji", "value", *_PROFILE},
     "reaction": {*_PLACE, "emoji"},
     "read": _PLACE,
     **{kind: _fields_of_state(one.needs) for kind, one in VALUES.items()},
@@ -138,7 +140,9 @@ class RecordMaker:
             profile = fields.name or "", fields.avatar or "", _object(fields, "extra") or b"{}"
             if kind == "user":
                 return User(source, line, _needed(fields, "uid"), *profile)
-            return Group(source, line, _needed(fields, "channel"), *profile, channel_type)
+            group = Group(source, line, _needed(fields, "channel"), *profile, channel_type)
+            group.has_all_members = bool(fields.all_members)
+            return group
         uid = _needed(fields, "uid")
         if kind == "member":
             role = (fields.role or MEMBER).lower()

@@ -19,7 +19,7 @@ from zmqim.importing import notes
 from zmqim.importing.records import Group, Member, Message
 from zmqim.importing.writing.channel_import import ChannelImport
 from zmqim.importing.writing.parts import PART_BYTES_MIN, parts_of
-from zmqim.importing.writing.payloads import payload_of
+from zmqim.importing.writing.payloads import caption_in, payload_of, with_caption
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX, PAYLOAD_BYTES_MAX
 
 _DELETION: Final = None
@@ -59,13 +59,25 @@ class Leavers:
             return
         self._list = None
         is_sure = self._is_whole and has_news
-        removes = (is_sure or work.job.applies_changes) and not work.obstacle("")
-        reason = notes.LEAVERS if removes else notes.STAYERS
         for uids in self._unlisted():
+            leavers = []
             for uid in uids:
-                work.note(reason, first, f"The member {uid!r}")
-            if removes and uids:
-                self._remove(uids)
+                has_left = work.job.applies_changes or (is_sure and not self._has_joined_here(uid))
+                if has_left and not work.obstacle(""):
+                    leavers.append(uid)
+                    work.note(notes.LEAVERS, first, f"The member {uid!r}")
+                else:
+                    work.note(notes.STAYERS, first, f"The member {uid!r}")
+            if leavers:
+                self._remove(leavers)
+
+    def _has_joined_here(self, uid: str) -> bool:
+        """Return True if the running cluster has added the member, whom the input cannot know.
+        An import notes no place for a join, or gives the conversation a later version."""
+        work = self._work
+        member = work.tables.sets.get(MEMBER_TAG, work.log.channel, uid)
+        row = work.job.target.of_user(uid).conversations.get(uid, *work.name)
+        return member is not None and row.joined > 0 and row.version == member.version
 
     def _unlisted(self) -> Iterator[list[str]]:
         work, after = self._work, ""
@@ -143,8 +155,8 @@ class LaterChanges:
         if message.deleted:
             rows = [work.tables.messages.get(channel, one) for one in sequences]
             return [(one.sequence, _DELETION) for one in rows if not is_deleted(one)]
-        if message.files:  # A payload with files has their random ids.
-            return []
+        if message.files:
+            return self._new_caption(message, sequences)
         root = root_in(decode_send(row.operation).setting)
         payloads = [payload_of(message, root, [])]
         if len(payloads[0]) > PAYLOAD_BYTES_MAX:
@@ -162,3 +174,20 @@ class LaterChanges:
             if payload not in [decode_send(each.operation).payload for each in (row, edited)]:
                 changes.append((one, payload))
         return changes
+
+    def _new_caption(
+        self, message: Message, sequences: list[int]
+    ) -> list[tuple[int, bytes | None]] | None:
+        """Compare only the text, because a payload with files has their random ids."""
+        tables, channel = self._work.tables, self._work.log.channel
+        rows = [tables.messages.get(channel, one) for one in sequences]
+        edited = [tables.changes.shown(channel.chan16, row, "", 0)[0] for row in rows]
+        caption = message.text if message.payload is None else caption_in(message.payload)
+        for parts in (rows, edited):
+            if caption == "".join(
+                [caption_in(decode_send(one.operation).payload) for one in parts]
+            ):
+                return []
+        payload = with_caption(decode_send(edited[0].operation).payload, caption)
+        fits = len(rows) == 1 and len(payload) <= PAYLOAD_BYTES_MAX
+        return [(sequences[0], payload)] if fits and caption_in(payload) == caption else None

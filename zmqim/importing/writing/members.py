@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
-from itertools import islice
+from itertools import islice, pairwise
 
 from zmqim.chat.features.groups.model import ChangeGroup, GroupRow
 from zmqim.chat.features.groups.rows import group_of, put_group
@@ -38,9 +39,11 @@ def write_group(work: ChannelImport, groups: Iterator[Group]) -> None:
 def write_members(work: ChannelImport, members: Iterator[Member]) -> None:
     """Add the members whom the channel never had. Owners come first, and then admins."""
     target, tables = work.job.target, work.tables
+    digests: Counter[str] = Counter()
     while batch := list(islice(members, MEMBERS_PER_ENTRY_MAX)):
         new: dict[str, Member] = {}
         for member in batch:
+            digests[member.source] += hash((member.uid, member.role))
             if member.uid in new:
                 work.note(notes.REPEAT, member, f"The member {member.uid!r}")
             elif _is_addable(work, member):
@@ -56,6 +59,11 @@ def write_members(work: ChannelImport, members: Iterator[Member]) -> None:
             if member.role != MEMBER:
                 _set_role(work, member)
             work.job.report.took(member)
+    # One list may be older, and have a person who has left since.
+    for first, other in pairwise(digests):
+        if digests[first] != digests[other]:
+            text = f"{work.name[1]!r} has other members or roles in {first}."
+            work.job.report.tell(notes.JOINED_LISTS, other, 0, text)
 
 
 def end_group(work: ChannelImport) -> None:

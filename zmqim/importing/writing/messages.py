@@ -11,7 +11,7 @@ from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import REPLY_SETTING
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.emojis import spellings_of
-from zmqim.chat.features.changes.model import Changed, React
+from zmqim.chat.features.changes.model import Changed, EditRow, React, StateRow
 from zmqim.chat.features.history.rows import RED_DOT, is_deleted
 from zmqim.chat.features.messages.model import SendMessage, decode_send
 from zmqim.chat.features.partition.model import Rejected
@@ -30,7 +30,7 @@ from zmqim.limits import PAYLOAD_BYTES_MAX
 
 _PLAIN_SETTINGS: Final = ~int(REPLY_SETTING)
 _REACTION_BYTES: Final = 2 * RECORD_BYTES
-"""Approximate memory for the further rows of a reaction."""
+"""Approximate memory for the further rows of a reaction or an edit."""
 
 
 class MessageWriter:
@@ -106,10 +106,14 @@ class MessageWriter:
     def _may_be_removed(self, reaction: Reaction, sequence: int) -> bool:
         """Return True if the message lacks the reaction, and has changed before this import. A
         removed reaction leaves no other trace."""
-        changes, chan16 = self._tables.changes, self._work.log.channel.chan16
+        channel = self._work.log.channel
+        changes, chan16 = self._tables.changes, channel.chan16
         if sequence > self._work.old_last:
             return False
-        has_changed = 0 < changes.state(chan16, sequence).change <= self._work.old_change
+        state = changes.state(chan16, sequence)
+        has_changed = 0 < state.change <= self._work.old_change
+        if state.version and state.hlc == self._tables.messages.get(channel, sequence).hlc:
+            has_changed = False  # Only an import has noted an edit.
         own = changes.emojis_of(chan16, sequence, reaction.uid)
         return has_changed and not spellings_of(reaction.emoji, own)
 
@@ -142,6 +146,8 @@ class MessageWriter:
             log.append_marker(send, log.new_id(), hlc)
             return
         log.append(send, encode(send), log.new_id(), hlc)
+        if message.edited_ms:
+            self._mark_as_edited(message, payload)
         if files:
             self._files.bind(files, log, send, hlc)
             counts["files"] += len(files)
@@ -151,6 +157,17 @@ class MessageWriter:
             log.append(send, encode(send), log.new_id(), hlc)
         if further:
             work.note(notes.SPLIT, message, f"{_subject(message)} has {len(further) + 1} parts")
+
+    def _mark_as_edited(self, message: Message, payload: bytes) -> None:
+        """Store the time of the last message's edit. The change has the message's own stamp."""
+        target, changes, log = self._work.job.target, self._tables.changes, self._work.log
+        chan16, sequence = log.channel.chan16, log.last_sequence
+        hlc = max(self._hlc, self._tables.version.stamp_at(min(message.edited_ms, target.now_ms)))
+        target.index += 1
+        changes.put_edit(chan16, sequence, target.index, EditRow(1, hlc, payload))
+        state = StateRow(version=1, updated_hlc=hlc, edit_index=target.index)
+        changes.note(chan16, sequence, state, self._hlc)
+        target.wrote(len(payload) + _REACTION_BYTES)
 
     def _as_reply(self, message: Message, setting: int) -> SendMessage | None:
         """Return a message with the reply's `setting` and `expire`, or None without a root."""

@@ -13,6 +13,7 @@ from zmqim.importing.records import Message
 _TEXT: Final = 1
 _encode: Final = msgspec.json.Encoder().encode
 _decode_object: Final = msgspec.json.Decoder(dict[str, msgspec.Raw]).decode
+_decode_text: Final = msgspec.json.Decoder(str).decode
 
 
 def payload_of(message: Message, root: int, files: Sequence[StoredFile]) -> bytes:
@@ -39,6 +40,22 @@ def payload_of(message: Message, root: int, files: Sequence[StoredFile]) -> byte
         elif len(files) == 1:
             fields["url"] = stored.url
     return _with_fields(payload, fields) if fields or message.thread else payload
+
+
+def caption_in(payload: bytes) -> str:
+    """Return the text of a payload, or "" if it has none."""
+    try:
+        return _decode_text(_decode_object(payload).get("content", b'""'))
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        return ""
+
+
+def with_caption(payload: bytes, caption: str) -> bytes:
+    """Return a JSON object with another text. Any other payload stays as it is."""
+    try:
+        return _encode({**_decode_object(payload), "content": caption})
+    except (msgspec.DecodeError, ValueError, RecursionError):
+        return payload
 
 
 def _with_fields(payload: bytes, fields: dict[str, Any]) -> bytes:
