@@ -29,8 +29,9 @@ mkdir -p .pki/nssdb && certutil -d sql:.pki/nssdb -N --empty-password
 certutil -d sql:.pki/nssdb -A -n authority -t C,, -i root.crt
 """
 SITE = """
-import os, time, jwt
+import os, pathlib, types, jwt
 from flask import Flask, request, session
+time = types.SimpleNamespace(time=lambda: int(pathlib.Path("site-time").read_text()))
 app = Flask("shop")
 app.secret_key = os.urandom(16)
 @app.get("/")
@@ -103,6 +104,10 @@ class Internet(Machine):
         (self.home / "shop.py").write_text(SITE.format(token=token, html=html, port=SITE_PORT))
         output = self.start(f"CHAT_JWT_SECRET={secret} exec python shop.py")
         wait_for(lambda: "Running on" in output.read_text(), 30, output.read_text)
+
+    def set_site_time(self, seconds):
+        """Give the site's JWTs the time of a server whose clock has fallen behind."""
+        (self.home / "site-time").write_text(str(seconds))
 
     @contextmanager
     def visit(self, uid):

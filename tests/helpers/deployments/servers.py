@@ -2,7 +2,6 @@
 boot."""
 
 import shutil
-import time
 from abc import abstractmethod
 
 from helpers.deployments.cache import CLONE, RELEASED, RELEASED_CLONE, TODAY
@@ -59,9 +58,6 @@ class Server(Shell):
     def time(self):
         """Return the time of the server's clock, in seconds."""
         return int(self.execute("date +%s")[1])
-
-    def set_clock(self):
-        """Stands for a time server. A container has the clock of the test."""
 
     def take_clone(self, version):
         """Stands for `scp` and `rsync` of the manual."""
@@ -160,10 +156,6 @@ class SystemdServer(Server):
         home = self._copy_clones(self.folder / "clones")
         self.machine = VirtualMachine(self.folder, self.name, home, self.internet)
         self.machine.connect(ADDRESS)
-        self.set_clock()
-
-    def set_clock(self):
-        self.run(f"date --set @{time.time():.0f}")
 
     def lose_data(self):
         self.run("systemctl stop zmqim && find /var/lib/zmqim -mindepth 1 -delete")

@@ -143,7 +143,7 @@ class Year:
         self._send("report", url=notes.upload_url)
 
         self.internet.start_site(notes.secret)
-        server.set_clock()
+        self.internet.set_site_time(server.time())
         with self.internet.visit("ann") as ann, self.internet.visit("ben") as ben:
             ann.click("#new-chat")
             ann.write("#people", "ben")
@@ -276,7 +276,7 @@ class Year:
         for path, text in self._site_files().items():
             assert server.execute(f"cat {path}") == (0, text)
         self._wait_until_it_serves()
-        server.set_clock()
+        self.internet.set_site_time(server.time())
         with self.internet.visit("ann") as ann, self.internet.visit("ben") as ben:
             _open_chat(ann, "Ben")
             ann.wait_text("Until six.", "#messages")
