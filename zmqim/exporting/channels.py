@@ -155,13 +155,11 @@ class ChannelExport:
 
     def _write_message(self, row: MessageRow) -> None:
         send = decode_send(row.operation)
-        if self._people.is_erased_after(send.from_uid, row.hlc):
-            return
-        if send.flags & DELETED_FLAG or is_over(
-            end_of_send(send, row.hlc), ms_of(self._reader.hlc)
-        ):
+        is_erased = self._people.is_erased_after(send.from_uid, row.hlc)
+        has_expired = is_over(end_of_send(send, row.hlc), ms_of(self._reader.hlc))
+        if is_erased or has_expired or send.flags & DELETED_FLAG:
             if self._is_whole:
-                self._write_trace(row, send)
+                self._write_trace(row, send, "" if is_erased else shown_sender(send.from_uid))
             return
         uid, number = shown_sender(send.from_uid), send.client_msg_no
         own_id, needs_number = self._ids.add(row.sequence, uid, number, row.message_id)
@@ -190,13 +188,16 @@ class ChannelExport:
         if self._has_changes:
             self._write_reactions(row.sequence, own_id)
 
-    def _write_trace(self, row: MessageRow, send: SendMessage) -> None:
+    def _write_trace(self, row: MessageRow, send: SendMessage, uid: str) -> None:
         """Write a sender's last message although it is gone, but without its content and its id.
         It has marked the channel as read, and has opened the sender's profile to the others."""
-        state, channel, uid = self._state, self._channel, send.from_uid
+        state, channel = self._state, self._channel
         lasts = state.senders.last(channel, uid), state.threads.last_outside(channel, uid)
-        if row.sequence not in lasts or not shown_sender(uid):
-            return
+        if not uid or row.sequence not in lasts:
+            # The channel's last message decides whether lists show a deleted conversation again.
+            if row.sequence < channel.head.last_sequence:
+                return
+            uid = ""
         own_id = self._ids.add_deleted(row.sequence)
         optional = {"thread": self._thread_of(send, own_id), "expire": send.expire}
         line = self._start_of_message(own_id, uid, row.hlc) | {"deleted": True}

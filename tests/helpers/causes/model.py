@@ -31,7 +31,8 @@ class Model:
     blocks_author: bool = False
     is_author_erased: bool = False
     hides_history: bool = False
-    follows_root: bool = True
+    follows_root: bool = False
+    """True once a first reply has found the viewer among the members. A return keeps that."""
     left_at: int | None = None
     joined_at: int = 0
     hidden_upto: int = 0
@@ -53,7 +54,7 @@ class Model:
 
     def leave(self):
         if self.left_at is None:
-            self.left_at, self.follows_root = self.last, False
+            self.left_at = self.last
 
     def join(self):
         self.left_at, self.joined_at = None, self.last

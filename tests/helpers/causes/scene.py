@@ -134,6 +134,8 @@ class Scene:
             stage.done("/message/update", **named, **edit)
         stage.done("/message/pin", **named, on=True)
         self._last_stamp = stage.partition.hlc
+        if kind == "reply" and not model.those(lambda one: one.exists, ["reply"]):
+            model.follows_root |= model.left_at is None
         model.messages.append(Message(sequence, role, kind, expires))
 
     def _change_members(self, path):

@@ -8,7 +8,7 @@ from helpers.causes.moving import moved, rights_in, scene_on
 from helpers.causes.readers import differences
 from helpers.causes.scene import CAUSES, CHANNELS, Scene, Stage
 from helpers.hooks.examples import examples
-from hypothesis import HealthCheck, given, settings
+from hypothesis import HealthCheck, example, given, settings
 from hypothesis import strategies as st
 
 from zmqim.system.wall_clock import CLOCK
@@ -72,6 +72,9 @@ STEPS = st.tuples(st.sampled_from([AUTHOR, OTHER]), st.sampled_from(KINDS)) | st
 @given(
     st.sampled_from(["group", *CHANNELS]), st.booleans(), st.lists(STEPS, min_size=6, max_size=14)
 )
+@example("person", False, ["retention", (AUTHOR, "plain"), "erasure"])
+@example("group", False, ["deleted_conversation", (AUTHOR, "plain"), "erasure"])
+@example("group", False, [(AUTHOR, "reply"), "hide_history", (OTHER, "reply")])
 def test_any_story_arrives(tmp_path, monkeypatch, channel, is_expiring, steps):
     with Stage(new_folder(tmp_path)) as stage:
         monkeypatch.setattr(CLOCK, "read", stage.now_ms)
