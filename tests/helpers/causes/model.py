@@ -70,6 +70,10 @@ class Model:
         hides = self.blocks_author and self.defaults and not self.is_chat_of_two
         return hides and message.sender == AUTHOR
 
+    def is_silent(self):
+        """Return True if the chat causes no notification, and so no phone gets a badge for it."""
+        return self.blocks_author and self.is_chat_of_two
+
     def shows(self, message):
         """Return True if an app shows the message. In the history, the app does this hiding."""
         is_listed = message.sequence > self.deleted_at
@@ -102,15 +106,18 @@ class Model:
             "list of v2": len(unread),
             "list of v3": len(unread),
             "hidden previews": [],
-            "badge": len(unread) + threads,
+            "badge": 0 if self.is_silent() else len(unread) + threads,
             "notification": self.those(
-                lambda one: one is self.messages[-1] and self.is_unread(one)
+                lambda one: (
+                    one is self.messages[-1] and self.is_unread(one) and not self.is_silent()
+                )
             ),
         }
 
     def expected_in_app(self):
         """Return the messages and the count that the JavaScript client shows."""
-        return {"messages": self.those(self.shows), "unread": self.expected()["badge"]}
+        unread, _, threads = self.expected()["overview"]
+        return {"messages": self.those(self.shows), "unread": unread + threads}
 
     def expected_news(self):
         """Return what the viewer hears after the cause: where, what, and of which message."""
