@@ -27,12 +27,13 @@ listeners = [
     { url = "wss://10.0.0.1:5443", tls_cert = "keys/cert", tls_key = "keys/key" },
     { url = "http://127.0.0.1:5001", wukongim_key_file = "keys/manager" },
     { url = "webhook://127.0.0.1:9000/im", name = "im", secret_file = "keys/im" },
-    { url = "webhook://127.0.0.1:9000/open", name = "open", signed = false },
+    { url = "webhook://127.0.0.1:9000/", name = "open", signed = false, events = ["user.unread"] },
 ]
 [[gateway]]
 name = "gateway-2"
 host = "host-2"
 listeners = [{ url = "wss://10.0.0.2:5443", tls_cert = "keys/cert", tls_key = "keys/key" }]
+[reminders]
 [before_send]
 url = "webhook://127.0.0.1:9000/check"
 fail = "open"

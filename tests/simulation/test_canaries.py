@@ -14,6 +14,7 @@ from zmqim.sim.checks.files import FileRecord
 from zmqim.sim.checks.history import (
     MARKER,
     Absence,
+    Absentee,
     Acknowledged,
     Added,
     Attempt,
@@ -662,6 +663,10 @@ def miss_a_notification(history: History) -> None:
     history.phones["bob"] = Phone(unread={"g0": [1]}, badge=1)
 
 
+def miss_a_reminder(history: History) -> None:
+    history.absentees["bob"] = Absentee(SECOND, sent={("g0", 1): 0})
+
+
 def leave_a_badge_stuck(history: History) -> None:
     history.phones["bob"] = Phone(badge=1)
 
@@ -813,6 +818,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-60", notify_of_a_muted_message),
     ("I-60", miss_a_notification),
     ("I-60", leave_a_badge_stuck),
+    ("I-61", miss_a_reminder),
 ]
 
 

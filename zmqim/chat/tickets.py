@@ -57,8 +57,9 @@ def subject_of(operation: Operation) -> bytes | None:
 def needs_ticket(body: bytes) -> bool:
     """Return True if this encoded operation has a subject."""
     body, _ = unguarded(body)
-    tag = body[3:5] if body.startswith(_LONG_ARRAY) else body[1:3]
-    return tag[:1] in _FENCED_TAGS or tag in _FENCED_TAGS  # A tag from 128 on has two bytes.
+    tag = body[3:6] if body.startswith(_LONG_ARRAY) else body[1:4]
+    # A tag from 128 on has two bytes, and from 256 on three.
+    return tag[:1] in _FENCED_TAGS or tag[:2] in _FENCED_TAGS or tag in _FENCED_TAGS
 
 
 def with_ticket(ticket: Ticket, body: bytes) -> bytes:

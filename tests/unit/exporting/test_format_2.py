@@ -13,7 +13,7 @@ from helpers.repository import TESTS
 from zmqim.backup.folder import backup_set
 from zmqim.chat.channels import person_channel_id
 from zmqim.chat.schema.catalog import ROW_KINDS
-from zmqim.chat.schema.row_kinds import Backup, Lines
+from zmqim.chat.schema.row_kinds import Backup, Lines, Omitted
 from zmqim.commands import export
 from zmqim.errors import UsageError
 from zmqim.importing import notes
@@ -110,7 +110,7 @@ def run_import(folder, path, report, options=None, mapping=None):
 
 
 def test_each_kind_of_row_says_how_it_is_exported_or_why_not():
-    assert [tag for tag, kind in ROW_KINDS.items() if kind.export is None] == []
+    assert all(isinstance(kind.export, Lines | Omitted) for kind in ROW_KINDS.values())
     written_rows = [kind for kind in ROW_KINDS.values() if isinstance(kind.export, Lines)]
     assert {name for kind in written_rows for name in kind.export.kinds} == {*KINDS, *VALUES}
     assert [kind.tag for kind in written_rows if kind.backup is Backup.LEFT_OUT] == []

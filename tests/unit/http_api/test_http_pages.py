@@ -88,6 +88,8 @@ def test_the_chat_keeps_each_file_that_it_loads(client: Client) -> None:
 
 def test_the_pages_name_no_other_host_and_write_no_html() -> None:
     texts = {str(path): path.read_text() for path in FOLDER.rglob("*.*") if path.suffix != ".png"}
+    # The licence of a library names its author's site.
+    texts = {name: re.sub(r"(?s)/\*! [\w.@/-]+\n.*?\*/", "", text) for name, text in texts.items()}
     hosts = re.compile(r"(?:https?:)?//(?!www\.w3\.org/2000/svg)[a-z0-9-]+\.[a-z]{2,}")
     assert {name: hosts.findall(text) for name, text in texts.items() if hosts.search(text)} == {}
     html = re.compile(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|srcdoc")

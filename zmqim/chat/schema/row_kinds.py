@@ -96,8 +96,8 @@ class RowKind:
     """The fate when the message in the key is deleted, erased with its sender, or too old."""
     with_user: Fate
     """The fate when the user in the key is erased."""
-    export: Lines | Omitted | None = None
-    """A test fails for a feature's row with None."""
+    export: Lines | Omitted
+    """The lines of an export that have the row, or the reason why none has it."""
 
     def __post_init__(self) -> None:
         has_owner = self.key[:1] in ((Part.CHANNEL,), (Part.USER,))
