@@ -94,3 +94,9 @@ def test_the_pages_name_no_other_host_and_write_no_html() -> None:
     assert {name: hosts.findall(text) for name, text in texts.items() if hosts.search(text)} == {}
     html = re.compile(r"innerHTML|outerHTML|insertAdjacentHTML|document\.write|srcdoc")
     assert [name for name, text in texts.items() if html.search(text)] == []
+
+
+def test_no_style_sheet_needs_light_dark_which_safari_16_lacks() -> None:
+    sheets = {path.name: path.read_text() for path in FOLDER.rglob("*.css")}
+    assert "look.css" in sheets
+    assert [name for name, text in sheets.items() if "light-dark(" in text] == []

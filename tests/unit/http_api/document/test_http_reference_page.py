@@ -76,5 +76,5 @@ def test_errors_are_explained_once(page: str) -> None:
 
 
 def test_the_page_has_its_style_in_itself(page: str) -> None:
-    assert "--accent: light-dark(" in page
+    assert "--accent: var(--light, " in page
     assert "<link rel=stylesheet" not in page
