@@ -6,8 +6,11 @@ import re
 import resource
 import socket
 import subprocess
+import threading
 from base64 import b64encode
 from contextlib import AsyncExitStack, contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
 import pytest
@@ -37,6 +40,7 @@ LIMITS = re.search(
     r"```nginx\n(worker_rlimit_nofile.*?)```", (ROOT / "docs/operate/hosts.md").read_text(), re.S
 )[1]
 USERS = 2_000
+PART = min((ROOT / "zmqim/pages/client/parts").iterdir())
 ANN = {"uid": "ann", "token": "token"}
 
 
@@ -69,6 +73,22 @@ def nginx(folder, authority, hosts, *, has_tls=True):
             process.terminate()
 
 
+@contextmanager
+def gateway_without_parts(address):
+    """Answer 404 at the address of a stopped host, as a gateway of another version does."""
+
+    class Missing(BaseHTTPRequestHandler):
+        def do_GET(self):
+            self.send_error(404)
+
+    with HTTPServer(("127.0.0.1", int(address.rpartition(":")[2])), Missing) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+        try:
+            yield
+        finally:
+            server.shutdown()
+
+
 async def visit(port, tls):
     """Log in over HTTP and over a new socket, without a retry. Return the sequence of a message."""
     login = Request(f"https://localhost:{port}/me/login", json.dumps(ANN).encode())
@@ -98,11 +118,21 @@ def test_no_visit_fails_while_one_host_after_the_other_restarts(new_cluster, tmp
         host.api_key_given = "one-key-for-all-hosts-of-this-test"
         host.up()
     BlockingBackend(hosts[0].http, back.api_key_given).set_token("ann", "token")
+    first = hosts[0].http
+    with pytest.raises(HTTPError, match="404") as missing:
+        urlopen(f"{first}/me/client/parts/chunk-OLD.js")
+    missing.value.close()
     authority, sequences = Authority(tmp_path), []
     with nginx(tmp_path, authority, hosts) as port:
         for host in hosts:
             host.down()
             sequences += [asyncio.run(visit(port, authority.client_context())) for _ in hosts]
+            if host is hosts[0]:
+                with gateway_without_parts(first):
+                    address = f"https://localhost:{port}/me/client/parts/{PART.name}"
+                    for _ in hosts:
+                        with urlopen(address, context=authority.client_context()) as answer:
+                            assert answer.read() == PART.read_bytes()
             host.up()
     assert sequences == list(range(1, 10))
 
