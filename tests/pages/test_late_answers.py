@@ -146,10 +146,12 @@ def test_a_picture_goes_to_the_conversation_in_which_it_was_chosen(tab: Tab) -> 
     tab.hold("picture")
     page.run(
         "new Promise(done => document.createElement('canvas').toBlob(done)).then(blob => {"
-        "const files = new DataTransfer(); files.items.add(new File([blob], 'a.png'));"
+        "const files = new DataTransfer();"
+        "files.items.add(new File([blob], 'a.png', { type: blob.type }));"
         "const field = deep.querySelector('#file'); field.files = files.files;"
         "field.dispatchEvent(new Event('change')); })"
     )
+    page.click("#send")
     tab.wait_held()
     page.click("text=Yan")
     tab.release()
