@@ -165,6 +165,8 @@ export class Chat {
     close(): void;
     /** End all logins of the user with this device flag. */
     logOut(): Promise<void>;
+    /** Remove the offline copy and the unsent messages from this device. No login ends. */
+    forget(): Promise<void>;
     #private;
 }
 export type Conversation = import("./conversation.js").Conversation;

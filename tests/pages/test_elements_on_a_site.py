@@ -140,6 +140,8 @@ def test_the_element_outlasts_error_pages_and_follows_the_user(site, chromium, t
     page.run("chat.chat.logOut()")
     page.wait(f"{shows('logged out')} && {lacks('Welcome')} && {lacks('doctor')}")
     assert page.run(lacks(site.ben))
+    page.run("chat.dir = 'rtl'")
+    assert page.run("getComputedStyle(inside('#connection').firstChild).direction") == "ltr"
     page.screenshot(tmp_path / "logged-out.png")
     assert faults_of(page) == []
 
@@ -147,6 +149,23 @@ def test_the_element_outlasts_error_pages_and_follows_the_user(site, chromium, t
     site.user = site.ann
     page.click("text=Try again")
     page.wait(f"{shows('Still the same')} && {lacks('Welcome')}")
+
+
+def test_the_profiles_logout_removes_the_copy_before_the_page_can_leave(site, chromium):
+    script = f"""import("{site.address}/me/client/offline.js").then(({{ offlineCopy }}) => {{
+      window.kept = new Map();
+      const store = {{ getItem: (key) => kept.get(key), setItem: (key, text) => kept.set(key, text),
+        removeItem: (key) => kept.delete(key), getAllKeys: () => [...kept.keys()] }};
+      Object.assign(chat, {{ uid: "{site.ann}", options: {{ offline: offlineCopy(store) }},
+        tokenUrl: "/token", logOut: () => void (window.left = [...kept.keys()]) }});
+    }})"""
+    page = chromium.open(site.serve("", script))
+    page.wait("[...kept.values()].join().includes('doctor')")
+    page.click("#change-name")
+    page.click("text=Log out")
+    page.click("dialog:last-of-type .primary")
+    page.wait("window.left && chat.getAttribute('state') === 'ended'")
+    assert page.run("[left, kept.size]") == [[], 0]
 
 
 def test_the_address_of_the_token_needs_no_script(site, chromium):

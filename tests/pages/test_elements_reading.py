@@ -265,6 +265,17 @@ def test_links_buttons_reactions_and_the_apps_entries_of_the_menu(order, tmp_pat
     assert page.errors == []
 
 
+def test_markdown_links_addresses_without_a_scheme_but_not_in_code(order):
+    order.say(
+        "**www.a.example**, ann_lee@b.example `www.c.example` [www.d.example](https://e.example)"
+    )
+    page = order.open()
+    page.run("one.usesMarkdown = () => true; true")
+    page.wait("all('.markdown a').length > 1")
+    links = ["https://www.a.example/", "mailto:ann_lee@b.example", "https://e.example/"]
+    assert page.run("all('.markdown a').map(it => it.href)") == links
+
+
 def test_the_gallery_moves_between_pictures_also_to_those_that_are_not_loaded(order, tmp_path):
     def send(name, picture):
         fields = {"content": name}

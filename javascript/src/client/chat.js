@@ -213,8 +213,7 @@ export class Chat {
   async eraseAccount() {
     await this.call("/user/erase");
     this.close();
-    this.#session.outbox.cancel();
-    await this.#session.copy?.clear();
+    await this.forget();
   }
 
   /**
@@ -348,6 +347,12 @@ export class Chat {
     this.#session.copy?.clear(); // The call fails without a network.
     await this.call("/logout").finally(() => this.#session.outbox.cancel());
     this.close();
+    await this.forget();
+  }
+
+  /** Remove the offline copy and the unsent messages from this device. No login ends. */
+  async forget() {
+    this.#session.outbox.cancel();
     await this.#session.copy?.clear();
   }
 }

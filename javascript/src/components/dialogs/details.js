@@ -17,16 +17,6 @@ import { button, buttons, choice, fillerOf, setting } from "./panel.js";
 /** @typedef {Conversation["members"][number]} Member */
 
 /**
- * True if the dialog would show more than a name.
- * @param {Context} ui
- * @param {Conversation} conversation
- */
-export const hasDetails = (ui, { type }) =>
-  (type === PERSON ? ["settings", "blocks", "reports"] : ["settings", "members", "reports"]).some(
-    ui.allows,
-  );
-
-/**
  * Show the dialog. It follows the changes of other people and devices. The `inbox` of <zmqim-chat>
  * adds the buttons that delete a chat and manage a group.
  * @param {Context} ui

@@ -80,6 +80,8 @@ async function logOut(ui, dialog) {
   dialog?.close();
   forgetDrafts(ui.chat);
   await ui.guarded(async () => {
+    // The app's function may leave the page.
+    await ui.chat.forget();
     await ui.host.logOut?.();
     ui.chat.close();
   })();

@@ -7,7 +7,7 @@
 import { element } from "../../elements.js";
 import { inlineNodes } from "./inline.js";
 
-/** @typedef {{copyLabel: string, copy: (code: string) => unknown}} Options */
+/** @typedef {{copyLabel: string, copy: (code: string) => unknown, withLinks?: import("./inline.js").Linker}} Options */
 /** @typedef {{node: HTMLElement, mark?: string, indent?: number}} Container A quote has only its node. */
 /** @typedef {{kind: "paragraph", node: HTMLElement, before: string, line: string}} Paragraph */
 /** @typedef {{kind: "indented"} | {kind: "fenced", fence: string, indent: number}} CodeStart */
@@ -226,7 +226,7 @@ export class Blocks {
     const drawn = this.#drawn.get(node);
     if (drawn?.text === text && drawn.isStreaming === isStreaming) return;
     this.#drawn.set(node, { text, isStreaming });
-    node.replaceChildren(inlineNodes(text, isStreaming));
+    node.replaceChildren(inlineNodes(text, isStreaming, this.#options.withLinks));
   }
 
   /** @param {Paragraph} paragraph */
@@ -247,7 +247,7 @@ export class Blocks {
       element(
         "p",
         { class: `md-heading md-h${level}` },
-        inlineNodes(text.trim(), this.#isStreaming),
+        inlineNodes(text.trim(), this.#isStreaming, this.#options.withLinks),
       ),
     );
   }
@@ -310,7 +310,11 @@ export class Blocks {
     const row = element("tr");
     const cells = cellsOf(line).slice(0, alignments.length);
     for (const [index, cell] of cells.entries()) {
-      const nodes = inlineNodes(cell, this.#isStreaming && index === cells.length - 1);
+      const nodes = inlineNodes(
+        cell,
+        this.#isStreaming && index === cells.length - 1,
+        this.#options.withLinks,
+      );
       // Screen readers expect a text in each header.
       row.append(element(cell ? tag : "td", { class: alignments[index] }, nodes));
     }

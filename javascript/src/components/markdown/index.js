@@ -1,7 +1,7 @@
 // Shows the Markdown that assistants write, also while it streams.
 //
-// The text is a stranger's. So this folder builds nodes and never HTML, loads no picture, links
-// only to http and https, and does work that is linear in the text.
+// The text is a stranger's. So this folder builds nodes and never HTML, loads no picture, takes
+// only http and https as targets, and does work that is linear in the text.
 
 import { element } from "../../elements.js";
 import { Blocks } from "./blocks.js";
@@ -21,10 +21,11 @@ export class Markdown {
 
   /**
    * A block of code gets a button with the text `copyLabel`. A click calls `copy(code)`.
+   * `withLinks` finds the addresses that have no scheme.
    * @param {import("./blocks.js").Options} options
    */
-  constructor({ copyLabel, copy }) {
-    this.#options = { copyLabel, copy };
+  constructor(options) {
+    this.#options = options;
     this.#blocks = new Blocks(this.node, this.#options);
   }
 

@@ -11,6 +11,7 @@ import { pairRuns, runAt } from "./emphasis.js";
 
 /** @typedef {{node?: Node, address?: URL | null, opensLink?: URL, closesLink?: boolean}} Content */
 /** @typedef {Content & Partial<Run>} Piece */
+/** @typedef {(text: string) => Node | string} Linker */
 
 /** Maximum depth of emphasis and links. When reached: deeper text gets no element of its own. */
 const DEPTH_MAX = 12;
@@ -46,12 +47,31 @@ const ENTITIES = new Map(
  * Return a fragment. While `isStreaming`, the end of the text closes all open marks.
  * @param {string} text
  * @param {boolean} isStreaming
+ * @param {Linker} [withLinks]
  */
-export function inlineNodes(text, isStreaming) {
+export function inlineNodes(text, isStreaming, withLinks) {
   // Marks at the end may be half of a longer mark.
   let end = text.length;
   while (isStreaming && end && "*_~`\\[ \n".includes(text[end - 1])) end -= 1;
-  return nest(new Scan(text.slice(0, end), isStreaming).pieces);
+  const nodes = nest(new Scan(text.slice(0, end), isStreaming).pieces);
+  // Half an address leads to a wrong place.
+  if (withLinks && !isStreaming) {
+    nodes.normalize(); // The scan has cut "ann_lee@example.com" at the underscore.
+    addLinks(nodes, withLinks);
+  }
+  return nodes;
+}
+
+/**
+ * Pass each text outside of links and code through `withLinks`.
+ * @param {Node} parent
+ * @param {Linker} withLinks
+ */
+function addLinks(parent, withLinks) {
+  for (const node of [...parent.childNodes]) {
+    if (node instanceof Text) node.replaceWith(withLinks(node.data));
+    else if (["EM", "STRONG", "S"].includes(node.nodeName)) addLinks(node, withLinks);
+  }
 }
 
 class Scan {

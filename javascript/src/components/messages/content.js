@@ -122,6 +122,7 @@ export class Content {
     this.#markdown ??= new Markdown({
       copyLabel: ui.say("copyText"),
       copy: (code) => copyText(ui, code),
+      withLinks,
     });
     const node = this.#markdown.show(text, { isStreaming });
     const around = node.parentElement ?? element("div", { class: "text rich" });

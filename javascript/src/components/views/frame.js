@@ -88,7 +88,7 @@ export class Frame {
       });
       const onclick = () => this.#reconnect();
       this.#bar.replaceChildren(
-        text,
+        element("bdi", {}, text), // A page in Hebrew gets the English texts.
         hasEnded ? element("button", { class: "button small", onclick }, ui.say("reconnect")) : "",
       );
     }

@@ -2,7 +2,7 @@
 
 import { PERSON } from "../../client/message.js";
 import { retain } from "../../client/react/holder.js";
-import { hasDetails, showDetails } from "../dialogs/details.js";
+import { hasDetails, openDetails, prepareDetails } from "../dialogs/details_on_demand.js";
 import { showIfChanged } from "../drawing.js";
 import { face, nameOf } from "../faces.js";
 import { lastSeenText } from "../inbox/last_seen.js";
@@ -121,7 +121,7 @@ export class Talk {
       );
     });
     onClick("newest", () => this.toEnd());
-    onClick("show-details", () => this.open && showDetails(ui, this.open, this.#inbox));
+    onClick("show-details", () => this.open && openDetails(ui, this.open, this.#inbox));
   }
 
   #watchMessages() {
@@ -181,6 +181,7 @@ export class Talk {
     const coversMessages = this.#inbox?.isNarrow || matchMedia("(pointer: coarse)").matches;
     if (focus) ui.part(coversMessages ? "talk-name" : "text").focus();
     ui.emit("open", { conversation, thread: this.thread });
+    prepareDetails();
     await opened;
   }
 

@@ -47,7 +47,7 @@ export function talkLayout(ui) {
       "div",
       { class: "below-messages" },
       element("p", { id: "typing", class: "typing small muted", role: "status" }),
-      element("button", { id: "newest", class: "newest button small", hidden: true }),
+      element("button", { id: "newest", class: "newest button small", dir: "auto", hidden: true }),
     ),
     element(
       "div",

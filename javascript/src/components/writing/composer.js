@@ -20,6 +20,8 @@ import { isPicture, Tray } from "./tray.js";
 /** @import { Place } from "./drafts.js" */
 /** @import { Recorder } from "./recorder.js" */
 
+/** @typedef {{message: Message, text: string, uids: string[]}} Edit */
+
 export class Composer {
   #ui;
   #field;
@@ -30,6 +32,10 @@ export class Composer {
   #open = null;
   /** @type {Message | null} The own message whose text stands in the field. */
   #edited = null;
+  /** @type {WeakMap<Place, Edit>} An unfinished edit waits while another place is open. */
+  #edits = new WeakMap();
+  /** @type {string[]} The people whom the edit mentions. */
+  #editUids = [];
   #offers;
   #tray;
   /** @type {Recorder | null} */
@@ -47,7 +53,8 @@ export class Composer {
     this.#fit = growing(ui, this.#field, part("composer"));
     this.#drafts = new Drafts(ui.chat);
     this.#offers = new MemberOffers(ui, this.#field, part("offers"), (uids) => {
-      if (this.#open && !this.#edited) this.#drafts.setMentioned(this.#open.place, uids);
+      if (this.#edited) this.#editUids = uids;
+      else if (this.#open) this.#drafts.setMentioned(this.#open.place, uids);
     });
     this.#tray = new Tray(ui, part("tray"), () => this.#focus());
     this.#sent = sent;
@@ -86,13 +93,25 @@ export class Composer {
    */
   open(conversation, thread) {
     const place = thread ?? conversation;
+    this.#keepEdit();
     this.#open = { conversation, place };
     this.#tray.open(place);
     this.#recorder?.open(place);
-    this.#show(null);
+    const kept = this.#edits.get(place);
+    this.#edits.delete(place);
+    if (kept && !kept.message.isDeleted) this.#show(kept.message, kept);
+    else this.#show(null);
+  }
+
+  #keepEdit() {
+    const message = this.#edited;
+    // An edit that is on its way to the server is finished.
+    if (!this.#open || !message || this.#field.readOnly) return;
+    this.#edits.set(this.#open.place, { message, text: this.#field.value, uids: this.#editUids });
   }
 
   close() {
+    this.#keepEdit();
     this.#open = null;
     this.#recorder?.open(null);
   }
@@ -212,16 +231,17 @@ export class Composer {
     this.#field.focus();
   }
 
-  /** @param {Message | null} edited Show the text of this message, or else the draft. */
-  #show(edited) {
+  /**
+   * @param {Message | null} edited Show the text of this message, or else the draft.
+   * @param {Edit} [kept] What the person has made of that text so far.
+   */
+  #show(edited, kept) {
     if (!this.#open) return;
     const { conversation, place } = this.#open;
     this.#edited = edited;
-    this.#offers.open(
-      conversation,
-      edited ? uidsMentionedBy(edited) : this.#drafts.mentioned(place),
-    );
-    this.#field.value = edited ? wordsOf(edited) : this.#drafts.get(place);
+    if (edited) this.#editUids = kept?.uids ?? uidsMentionedBy(edited);
+    this.#offers.open(conversation, edited ? this.#editUids : this.#drafts.mentioned(place));
+    this.#field.value = kept?.text ?? (edited ? wordsOf(edited) : this.#drafts.get(place));
     this.draw();
     this.#fit();
   }

@@ -1,3 +1,10 @@
+/** @import { Conversation } from "../../conversation.js" */
+/** @import { ChatError } from "../../errors.js" */
+/** @import { Child } from "../../elements.js" */
+/** @import { Context } from "../context.js" */
+/** @import { InboxView } from "../views/inbox_view.js" */
+/** @import { Act, Listener } from "./panel.js" */
+/** @typedef {Conversation["members"][number]} Member */
 /**
  * Show the dialog. It follows the changes of other people and devices. The `inbox` of <zmqim-chat>
  * adds the buttons that delete a chat and manage a group.
@@ -6,7 +13,6 @@
  * @param {InboxView | null} inbox
  */
 export function showDetails(ui: Context, conversation: Conversation, inbox: InboxView | null): void;
-export function hasDetails(ui: Context, { type }: Conversation): boolean;
 export type Member = Conversation["members"][number];
 import type { Context } from "../context.js";
 import type { Conversation } from "../../conversation.js";

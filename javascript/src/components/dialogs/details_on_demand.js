@@ -1,0 +1,36 @@
+// Opens the dialog with the details, which loads with the first conversation of a page.
+
+import { PERSON } from "../../client/message.js";
+import { loaded, onDemand } from "../loading.js";
+
+/** @import { Conversation } from "../../client/conversation.js" */
+/** @import { Context } from "../context.js" */
+/** @import { InboxView } from "../views/inbox_view.js" */
+
+const withDetails = onDemand(() => import("./details.js"));
+
+/**
+ * True if the dialog would show more than a name.
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ */
+export const hasDetails = (ui, { type }) =>
+  (type === PERSON ? ["settings", "blocks", "reports"] : ["settings", "members", "reports"]).some(
+    ui.allows,
+  );
+
+/** Load the dialog now, because the network may be gone at the click. */
+export const prepareDetails = () => void withDetails(() => {}).catch(console.warn);
+
+/**
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {InboxView | null} inbox
+ */
+export function openDetails(ui, conversation, inbox) {
+  const showing = withDetails(
+    ({ showDetails }) =>
+      ui.root.querySelector("dialog[open]") || showDetails(ui, conversation, inbox),
+  );
+  return loaded(ui, showing);
+}
