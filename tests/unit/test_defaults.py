@@ -84,6 +84,12 @@ def test_the_defaults_of_0_7_are_these_for_ever():
     assert changed_by_the_key(ALL_TABLES) == VALUES_OF_0_7 | behaviours
 
 
+def test_only_the_defaults_of_0_8_let_an_import_remove_members():
+    keys = "", KEY, 'defaults = "0.8"\n'
+    found = [read_learned(key + PLAIN).behaviours.imports_remove_leavers for key in keys]
+    assert found == [False, False, True]
+
+
 def test_the_defaults_switch_no_table_on_and_grant_no_feature():
     topology = read_learned(KEY + PLAIN)
     assert (topology.jwt, topology.files, topology.public, topology.notifications) == (None,) * 4

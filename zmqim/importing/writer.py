@@ -209,6 +209,7 @@ class _Run:
             report,
             self._topology.chat,
             self._options.applies_changes,
+            self._topology.behaviours.imports_remove_leavers,
         )
         write_history(job, files)
         position = target.end()

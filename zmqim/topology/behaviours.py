@@ -73,6 +73,9 @@ class Behaviours:
     owners_open_profiles: bool = _since(
         V0_8, "only an act of its owner or of the backend opens a private profile"
     )
+    imports_remove_leavers: bool = _since(
+        V0_8, "`zmqim import --onto` removes a member who has left before it adds new messages"
+    )
 
 
 NO_BEHAVIOURS: Final = Behaviours()

@@ -103,9 +103,9 @@ def lines_of(path):
     return [without_order(json.loads(one)) for one in path.read_bytes().splitlines()]
 
 
-def run_import(folder, path, report, options=None, mapping=None):
+def run_import(folder, path, report, options=None, mapping=None, defaults=""):
     records = Inputs(Choices(), report).records([path], (), mapping)
-    topology = parse(TOPOLOGY_TEXT, "t.toml")
+    topology = parse(defaults + TOPOLOGY_TEXT, "t.toml")
     import_history(records, topology, DataFolder(folder / "new"), options or Options(), report)
 
 
@@ -168,7 +168,8 @@ def test_a_later_export_gives_no_new_message_to_a_member_who_has_left(tmp_path):
         (tmp_path / name).mkdir()
         backups.append(imported(saved(tmp_path / name, lines), tmp_path / name)[0])
     report, path = Report(), exported(backups[1], tmp_path / "out", NOW_MS, 2)
-    run_import(tmp_path, path, report, Options(onto=Onto(backup_set(backups[:1]))))
+    options = Options(onto=Onto(backup_set(backups[:1])))
+    run_import(tmp_path, path, report, options, defaults='defaults = "0.8"\n')
     assert [one.text for one in report.notes[notes.LEAVERS]] == ["The member 'cy' in 'g'."]
     assert report.counts["messages"] == 1
 

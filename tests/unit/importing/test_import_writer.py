@@ -73,6 +73,7 @@ name = "router-1"
 name = "storage-1"
 """
 TEXT_OF_OLD = TEXT.replace("partitions = 2", f"partitions = {len(ALL)}")
+TEXT_OF_0_8 = f'defaults = "0.8"\n{TEXT}'
 AT = "chat.jsonl", 7
 THEN = 1_614_850_200_123
 """A time in 2021."""
@@ -663,13 +664,23 @@ def test_onto_reports_what_it_cannot_add(run, tmp_path):
 
 
 @pytest.mark.parametrize(
-    ("has_all", "has_news", "applies", "stays"),
-    [(1, 1, 0, False), (1, 0, 0, True), (0, 1, 0, True), (0, 0, 1, False)],
+    ("defaults", "has_all", "has_news", "applies", "stays"),
+    [
+        ("0.8", 1, 1, 0, False),
+        ("0.8", 1, 0, 0, True),
+        ("0.8", 0, 1, 0, True),
+        ("0.8", 0, 0, 1, False),
+        ("0.7", 1, 1, 0, True),
+        ("0.7", 1, 1, 1, False),
+    ],
 )
-def test_onto_removes_who_has_left_or_names_them(run, tmp_path, has_all, has_news, applies, stays):
+def test_onto_removes_who_has_left_or_names_them(
+    run, tmp_path, defaults, has_all, has_news, applies, stays
+):
     records = [Group(*AT, "g", has_all_members=bool(has_all)), Member(*AT, "g", "ann"), MEMBERS[1]]
     news = [message(1, since=LATER)] * has_news
-    new = run(*records, *news, onto=onto(old_cluster(), tmp_path), applies_changes=applies)
+    text, backup = f'defaults = "{defaults}"\n{TEXT}', onto(old_cluster(), tmp_path)
+    new = run(*records, *news, text=text, onto=backup, applies_changes=applies)
     (note,) = new.report.notes[notes.STAYERS if stays else notes.LEAVERS]
     assert "'cy'" in note.text
     assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "bob", "cy"][: 2 + stays]
@@ -678,11 +689,19 @@ def test_onto_removes_who_has_left_or_names_them(run, tmp_path, has_all, has_new
         assert new.state.membership("cy", GROUP, "g").last_sequence == 2
 
 
+def test_without_the_defaults_a_member_who_has_left_stops_a_strict_import(run, tmp_path):
+    records = Group(*AT, "g", has_all_members=True), Member(*AT, "g", "ann"), MEMBERS[1]
+    report, backup = Report(), onto(old_cluster(), tmp_path)
+    with pytest.raises(NotAccepted):
+        run(*records, message(1, since=LATER), report=report, onto=backup, is_strict=True)
+    assert report.unaccepted(()) == [notes.STAYERS]
+
+
 def test_onto_keeps_a_member_whom_the_cluster_has_added(run, tmp_path):
     old = old_cluster()
     old.add("dan")
     records = Group(*AT, "g", has_all_members=True), Member(*AT, "g", "ann"), MEMBERS[1]
-    new = run(*records, message(1, since=LATER), onto=onto(old, tmp_path))
+    new = run(*records, message(1, since=LATER), text=TEXT_OF_0_8, onto=onto(old, tmp_path))
     assert new.ask(MembersQuery(GROUP, "g")).uids == ["ann", "bob", "dan"]
     assert new.notes == {notes.LEAVERS: 1, notes.STAYERS: 1}
 

@@ -58,7 +58,7 @@ class Leavers:
         if first is None:
             return
         self._list = None
-        is_sure = self._is_whole and has_news
+        is_sure = work.job.removes_leavers and self._is_whole and has_news
         for uids in self._unlisted():
             leavers = []
             for uid in uids:

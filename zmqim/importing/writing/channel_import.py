@@ -43,6 +43,8 @@ class Job(NamedTuple):
     report: Report
     chat: ChatSettings
     applies_changes: bool
+    removes_leavers: bool
+    """True if a member who has surely left goes also without `applies_changes`."""
 
 
 class ChannelImport:
