@@ -134,10 +134,21 @@ class Report(Steps):
 
     def took(self, record: Record) -> None:
         """Count a record that the new cluster has."""
-        if record.is_partial:
+        self.count_taken(is_partial=record.is_partial)
+
+    def count_taken(self, *, is_partial: bool) -> None:
+        """Count as `took` does, for a record that is no longer in memory."""
+        if is_partial:
             self.ledger.in_part += 1
         else:
             self.ledger.imported += 1
+
+    def took_part(self, reason: Reason, source: str, line: int, text: str) -> None:
+        """Count and report a record of which `reason` leaves out only a part."""
+        self.count_taken(is_partial=True)
+        if source in self.ledger.is_whole:
+            self.ledger.is_whole[source] = False
+        self.tell(reason, source, line, text)
 
     def unaccepted(self, accepted: Collection[Reason]) -> list[Reason]:
         """Return the reasons so far that need the operator's consent, and lack it."""

@@ -52,6 +52,7 @@ from zmqim.importing.report import FaultyInput, NotAccepted, Report
 from zmqim.importing.writer import import_history
 from zmqim.importing.writing import target
 from zmqim.importing.writing.messages import MessageWriter
+from zmqim.importing.writing.parts import part_of
 from zmqim.node.folders import DataFolder
 from zmqim.releases import CURRENT
 from zmqim.ring.document import ring_of
@@ -730,6 +731,27 @@ def test_onto_applies_edits_and_deletions_with_consent(run, tmp_path):
     new = run(*records, onto=onto(old, tmp_path), applies_changes=True)
     assert [one.payload for one in new.sends()] == [b"{}", b"in the cluster", b"edited"]
     assert (new.notes, new.channel.head.send_ban) == ({notes.APPLIED: 3}, True)
+
+
+@pytest.mark.parametrize(("parts", "sums"), [(1, (2, 1, 0, 1)), (2, (2, 1, 1, 0))])
+def test_an_edit_that_the_cluster_refuses_is_not_summed_as_imported(
+    run, tmp_path, monkeypatch, parts, sums
+):
+    old, edited = old_cluster(), message(1, text="new " * 10_000 * parts)
+    for number in range(parts):
+        name = part_of(edited, number + 1).client_msg_no if number else "1"
+        old.do(KEY, SendMessage(GROUP, "g", "ann", name, b"o" * 60_000))
+    state = old.states[[one.heads.find(GROUP, "g").exists for one in old.states].index(True)]
+    first_part = state.messages.id_of(state.heads.find(GROUP, "g"), 3)
+    old.do(KEY, EditMessage(GROUP, "g", first_part, "ann", payload=b"in the cluster"))
+    monkeypatch.setattr("zmqim.chat.rules.changes.EDITS_MAX", 1)
+    report = Report()
+    report.open_file(AT[0])
+    records = edited, known("a", deleted=True)
+    new = run(*records, report=report, onto=onto(old, tmp_path), applies_changes=True)
+    assert new.sends()[2].payload == b"in the cluster"
+    assert new.notes == {notes.CHANGED_SINCE: 1, notes.APPLIED: 1}
+    assert (report.ledger.records, report.ledger.files) == (sums, (1, 0, 1, 0))
 
 
 def test_onto_gives_a_webhook_only_the_messages_that_it_lacked(run, tmp_path):

@@ -4,7 +4,8 @@ deleted since."""
 from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
-from itertools import zip_longest
+from itertools import groupby, zip_longest
+from operator import itemgetter
 from typing import Final
 
 from zmqim.chat.features.changes.model import Changed, EditMessage, RecallMessage
@@ -104,7 +105,8 @@ class LaterChanges:
 
     def __init__(self, work: ChannelImport) -> None:
         self._work = work
-        self._has_waiting = False
+        self._waiting = 0
+        """Number of the messages with planned changes."""
 
     def compare(self, message: Message, sequence: int) -> None:
         """Count a message that the channel has. Note or plan what differs in the input."""
@@ -116,32 +118,47 @@ class LaterChanges:
         elif changes is None or not work.job.applies_changes or work.obstacle(message.uid):
             work.note(notes.CHANGED_SINCE, message, subject)
         else:
-            self._has_waiting = True
-            rows = [(*change, message.source, message.line, subject) for change in changes]
-            work.job.scratch.executemany("INSERT INTO changes VALUES (?, ?, ?, ?, ?)", rows)
-            work.note(notes.APPLIED, message, subject)
-            work.job.report.took(message)
+            self._waiting += 1
+            record = self._waiting, message.source, message.line, message.is_partial, subject
+            rows = [(*record, *change) for change in changes]
+            work.job.scratch.executemany("INSERT INTO changes VALUES (?, ?, ?, ?, ?, ?, ?)", rows)
 
     def apply(self) -> None:
-        """Apply the planned changes. This comes after the reactions, because a change would hide
-        that a user may have removed one."""
-        if not self._has_waiting:
+        """Apply the planned changes, and count their messages. This comes after the reactions,
+        because a change would hide that a user may have removed one."""
+        if not self._waiting:
             return
-        work, scratch = self._work, self._work.job.scratch
-        for sequence, payload, source, line, subject in scratch.execute("SELECT * FROM changes"):
-            channel = work.log.channel
-            message_id = work.tables.messages.get(channel, sequence).message_id
-            change: RecallMessage | EditMessage = RecallMessage(*work.name, message_id, "")
-            if payload is not _DELETION:
-                version = work.tables.changes.state(channel.chan16, sequence).version
-                edit_id = f"import-{work.job.target.hlc}"
-                change = EditMessage(*work.name, message_id, "", b"", payload, version, edit_id)
-            result = work.job.target.apply(work.tables, change).result
-            if isinstance(result, Changed) and result.refusal is not None:
-                text = f"{subject} in {work.name[1]!r}, as {result.text}."
-                work.job.report.tell(notes.CHANGED_SINCE, source, line, text)
-            work.job.target.wrote(len(payload or b""))
+        work, scratch, report = self._work, self._work.job.scratch, self._work.job.report
+        planned = scratch.execute("SELECT * FROM changes ORDER BY rowid")
+        for record, rows in groupby(planned, itemgetter(0, 1, 2, 3, 4)):
+            _, source, line, is_partial, subject = record
+            refusals = [self._apply_to_part(*row[-2:]) for row in rows]
+            text = f"{subject} in {work.name[1]!r}"
+            if not any(refusals):
+                report.note(notes.APPLIED, source, line, f"{text}.")
+                report.count_taken(is_partial=bool(is_partial))
+                continue
+            text = f"{text}, as {next(filter(None, refusals))}."
+            if all(refusals):
+                report.note(notes.CHANGED_SINCE, source, line, text)
+            else:
+                report.took_part(notes.CHANGED_SINCE, source, line, text)
         scratch.execute("DELETE FROM changes")
+
+    def _apply_to_part(self, sequence: int, payload: bytes | None) -> str:
+        """Edit or delete a stored message. Return why the cluster refuses that, or ""."""
+        work, channel = self._work, self._work.log.channel
+        message_id = work.tables.messages.get(channel, sequence).message_id
+        change: RecallMessage | EditMessage = RecallMessage(*work.name, message_id, "")
+        if payload is not _DELETION:
+            version = work.tables.changes.state(channel.chan16, sequence).version
+            edit_id = f"import-{work.job.target.hlc}"
+            change = EditMessage(*work.name, message_id, "", b"", payload, version, edit_id)
+        result = work.job.target.apply(work.tables, change).result
+        work.job.target.wrote(len(payload or b""))
+        if isinstance(result, Changed) and result.refusal is not None:
+            return result.text or "the cluster refuses it"
+        return ""
 
     def _changes(self, message: Message, sequence: int) -> list[tuple[int, bytes | None]] | None:
         """Return the new payload for each stored part that differs, or None if no edit can give

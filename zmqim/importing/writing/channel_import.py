@@ -27,7 +27,7 @@ _SIZE_BYTES: Final = 4
 SCHEMA: Final = """
     CREATE TABLE old_numbers (number BLOB PRIMARY KEY, sequence) WITHOUT ROWID;
     CREATE TABLE listed (uid PRIMARY KEY) WITHOUT ROWID;
-    CREATE TABLE changes (sequence, payload, source, line, subject);
+    CREATE TABLE changes (number, source, line, is_partial, subject, sequence, payload);
     CREATE TABLE marks (uid PRIMARY KEY, sequence) WITHOUT ROWID;
 """
 """Tables for the channel that is being written."""
