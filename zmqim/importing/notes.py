@@ -114,6 +114,9 @@ DETAILS: Final = Reason(
 NOTICES_LEFT_OUT: Final = Reason(
     "joins", _OUT, "Left out: notices that somebody joined or left", harmless=True
 )
+NOTICE_REACTIONS: Final = Reason(
+    "join-reactions", _OUT, "Left out: reactions to notices that somebody joined or left"
+)
 EVENTS_LEFT_OUT: Final = Reason(
     "reply-events", _OUT, "Left out: notices that a thread got a reply", harmless=True
 )

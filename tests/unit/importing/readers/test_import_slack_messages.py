@@ -94,6 +94,21 @@ def test_a_deletion_marks_its_message(tmp_path, event):
     assert messages == [Message("", 0, EARLY, "U1", MS, "C1", deleted=True)]
 
 
+@pytest.mark.parametrize("subtype", JOINS)
+@pytest.mark.parametrize(
+    ("more", "reason"),
+    [
+        ({"reactions": [{"name": "wave", "users": ["U1"], "count": 1}]}, notes.NOTICE_REACTIONS),
+        ({"reactions": [{"name": "wave", "count": 1}]}, notes.REACTIONS_UNNAMED),
+        ({"greeting": "Welcome"}, notes.UNKNOWN_FIELDS),
+    ],
+)
+def test_what_a_notice_takes_with_it_needs_consent(tmp_path, subtype, more, reason):
+    messages, reasons = read(tmp_path, {**ENTRY, "subtype": subtype, "inviter": "U1", **more})
+    assert (messages, reasons) == ([], [reason, notes.NOTICES_LEFT_OUT])
+    assert reason.needs_consent
+
+
 def test_a_comment_on_a_file_has_its_own_sender_and_text(tmp_path):
     entry = {"ts": TS, "subtype": "file_comment", "comment": {"user": "U1", "comment": "Nice"}}
     (found,), _ = read(tmp_path, {**entry, "file": {"name": "a.png"}})

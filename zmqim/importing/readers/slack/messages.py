@@ -71,6 +71,8 @@ class FolderReader:
             return self._deletion(found)
         if self._chat.admits_writers:
             self._note_writer(found, rule)
+        if rule in (Rule.JOIN, Rule.LEAVE):
+            self._note_content_of_notice(found, entry)
         if rule in _LEFT_OUT:
             return self._skip(_LEFT_OUT[rule], found)
         self._first_ms = self._first_ms or ms_of(found.ts)
@@ -82,6 +84,19 @@ class FolderReader:
         if rule is Rule.WITHHELD:
             self._note(notes.WITHHELD, found)
         return self._message(found, entry)
+
+    def _note_content_of_notice(self, found: SlackMessage, entry: Any) -> None:
+        """Report what a join or a leave takes with it. The notice's own reason is harmless."""
+        note_fields(self._report, *self._at, entry, MESSAGE_FIELDS)
+        for number, reaction in enumerate(found.reactions or ()):
+            unknown = other_fields(entry["reactions"][number], REACTION_FIELDS)
+            note_names(self._report, notes.UNKNOWN_FIELDS, *self._at, unknown)
+            text, users = f"a reaction to {shown(found.ts)}", reaction.users or []
+            for _ in users:
+                self._report.skip(notes.NOTICE_REACTIONS, *self._at, text)
+            if (unnamed := reaction.count - len(users)) > 0:
+                text = f"{unnamed} on {shown(found.ts)}"
+                self._report.note(notes.REACTIONS_UNNAMED, *self._at, text)
 
     def _unknown(self, found: SlackMessage, entry: Any) -> list[Record]:
         kind = shown(found.subtype if found.type in (None, "message") else found.type)
