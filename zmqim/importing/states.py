@@ -1,7 +1,8 @@
 """The lines that format 2 adds: rights, settings and marks. Each class is the `value` of a kind.
 
 A place in a channel is the id of a message, or "" for the beginning. A value has no uid, so that
---map finds all of them in the line. Times are milliseconds since 1970.
+--map finds all of them in the line. Only `Followed` has hashes of uids, which --map replaces too.
+Times are milliseconds since 1970.
 """
 
 from __future__ import annotations

@@ -2,6 +2,7 @@
 
 import json
 import time
+from base64 import b64encode
 
 import pytest
 from helpers.causes.moving import export_of, moved, seen_by, written
@@ -12,6 +13,8 @@ from helpers.repository import TESTS
 
 from zmqim.backup.folder import backup_set
 from zmqim.chat.channels import person_channel_id
+from zmqim.chat.features.profiles.blocks import packed_blocks
+from zmqim.chat.reading.blocked import is_added_by_blocked
 from zmqim.chat.schema.catalog import ROW_KINDS
 from zmqim.chat.schema.row_kinds import Backup, Lines, Omitted
 from zmqim.commands import export
@@ -22,7 +25,7 @@ from zmqim.importing.readers.choices import Choices
 from zmqim.importing.readers.fields import KINDS
 from zmqim.importing.readers.inputs import Inputs
 from zmqim.importing.report import FaultyInput, Report
-from zmqim.importing.states import VALUES
+from zmqim.importing.states import VALUES, value_of
 from zmqim.importing.writer import import_history
 from zmqim.node.folders import DataFolder
 from zmqim.topology import parse
@@ -179,6 +182,17 @@ def test_a_mapping_reaches_the_new_lines(tmp_path):
     path = saved(tmp_path, [line("block", CHAT), line("mute", BOB, until=5)])
     block, mute = Inputs(Choices(), Report()).records([path], (), tmp_path / "map.csv")
     assert (block.uid, block.to, mute.uid, mute.channel) == ("rob", "anna", "rob", "team")
+
+
+def test_a_block_still_hides_a_thread_after_a_mapping(tmp_path):
+    (tmp_path / "map.csv").write_text("old,new\nann,anna\nbob,rob\n")
+    hashes = [b64encode(packed_blocks([uid])).decode() for uid in ("ann", "cy")]
+    follows = [{"root": "1", "added_by": hashes[:1]}, {"root": "3", "added_by": hashes}]
+    path = saved(tmp_path, [line("block", CHAT), line("threads", BOB, follows=follows)])
+    block, threads = Inputs(Choices(), Report()).records([path], (), tmp_path / "map.csv")
+    first, second = value_of("threads", threads.value).follows
+    assert is_added_by_blocked(first.added_by, packed_blocks([block.to]))
+    assert second.added_by == (packed_blocks(["anna"]), packed_blocks(["cy"]))
 
 
 def test_each_wrong_line_is_a_fault(tmp_path):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from functools import partial
+from functools import cached_property, partial
 from pathlib import Path
 from typing import Final
 
@@ -11,14 +11,16 @@ import msgspec
 from zmqim.chat.channels import fault_of_name, is_valid_uid
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.overview.mentions import MENTION_MARK, mention_in
+from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.roles import GROUP_TYPE
+from zmqim.importing import states
 from zmqim.importing.notes import MERGED
 from zmqim.importing.readers.faults import BadFile, BadValue, shown
 from zmqim.importing.readers.fields import name_of
 from zmqim.importing.readers.tables.damage import IdColumn
 from zmqim.importing.readers.tables.table import Table
 from zmqim.importing.readers.text_files import lines_of
-from zmqim.importing.records import Group, Member, Message, Record, User
+from zmqim.importing.records import Group, Member, Message, Record, State, User
 from zmqim.importing.report import Report
 
 MAPPED_IDS_MAX: Final = 1_000_000
@@ -89,6 +91,8 @@ class Mapping:
             record.mentions = tuple([user(uid) for uid in record.mentions])
             if record.payload is not None and MENTION_MARK in record.payload:
                 record.payload = self._with_new_mentions(record.payload)
+        elif isinstance(record, State) and record.kind == states.Threads.kind:
+            record.value = self._with_new_adders(record.value)
 
     def _add(self, old: str, new: str, kind: str) -> bool:
         """Add a row, and return True if another old id has the same new id."""
@@ -118,3 +122,15 @@ class Mapping:
         members = _decode_members(payload)
         changed = {**_decode_members(members["mention"]), "uids": new}
         return msgspec.json.encode({**members, "mention": changed})
+
+    def _with_new_adders(self, value: bytes) -> bytes:
+        """Replace the hashes of uids, so that a block still hides the threads of that person."""
+        threads = msgspec.json.decode(value, type=states.Threads)
+        for one in threads.follows:
+            one.added_by = tuple([self._new_hashes.get(old, old) for old in one.added_by])
+        return msgspec.json.encode(threads)
+
+    @cached_property
+    def _new_hashes(self) -> dict[bytes, bytes]:
+        pairs = self._users.new_of.items()
+        return {packed_blocks([old]): packed_blocks([new]) for old, new in pairs}
