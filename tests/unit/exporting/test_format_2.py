@@ -3,6 +3,7 @@
 import json
 import time
 from base64 import b64encode
+from collections import Counter
 
 import pytest
 from helpers.causes.moving import export_of, moved, seen_by, written
@@ -158,6 +159,18 @@ def test_a_stored_cluster_keeps_its_own_rights(tmp_path):
     run_import(tmp_path, saved(tmp_path, late), report, Options(onto=Onto(backup_set([backup]))))
     assert report.note_counts == {notes.STORED_STATE: 3}
     assert notes.STORED_STATE.needs_consent
+
+
+def test_only_the_rights_that_differ_from_the_stored_ones_get_a_note(tmp_path):
+    lines = [one for one in STATES if one["kind"] != "flags"]
+    lines.append(line("flags", G, large=True))
+    for name, stored, noted in (("same", lines, 0), ("bare", [], len(lines))):
+        (folder := tmp_path / name).mkdir()
+        accounts = [line("account", {"uid": "robot"})]
+        backup, _ = imported(saved(folder, HISTORY + accounts + stored), folder)
+        report, options = Report(), Options(True, Onto(backup_set([backup])))
+        run_import(folder, saved(folder, HISTORY + lines), report, options)
+        assert report.note_counts == Counter({notes.STORED_STATE: noted})
 
 
 def test_a_later_export_gives_no_new_message_to_a_member_who_has_left(tmp_path):

@@ -52,6 +52,7 @@ from zmqim.importing.records import Message, State
 from zmqim.importing.writing.channel_import import ChannelImport
 from zmqim.importing.writing.files import ImportedFiles
 from zmqim.importing.writing.payloads import payload_of
+from zmqim.importing.writing.stored_states import channel_has
 
 _MARKS: Final = {states.Invited: INVITED, states.ErasedMember: FORMER_MEMBER}
 
@@ -76,7 +77,12 @@ class StateWriter:
             reason = work.obstacle(record.uid) or (None if work.is_new else notes.STORED_STATE)
             if reason is not None:
                 self._files.drop_avatar(self._target, record)
-                work.note(reason, record, f"`{record.kind}`")
+                if reason is notes.STORED_STATE and channel_has(work, record):
+                    report.took(record)
+                    report.known[states.COUNTED_AS] += 1
+                else:
+                    work.note(reason, record, f"`{record.kind}`")
+                self._target.wrote()
                 continue
             try:
                 self._write(record, states.value_of(record.kind, record.value))

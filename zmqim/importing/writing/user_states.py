@@ -22,6 +22,7 @@ from zmqim.importing import notes, states
 from zmqim.importing.records import State
 from zmqim.importing.writing.channel_import import Job
 from zmqim.importing.writing.files import ImportedFiles
+from zmqim.importing.writing.stored_states import user_has
 from zmqim.importing.writing.target import Target
 
 
@@ -40,6 +41,10 @@ def write_user_states(
             _write(job.target, record, files)
             job.report.took(record)
             job.report.counts[states.COUNTED_AS] += 1
+        elif reason is notes.STORED_STATE and user_has(job.target, record):
+            files.drop_avatar(job.target, record)
+            job.report.took(record)
+            job.report.known[states.COUNTED_AS] += 1
         else:
             files.drop_avatar(job.target, record)
             job.report.note(reason, record.source, record.line, f"`{record.kind}` of {uid!r}.")
