@@ -13,6 +13,7 @@ from zmqim.chat.features.conversations.model import (
     MoveCursor,
 )
 from zmqim.chat.features.overview.model import SETTINGS
+from zmqim.chat.features.overview.rows import end_former_marks
 from zmqim.chat.features.owners.rows import erased_upto
 from zmqim.chat.features.receipts.ticks import read_reports
 from zmqim.chat.machine.rules import Change, Rules
@@ -24,6 +25,9 @@ def _derive(state: Tables, operation: DeriveConversations) -> None:
     report = state.owners.without_erased(operation)
     if report.sequence == GROUP_ENDED and state.version.number >= V0_8.log_version:
         _forget(state, report)
+    elif report.present and report.life:
+        for uid in report.uids:
+            end_former_marks(state, uid, report.channel_type, report.channel_id, report.life)
     state.conversations.derive(state.applied.hlc, report)
 
 
@@ -39,7 +43,9 @@ def _forget(state: Tables, report: DeriveConversations) -> None:
 def _move(state: Tables, operation: MoveCursor) -> Change:
     if state.owners.has_fences and (operation.listed or operation.deleted):
         _end_hiding(state, operation.uid, operation.channel_type, operation.channel_id)
-    row = state.conversations.get(operation.uid, operation.channel_type, operation.channel_id)
+    uid, kind, name = operation.uid, operation.channel_type, operation.channel_id
+    end_former_marks(state, uid, kind, name, operation.life)
+    row = state.conversations.get(uid, kind, name)
     state.conversations.move(state.applied.hlc, operation)
     return Change(None, read_reports(state, [operation] if operation.read > row.read else []))
 

@@ -14,7 +14,7 @@ from zmqim.chat.features.overview.model import (
     ChangeSettings,
     Settings,
 )
-from zmqim.chat.features.overview.rows import settings_of
+from zmqim.chat.features.overview.rows import end_former_marks, settings_of
 from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
@@ -34,6 +34,7 @@ def _make_room(state: Tables, uid: str) -> bool:
 
 def _change(state: Tables, change: ChangeSettings) -> Change | Decision:
     uid, kind, name = change.uid, change.channel_type, change.channel_id
+    end_former_marks(state, uid, kind, name, change.life)
     old = settings_of(state, uid, kind, name)
     pinned = old.pinned if change.pinned is None else change.pinned
     new = Settings(change.notify or old.notify, pinned)

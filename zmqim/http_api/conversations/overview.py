@@ -55,6 +55,7 @@ from zmqim.http_api.conversations.reader import ConversationReader
 from zmqim.http_api.groups.shapes import Role
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import life_for_marks
 from zmqim.http_api.partitions.decisions import ask_application
 from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.partitions.private_profiles import shown_profiles
@@ -248,7 +249,8 @@ async def change_settings(data: ConversationSettingsRequest, caller: GivenCaller
     channel = data.channel_type, channel_of(data.channel_type, data.channel_id, uid)
     await ask_application(caller, channel, "/conversations/settings", data)
     pinned = None if data.pinned is None else bool(data.pinned)
-    await caller.write(ChangeSettings(uid, *channel, data.notify, pinned, request_id()))
+    life = await life_for_marks(caller, channel)
+    await caller.write(ChangeSettings(uid, *channel, data.notify, pinned, request_id(), life))
     return Ok()
 
 

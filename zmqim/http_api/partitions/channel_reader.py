@@ -6,6 +6,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequen
 from typing import Final, TypeVar
 
 from zmqim import limits
+from zmqim.chat.channels import has_lives
 from zmqim.chat.features.access.model import Access, AccessQuery
 from zmqim.chat.queries import CommandsQuery, CommandsWanted, HeadWanted
 from zmqim.chat.results import CommandsOf, CommandsPage, PackedHeads
@@ -63,6 +64,13 @@ async def lives_of(caller: Caller, channels: Sequence[Channel]) -> dict[Channel,
     wanted = [CommandsWanted(*channel, after_all, life=0) for channel in channels]
     found = await commands_of(caller, wanted, 1)
     return {channel: one.life for channel, one in zip(channels, found, strict=True)}
+
+
+async def life_for_marks(caller: Caller, channel: Channel) -> int:
+    """Return the life to which a user's new mark belongs. Only `names_begin_empty` needs a read."""
+    if caller.topology.behaviours.names_begin_empty and has_lives(*channel):
+        return (await lives_of(caller, [channel]))[channel]
+    return 0
 
 
 async def pages_of(

@@ -35,6 +35,7 @@ from zmqim.chat.features.members.model import ChangeList, Life
 from zmqim.chat.features.members.rows import Membership
 from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.overview.model import SETTINGS, Settings
+from zmqim.chat.features.overview.rows import end_former_marks
 from zmqim.chat.features.owners.model import FORMER_MEMBER
 from zmqim.chat.features.owners.starts import DROPPED
 from zmqim.chat.features.postponed.model import (
@@ -98,7 +99,9 @@ class StateWriter:
         uid = record.uid
         match value:
             case states.Settings():
-                rows, key = self._target.of_user(uid).rows, (uid, *self._work.name)
+                home, key = self._target.of_user(uid), (uid, *self._work.name)
+                rows = home.rows
+                end_former_marks(home, *key, self._life())
                 if rows.get(SETTINGS, key) is None:
                     rows.put(SETTINGS, key, encode(Settings(value.notify, value.pinned)))
             case states.Conversation():
@@ -255,8 +258,13 @@ class StateWriter:
             marked_at=read if value.marked_unread else 0,
             hlc=self._target.hlc,
             bound=value.gets_commands,
+            marks_life=self._life(),
         )
         conversations.put(uid, row)
+
+    def _life(self) -> int:
+        life = self._work.log.channel.head.life
+        return 0 if life is None else life.number
 
     def _write_threads(self, channel: Channel, uid: str, value: states.Threads) -> None:
         threads = self._tables.threads

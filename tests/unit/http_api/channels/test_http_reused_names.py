@@ -208,6 +208,26 @@ def test_an_activation_ends_with_its_group(is_bound):
     assert readers() == ["joins", "stays out"]
 
 
+@pytest.mark.parametrize("is_for_next_group", [False, True])
+def test_the_marks_of_a_user_who_was_no_member_end_with_their_group(is_for_next_group):
+    shop = Shop()
+    kim, of_kim = shop.log_in("kim"), {**ORDER, "uid": "kim"}
+    shop.create("ada")
+    shop.send("ada", "old")
+    shop.done("/conversations/settings", **of_kim, notify="none", pinned=True)
+    shop.done("/conversations/setUnread", **of_kim, unread=5)
+    shop.done("/channel/delete", **ORDER)
+    shop.create("ada")
+    if is_for_next_group:
+        shop.done("/conversations/settings", **of_kim, notify="mentions")
+        shop.done("/conversations/setUnread", **of_kim, unread=3)
+    shop.done("/channel/subscriber_add", **ORDER, subscribers=["kim"])
+    shop.send("ada", "new")
+    (row,) = shop.rows(kim)
+    expected = ("mentions", False, 3) if is_for_next_group else ("all", False, 1)
+    assert (row["notify"], row["pinned"], row["unread"]) == expected
+
+
 def test_measures_stay():
     shop = Shop()
     shop.create("ada", "bob", "kim")

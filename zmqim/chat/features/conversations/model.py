@@ -72,6 +72,8 @@ class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
     """The life of the channel's id in which the person became `bound`."""
     listed_life: int = 0
     """The life of the channel's id in which the person last activated the conversation."""
+    marks_life: int = 0
+    """The life of the channel's id to which `marked_count` and the person's settings belong."""
 
 
 decode_conversation: Final = msgspec.msgpack.Decoder(ConversationRow).decode
@@ -119,7 +121,7 @@ class MoveCursor(Operation[Done], tag=41, frozen=True):
     ends_upto: int = 0
     """From log version 8 on: as in `ConversationRow`."""
     life: int = 0
-    """With `listed`: the present life of the channel's id."""
+    """With `listed` or a `marked_count` above 0: the present life of the channel's id."""
 
 
 class ConversationsQuery(Query["ConversationsPage"], tag=20, frozen=True):

@@ -168,7 +168,7 @@ class Conversations:
                 marked_at=at,
                 hlc=hlc,
                 ends_upto=self.ends_after(row, operation.read, operation.ends_upto),
-                listed_life=max(row.listed_life, operation.life),
+                listed_life=max(row.listed_life, operation.life if operation.listed else 0),
             ),
         )
 

@@ -106,6 +106,8 @@ class ChangeSettings(Operation[Decision], tag=105, frozen=True):
     notify: str | None = None
     pinned: bool | None = None
     request_id: bytes = b""
+    life: int = 0
+    """The present life of the channel's id."""
 
 
 class SettingsQuery(Query["SettingsPage"], tag=107, frozen=True):

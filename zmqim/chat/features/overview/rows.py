@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqim.chat.features.overview.model import (
     DEFAULT_SETTINGS,
@@ -20,3 +21,15 @@ def settings_of(state: Tables, uid: str, channel_type: int, channel_id: str) -> 
     """Return a user's settings of a conversation, or the defaults."""
     body = state.rows.get(SETTINGS, (uid, channel_type, channel_id))
     return DEFAULT_SETTINGS if body is None else decode_settings(body)
+
+
+def end_former_marks(state: Tables, uid: str, kind: int, name: str, life: int) -> None:
+    """Drop the settings and the unread mark that a user has made for a former group with this id.
+    The end of a group reaches only its members, so each act in a later `life` calls this first."""
+    if not life:
+        return
+    row = state.conversations.get(uid, kind, name)
+    if life > row.marks_life:
+        state.rows.delete_one(SETTINGS, (uid, kind, name))
+        row = replace(row, marked_count=0, marks_life=life, hlc=state.applied.hlc)
+        state.conversations.put(uid, row)
