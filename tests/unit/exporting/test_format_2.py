@@ -173,6 +173,14 @@ def test_only_the_rights_that_differ_from_the_stored_ones_get_a_note(tmp_path):
         assert report.note_counts == Counter({notes.STORED_STATE: noted})
 
 
+def test_an_export_onto_its_own_backup_passes_a_strict_import(tmp_path):
+    lines = [one for one in STATES if one["kind"] != "flags"]
+    backup, _ = imported(saved(tmp_path, HISTORY + lines), tmp_path)
+    path, report = exported(backup, tmp_path / "out", NOW_MS, 2), Report()
+    run_import(tmp_path, path, report, Options(True, Onto(backup_set([backup])), is_strict=True))
+    assert report.notes == {}
+
+
 def test_a_later_export_gives_no_new_message_to_a_member_who_has_left(tmp_path):
     def said(number):
         return {"kind": "message", **BOB, "id": number, "time": NOW_MS - 9 + number, "text": "a"}
