@@ -10,6 +10,7 @@ import re
 import secrets
 import time
 from dataclasses import dataclass, field
+from functools import partial
 
 from helpers.deployments import internet as outside
 from helpers.deployments.backend import call, request
@@ -144,7 +145,8 @@ class Year:
 
         self.internet.start_site(notes.secret)
         self.internet.set_site_time(server.time())
-        with self.internet.visit("ann") as ann, self.internet.visit("ben") as ben:
+        visit = partial(self.internet.visit, is_released=True)
+        with visit("ann") as ann, visit("ben") as ben:
             ann.click("#new-chat")
             ann.write("#people", "ben")
             ann.press("Enter")
