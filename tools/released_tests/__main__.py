@@ -1,7 +1,8 @@
 """Run the last release's own tests against today's source.
 
-These are the tests of HTTP calls, sockets, webhooks, commands and both SDKs. Each test that fails
-needs a reason in tests/released.toml. Exit code 1 says that a reason is missing or needless.
+These are the tests of HTTP calls, sockets, webhooks, commands, imports and both SDKs. Each test
+that fails needs a reason in tests/released.toml. Exit code 1 says that a reason is missing or
+needless.
 """
 
 from __future__ import annotations
@@ -33,8 +34,10 @@ PLACES: Final = (
     "tests/unit/background/webhooks",
     "tests/unit/client",
     "tests/unit/commands",
+    "tests/unit/exporting",
     "tests/unit/gateway",
     "tests/unit/http_api",
+    "tests/unit/importing",
     "tests/unit/jsonrpc",
     "tests/unit/test_topology.py",
 )
@@ -63,7 +66,8 @@ def main() -> int:
             (folder / "chosen.json").write_text(json.dumps(failed))
             failed = _failures(folder, files, given.jobs, "--tb=short", "--only=chosen.json")
     reasons = read_reasons(REASONS, given.release)
-    missing, extra = unexplained(failed, reasons), [] if given.tests else needless(failed, reasons)
+    missing = unexplained(failed, reasons)
+    extra = [one for one in needless(failed, reasons) if one.startswith(tuple(places))]
     for test in missing:
         print(f"fails without a reason: {test}")
     for entry in extra:

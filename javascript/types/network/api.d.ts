@@ -25,6 +25,7 @@ export class Api {
         recall: number;
     };
     exchangeMessagesMax: number;
+    hasPrivateProfiles: boolean;
     /** @type {{bytesMax: number, isPrivate: boolean} | null} */
     files: {
         bytesMax: number;

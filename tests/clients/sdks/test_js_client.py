@@ -167,8 +167,9 @@ def test_the_outbox_read_marks_notices_and_deletions(project, server):
     run(project, *NODE, "outbox.mjs", env=environment(server))
 
 
-def test_an_outage_costs_few_sockets(project, server):
-    run(project, *NODE, "outage.mjs", env=environment(server))
+@pytest.mark.parametrize("user_agent", ["Firefox/140.0", "Chrome/140.0"])
+def test_an_outage_costs_few_sockets(project, server, user_agent):
+    run(project, *NODE, "outage.mjs", user_agent, env=environment(server))
 
 
 @pytest.mark.parametrize("members", ["20", "300"])

@@ -72,6 +72,7 @@ class LoginAnswer(msgspec.Struct):
     exchange_messages_max: Annotated[
         int, about("Messages after which a bot stops answering other bots, or 0 for no bound.")
     ] = 0
+    private_profiles: Annotated[bool, about("The key of the same name in the table [me].")] = False
 
 
 class Claims(msgspec.Struct, frozen=True):
@@ -150,6 +151,7 @@ class AccessTokens:
             wss_addr=there.wss_addr,
             calls_per_second=settings.calls_per_second,
             exchange_messages_max=settings.exchange_messages_max,
+            private_profiles=settings.private_profiles,
         )
 
     async def _accept_jwt(

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{P as o}from"./parts/chunk-4LOOOEQY.js";export{o as threads};
+import{P as o}from"./parts/chunk-U4BVKYEN.js";export{o as threads};

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{A,B as H,C as te,D as b,E as W,F as M,G as S,J as oe,K as ae,O as k,P as X,Q as se,R as ne,S as Y,T as re,W as B,X as ie,Y as ce,Z as $,_ as le,a as r,b as L,c as U,f as G,g as _,h as z,i as J,j as Q,k as V,l as T,n as P,t as F,u as N,x as K,y as Z,z as ee}from"../client/parts/chunk-XKDFUTOG.js";import{g as O,h as q}from"../client/parts/chunk-4LOOOEQY.js";var me=`
+import{A,B as H,C as te,D as b,E as W,F as M,G as S,J as oe,K as ae,O as k,P as X,Q as se,R as ne,S as Y,T as re,W as B,X as ie,Y as ce,Z as $,_ as le,a as r,b as L,c as U,f as G,g as _,h as z,i as J,j as Q,k as V,l as T,n as P,t as F,u as N,x as K,y as Z,z as ee}from"../client/parts/chunk-F2YL6OJ3.js";import{g as O,h as q}from"../client/parts/chunk-U4BVKYEN.js";var me=`
 /* conversations */
 .people {
   display: flex; flex: none; flex-direction: column; width: clamp(240px, 34%, 320px); min-height: 0;

@@ -42,6 +42,7 @@ export class Api {
   features = [];
   timeLimits = { edit: Infinity, recall: Infinity };
   exchangeMessagesMax = 0;
+  hasPrivateProfiles = false;
   /** @type {{bytesMax: number, isPrivate: boolean} | null} */
   files = null;
   /** While this is true, each call fails. */
@@ -117,6 +118,7 @@ export class Api {
       this.features = found.features ?? [];
       this.timeLimits = { edit: found.edit_seconds, recall: found.recall_seconds };
       this.exchangeMessagesMax = found.exchange_messages_max ?? 0;
+      this.hasPrivateProfiles = found.private_profiles ?? false;
       const { files } = found;
       this.files = files ? { bytesMax: files.bytes_max, isPrivate: files.private } : null;
       this.#route = found;

@@ -163,7 +163,7 @@ export class Room {
   #takeAnswer() {
     const { api, rooms } = this.#session;
     const isNameless = this.channel.type === PERSON && !this.row.title;
-    if (isNameless && !this.#wasAnswered && api.features.includes("profiles")) rooms.readSoon(this);
+    if (isNameless && !this.#wasAnswered && api.hasPrivateProfiles) rooms.readSoon(this);
     this.#wasAnswered = true;
   }
 

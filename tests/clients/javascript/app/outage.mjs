@@ -1,8 +1,14 @@
-// node outage.mjs: Firefox delays a socket after each failed one, so an outage must cost few sockets.
+// node outage.mjs USER_AGENT: Firefox delays a socket after each failed one, so there an outage must
+// cost few sockets. Other browsers try the socket more often, and come back sooner.
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers/promises";
 import WebSocket from "ws";
-import { eventually, newNetwork, noNetwork, online } from "./users.mjs";
+
+const userAgent = process.argv[2];
+Object.defineProperty(globalThis, "navigator", { value: { userAgent }, configurable: true });
+const [socketsMax, attemptsMax] = userAgent.includes("Firefox") ? [6, 32] : [26, 3];
+// The client reads the user agent when it loads.
+const { eventually, newNetwork, noNetwork, online } = await import("./users.mjs");
 
 const network = newNetwork();
 let [sockets, isSocketUp] = [0, true];
@@ -30,7 +36,7 @@ async function retry(attempts) {
 }
 
 await outage(70);
-assert.ok(sockets <= 6, `${sockets} sockets`);
+assert.ok(sockets <= socketsMax, `${sockets} sockets`);
 isSocketUp = true;
 network.set(true);
 chat.link.wake();
@@ -39,6 +45,6 @@ await eventually(() => assert.equal(chat.state, "online"));
 // The socket alone also brings the client back.
 await outage(10);
 isSocketUp = true;
-await retry(32);
+await retry(attemptsMax);
 await eventually(() => assert.equal(chat.state, "online"));
 chat.close();
