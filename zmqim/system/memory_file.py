@@ -13,13 +13,14 @@ _CLOSE_ON_EXEC: Final = 1
 @contextmanager
 def memory_file(content: bytes) -> Iterator[str]:
     """Yield a path under which this process can read `content`."""
-    with open(_new_descriptor(), "wb") as file:
+    with open(new_descriptor(), "wb") as file:
         file.write(content)
         file.flush()
         yield f"/proc/self/fd/{file.fileno()}"
 
 
-def _new_descriptor() -> int:
+def new_descriptor() -> int:
+    """Return the descriptor of a new, empty file in memory. The caller closes it."""
     if hasattr(os, "memfd_create"):
         return os.memfd_create("zmqim")
     # A Python that was built for an old glibc lacks `os.memfd_create`, like those of conda-forge.

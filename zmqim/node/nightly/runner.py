@@ -35,7 +35,7 @@ from zmqim.node.nightly.record import (
 )
 from zmqim.node.nightly.schedule import Now, Schedule
 from zmqim.store.folder.identity import read_birth
-from zmqim.system.memory_file import memory_file
+from zmqim.system.memory_file import new_descriptor
 from zmqim.topology import Storage, Topology
 from zmqim.topology.backup_settings import BackupSettings
 
@@ -87,7 +87,7 @@ class _Child:
         """Not None if the child was asked to stop."""
         self._offset = 0
         # Files in memory also work when the disk is full.
-        self._outcomes, self._errors = memory_file(), memory_file()
+        self._outcomes, self._errors = new_descriptor(), new_descriptor()
         text = msgspec.json.encode(job).decode()
         words = ["-m", "zmqim.backup.nightly.main", str(data.path), text]
         try:
