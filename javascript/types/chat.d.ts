@@ -243,6 +243,10 @@ export type Events = {
         data: Record<string, unknown>;
     };
     /**
+     * The app has called `logOut()`. The value is the user's uid.
+     */
+    logout: string;
+    /**
      * Work in the background has failed.
      */
     error: Error;

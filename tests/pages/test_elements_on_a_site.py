@@ -136,8 +136,12 @@ def test_the_element_outlasts_error_pages_and_follows_the_user(site, chromium, t
     page.wait(f"{shows('Welcome, Ben')} && {lacks('Your result')} && first.state === 'ended'")
 
     page.click(".conversation")
+    page.write("#text", "Half a thought")
+    has_draft = "Object.values(sessionStorage).includes('Half a thought')"
+    page.wait(has_draft)
     page.write("#search", "doc")
     page.run("chat.chat.logOut()")
+    assert not page.run(has_draft)
     page.wait(f"{shows('logged out')} && {lacks('Welcome')} && {lacks('doctor')}")
     assert page.run(lacks(site.ben))
     page.run("chat.dir = 'rtl'")

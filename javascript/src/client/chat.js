@@ -34,6 +34,7 @@ import { Session } from "./session.js";
  * @property {PlacedMessage} failed A message has failed. Its conversation may be closed or gone.
  * @property {{conversation: Conversation | null, message: Message}} command
  * @property {{type: string, data: Record<string, unknown>}} event An event of the server.
+ * @property {string} logout The app has called `logOut()`. The value is the user's uid.
  * @property {Error} error Work in the background has failed.
  * @property {import("./network/connection.js").Frame} frame For debugging. It can hold the token.
  */
@@ -344,6 +345,7 @@ export class Chat {
 
   /** End all logins of the user with this device flag. */
   async logOut() {
+    this.#session.emit("logout", this.uid);
     this.#session.copy?.clear(); // The call fails without a network.
     await this.call("/logout").finally(() => this.#session.outbox.cancel());
     this.close();

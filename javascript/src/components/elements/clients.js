@@ -5,6 +5,7 @@ import { pageLifecycle } from "../../client/phone.js";
 import { Holder, retain } from "../../client/react/holder.js";
 import { threads } from "../../client/threads.js";
 import { tabStorage } from "../storage.js";
+import { forgetDraftsAtLogout } from "../writing/drafts.js";
 import { readToken, tokenSourceOf } from "./tokens.js";
 
 /** @import { Chat } from "../../client/chat.js" */
@@ -47,7 +48,7 @@ export function useClient(host, given, update) {
   if (given) {
     const known = holders.get(given);
     const holder = known?.chat ? known : new Holder({ chat: given });
-    holder.start();
+    forgetDraftsAtLogout(holder.start());
     return { holder, renew: () => true, end: retain(holder) };
   }
   const source = checkedSourceOf(host);
@@ -107,7 +108,9 @@ class OwnClient {
     const login = { address, uid, deviceFlag, token: () => this.#token() };
     const lifecycle = pageLifecycle();
     this.holder = new Holder({ threads, lifecycle, storage, ...options, ...login });
-    holders.set(this.holder.start(), this.holder);
+    const chat = this.holder.start();
+    holders.set(chat, this.holder);
+    forgetDraftsAtLogout(chat);
   }
 
   /** @param {TokenSource} source */

@@ -113,3 +113,15 @@ export function forgetDrafts(chat) {
   for (const key of Object.keys(storage ?? {}))
     if (key.startsWith(prefixOf(chat))) storage?.removeItem(key);
 }
+
+/** @type {WeakSet<Chat>} */
+const watched = new WeakSet();
+
+/**
+ * The listener stays, because a page can remove its element before it logs out.
+ * @param {Chat} chat
+ */
+export function forgetDraftsAtLogout(chat) {
+  if (!watched.has(chat)) chat.on("logout", () => forgetDrafts(chat));
+  watched.add(chat);
+}
