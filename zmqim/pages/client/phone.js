@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{J as o,K as r,L as m,M as p}from"./parts/chunk-U4BVKYEN.js";export{o as appLifecycle,r as pageLifecycle,m as pickedFile,p as registerDevice};
+import{J as o,K as r,L as m,M as p}from"./parts/chunk-K3VEHJL5.js";export{o as appLifecycle,r as pageLifecycle,m as pickedFile,p as registerDevice};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{P as o}from"./parts/chunk-U4BVKYEN.js";export{o as threads};
+import{P as o}from"./parts/chunk-K3VEHJL5.js";export{o as threads};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{g as m,h as o}from"../client/parts/chunk-F2YL6OJ3.js";import"../client/parts/chunk-U4BVKYEN.js";m("zmqim-badge",o);export{o as BadgeElement};
+import{h as m,i as o}from"../client/parts/chunk-3FV4PEKE.js";import"../client/parts/chunk-K3VEHJL5.js";m("zmqim-badge",o);export{o as BadgeElement};

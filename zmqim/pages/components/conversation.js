@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{_ as r,g as o}from"../client/parts/chunk-F2YL6OJ3.js";import"../client/parts/chunk-U4BVKYEN.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{_ as r,h as o}from"../client/parts/chunk-3FV4PEKE.js";import"../client/parts/chunk-K3VEHJL5.js";o("zmqim-conversation",r);export{r as ConversationElement};

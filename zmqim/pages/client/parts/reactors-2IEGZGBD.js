@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{D as h,N as y,Q as g,a as o,e as f}from"./chunk-F2YL6OJ3.js";import{g as m}from"./chunk-U4BVKYEN.js";var u=`
+import{E as h,O as y,R as g,a as o,e as f}from"./chunk-3FV4PEKE.js";import{g as m}from"./chunk-K3VEHJL5.js";var u=`
 .reactor-list { max-height: 55dvh; margin: 12px 0 16px; padding: 0; overflow-y: auto; list-style: none; }
 .reactor-list li { display: flex; align-items: center; gap: 12px; padding: 4px; }
 .reactor-list li > span:last-child { max-width: 50%; margin-inline-start: auto; overflow-wrap: anywhere; }
