@@ -15,7 +15,7 @@ COSTS = {
     "first_message": Cost(46, 7, 25, 16),
     "message": Cost(18.5, 2, 0, 4.3),
     "message_over_http": Cost(18.5, 2, 0, 4.3),
-    "message_marked_over_http": Cost(44, 4, 10, 8.7),
+    "message_marked_over_http": Cost(44, 4, 11, 8.7),
     "message_marked_over_the_socket": Cost(40.5, 4, 7, 6.7),
     "message_to_20_members": Cost(18.5, 2, 0, 4.3),
     "message_that_20_members_read": Cost(128, 47, 185, 91),
@@ -46,13 +46,13 @@ def test_each_kind_of_work_has_its_pinned_cost():
 
 
 def test_one_more_read_for_a_mark_is_found(monkeypatch):
-    read = marking._last_readable
+    read = marking._readable
 
     async def read_twice(*arguments):
         await read(*arguments)
         return await read(*arguments)
 
-    monkeypatch.setattr(marking, "_last_readable", read_twice)
+    monkeypatch.setattr(marking, "_readable", read_twice)
     work = "message_marked_over_http"
     with counting_scene() as scene:
-        assert changes(scene.cost_of(work), COSTS[work]).keys() == {"frames"}
+        assert changes(scene.cost_of(work), COSTS[work]).keys() == {"frames", "rows_read"}

@@ -340,7 +340,7 @@ async def answer_when(user, channel, condition):
 
 def test_twenty_users_get_answers_of_the_manuals_bot_at_once_while_one_blocks_it(cluster):
     page = (ROOT / "docs/start/bot.md").read_text()
-    first, streaming = re.findall(r"```python\n(.*?)```", page, re.DOTALL)
+    first, streaming = re.findall(r"```python\n(.*?)```", page, re.DOTALL)[:2]
     code = first.replace("async def main", f"{streaming}async def main")
     code = code.replace("http://127.0.0.1:5001", cluster.http).replace(
         "127.0.0.1:5100", cluster.tcp

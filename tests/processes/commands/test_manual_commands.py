@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 from helpers.machine.certificates import Authority
-from helpers.real.running_cluster import RunningCluster, wait_for
+from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
 from helpers.repository import ROOT
 
 from tools.ports import free_ports
@@ -62,7 +62,7 @@ class Reader:
 def reader(tmp_path_factory):
     folder = tmp_path_factory.mktemp("manual")
     (folder / ".venv").symlink_to(PROGRAMS.parent)
-    cluster = RunningCluster(folder)
+    cluster = RunningCluster(folder, f'{topology_text()}\n[backup]\nfolder = "{folder}/backup"\n')
     cluster.data = folder / "zmqim-data"
     try:
         yield Reader(cluster.up())
@@ -76,7 +76,7 @@ def test_a_first_message_is_unread_and_survives_a_backup(reader):
     [chat] = wait_for(lambda: json.loads(reader.follow("build/conversations")), 30, "a chat")
     assert chat["unread"] == 1
 
-    assert "whole" in reader.follow("operate/backup")
+    assert "1 message, and is verified" in reader.follow("operate/backup")
     assert "1 message" in reader.follow("operate/restore")
 
 

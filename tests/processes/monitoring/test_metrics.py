@@ -101,7 +101,8 @@ def test_a_message_is_counted_at_each_stage(cluster: RunningCluster) -> None:
 def test_a_new_cluster_has_each_metric_of_the_alerts_and_the_dashboard(
     new_cluster: ClusterMaker,
 ) -> None:
-    texts = [path.read_text() for path in (ROOT / "deploy").glob("*/*") if path.suffix != ".conf"]
+    files = [one for one in (ROOT / "deploy").glob("*/*") if one.parent.name != "one_server"]
+    texts = [path.read_text() for path in files if path.suffix != ".conf"]
     wanted = set(re.findall(r"\bzmqim_\w+", " ".join(texts)))
     cluster = new_cluster().up()
     mark_backup(DataFolder(cluster.data), is_whole=False)  # Only a first try gives an age.

@@ -7,7 +7,7 @@ next event makes the stream grow again.
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -30,7 +30,7 @@ _ERROR: Final = int(StreamStatus.ERROR)
 
 
 class _Promise(msgspec.Struct):
-    silence_seconds: Annotated[int, msgspec.Meta(ge=1)]
+    silence_seconds: int
 
 
 _decode_promise: Final = msgspec.json.Decoder(_Promise).decode
@@ -49,6 +49,8 @@ def is_overdue(message: MessageRow, stream: Stream | None, hlc: int) -> bool:
     try:
         seconds = _decode_promise(send.payload).silence_seconds
     except (msgspec.MsgspecError, ValueError, RecursionError):
+        return False
+    if seconds < 1:  # mypyc drops `Annotated`, so the decoder cannot check this.
         return False
     stamps = [] if stream is None else [lane.hlc for lane in stream.row.lanes]
     silence_ms = ms_of(hlc) - ms_of(max([message.hlc, *stamps]))

@@ -18,7 +18,9 @@ def plan_of(state: Tables, uid: str) -> Plan:
     """Return the user's plan. The version of an empty plan changes with each erasure, so a gateway
     that has read before the erasure stores nothing after it."""
     body = state.rows.get(PLAN, (uid,))
-    return Plan(-state.owners.owner(uid).number) if body is None else _decode_plan(body)
+    if body is not None:
+        return _decode_plan(body)
+    return Plan(-(state.owners.owner(uid).number % (1 << 63)))  # msgpack has no lower number.
 
 
 def reminded_key(uid: str, channel_type: int, channel_id: str) -> tuple[str, bytes]:
