@@ -48,7 +48,7 @@ from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kuberne
 from zmqim.render.kubernetes_edits import with_edits
 from zmqim.render.needs import backup_folders, nightly_folder, upload_folders, variables_of
 from zmqim.render.output import RECORD, OutputFolder, Rendered
-from zmqim.render.systemd import files_for_systemd
+from zmqim.render.systemd import files_for_systemd, is_temporary
 from zmqim.ring.guarantee import guarantee, warnings
 from zmqim.topology import Topology, find, load, read_learned
 
@@ -99,6 +99,8 @@ def run(arguments: Mapping[str, Any]) -> int:
         owner = "zmqim" if target == "systemd" else "10001"
         for one in filter(None, [nightly, *backup_folders(topology, choices.restic_folder)]):
             print(f"The nightly backup needs its folder: install -d -m 700 -o {owner} {quote(one)}")
+            if is_temporary(one):
+                print(f"Note: the system may delete the backups in {one}. Choose another folder.")
     if topology.backup and topology.backup.restic:
         print("restic needs RESTIC_REPOSITORY and RESTIC_PASSWORD among the secrets.")
     if variables := variables_of(topology):

@@ -35,9 +35,10 @@ PROGRAM = "/opt/zmqim/bin/zmqim"
 SETTINGS = "/etc/zmqim"
 DATA = "/var/lib/zmqim"
 HOMES = "/home"
-HIDDEN = (HOMES, "/root", "/run/user", "/tmp", "/var/tmp")
+TEMPORARY = ("/tmp", "/var/tmp")
+HIDDEN = (HOMES, "/root", "/run/user", *TEMPORARY)
 """Folders that the service does not see, because of ProtectHome and PrivateTmp. The unit can let in
-the paths of backups below `HOMES`."""
+the paths of backups below `HOMES`, and their folders below `TEMPORARY`."""
 NIGHTLY_UNITS = ("zmqim-nightly.service", "zmqim-nightly.timer")
 _NO_CHOICES = Choices()
 
@@ -66,6 +67,11 @@ def files_for_systemd(topology: Topology, choices: Choices = _NO_CHOICES) -> dic
     return found
 
 
+def is_temporary(path: str) -> bool:
+    """Return True if the system may delete the files at `path`."""
+    return any(map(PurePosixPath(path).is_relative_to, TEMPORARY))
+
+
 def _check_files(topology: Topology) -> None:
     """Raise UsageError if the service could not find a file that the topology names."""
     for folder in upload_folders(topology):
@@ -86,13 +92,14 @@ def _check_files(topology: Topology) -> None:
 def _paths(topology: Topology, backups: Sequence[str]) -> str:
     """Return the lines that say where the service writes, and what it sees of home folders."""
     site = site_paths(topology)
-    for path in filterfalse(_is_in_home, (*backups, *site)):
+    for path in filterfalse(_is_in_home, (*filterfalse(is_temporary, backups), *site)):
         for hidden in filter(PurePosixPath(path).is_relative_to, HIDDEN):
             raise UsageError(
                 f"The unit hides {hidden} from the service, whose backup would not find {path!r}.",
                 hint=f"Use another folder, such as /var/backups/zmqim or {SETTINGS}.",
             )
     settings = [("ReadWritePaths", one) for one in (*upload_folders(topology), *backups)]
+    settings += [("BindPaths", one) for one in backups if is_temporary(one)]
     in_homes = [("BindPaths", one) for one in backups if _is_in_home(one)]
     in_homes += [("BindReadOnlyPaths", one) for one in site if _is_in_home(one)]
     # With the dash, the chat starts also while a folder is missing.

@@ -99,6 +99,11 @@ def test_the_unit_sees_only_the_named_paths_of_home_folders(render):
     ]
 
 
+def test_the_unit_sees_a_temporary_folder_of_backups_and_render_warns(render):
+    assert "may delete the backups in /var/tmp/b" in render("systemd", folder="/var/tmp/b")
+    assert unit_lines("Bind", "ProtectHome") == ['BindPaths="-/var/tmp/b"', "ProtectHome=yes"]
+
+
 def test_a_pod_gets_a_volume_at_the_folder_and_no_files_of_a_machine(render):
     assert "loses its backups" in render("kubernetes")
     assert "loses" not in render("kubernetes", restic=True, site_files=["/etc/zmqim"])
@@ -116,7 +121,7 @@ def test_a_pod_gets_a_volume_at_the_folder_and_no_files_of_a_machine(render):
         ("compose", {"folder": "/mnt/a:b"}, "colon"),
         ("compose", {"site_files": ["/etc"]}, "its own /etc/zmqim-topology"),
         ("kubernetes", {"folder": "/srv/zmqim-data/b"}, "its own /srv/zmqim-data"),
-        ("systemd", {"folder": "/var/tmp/b"}, "hides /var/tmp"),
+        ("systemd", {"site_files": ["/var/tmp/b"]}, "hides /var/tmp"),
         ("systemd", {"site_files": ["/root/site"]}, "hides /root"),
     ],
 )
