@@ -51,6 +51,8 @@ def origin(tmp_path_factory):
 def cluster(tmp_path_factory, origin):
     listener = rf'{{ url = \1, me = true, cors_origins = ["{origin}"] }}'
     text = topology_text(extra=f"{ALL_FEATURES}me.calls_per_second = 10_000\n")
+    # A fast machine sends the 10,000 lines above the usual rate of a session.
+    text = text.replace("[limits]\n", "[limits]\nsend_burst = 20_000\n")
     text = 'defaults = "0.7"\n' + re.sub('("http:[^"]*")', listener, text) + "[files]\n"
     with closing(RunningCluster(tmp_path_factory.mktemp("cluster"), text)) as running:
         yield running.up()
