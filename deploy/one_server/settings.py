@@ -16,7 +16,7 @@ from one_server.toml_text import table_of, with_keys
 from one_server.variables import line_of
 
 _SITE_NAMES: Final = ("caddy", "compose.override.yaml", "render.toml", "systemd")
-"""What a backup keeps of the site's folder, if it cannot keep the whole folder."""
+"""The site's files that a backup keeps, if it cannot keep the whole folder."""
 
 
 @dataclass(frozen=True)

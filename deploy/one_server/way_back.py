@@ -1,4 +1,4 @@
-"""What an upgrade keeps of the server before it, and `one-server go-back`, which returns to that.
+"""The state that an upgrade saves first, and `one-server go-back`, which returns to that state.
 
 Each way back is a folder with the old program's name, the old files, and a backup by the old
 program. The nightly folder cannot have this backup, because a release refuses a folder with a

@@ -1,4 +1,4 @@
-"""What the year leaves out: a new server with today's version, and a restore over present data."""
+"""Tests what the year lacks: a new server with this version, and a restore over present data."""
 
 import re
 from contextlib import closing

@@ -83,7 +83,7 @@ class ThreadSummary(NamedTuple):
 
 @dataclass(slots=True)
 class Delivery:
-    """What an inbox knows of a message that it gives to the application."""
+    """The inbox's record of a message that it gives to the application."""
 
     was_missed: bool
     """True if the message comes from the history, so that an earlier start may have answered it."""

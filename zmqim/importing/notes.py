@@ -7,7 +7,7 @@ from typing import Final
 
 
 class Effect(Enum):
-    """What a reason does to the file or the record that it names."""
+    """The effect of a reason on the file or the record that it names."""
 
     LEFT_OUT = "left out"
     IN_PART = "in part"

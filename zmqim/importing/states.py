@@ -51,7 +51,7 @@ class Value(msgspec.Struct, omit_defaults=True, forbid_unknown_fields=True):
     kind: ClassVar[str]
     needs: ClassVar[Needs]
     rights: ClassVar[str] = ""
-    """How the warning of format 1 names the rights in such lines."""
+    """The name of these lines' rights in the warning of format 1."""
 
     @property
     def rank(self) -> int:

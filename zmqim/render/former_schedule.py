@@ -1,4 +1,4 @@
-"""What the table `[backup]` replaces: two options of `zmqim render`, a timer, and a container."""
+"""The two options of `zmqim render`, the timer and the container that `[backup]` replaces."""
 
 from __future__ import annotations
 

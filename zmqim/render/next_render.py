@@ -1,4 +1,4 @@
-"""What the rendered files must do after `zmqim apply`, which changes only the cluster itself."""
+"""The steps for the rendered files after `zmqim apply`, which changes only the cluster itself."""
 
 from __future__ import annotations
 

@@ -39,7 +39,7 @@ class Model:
     deleted_at: int = 0
     defaults: str = "0.8"
     marked_at: int = 0
-    """How far another member has read, after the cause."""
+    """The read mark of another member after the cause."""
     newest: Message | None = None
     """The message that the author has sent last, after all changes and beside a command."""
 

@@ -23,7 +23,7 @@ class Server(Shell):
     column: int
     """The column of this kind in the manual's table."""
     option: str
-    """What the script needs before `install` and `restore`."""
+    """The script's option for `install` and `restore`."""
     caddy_inside: str
     """The path under which Caddy sees its folder."""
     witness_folder: str

@@ -1,4 +1,4 @@
-"""What each kind of machine offers to a test: it runs commands as root."""
+"""The base of all test machines: each runs commands as root."""
 
 import shlex
 import time

@@ -71,7 +71,7 @@ df /var/backups
 
 @dataclass
 class Notes:
-    """What the owner of the server has written down."""
+    """The notes of the server's owner."""
 
     server: str = "first"
     secret: str = ""

@@ -1,4 +1,4 @@
-"""Who is reminded, of what and when, on a calm simulated cluster with the real reminders."""
+"""Tests the receivers, content and time of real reminders on a calm simulated cluster."""
 
 import json
 from dataclasses import replace

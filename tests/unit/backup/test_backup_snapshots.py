@@ -1,4 +1,4 @@
-"""Whose snapshots a repository of restic has, and what zmqim shows of restic's words."""
+"""Tests the owners of restic's snapshots, and the messages of restic that zmqim shows."""
 
 import json
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""What `deploy/one-server` reads and writes: its arguments, secrets.env, and the topology."""
+"""Tests the texts of `deploy/one-server`: its arguments, secrets.env, and the topology."""
 
 import re
 import subprocess

@@ -56,7 +56,7 @@ out."""
 
 
 class Stage(StrEnum):
-    """What a message says of its problem."""
+    """The state of a problem, as a message names it."""
 
     BEGAN = "began"
     LASTS = "lasts"

@@ -1,4 +1,4 @@
-"""What one host sees at one moment: its named problems, and whether the cluster serves."""
+"""One host's view at one moment: its named problems, and whether the cluster serves."""
 
 from __future__ import annotations
 

@@ -24,7 +24,7 @@ class Record(msgspec.Struct, frozen=True):
 
 
 class State(msgspec.Struct, frozen=True):
-    """What must outlast a restart of `zmqim up`."""
+    """The state that must outlast a restart of `zmqim up`."""
 
     records: dict[str, Record] = {}
     is_running: bool = False

@@ -38,7 +38,7 @@ class Kind:
     what: str
     """The problem in one fixed sentence."""
     step: str
-    """What the reader of the alert does next."""
+    """The next step for the reader of the alert."""
     _: KW_ONLY
     minutes: int = 1
     """Time for which the problem must last before a person hears of it. A problem of the cluster

@@ -1,4 +1,4 @@
-"""What the server does for bots: silent writers, postponed messages, and the bound on exchanges."""
+"""Tests the server's part for bots: silent writers, postponed messages, and bounded exchanges."""
 
 import base64
 import json

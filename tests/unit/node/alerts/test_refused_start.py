@@ -1,4 +1,4 @@
-"""Who tells that one of several hosts cannot start."""
+"""Tests which host sends the alert when one of several hosts cannot start."""
 
 import socket
 from contextlib import closing

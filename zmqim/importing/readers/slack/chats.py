@@ -1,4 +1,4 @@
-"""What the reader keeps of a conversation while it reads the messages."""
+"""The reader's state for a conversation while it reads the messages."""
 
 from __future__ import annotations
 

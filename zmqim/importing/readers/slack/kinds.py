@@ -7,7 +7,7 @@ from typing import Final
 
 
 class Rule(Enum):
-    """What an entry becomes."""
+    """The rule that says what an entry becomes."""
 
     WRITTEN = auto()
     """A message that its sender has written."""
