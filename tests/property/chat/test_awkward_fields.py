@@ -43,6 +43,7 @@ from zmqim.chat.features.profiles import model as profiles
 from zmqim.chat.features.receipts.model import MarkRead, NoteRead, ReadMark
 from zmqim.chat.features.reminders.model import ChangePlan, EndReminders, Plan, Reminded, Span
 from zmqim.chat.features.reports import model as reports
+from zmqim.chat.features.rooms.model import SetRoom
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.streams.model import StopStream
 from zmqim.chat.features.threads.model import FollowThread, ReadThread
@@ -124,6 +125,7 @@ OPERATIONS = [
     parking.WakeList("list", ["ada"]),
     groups.ChangeGroup(GROUP, FRESH, "ada", "create", ["bob"], PATCH, owner="ada"),
     groups.ChangeGroup(GROUP, "g", "", "set_role", ["ada"], role="owner"),
+    SetRoom(9, "g", True, True),
     controls.SetControls(GROUP, "g", "", PATCH, {"pin": "admin"}, 1, True),
     controls.MuteMembers(GROUP, "g", "", ["ada"], 1),
     controls.Expel(GROUP, "g", "", ["ada"], True, True),

@@ -38,6 +38,7 @@ def _channel(state: Tables, query: ChannelQuery, hlc: int) -> ChannelRow:
         head.last_sequence,
         head.member_count,
         head.member_version,
+        head.room,
     )
 
 

@@ -17,7 +17,8 @@ from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
 _UPWARDS: Final = 1
 
 
-def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
+def read_messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
+    """Return a page of the history."""
     channel = state.heads.find(query.channel_type, query.channel_id, query.command)
     reader = Reader(state, channel, query.login_uid, hlc, query.past_removal, query.blocked)
     kept, visible = reader.first, reader.last
@@ -48,4 +49,4 @@ def _messages(state: Tables, query: MessagesQuery, hlc: int) -> MessagesPage:
     return MessagesPage(found, more, visible, streams, kept, state.changes.epoch)
 
 
-ANSWERS: Final[QueryRules] = {MessagesQuery: _messages, MessagesBy: messages_by}
+ANSWERS: Final[QueryRules] = {MessagesQuery: read_messages, MessagesBy: messages_by}

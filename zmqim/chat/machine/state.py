@@ -41,6 +41,7 @@ from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.owners.starts import next_owner_reports
 from zmqim.chat.features.partition.model import HASHLESS_VERSION, Derived, OutboxRow, Rejected
+from zmqim.chat.features.rooms.rows import later_update, update_notice
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
@@ -458,10 +459,21 @@ class ChatState(Tables):
             made = RULE_OF[type(operation)](self, operation)
         finally:
             self.heads.of_rule = None
+        change = Change(result=made) if made is None or isinstance(made, Result) else made
         for channel in changed:
             head = channel.head
             self.recent_rights.note(self.applied.index, head.channel_type, head.channel_id)
-        return Change(result=made) if made is None or isinstance(made, Result) else made
+            if head.room is not None:
+                change = self._with_room_update(operation, change, channel)
+        return change
+
+    def _with_room_update(self, operation: Operation, change: Change, room: Channel) -> Change:
+        """Tell the watchers' gateways of a changed head, if possible before the next message."""
+        kind = OPERATIONS[type(operation)]
+        if change.notice is None and kind.sender is Sender.GATEWAY and kind.route is Route.CHANNEL:
+            return Change(update_notice(self, room), change.derived, change.result)
+        self._put_outbox([later_update(room)])
+        return change
 
     def _put_outbox(self, derived: Sequence[Derived]) -> int:
         number = self.applied.outbox_last

@@ -47,7 +47,7 @@ from zmqim.chat.features.users.rows import Users
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.declared import DeclaredRows
 from zmqim.chat.machine.rows.heads import Channel, Heads
-from zmqim.chat.machine.rows.keys import Keys
+from zmqim.chat.machine.rows.keys import DENY_TAG, Keys
 from zmqim.chat.notices import ChannelEvent, EventNotice
 from zmqim.chat.schema.event_kinds import Body, EventKind
 from zmqim.replicated.applied import read_applied
@@ -148,6 +148,13 @@ class Tables:
             return None
         return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
 
+    def may_watch(self, uid: str, channel: Channel) -> bool:
+        """Return True if the channel is an open room that has not banned `uid`."""
+        head = channel.head
+        if not head.is_open_room:
+            return False
+        return not (head.deny_count and self.sets.holds(DENY_TAG, channel, uid))
+
     def serves(self, channel_type: int) -> bool:
         """Return True if channels of this type can exist at the partition's log version."""
         has_all = self.version.number >= LATER_RULES_VERSION
@@ -164,7 +171,7 @@ class Tables:
         if not head.member_version and channel_type != _TOPIC and not head.command:
             return last  # The channel never had members.
         membership = self.membership(uid, channel_type, channel_id)
-        if membership is None or membership.present:
+        if membership is None or membership.present or self.may_watch(uid, channel):
             return last
         # The removal stores only the last sequence of the community itself, so nobody knows which
         # messages of the topics are older.

@@ -10,6 +10,7 @@ members of its own log entry. So a push costs no look-up here.
 | hidden history, an erased owner of the uid, a former group | nobody in `left_out` or `unreached` |
 | an erasure while a push is on its way | not the uid's next owner: `is_for_erased_owner` |
 | a recall, a deletion, a clear, an erasure, expiry, retention | nobody gets content: `is_gone` |
+| a live room | also its watchers, while it is open: `watchers_hear` |
 | a block | an open app does, and hides the message; nothing rings: `rings_for` |
 
 `addressing.py` applies the answer to events, and `HearersQuery` takes it to `msg.offline`. The
@@ -22,14 +23,17 @@ from typing import Final
 
 from zmqim.chat.channels import peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag
+from zmqim.chat.features.changes.model import UPDATED_EVENT
 from zmqim.chat.features.controls.model import HIDDEN, NEWCOMER
 from zmqim.chat.features.controls.rows import controls_of, hidden_from
 from zmqim.chat.features.history.rows import is_deleted, is_id_before
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
 from zmqim.chat.features.owners.model import of_channel
+from zmqim.chat.features.rooms.model import ROOM_UPDATED
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.notices import ChannelEvent, PushedEvents
 from zmqim.chat.reading.blocked import is_added_by_blocked, is_blocked
 from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.reader import Reader
@@ -148,6 +152,16 @@ def is_stream_for_erased_owner(
 ) -> bool:
     """Do the same as `is_for_erased_owner` for an event, which has only its message's id."""
     return is_id_before(message_id, of_channel(owned_from, kind, name))
+
+
+def watchers_hear(pushed: SendMessage | PushedEvents) -> bool:
+    """Return True if the watchers of an open room may hear of a push to its hosts. A gateway asks
+    this, and learns from ROOM_UPDATED that the room is no longer open."""
+    if isinstance(pushed, SendMessage):
+        return not pushed.flags & _SYNC_ONCE
+    if not isinstance(pushed, ChannelEvent):
+        return not any(event.only for event in pushed.events)
+    return not pushed.only and pushed.name in (UPDATED_EVENT, ROOM_UPDATED)
 
 
 def may_ring(message: MessageRow, wall_ms: int) -> bool:

@@ -7,6 +7,8 @@ files, commands, receipts, reports, exports and the notifier.
 |---|---|
 | retention, hidden history | nothing before `first` |
 | the person's removal | nothing after `last`, and no later edit or event of a stream |
+| a live room is open to the person | all that a member gets, also after a removal |
+| a live room is not open | as `WATCHER`, nothing |
 | a recall, a deletion, a clear, an erasure | a marker, which `MessageRows` puts in its place |
 | expiry | no `message`; the gateway leaves the message out of a page (`expiry.py`) |
 | a block | no `news` of the blocked person, and none of that person's reactions (`blocked.py`) |
@@ -28,6 +30,7 @@ from zmqim.chat.features.history.rows import is_deleted, size_of_messages
 from zmqim.chat.features.members.rows import Membership
 from zmqim.chat.features.messages.model import MessageRow, StreamView
 from zmqim.chat.features.overview.mentions import is_member
+from zmqim.chat.features.rooms.model import WATCHER
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.blocked import blocks_in, is_from_blocked, without_blocked_reactions
@@ -70,6 +73,12 @@ class Reader:
         # A topic and a channel of commands have the members of another head.
         if head.member_version or head.channel_type == _TOPIC or head.command:
             membership = state.membership(uid, head.channel_type, head.channel_id)
+        self.is_watcher = head.room is not None and bool(uid) and state.may_watch(uid, channel)
+        """True if the person sees the channel because it is an open room."""
+        if self.is_watcher and membership is not None and not membership.present:
+            membership = None
+        elif uid == WATCHER and not self.is_watcher:
+            self.is_removed, self.last = True, 0
         self._membership = membership
         if membership is not None and not membership.present:
             if past_removal:
@@ -94,8 +103,8 @@ class Reader:
 
     @property
     def is_stranger(self) -> bool:
-        """True for a user who never belonged to the channel."""
-        if self._membership is not None or not self.uid:
+        """True for a user who never belonged to the channel, and may not watch it."""
+        if self._membership is not None or not self.uid or self.is_watcher:
             return False
         head = self.channel.head
         return self.uid not in named_in(head.channel_type, head.channel_id)

@@ -109,6 +109,7 @@ def begin_life(state: Tables, channel: Channel) -> None:
         state.heads.changed(log)
         log.begin(Life(number, state.applied.index, state.applied.hlc, log.head.last_sequence))
     head.allow_count = 0
+    head.room = None
     head.controls = Controls(muted_until=muted_until) if muted_until else None
 
 

@@ -42,6 +42,14 @@ class Phase(IntEnum):
     CLOSED = 4
 
 
+class Guest(IntEnum):
+    """The login of a session that can only watch live rooms."""
+
+    NONE = 0
+    WITH_JWT = 1
+    WITHOUT_TOKEN = 2
+
+
 OPEN: Final = Phase.OPEN
 """`Phase.OPEN` as a constant, because reading it from the enumeration is slower."""
 
@@ -63,6 +71,7 @@ class Session:
         "endings",
         "events_out",
         "expires_at",
+        "guest",
         "has_jwt",
         "ignores_close",
         "inbound",
@@ -89,6 +98,7 @@ class Session:
         "wants_changes",
         "wants_details",
         "wants_reads",
+        "watches",
     )
 
     def __init__(
@@ -120,6 +130,9 @@ class Session:
         self.salt = b""
         """Salt of the token with which the client logged in. Each new token has another salt."""
         self.has_jwt = False
+        self.guest = Guest.NONE
+        self.watches = 0
+        """Number of live rooms that the session watches."""
         self.key_fetch = 0
         """The fetch of the provider's keys for which the login has waited, or 0."""
         self.expires_at = 0

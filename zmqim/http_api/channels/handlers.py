@@ -11,6 +11,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import has_lives
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
+from zmqim.chat.features.rooms.model import ROOM_TYPE, SetRoom
 from zmqim.chat.operations import SetUser, UpsertChannel
 from zmqim.chat.queries import ListQuery, OutboxQuery
 from zmqim.gateway.partitions.asker import request_id
@@ -69,6 +70,7 @@ async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
     """Create a channel or set its flags, and add members. For a user (channel_type 1) the call does
     the same as /channel/info, and subscribers are refused. With defaults = "0.8", a new and empty
     group replaces a disbanded group with this id."""
+    _check_room_flags(data)
     if data.channel_type == ChannelType.PERSON and not data.subscribers:
         return await _change_info(data, caller)
     adds = bool(data.subscribers or data.reset)
@@ -86,13 +88,41 @@ async def create_channel(data: ChannelCreateRequest, caller: GivenCaller) -> Ok:
         await caller.read(OutboxQuery(0).at(caller.partition_of_channel(name)))
     elif caller.topology.behaviours.names_begin_empty and has_lives(*name):
         flags = replace(flags, reopens=False)  # A group that is disbanded meanwhile stays closed.
+    await _close_room(data, caller)
     if adds or renews:
         action = ListAction.SET if data.reset else ListAction.ADD
         change = ChangeSet(*name, MEMBERS, action, data.subscribers, flags=flags)
         await change_set(caller, change, renews=renews)
     else:
         await caller.write(flags)
+    await _open_room(data, caller)
     return Ok()
+
+
+def _check_room_flags(data: ChannelRequest) -> None:
+    if (data.open or data.watch_without_token) and data.channel_type != ROOM_TYPE:
+        msg = "only a live channel has the flags open and watch_without_token"
+        raise bad_request(msg, f"set channel_type to {ROOM_TYPE}")
+
+
+async def _close_room(data: ChannelRequest, caller: Caller) -> None:
+    """Clear the room's flags first, so that lifting a ban cannot show the room for a moment."""
+    await _set_room(data, caller, False)
+
+
+async def _open_room(data: ChannelRequest, caller: Caller) -> None:
+    """Set the room's flags last, so that the first viewer finds its hosts and its send ban."""
+    await _set_room(data, caller, True)
+
+
+async def _set_room(data: ChannelRequest, caller: Caller, value: bool) -> None:
+    is_open, without_token = (
+        value if flag is not None and bool(flag) == value else None
+        for flag in (data.open, data.watch_without_token)
+    )
+    if data.channel_type == ROOM_TYPE and (is_open, without_token) != (None, None):
+        change = SetRoom(ROOM_TYPE, data.channel_id, is_open, without_token, request_id())
+        await caller.write(change)
 
 
 def _ended() -> Problem:
@@ -113,8 +143,9 @@ def _ended() -> Problem:
     example=Example({**TEAM, "send_ban": False}, DONE, "The channel has these flags."),
 )
 async def channel_info(data: ChannelRequest, caller: GivenCaller) -> Ok:
-    """Set the flags of a channel. Flags that the request leaves out get their default values. For a
-    user (channel_type 1), set the bans of that user."""
+    """Set the flags of a channel. Flags that the request leaves out get their default values, but
+    those of a live room stay. For a user (channel_type 1), set the bans of that user."""
+    _check_room_flags(data)
     return await _change_info(data, caller)
 
 
@@ -131,7 +162,9 @@ async def _change_info(data: ChannelRequest, caller: Caller) -> Ok:
         await caller.write(operation)
         return Ok()
     check_group(data.channel_type, data.channel_id)
+    await _close_room(data, caller)
     await caller.write(upsert_of(data))
+    await _open_room(data, caller)
     return Ok()
 
 

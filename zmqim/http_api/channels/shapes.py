@@ -21,6 +21,20 @@ class ChannelRequest(JsonObject):
     disband: Flag = False
     send_ban: Flag = False
     allow_stranger: Flag = True
+    open: Annotated[
+        Flag | None,
+        about(
+            "For channel_type 9: true if each user may watch the channel and write in it. "
+            "Without this key, the value stays."
+        ),
+    ] = None
+    watch_without_token: Annotated[
+        Flag | None,
+        about(
+            "For channel_type 9: true if a page needs no token to watch the open room. "
+            "Without this key, the value stays."
+        ),
+    ] = None
 
 
 class ChannelCreateRequest(ChannelRequest):

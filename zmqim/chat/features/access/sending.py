@@ -17,6 +17,8 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
 
 _NOT_IN_HISTORY: Final = int(MessageFlag.NO_PERSIST | MessageFlag.SYNC_ONCE)
+_SETTING_BYTE: Final = 0xFF
+"""Only a reply has a higher `setting`."""
 
 
 def silenced(state: Tables, channel: Channel, uid: str, hlc: int) -> Rejected | None:
@@ -35,6 +37,9 @@ def held_back(state: Tables, channel: Channel, send: SendMessage, hlc: int) -> R
     controls, uid = channel.head.controls, send.from_uid
     if controls is None or send.backend or send.privileged:
         return None
+    is_special = send.flags & _NOT_IN_HISTORY or send.setting > _SETTING_BYTE
+    if is_special and channel.head.room is not None and not state.sets.is_member(channel, uid):
+        return Rejected(Reason.NOT_ALLOWED, "a viewer sends only stored messages, and no replies")
     may_be_muted = controls.muted_until and (channel.muted is None or uid in channel.muted)
     if may_be_muted or SEND in controls.for_admins:
         refusal = silenced(state, channel, uid, hlc)

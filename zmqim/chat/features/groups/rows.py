@@ -35,7 +35,7 @@ from zmqim.chat.features.profiles.model import (
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.roles import GROUP_TYPE, MEMBER, OWNER
+from zmqim.chat.roles import ADMIN, GROUP_TYPE, MEMBER, OWNER
 from zmqim.ids import ms_of
 from zmqim.releases import V0_5, V0_6, V0_8
 
@@ -49,7 +49,8 @@ NO_ADMIN: Final = Decision("role_too_low", "only an owner or an admin of the gro
 
 def group_of(state: Tables, channel: Channel) -> GroupRow | None:
     """Return the channel's row, or None if it has none."""
-    if channel.head.channel_type != GROUP_TYPE or not channel.exists:
+    head = channel.head
+    if (head.channel_type != GROUP_TYPE and head.room is None) or not channel.exists:
         return None
     body = state.rows.get(GROUP, (channel.chan16,))
     return None if body is None else _decode(body)
@@ -62,9 +63,16 @@ def put_group(state: Tables, channel: Channel, group: GroupRow) -> None:
 
 def acting_role(state: Tables, channel: Channel, group: GroupRow, uid: str) -> str:
     """Return the role whose rights `uid` has now. The group's deny list suspends a role, and a ban
-    of the group suspends all roles."""
+    of the group suspends all roles. Each host of a room is an admin."""
     is_suspended = channel.head.ban or state.sets.holds(DENY_TAG, channel, uid)
-    return MEMBER if is_suspended else group.roles.get(uid, MEMBER)
+    return MEMBER if is_suspended else role_of(state, channel, group, uid)
+
+
+def role_of(state: Tables, channel: Channel, group: GroupRow, uid: str) -> str:
+    """Return the role of `uid`, also if it is suspended."""
+    if channel.head.room is not None and state.sets.is_member(channel, uid):
+        return ADMIN
+    return group.roles.get(uid, MEMBER)
 
 
 def is_admin(state: Tables, channel: Channel, uid: str) -> bool:
@@ -108,7 +116,7 @@ def record(
         body["until"] = until
     if change.kind == "set_role":
         body["role"] = change.role
-    return announcement(GROUP_TYPE, change.channel_id, "", GROUP_KIND, body)
+    return announcement(channel.head.channel_type, change.channel_id, "", GROUP_KIND, body)
 
 
 def after_members(
@@ -132,7 +140,7 @@ def after_members(
             continue
         # A new group has its owner too. A backend's longer list must not cost an entry per uid.
         named = uids if len(uids) <= NAMED_UIDS_MAX + 1 else []
-        for uid in named:
+        for uid in named if channel.head.room is None else []:  # A room has no conversations.
             body: ConversationEvent = {"kind": own_kind, "uid": uid}
             events.append(announcement(GROUP_TYPE, name, uid, CONVERSATION_KIND, body))
         change = replace(cause or ChangeGroup(GROUP_TYPE, name, "", kind), uids=named)

@@ -80,6 +80,13 @@ class Life(msgspec.Struct, array_like=True, frozen=True):
     sequence: int
 
 
+class RoomFlags(msgspec.Struct, array_like=True, frozen=True):
+    """The flags of a live room (`zmqim.chat.features.rooms`)."""
+
+    is_open: bool = False
+    without_token: bool = False
+
+
 class PlainHeadRow(msgspec.Struct, array_like=True, frozen=True):
     """A `HeadRow` without floors, in the bytes that a replica of version 0.2 writes too."""
 
@@ -113,6 +120,8 @@ class HeadRow(PlainHeadRow, frozen=True):
     """None until a group has got a control."""
     life: Life | None = None
     """None in the first life of an id."""
+    room: RoomFlags | None = None
+    """None until a live channel has got such a flag."""
 
 
 decode_head_row: Final = msgspec.msgpack.Decoder(HeadRow).decode
@@ -247,6 +256,7 @@ class ChannelRow(Result, tag=5, frozen=True):
     last_sequence: int = 0
     member_count: int = 0
     member_version: int = 0
+    room: RoomFlags | None = None
 
 
 class MembersPage(Result, tag=6, frozen=True):

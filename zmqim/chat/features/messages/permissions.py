@@ -114,9 +114,13 @@ def _judge_person(head: Head, sender: str) -> Reason:
 def _judge_member(channel: Channel, sender: str, sets: MemberSets) -> Reason:
     if _is_denied(channel, sender, sets):
         return Reason.IN_BLACKLIST
-    if not sets.is_member(channel, sender):
-        return Reason.NOT_SUBSCRIBER
-    return _judge_allowed(channel, sender, sets)
+    if sets.is_member(channel, sender):
+        # The whitelist and the send ban of a room are for its viewers.
+        is_host = channel.head.room is not None
+        return _SUCCESS if is_host else _judge_allowed(channel, sender, sets)
+    if channel.head.is_open_room:
+        return _judge_allowed(channel, sender, sets)
+    return Reason.NOT_SUBSCRIBER
 
 
 def _judge_topic(heads: Heads, topic: Channel, send: SendMessage, sets: MemberSets) -> Reason:

@@ -18,6 +18,7 @@ from zmqim.chat.features.members.model import (
     Life,
     PersonRule,
     PlainHeadRow,
+    RoomFlags,
     decode_head_row,
 )
 from zmqim.chat.features.messages.model import MessageRow
@@ -53,6 +54,7 @@ class Head:
         "member_count",
         "member_version",
         "red_count",
+        "room",
         "rules",
         "send_ban",
         "senders",
@@ -78,6 +80,17 @@ class Head:
         self.floors: dict[str, tuple[int, int]] = row.floors
         self.controls: Controls | None = row.controls
         self.life: Life | None = row.life
+        self.room: RoomFlags | None = row.room
+
+    @property
+    def is_open_room(self) -> bool:
+        """True if each user may watch the channel, and write in it."""
+        room = self.room
+        return room is not None and room.is_open and not (self.ban or self.disband)
+
+    @property
+    def is_watched_without_token(self) -> bool:
+        return self.room is not None and self.room.without_token and self.is_open_room
 
     def encode(self) -> bytes:
         row = PlainHeadRow(
@@ -98,6 +111,8 @@ class Head:
             self.rules,
             self.senders,
         )
+        if self.room is not None:
+            return _encode((*astuple(row), self.floors, self.controls, self.life, self.room))
         if self.life is not None:
             return _encode((*astuple(row), self.floors, self.controls, self.life))
         if self.controls is not None:

@@ -1,0 +1,1 @@
+"""Live rooms: live channels that each user may watch and write in."""

@@ -1,0 +1,134 @@
+"""Operations and queries of live rooms. The members of a room are its hosts."""
+
+from __future__ import annotations
+
+from typing import Annotated, Final, TypedDict
+
+import msgspec
+
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.messages.model import MessageRow, StreamView
+from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.schema.checks import check_count, no_check
+from zmqim.chat.schema.event_kinds import EventKind
+from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
+from zmqim.errors import WireError
+
+ROOM_TYPE: Final = int(ChannelType.LIVE)
+WATCHER: Final = "@watcher"
+"""The `login_uid` of a read for all who watch a room. No user can have this uid."""
+
+ENTRY_MESSAGES: Final = 50
+"""Number of the newest messages that a viewer gets on entry."""
+LISTED_HOSTS_MAX: Final = 200
+"""Maximum number of a room's hosts that its viewers get. When reached: a gateway asks about the
+users who enter."""
+LISTED_BANS_MAX: Final = 2_000
+"""Maximum number of a room's bans that a gateway keeps. When reached: it asks about the users who
+enter."""
+ROOM_USERS_MAX: Final = 1_000
+"""Maximum number of entering users about whom one query asks. When reached: the gateway sends
+several."""
+
+
+class SetRoom(Operation[Decision], tag=400, frozen=True):
+    """Set the flags of a live channel, and create it if need be. None leaves a flag as it is."""
+
+    channel_type: int
+    channel_id: str
+    is_open: bool | None = None
+    without_token: bool | None = None
+    request_id: bytes = b""
+
+
+class RoomQuery(Query["RoomPage"], tag=400, frozen=True):
+    """Read a room as its watchers see it."""
+
+    channel_type: int
+    channel_id: str
+    with_messages: bool = True
+
+
+class RoomPage(Result, tag=400, frozen=True):
+    """A room. If it is not open, all other fields have their defaults."""
+
+    is_open: bool
+    without_token: bool = False
+    name: str = ""
+    slow_seconds: int = 0
+    send_ban: bool = False
+    hosts: list[str] = msgspec.field(default_factory=list)
+    banned: list[str] = msgspec.field(default_factory=list)
+    muted: dict[str, int] = msgspec.field(default_factory=dict)
+    """The end of each running mute, in milliseconds since 1970."""
+    is_complete: bool = True
+    """False if only a `RoomUsersQuery` can tell what a user may do."""
+    messages: list[MessageRow] = msgspec.field(default_factory=list)
+    """The newest messages, as in a `MessagesPage`."""
+    pins: list[MessageRow] = msgspec.field(default_factory=list)
+    streams: list[StreamView] = msgspec.field(default_factory=list)
+    last_sequence: int = 0
+    change: int = 0
+    """The number of the last change of the room's messages."""
+    erasures: int = 0
+    """The number of the partition's last erasure."""
+    epoch: int = 0
+
+
+class RoomUsersQuery(Query["RoomUsers"], tag=401, frozen=True):
+    """Read the places of users in an open room."""
+
+    channel_type: int
+    channel_id: str
+    uids: list[str]
+
+
+class RoomUsers(Result, tag=401, frozen=True):
+    """The users of the query who are no plain viewers."""
+
+    hosts: list[str]
+    banned: list[str]
+    unlisted: list[str]
+    """The room has a whitelist without these users. They watch, and cannot write."""
+
+
+class RoomUpdate(TypedDict):
+    """The flags of a live room after a change."""
+
+    open: Annotated[bool, msgspec.Meta(description="True if users may watch the room.")]
+    watch_without_token: Annotated[
+        bool, msgspec.Meta(description="True if a page needs no token to watch the room.")
+    ]
+
+
+ROOM_UPDATED: Final = "room.updated"
+ROOM_KIND: Final = EventKind(
+    ROOM_UPDATED,
+    RoomUpdate,
+    "For the hosts of a live room: its flags, rules, hosts, bans or mutes may have changed.",
+)
+
+
+def _check_set(change: SetRoom) -> None:
+    if change.channel_type != ROOM_TYPE:
+        raise WireError(f"a live room has the channel_type {ROOM_TYPE}")
+
+
+def _check_users(query: RoomUsersQuery) -> None:
+    check_count(query.uids, ROOM_USERS_MAX, "uids in one query")
+
+
+FEATURE: Final = Feature(
+    rows=[],
+    operations=[
+        OperationKind(
+            SetRoom, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_set, log_version=8
+        )
+    ],
+    queries=[
+        QueryKind(RoomQuery, Route.CHANNEL, no_check),
+        QueryKind(RoomUsersQuery, Route.CHANNEL, _check_users),
+    ],
+    results=[RoomPage, RoomUsers],
+)
