@@ -183,6 +183,29 @@ def test_a_resume_after_a_cut_loses_and_doubles_nothing(chat):
     assert all(b'"channels"' in body for body in lists), "a resume reads only the changed rows"
 
 
+def test_a_mark_a_reaction_and_an_upload_outlast_a_cut_and_count_once(chat, tmp_path):
+    kotlin, kim, joe = chat.kotlin, chat.kim, chat.joe
+    picture = tmp_path / "picture.jpg"
+    picture.write_bytes(landscape(120, 60))
+    chat.send_as_joe("first")
+    kotlin.wait_for(f"1 {joe}: first")
+
+    # The server takes the reaction and the file, but its answers are lost.
+    chat.site.calls.is_deaf = True
+    for line in ("/react 1 👍", "/read 1", f"/picture {picture}"):
+        kotlin.type(line)
+    chat.javascript_shows([f"1 {joe}: first [👍 1]"])
+    wait_for(lambda: picture.read_bytes() in chat.site.calls.sent, 30, "the upload")
+    chat.cut()
+    kotlin.wait_for("* retrying", count=2)
+    chat.mend()
+    chat.javascript_shows([f"1 {joe}: first [👍 1]", f"2 {kim}: <picture 120x60>"])
+    wait_for(lambda: b"/conversations/clearUnread" in chat.site.calls.sent, 30, "the mark")
+
+    kotlin.type(f"/picture {tmp_path}/missing.jpg")
+    kotlin.wait_for("* failed: java.io.FileNotFoundException")
+
+
 def test_an_idle_app_makes_no_call_and_notices_a_dead_connection(chat):
     chat.javascript.ask(do="send", text="first")
     chat.kotlin.wait_for(f"1 {chat.joe}: first")

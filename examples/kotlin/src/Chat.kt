@@ -3,11 +3,11 @@ import java.util.UUID
 import java.util.concurrent.*
 import org.json.*
 import zmqim.me.infrastructure.ClientException
-import zmqim.me.models.OverviewRow
+import zmqim.me.models.*
 
 private const val BUSY = 22
 
-/** The chat calls these functions on its own thread. */
+/** The chat calls these functions on its own threads. */
 interface Screen {
     fun tell(text: String)
     fun show(rows: Collection<OverviewRow>, messages: List<Message>)
@@ -20,6 +20,8 @@ class Chat(private val api: Api, deviceId: String, val screen: Screen) {
     private val list = Conversations(api)
     private var timeline: Timeline? = null
     private val outbox = linkedMapOf<String, JSONObject>()
+    private val changes = Retries(screen)
+    private val uploads = Retries(screen) // A large file must not delay a mark.
     private var isReadPlanned = false
 
     fun wake() = soon(connection::connect)
@@ -37,12 +39,19 @@ class Chat(private val api: Api, deviceId: String, val screen: Screen) {
         if (outbox.size == 1) sendNext()
     }
 
-    /** Upload a picture on the caller's thread, and send it under the same number. */
-    fun sendPicture(to: Channel, file: File) {
-        val number = "${UUID.randomUUID()}"
+    /** Upload a picture and send it under the same number. */
+    fun sendPicture(to: Channel, file: File, number: String = "${UUID.randomUUID()}") = uploads.add {
         val stored = api.files.uploadFile(to.id, to.type, number, file)
         val payload = json("type" to 2, "width" to stored.width, "height" to stored.height)
         send(to, payload.put("url", stored.url), number)
+    }
+
+    fun markRead(channel: Channel, sequence: Long) = changes.add {
+        api.conversations.clearUnread(ClearUnreadRequest(channel.id, channel.type, sequence))
+    }
+
+    fun react(channel: Channel, message: Message, emoji: String) = changes.add {
+        api.changes.reactToMessage(ReactRequest(emoji, channel.id, channel.type, message.id))
     }
 
     fun soon(work: () -> Unit) = thread.execute { attempt(work) }

@@ -49,9 +49,9 @@ fun main(args: Array<String>) {
                 val fileId = chosen.payload.getString("url").substringAfterLast("/")
                 terminal.tell("saved ${api.files.downloadFile(fileId).copyTo(File(rest))}")
             }
-            "/react" -> api.changes.reactToMessage(ReactRequest(rest, id, to.type, chosen.id))
+            "/react" -> chat.react(to, chosen, rest)
             "/reply" -> chat.send(to, textOf(rest).put("thread", sequence))
-            "/read" -> api.conversations.clearUnread(ClearUnreadRequest(id, to.type, sequence))
+            "/read" -> chat.markRead(to, sequence)
             "/notify" -> api.notifications.registerDevice(
                 RegisterDeviceRequest(Service.valueOf(first), rest, deviceId = deviceId),
             )
