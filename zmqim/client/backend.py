@@ -146,7 +146,8 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
         self, uid: str, /, service: str, token: str, **fields: str | int
     ) -> None:
         """Let a device get the user's notifications. `service` is "apns", "fcm", "webpush" or
-        "webhook". `fields` are further fields of /notifications/register, such as `app`."""
+        "webhook". `fields` are further fields of /notifications/register, such as `app`, which
+        chooses among several keys of APNs or FCM."""
         body = {"uid": uid, "service": service, "token": token}
         await self.call("/notifications/register", {**fields, **body})
 

@@ -204,7 +204,7 @@ def check_evidence(topology: Topology) -> list[Check]:
 
 def _service(service: ServiceSettings, *, reads_key: bool) -> Check:
     """Check a service for notifications without calling it. Running gateways check their keys."""
-    name = f"notifications: {service.name}"
+    name = f"notifications: {service.name} {service.label}".rstrip()
     if fault := missing_library(service):
         return Check(name, "a library is missing", f"{fault}.")
     if reads_key and service.secret_file:

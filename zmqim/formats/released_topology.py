@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator, Mapping
 from urllib.parse import urlsplit
 
-from zmqim.releases import CURRENT, RELEASES, V0_2, V0_3, V0_4, Release
+from zmqim.releases import CURRENT, RELEASES, V0_2, V0_3, V0_4, V0_8, Release
 
 _Need = tuple[Release, str]
 """A release, and words for the part of a topology that needs it."""
@@ -34,6 +34,8 @@ def _needs_of_table(table: str, values: Mapping[str, object]) -> Iterator[_Need]
         yield next(adding, CURRENT), f"{table}.{key}".removeprefix(".")
         if (table, key) == ("jwt", "audience") and isinstance(value, list):
             yield V0_4, "jwt.audience"
+        if table == "notifications" and key in ("apns", "fcm") and isinstance(value, list):
+            yield V0_8, f"[[notifications.{key}]]"
         for item in value if isinstance(value, list) else [value]:
             yield from _needs_of_value(table, key, item)
 

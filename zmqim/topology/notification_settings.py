@@ -4,17 +4,26 @@ from __future__ import annotations
 
 import re
 from collections.abc import Callable
-from dataclasses import dataclass, field, fields
-from typing import ClassVar, Final
+from dataclasses import dataclass, field, fields, replace
+from typing import ClassVar, Final, TypeVar
 
 from zmqim.formats.toml_tables import Table
+
+SERVICE_TABLES_MAX: Final = 32
+"""Maximum number of keys for APNs, and of projects for FCM. When reached: the topology is
+refused."""
 
 _TTL_SECONDS_MOST: Final = 28 * 86_400  # FCM refuses a longer lifetime.
 _APPLE_ID: Final = re.compile(r"[A-Z0-9]{10}")
 _BUNDLE_ID: Final = re.compile(r"[A-Za-z0-9.-]{1,155}")
+_FIREBASE_APP: Final = re.compile(r"[A-Za-z0-9._-]{1,155}")
 _CONTACT: Final = re.compile(r"mailto:[^\s<>@]+@[^\s<>@]+|https://\S+")
 _HOST: Final = re.compile(r"(https?://)?(\*\.)?[a-z0-9-]+(\.[a-z0-9-]+)*(:[0-9]{1,5})?")
 _ORIGIN: Final = re.compile(r"\w+://[^/?#@]+")
+_PROXY: Final = re.compile(
+    r"http://([\w.~%!$&'()*+,;=:-]+@)?([\w-]{1,63}(\.[\w-]{1,63})*|\[[0-9a-fA-F:]+\]):([0-9]{1,5})/?",
+    re.ASCII,
+)
 
 UrlReader = Callable[[Table, str], str]
 
@@ -26,10 +35,14 @@ class ServiceSettings:
     name: ClassVar[str]
     secret_file: str = ""
     secret_env: str = ""
+    label: str = ""
+    """The first app of the table, if this is not the first table of its service."""
 
     @property
     def title(self) -> str:
         """The table's name in messages for the operator."""
+        if self.label:
+            return f"[[notifications.{self.name}]] of {self.label}"
         return f"[notifications.{self.name}]"
 
     @property
@@ -65,6 +78,8 @@ class FcmSettings(ServiceSettings):
     """The settings for Firebase Cloud Messaging."""
 
     name: ClassVar[str] = "fcm"
+    apps: tuple[str, ...] = ()
+    """If empty, the project takes each app that no other table names."""
     url: str = ""
     """A server that replaces Google's."""
 
@@ -93,11 +108,35 @@ class NotificationSettings:
     apns: ApnsSettings | None = None
     fcm: FcmSettings | None = None
     webhook: VendorSettings | None = None
+    further: tuple[ApnsSettings | FcmSettings, ...] = ()
+    """The tables of APNs and FCM after the first of each."""
+    proxy: str = field(default="", repr=False)
+    """The URL of an HTTP proxy. It may have a login."""
 
     @property
     def services(self) -> dict[str, ServiceSettings]:
-        """The services that the topology has, by name."""
+        """The first table of each service that the topology has, by name."""
         return {one.name: one for one in (self.webpush, self.apns, self.fcm, self.webhook) if one}
+
+    @property
+    def tables(self) -> list[ServiceSettings]:
+        """All tables of all services. Each one has its own key."""
+        return [*self.services.values(), *self.further]
+
+    def table_of(self, service: str, app: str) -> ServiceSettings | None:
+        """Return the table whose key reaches an app."""
+        for one in self.further:
+            if one.name == service and app in one.apps:
+                return one
+        return self.services.get(service)
+
+    def apps_of(self, service: str) -> list[str]:
+        """Return the apps that the tables of a service name."""
+        tables = (one for one in (self.apns, self.fcm, *self.further) if one)
+        return [app for one in tables if one.name == service for app in one.apps]
+
+
+_TableT = TypeVar("_TableT", ApnsSettings, FcmSettings)
 
 
 def read_notifications(root: Table, read_url: UrlReader) -> NotificationSettings | None:
@@ -105,7 +144,9 @@ def read_notifications(root: Table, read_url: UrlReader) -> NotificationSettings
     if "notifications" not in root:
         return None
     table, usual = root.table("notifications"), NotificationSettings()
-    table.only(one.name for one in fields(usual))
+    table.only(one.name for one in fields(usual) if one.name != "further")
+    apns = _each_table(table, "apns", lambda one: _apns(one, read_url))
+    fcm = _each_table(table, "fcm", lambda one: _fcm(one, read_url))
     settings = NotificationSettings(
         gateways=table.texts("gateways") if "gateways" in table else (),
         content=table.flag("content", usual.content),
@@ -114,13 +155,44 @@ def read_notifications(root: Table, read_url: UrlReader) -> NotificationSettings
         ttl_seconds=table.integer("ttl_seconds", usual.ttl_seconds, 1, _TTL_SECONDS_MOST),
         timeout_ms=table.integer("timeout_ms", usual.timeout_ms, 1, 60_000),
         webpush=_web_push(table.table("webpush")) if "webpush" in table else None,
-        apns=_apns(table.table("apns"), read_url) if "apns" in table else None,
-        fcm=_fcm(table.table("fcm"), read_url) if "fcm" in table else None,
+        apns=apns[0] if apns else None,
+        fcm=fcm[0] if fcm else None,
         webhook=_vendors(table.table("webhook"), read_url) if "webhook" in table else None,
+        further=(*apns[1:], *fcm[1:]),
+        proxy=_proxy(table),
     )
     if not settings.services:
         table.fault("", "names no service: add [notifications.webpush], .apns, .fcm or .webhook")
     return settings
+
+
+def _each_table(parent: Table, name: str, read: Callable[[Table], _TableT]) -> list[_TableT]:
+    """Read `[notifications.NAME]`, or each `[[notifications.NAME]]`."""
+    if name not in parent:
+        return []
+    tables = parent.tables(name) if isinstance(parent.get(name), list) else [parent.table(name)]
+    if not 1 <= len(tables) <= SERVICE_TABLES_MAX:
+        parent.fault(name, f"must have 1 to {SERVICE_TABLES_MAX} tables")
+    found: list[_TableT] = []
+    for table in tables:
+        settings = read(table)
+        for app in settings.apps:
+            if app and any(app in one.apps for one in found):
+                table.fault("apps", f"{app!r} is also in an earlier table: an app has one key")
+        if found and not settings.apps:
+            table.fault("", "apps is missing: only the first table can do without")
+        elif found:
+            settings = replace(settings, label=settings.apps[0])
+        found.append(settings)
+    return found
+
+
+def _proxy(table: Table) -> str:
+    url = table.text("proxy", "")
+    found = _PROXY.fullmatch(url)
+    if url and not (found and 0 < int(found[4]) < 65_536):  # The sentence must show no password.
+        table.fault("proxy", "must be http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")
+    return url
 
 
 def _web_push(table: Table) -> WebPushSettings:
@@ -148,7 +220,11 @@ def _apns(table: Table, read_url: UrlReader) -> ApnsSettings:
 
 
 def _fcm(table: Table, read_url: UrlReader) -> FcmSettings:
-    return FcmSettings(url=_origin(table, read_url), **_key_place(table, FcmSettings))
+    apps = table.texts("apps") if "apps" in table else ()
+    for app in apps:
+        if app and not _FIREBASE_APP.fullmatch(app):
+            table.fault("apps", f'{app!r} is not an application id such as "com.example.chat"')
+    return FcmSettings(apps=apps, url=_origin(table, read_url), **_key_place(table, FcmSettings))
 
 
 def _vendors(table: Table, read_url: UrlReader) -> VendorSettings:
@@ -164,7 +240,7 @@ def _origin(table: Table, read_url: UrlReader) -> str:
 
 def _key_place(table: Table, kind: type[ServiceSettings]) -> dict[str, str]:
     """Check that the table has only the keys of `kind`, and return the place of its secret."""
-    table.only(one.name for one in fields(kind))
+    table.only(one.name for one in fields(kind) if one.name != "label")
     place = {key: table.text(key, "") for key in ("secret_file", "secret_env") if key in table}
     if len(place) > 1 or not (place or kind is WebPushSettings):
         table.fault("", "needs secret_file (a path) or secret_env (a variable), and not both")

@@ -195,7 +195,7 @@ class Secret:
     """The file as the topology names it. A relative path begins at the folder of `zmqim up`."""
     variable: str = ""
     label: str = ""
-    """Tells secrets of one kind apart: the name of a webhook, or else the file or the variable."""
+    """Tells secrets of one kind apart: a webhook's name, an app, or else the file or variable."""
     is_required: bool = True
     """False if `zmqim up` starts without the secret, or creates it."""
 
@@ -307,11 +307,11 @@ def _of_gateway(topology: Topology, gateway: Gateway) -> Iterator[Secret]:
             yield Secret(AUTHORIZATION, hosts, file, label=file)
     if (files := topology.files) and files.bucket and not files.has_role:
         yield Secret(BUCKET_KEYS, hosts, files.secret_file, files.secret_env)
-    for name, one in topology.notifications.services.items() if topology.notifications else ():
-        kind = _OF_SERVICES[name]
+    for one in topology.notifications.tables if topology.notifications else ():
+        kind = _OF_SERVICES[one.name]
         # Each gateway gives browsers the public half of the key for Web Push.
         if gateway.name in topology.notifiers or kind is WEB_PUSH_KEY:
-            yield Secret(kind, hosts, one.secret_file, one.secret_env, is_required=one.names_key)
+            yield Secret(kind, hosts, one.secret_file, one.secret_env, one.label, one.names_key)
 
 
 def _of_listener(listener: Listener, hosts: tuple[str, ...]) -> Iterator[Secret]:

@@ -89,4 +89,4 @@ def device_of(row: DeviceRow) -> Device:
 
 def target_of(uid: str, row: DeviceRow) -> Target:
     """Return the name under which the stages know a device."""
-    return Target(uid, key_of(row.service, row.token), device_of(row).lane)
+    return Target(uid, key_of(row.service, row.token), device_of(row).lane_of_app)

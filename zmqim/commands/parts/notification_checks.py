@@ -23,13 +23,13 @@ def services_of(topology: Topology, processes: Sequence[Process]) -> list[Servic
     if settings is None or not gateways:
         return []
     if gateways.intersection(topology.notifiers):
-        return list(settings.services.values())
+        return settings.tables
     return [settings.webpush] if settings.webpush else []  # Browsers ask for its public half.
 
 
 def library_warnings(topology: Topology, processes: Sequence[Process]) -> list[str]:
     """Return a sentence for each library that these processes lack."""
-    return list(filter(None, map(missing_library, services_of(topology, processes))))
+    return list(dict.fromkeys(filter(None, map(missing_library, services_of(topology, processes)))))
 
 
 def contact_fault(service: ServiceSettings) -> str:

@@ -36,10 +36,13 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
         source["authorization_file"] = topology.datasource_authorization_file
     if settings := topology.notifications:
         plain = {key: one for key, one in asdict(settings).items() if isinstance(one, int)}
-        tables["notifications"] = {"gateways": topology.notifiers, **plain}
-        tables |= {f"notifications.{name}": asdict(one) for name, one in settings.services.items()}
+        proxy = {"proxy": settings.proxy} if settings.proxy else {}
+        tables["notifications"] = {"gateways": topology.notifiers, **plain, **proxy}
+        for service in settings.tables:
+            keys = asdict(service)
+            tables[f"notifications.{service.name} {keys.pop('label')}".rstrip()] = keys
     for values in filter(None, tables.values()):
-        for key in values.keys() & {"url", "jwks_url"}:
+        for key in values.keys() & {"url", "jwks_url", "proxy"}:
             values[key] = _without_secrets(values[key])
         if values.get("authorization_file") == "":
             del values["authorization_file"]

@@ -60,7 +60,10 @@ class RegisterDeviceRequest(UnregisterDeviceRequest):
     ] = ""
     p256dh: Annotated[OptionalText, about("Web Push: the subscription's public key.")] = ""
     auth: Annotated[OptionalText, about("Web Push: the subscription's secret.")] = ""
-    app: Annotated[OptionalText, about("APNs: the bundle id. Webhook: the vendor.")] = ""
+    app: Annotated[
+        OptionalText,
+        about("APNs, FCM: one of `apps` in the topology, for its key. Webhook: the vendor."),
+    ] = ""
     sandbox: Annotated[Flag, about("APNs: true for a development build.")] = False
     is_fid: Annotated[Flag, about("FCM: true if the token is an installation id.")] = False
     threads: Annotated[Flag, about("True if the app shows threads, and marks them as read.")] = (

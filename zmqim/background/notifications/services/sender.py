@@ -15,6 +15,7 @@ from typing import TYPE_CHECKING, Final
 
 from lru import LRU
 
+from zmqim.background.notifications.services.connections.proxy import Proxy, ProxyFault
 from zmqim.background.notifications.services.connections.replies import NoReply
 from zmqim.background.notifications.services.health import Health
 from zmqim.background.notifications.services.keys import checked_secret, with_key
@@ -70,7 +71,8 @@ class Sender:
         self._secrets: dict[str, bytes] = {}
         self._watches: list[SecretWatch[bytes]] = []
         self._services: dict[str, Service] = {}
-        for service in settings.services.values():
+        """The secrets and the services are by the titles of their tables."""
+        for service in settings.tables:
             if service.names_key:
                 self._follow_key(service)
 
@@ -79,9 +81,12 @@ class Sender:
         answer = await self._try(device, what)
         if answer.outcome is not Outcome.SENT:
             answer = replace(answer, said=_for_operators(answer.said, device))
+        # The successes of one key must not hide the faults of another.
+        table = self._settings.table_of(device.service, device.app)
+        lane = f"{device.lane} for {table.label}" if table and table.label else device.lane
         if answer.outcome in (Outcome.RETRY, Outcome.REFUSED):
-            self._log(device.lane, answer)
-        self._health.note(device.lane, what.uid, answer, time.monotonic())
+            self._log(lane, answer)
+        self._health.note(lane, what.uid, answer, time.monotonic())
         return answer
 
     async def watch(self) -> None:
@@ -113,7 +118,7 @@ class Sender:
         try:
             # The topology may have lost the device's service, host or app since the registration.
             device = checked_device(device, self._settings)
-            service = self._service(device.service)
+            service = self._service(device)
         except WireError as error:
             return Answer(Outcome.REFUSED, str(error))
         except UsageError as error:
@@ -123,31 +128,38 @@ class Sender:
                 return await service.send(device, what)
         except TimeoutError:
             fault = f"no answer within {self._settings.timeout_ms:,} ms"
+        except ProxyFault as error:
+            return Answer(Outcome.RETRY, str(error), is_general=True)
         except NoReply as error:
             fault = str(error)
         return Answer(
             Outcome.RETRY, fault, is_general=device.service != "webpush", is_in_doubt=True
         )
 
-    def _service(self, name: str) -> Service:
-        if name not in self._services:
-            settings = self._settings.services[name]
-            if name not in self._secrets:
-                self._follow_key(with_key(settings, self._data))
-            kind = resolve_name(f"{__package__}.protocols.{_CLASSES[name]}")
-            self._services[name] = kind(settings, self._secrets[name], self._settings.ttl_seconds)
-        return self._services[name]
+    def _service(self, device: Device) -> Service:
+        settings = self._settings
+        table = settings.table_of(device.service, device.app)
+        assert table is not None
+        title = table.title
+        if title not in self._services:
+            if title not in self._secrets:
+                self._follow_key(with_key(table, self._data))
+            kind = resolve_name(f"{__package__}.protocols.{_CLASSES[table.name]}")
+            # The webhook is the operator's own application, which needs no proxy.
+            proxy = Proxy(settings.proxy) if settings.proxy and table.name != "webhook" else None
+            self._services[title] = kind(table, self._secrets[title], settings.ttl_seconds, proxy)
+        return self._services[title]
 
     def _follow_key(self, service: ServiceSettings) -> None:
         def read() -> bytes:
-            return checked_secret(service, self._secrets.get(service.name))
+            return checked_secret(service, self._secrets.get(service.title))
 
         def take(secret: bytes) -> None:
-            self._secrets[service.name] = secret
-            if service.name in self._services:
-                self._services[service.name].use_key(secret)
+            self._secrets[service.title] = secret
+            if service.title in self._services:
+                self._services[service.title].use_key(secret)
 
-        first = self._secrets[service.name] = read()
+        first = self._secrets[service.title] = read()
         watch = SecretWatch(service.title, first, read, take, self._port, self._logger)
         self._watches.append(watch)
 

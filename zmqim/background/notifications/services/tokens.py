@@ -33,7 +33,7 @@ def checked_device(device: Device, settings: NotificationSettings | None) -> Dev
     """Return the device in its normal form. Raise WireError if its service could not reach it."""
     services = settings.services if settings else {}
     service = services.get(device.service)
-    if service is None:
+    if settings is None or service is None:
         raise WireError(
             f"[notifications] in the topology has no service {device.service[:32]!r}; it has "
             f"{', '.join(services) or 'none'}"
@@ -47,9 +47,9 @@ def checked_device(device: Device, settings: NotificationSettings | None) -> Dev
     if isinstance(service, WebPushSettings):
         return _browser(device, service)
     if isinstance(service, ApnsSettings):
-        return _apple_device(device, service)
+        return _apple_device(device, service, settings.apps_of(service.name))
     if isinstance(service, FcmSettings):
-        return Device(device.service, device.token, is_fid=device.is_fid)
+        return _firebase_device(device, service, settings.apps_of(service.name))
     if not _VENDOR.fullmatch(device.app):
         raise WireError("app must name the vendor in at most 64 ASCII characters without spaces")
     return Device(device.service, device.token, device.app)
@@ -79,10 +79,17 @@ def _browser(device: Device, settings: WebPushSettings) -> Device:
     return Device(device.service, device.token, p256dh=base64_url(point), auth=base64_url(auth))
 
 
-def _apple_device(device: Device, settings: ApnsSettings) -> Device:
+def _apple_device(device: Device, first: ApnsSettings, apps: list[str]) -> Device:
     if not _APPLE_TOKEN.fullmatch(device.token):
         raise WireError("a token for APNs must be 32 bytes or more in hexadecimal digits")
-    app = device.app or (settings.apps[0] if len(settings.apps) == 1 else "")
-    if app not in settings.apps:
-        raise WireError(f"app must be one of {', '.join(settings.apps)}")
+    app = device.app or (first.apps[0] if len(first.apps) == 1 else "")
+    if app not in apps:
+        raise WireError(f"app must be one of {', '.join(apps)}")
     return Device(device.service, device.token.lower(), app, device.sandbox)
+
+
+def _firebase_device(device: Device, first: FcmSettings, apps: list[str]) -> Device:
+    app = device.app if device.app in apps else ""
+    if device.app != app and first.apps:
+        raise WireError(f"app must be one of {', '.join(apps)}")
+    return Device(device.service, device.token, app, is_fid=device.is_fid)

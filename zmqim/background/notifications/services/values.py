@@ -17,7 +17,7 @@ class Device:
     token: str = field(repr=False)
     """For Web Push this is the endpoint of the subscription."""
     app: str = ""
-    """The bundle id for APNs, or the vendor for the webhook."""
+    """One of the `apps` of APNs or FCM, or the vendor for the webhook."""
     sandbox: bool = False
     p256dh: str = field(default="", repr=False)
     auth: str = field(default="", repr=False)
@@ -40,6 +40,11 @@ class Device:
         if self.service == "webpush":
             return f"webpush {operator_of(self.token)}"
         return f"{self.service} sandbox" if self.sandbox else self.service
+
+    @property
+    def lane_of_app(self) -> str:
+        """As `lane`, but each app of APNs or FCM has its own, because it may have its own key."""
+        return f"{self.lane} {self.app}".rstrip() if self.service in ("apns", "fcm") else self.lane
 
 
 class Done(NamedTuple):

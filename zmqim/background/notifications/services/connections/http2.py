@@ -12,7 +12,7 @@ from __future__ import annotations
 import asyncio
 import ssl
 from collections.abc import Mapping
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import Any, Final
 from urllib.parse import urlsplit
 
@@ -22,6 +22,11 @@ from h2.connection import H2Connection
 from h2.errors import ErrorCodes
 from h2.exceptions import H2Error
 
+from zmqim.background.notifications.services.connections.proxy import (
+    NO_PROXY_CONNECTION,
+    Proxy,
+    ProxyFault,
+)
 from zmqim.background.notifications.services.connections.replies import (
     BAD_TLS,
     NO_CONNECTION,
@@ -38,7 +43,8 @@ _READ_SIZE: Final = 65_536
 class Http2Client:
     """The connection to one server. The caller sets the deadline of each request."""
 
-    def __init__(self, origin: str) -> None:
+    def __init__(self, origin: str, proxy: Proxy | None) -> None:
+        self._proxy = proxy if proxy and proxy.carries(origin) else None
         self._url = urlsplit(origin)
         self._tls = ssl.create_default_context() if self._url.scheme == "https" else None
         if self._tls is not None:
@@ -63,24 +69,39 @@ class Http2Client:
 
     async def _connect(self) -> _Connection:
         host, port = self._url.hostname or "", self._url.port or (443 if self._tls else 80)
+        proxy = self._proxy
         addresses: tuple[str, ...] = ()
         with suppress(OSError):
-            addresses = await addresses_of(host)
-        fault = NO_CONNECTION
+            addresses = await addresses_of(proxy.host if proxy else host)
+        fault = ProxyFault(NO_PROXY_CONNECTION) if proxy else NoReply(NO_CONNECTION)
         for _ in addresses:
             address = addresses[self._tries % len(addresses)]
             self._tries += 1  # After a silent address, the next request tries another one.
             try:
+                if proxy:
+                    return await self._connect_through(proxy, address, host, port)
                 reader, writer = await asyncio.open_connection(
                     address, port, ssl=self._tls, server_hostname=host if self._tls else None
                 )
             except ssl.SSLError:
-                fault = BAD_TLS
+                fault = NoReply(BAD_TLS)
             except OSError:
                 continue
             else:
                 return _Connection(reader, writer)
-        raise NoReply(fault)
+        raise fault
+
+    async def _connect_through(
+        self, proxy: Proxy, address: str, host: str, port: int
+    ) -> _Connection:
+        assert self._tls is not None
+        reader, writer = await asyncio.open_connection(address, proxy.port)
+        with ExitStack() as on_failure:
+            on_failure.callback(writer.transport.abort)
+            await proxy.open_tunnel(reader, writer, host, port)
+            await writer.start_tls(self._tls, server_hostname=host)
+            on_failure.pop_all()
+        return _Connection(reader, writer)
 
 
 class _H2(H2Connection):

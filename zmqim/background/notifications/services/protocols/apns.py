@@ -19,6 +19,7 @@ from zmqim.background.notifications.services.bodies import (
     texts_of,
 )
 from zmqim.background.notifications.services.connections.http2 import Http2Client
+from zmqim.background.notifications.services.connections.proxy import Proxy
 from zmqim.background.notifications.services.connections.replies import Reply
 from zmqim.background.notifications.services.keys import apns_key_id, signing_key
 from zmqim.background.notifications.services.values import (
@@ -54,9 +55,12 @@ class _Fault(msgspec.Struct):
 class Apns:
     """The `Service` for Apple's devices."""
 
-    def __init__(self, settings: ApnsSettings, secret: bytes, ttl_seconds: int) -> None:
+    def __init__(
+        self, settings: ApnsSettings, secret: bytes, ttl_seconds: int, proxy: Proxy | None = None
+    ) -> None:
         self._settings = settings
         self._ttl_seconds = ttl_seconds
+        self._proxy = proxy
         self._clients: dict[str, Http2Client] = {}
         self.use_key(secret)
 
@@ -70,7 +74,7 @@ class Apns:
     async def send(self, device: Device, what: Notification | BadgeUpdate) -> Answer:
         origin = self._settings.url or (SANDBOX if device.sandbox else PRODUCTION)
         if origin not in self._clients:
-            self._clients[origin] = Http2Client(origin)
+            self._clients[origin] = Http2Client(origin, self._proxy)
         now = int(time.time())
         headers = {
             "authorization": f"bearer {self._login(now)}",

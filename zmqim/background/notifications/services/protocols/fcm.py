@@ -18,6 +18,7 @@ from zmqim.background.notifications.services.bodies import (
     texts_of,
 )
 from zmqim.background.notifications.services.connections.http1 import Http1Client
+from zmqim.background.notifications.services.connections.proxy import Proxy
 from zmqim.background.notifications.services.connections.replies import Reply
 from zmqim.background.notifications.services.protocols.fcm_rations import BadgeRations
 from zmqim.background.notifications.services.protocols.google_login import GoogleLogin
@@ -58,11 +59,13 @@ class _Fault(msgspec.Struct):
 class Fcm:
     """The `Service` for apps with Firebase."""
 
-    def __init__(self, settings: FcmSettings, secret: bytes, ttl_seconds: int) -> None:
+    def __init__(
+        self, settings: FcmSettings, secret: bytes, ttl_seconds: int, proxy: Proxy | None = None
+    ) -> None:
         self._origin = settings.url or ORIGIN
         self._ttl_seconds = ttl_seconds
         self._rations = BadgeRations(ttl_seconds)
-        self._http = Http1Client()
+        self._http = Http1Client(proxy)
         self.use_key(secret)
 
     def use_key(self, secret: bytes) -> None:

@@ -9,6 +9,7 @@ from yarl import URL
 
 from zmqim.background.notifications.services.bodies import fitted, plain_body
 from zmqim.background.notifications.services.connections.http1 import Http1Client
+from zmqim.background.notifications.services.connections.proxy import Proxy
 from zmqim.background.notifications.services.values import (
     Answer,
     BadgeUpdate,
@@ -24,10 +25,12 @@ from zmqim.topology.notification_settings import VendorSettings
 class Vendors:
     """The `Service` with the name "webhook". It signs as the other webhooks do."""
 
-    def __init__(self, settings: VendorSettings, secret: bytes, ttl_seconds: int) -> None:
+    def __init__(
+        self, settings: VendorSettings, secret: bytes, ttl_seconds: int, proxy: Proxy | None = None
+    ) -> None:
         self._url = URL(settings.url)
         self._ttl_seconds = ttl_seconds
-        self._http = Http1Client()
+        self._http = Http1Client(proxy)
         self.use_key(secret)
 
     def use_key(self, secret: bytes) -> None:

@@ -18,6 +18,7 @@ from zmqim.background.notifications.services.bodies import (
     tag_of,
 )
 from zmqim.background.notifications.services.connections.http1 import Http1Client
+from zmqim.background.notifications.services.connections.proxy import Proxy
 from zmqim.background.notifications.services.connections.replies import Reply
 from zmqim.background.notifications.services.keys import public_text, vapid_keys
 from zmqim.background.notifications.services.push_hosts import origin_of
@@ -44,10 +45,12 @@ _ADVICE: Final = {"BadJwtToken": ": Apple needs a `contact` at a public domain, 
 class WebPush:
     """The `Service` for browsers."""
 
-    def __init__(self, settings: WebPushSettings, secret: bytes, ttl_seconds: int) -> None:
+    def __init__(
+        self, settings: WebPushSettings, secret: bytes, ttl_seconds: int, proxy: Proxy | None = None
+    ) -> None:
         self._contact = settings.contact
         self._ttl_seconds = ttl_seconds
-        self._http = Http1Client()
+        self._http = Http1Client(proxy)
         self.use_key(secret)
 
     def use_key(self, secret: bytes) -> None:
