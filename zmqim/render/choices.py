@@ -32,6 +32,8 @@ _COUNT = _Form("[1-9][0-9]{0,3}", "number from 1 to 9,999")
 _FOLDER = _Form(
     r"(/\w[\w.+@-]*){2,}/?", "absolute path of two parts or more, without spaces: /mnt/backups"
 )
+# A site's own tools may replace a placeholder such as ${IMAGE}.
+_IMAGE = _Form(r"[\w$]([\w.:/@+${}-]*[\w}])?", "name of an image, such as zmqim:0.8")
 _FLAG = _Form("True|False", "boolean")
 
 
@@ -44,7 +46,7 @@ def _option(default: Any, form: _Form, *targets: str) -> Any:
 class Choices:
     """The value of each option. The field `volume_gb` is the option `--volume-gb`."""
 
-    image: str = _option("zmqim:latest", _Form(".*", "name of an image"))
+    image: str = _option("zmqim:latest", _IMAGE)
     backup_gb: int = _option(0, _GIGABYTES, "kubernetes")
     volume_gb: int = _option(0, _GIGABYTES, "kubernetes")
     storage_class: str = _option(

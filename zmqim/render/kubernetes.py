@@ -44,8 +44,10 @@ HEAD = """\
 # `zmqim render kubernetes` wrote this file, and replaces it. Your changes go into Kustomization.
 # docs/operate/kubernetes.md says how to use both.
 """
-LOAD_BALANCER = "  type: LoadBalancer  # --load-balancer\n"
-"""The comment tells the option's line from a line that the site has written."""
+SEPARATOR = "---\n"
+OPTION_MARK = "# --load-balancer"
+"""This comment tells the option's line from a line that the site has written."""
+LOAD_BALANCER = f"  type: LoadBalancer  {OPTION_MARK}\n"
 KUSTOMIZATIONS = ("Kustomization", "kustomization.yaml", "kustomization.yml")
 """The names that kustomize accepts. It refuses a folder with two of them. We write the first,
 because `kubectl apply -f FOLDER` would take the others for manifests and fail."""
@@ -106,7 +108,7 @@ def files_for_kubernetes(
         _stateful_set(name, topology, image, choices),
     ]
     return {
-        MANIFESTS: HEAD + "---\n".join(parts),
+        MANIFESTS: HEAD + SEPARATOR.join(parts),
         "rollout.sh": rollout_script(name),
         "topology.toml": topology.text,
     }

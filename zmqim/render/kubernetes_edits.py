@@ -2,82 +2,119 @@
 
 Up to 0.6, a site could open a Service and size its volumes only by editing `zmqim.yaml`. Without
 the first edit, `kubectl apply` closes the chat. Without the second, Kubernetes refuses the upgrade.
+The edited parts keep their comments. All other parts keep the text that `render` has made.
 """
 
 from __future__ import annotations
 
-import re
+from io import StringIO
+from typing import Any, Final
 
+from ruamel.yaml import YAML
+from ruamel.yaml.error import YAMLError
+from ruamel.yaml.scalarstring import DoubleQuotedScalarString
+
+from zmqim.errors import UsageError
 from zmqim.render.choices import Choices
-from zmqim.render.kubernetes import LOAD_BALANCER
+from zmqim.render.kubernetes import LOAD_BALANCER, MANIFESTS, OPTION_MARK, SEPARATOR
 
-_SEPARATOR = re.compile(r"(?m)^---[ \t]*\n")
-_PORTS = re.compile(r"(?m)^  ports:\n(?:    - \{name: [a-z0-9-]+, port: \d+\}\n)+(?!   |  -)")
-_OTHER_LINES = re.compile(
-    r"(?m)^(?: *#.*|apiVersion: v1|kind: Service|metadata:|  name: \S+|spec:|  selector: \{.*\}|"
-    r"  clusterIP: None|  publishNotReadyAddresses: true)\n"
-)
-"""The lines of a rendered Service beside its ports."""
-_CLAIMS = re.compile(r"(?m)^  volumeClaimTemplates:.*\n(?:(?:   |  -| *#).*\n|\n)*")
+_CLAIMS: Final = "volumeClaimTemplates"
+_OWN_SELECTORS: Final = ({"app"}, {"statefulset.kubernetes.io/pod-name"})
+_HINT: Final = "Correct the file, or delete it to give up your edits. Nothing was written."
 
 
 def with_edits(new: str, present: str, choices: Choices) -> tuple[str, list[str]]:
-    """Return the manifests `new` with the edits of `present`, and notes for the operator."""
-    earlier = {_identity(one): one for one in _SEPARATOR.split(present.rstrip() + "\n")}
+    """Return the manifests `new` with the edits of `present`, and notes for the operator. Raise
+    UsageError if `present` cannot be read, because its edits would be lost."""
+    earlier = {_identity(one): one for one in _manifests(present.replace(LOAD_BALANCER, ""))}
     parts, notes = [], []
-    for part in _SEPARATOR.split(new):
-        kind, name = _identity(part)
-        old = earlier.get((kind, name), "")
-        if old and kind == "Service":
-            kept, note = _service(name, part, old)
-        elif old and kind == "StatefulSet":
-            kept, note = _stateful_set(part, old, choices)
-        else:
-            kept, note = part, ""
+    for part in new.split(f"\n{SEPARATOR}"):
+        kept, note = part.removesuffix("\n") + "\n", ""
+        (manifest,) = _manifests(kept)
+        kind, name = _identity(manifest)
+        old = earlier.get((kind, name))
+        try:
+            if old and kind == "Service":
+                kept, note = _service(kept, manifest, old)
+            elif old and kind == "StatefulSet":
+                kept, note = _stateful_set(kept, manifest, old, choices)
+        except (LookupError, TypeError, AttributeError):
+            raise UsageError(f"The {kind} {name} in {MANIFESTS} is invalid.", hint=_HINT) from None
         parts.append(kept)
         notes += [f"{note}."] if note else []
-    return "---\n".join(parts), notes
+    return SEPARATOR.join(parts), notes
 
 
-def _identity(manifest: str) -> tuple[str, str]:
+def _yaml() -> YAML:
+    yaml = YAML()
+    yaml.preserve_quotes = True
+    yaml.allow_duplicate_keys = True  # A site's script may add its line after each run.
+    yaml.width = 4_096
+    yaml.indent(mapping=2, sequence=4, offset=2)
+    return yaml
+
+
+def _manifests(text: str) -> list[Any]:
+    try:
+        return [one for one in _yaml().load_all(text) if isinstance(one, dict)]
+    except (YAMLError, ValueError, RecursionError) as error:
+        raise UsageError(f"{MANIFESTS} is no valid YAML: {error}", hint=_HINT) from None
+
+
+def _text_of(manifest: Any) -> str:
+    text = StringIO()
+    _yaml().dump(manifest, text)
+    return text.getvalue()
+
+
+def _identity(manifest: Any) -> tuple[str, str]:
     """Return the kind and the name of a manifest."""
-    kind = re.search(r"(?m)^kind: (\S+)", manifest)
-    name = re.search(r"(?m)^  name: (\S+)", manifest)
-    return (kind[1], name[1]) if kind and name else ("", "")
+    metadata = manifest.get("metadata")
+    return str(manifest.get("kind")), str(
+        metadata.get("name") if isinstance(metadata, dict) else ""
+    )
 
 
-def _service(name: str, new: str, old: str) -> tuple[str, str]:
+def _service(text: str, new: Any, old: Any) -> tuple[str, str]:
     """Return an edited Service as it is, but with the new ports unless the site edited them too."""
-    old = old.replace(LOAD_BALANCER, "")
-    if not _OTHER_LINES.sub("", _PORTS.sub("", old)).strip():
-        return new, ""
-    if LOAD_BALANCER in new and not re.search(r"(?m)^  type:", old):
-        old = old.replace("\nspec:\n", f"\nspec:\n{LOAD_BALANCER}")
-    note = f"the Service {name} keeps your edits"
-    if ports := _PORTS.search(new):
-        old, count = _PORTS.subn(ports[0], old)
-        if not count:
-            numbers = ", ".join(re.findall(r"port: (\d+)", ports[0]))
-            note += f", also to its ports. Check that it leads only to {numbers}"
-    return old, note
+    spec, ports = old["spec"], new["spec"].get("ports")
+    has_own_ports = any(set(one) != {"name", "port"} for one in spec.get("ports", ()))
+    is_plain = (
+        old["metadata"] == new["metadata"] and set(spec.get("selector", ())) in _OWN_SELECTORS
+    )
+    is_plain = is_plain and set(spec) <= set(new["spec"]) - {"type"}
+    if is_plain and not has_own_ports:
+        return text, ""
+    if "type" in new["spec"] and "type" not in spec:
+        spec.insert(0, "type", new["spec"]["type"])
+        spec.yaml_add_eol_comment(OPTION_MARK, "type", column=LOAD_BALANCER.index("#"))
+    note = f"the Service {old['metadata']['name']} keeps your edits"
+    if ports and has_own_ports:
+        numbers = ", ".join(str(one["port"]) for one in ports)
+        note += f", also to its ports. Check that it leads only to {numbers}"
+    elif ports and spec.get("ports") != ports:
+        spec["ports"] = ports
+    # In braces, the mark could not stand at the end of the option's own line.
+    old.fa.set_block_style()
+    spec.fa.set_block_style()
+    return _text_of(old), note
 
 
-def _stateful_set(new: str, old: str, choices: Choices) -> tuple[str, str]:
+def _stateful_set(text: str, new: Any, old: Any, choices: Choices) -> tuple[str, str]:
     """Return the StatefulSet with its present volumes, unless an option changes them."""
-    found = _CLAIMS.search(old)
-    if found is None:
-        return new, ""
-    claims = found[0]
+    claims = old["spec"].get(_CLAIMS)
+    if not claims:
+        return text, ""
+    before, spec = _text_of(claims), claims[0]["spec"]
     if choices.volume_gb:
-        claims = re.sub(r"(?<=\bstorage: )[^\s,}]+", f"{choices.volume_gb}Gi", claims, count=1)
-    if name := choices.storage_class:
-        line = f'storageClassName: "{name}"'
-        if "storageClassName" not in claims:
-            claims = re.sub(r"(?m)^( +)(?=accessModes:)", rf"\1{line}\n\1", claims, count=1)
-        elif not re.search(rf"storageClassName: [\"']?{re.escape(name)}[\"'\s,}}]", claims):
-            claims = re.sub(r"storageClassName: [^\s,}]+", line, claims, count=1)
+        spec["resources"]["requests"]["storage"] = f"{choices.volume_gb}Gi"
+    if choices.storage_class not in ("", spec.get("storageClassName")):
+        spec["storageClassName"] = DoubleQuotedScalarString(choices.storage_class)
     note = (
         "the volumes differ from the last run. Kubernetes refuses that for an existing "
         'StatefulSet: see "Volumes" in docs/operate/kubernetes.md'
     )
-    return _CLAIMS.sub(lambda _: claims, new), "" if claims == found[0] else note
+    if _text_of(claims) != _text_of(new["spec"][_CLAIMS]):
+        head, _, _ = text.rpartition(f"  {_CLAIMS}:\n")  # The claims end the rendered text.
+        text = head + _text_of({"spec": {_CLAIMS: claims}}).removeprefix("spec:\n")
+    return text, "" if _text_of(claims) == before else note

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import pytest
 import yaml
+from ruamel.yaml import YAML
 
 from zmqim.cli import main
 from zmqim.errors import EXIT_OK, EXIT_USAGE
@@ -39,7 +40,7 @@ def edit(path, old, new):
 
 
 def manifest(kind, name="shop"):
-    found = yaml.safe_load_all(MANIFESTS.read_text())
+    found = YAML(typ="safe").load_all(MANIFESTS.read_text())  # It refuses a repeated key.
     return next(one for one in found if (one["kind"], one["metadata"]["name"]) == (kind, name))
 
 
@@ -135,6 +136,43 @@ def test_edited_ports_stay_with_a_note(render):
     assert (service()["type"], service()["ports"][1]["port"]) == ("LoadBalancer", 80)
 
 
+@pytest.mark.parametrize(
+    "lines", ['  "type": NodePort  # mine\n', "  type: NodePort  # mine\n  type: NodePort\n"]
+)
+def test_an_edited_key_is_written_once_with_its_comment(lines, render):
+    render("--load-balancer")
+    edit(MANIFESTS, PUBLIC, PUBLIC + lines)
+    edit(MANIFESTS, "{storage: 20Gi}", "{storage: 20Gi}  # not storage: 9Gi, no storageClassName")
+    render("--storage-class", "ssd", "--volume-gb", "30")
+    assert (service()["type"], volume()) == ("NodePort", ("30Gi", "ssd"))
+    text = MANIFESTS.read_text()
+    assert all(text.count(one) == 1 for one in ("# mine", "# not storage: 9Gi", "# Where users"))
+    render()
+    assert MANIFESTS.read_text() == text
+
+
+def test_edits_survive_a_formatter_and_the_option_can_still_be_dropped(render):
+    render()
+    found = list(yaml.safe_load_all(MANIFESTS.read_text()))
+    found[2]["spec"]["externalTrafficPolicy"] = "Local"
+    MANIFESTS.write_text(yaml.safe_dump_all(found, indent=4, default_flow_style=True))
+    edit(TOPOLOGY, ":5200", ":5201")
+    assert render("--load-balancer").count("keeps your edits") == 1
+    assert (service()["type"], service()["ports"][1]["port"]) == ("LoadBalancer", 5201)
+    edit(RECORD, "load-balancer = true\n", "")
+    render()
+    assert (service().get("type"), service()["externalTrafficPolicy"]) == (None, "Local")
+
+
+@pytest.mark.parametrize("lines", ["  type: [\n", "  ports: 5\n"])
+def test_manifests_that_cannot_be_read_stay(lines, render):
+    render()
+    edit(MANIFESTS, PUBLIC, PUBLIC + lines)
+    text = MANIFESTS.read_text()
+    assert "Correct the file" in render(code=EXIT_USAGE)
+    assert MANIFESTS.read_text() == text
+
+
 def test_other_volumes_get_a_warning(render):
     render()
     for size, name in (("50", "ssd"), ("60", "ssd-2")):
@@ -147,6 +185,8 @@ def test_other_volumes_get_a_warning(render):
     [
         ("compose", "--load-balancer", "works only with `zmqim render kubernetes`"),
         ("kubernetes", "--volume-gb 0", "'0' is no number"),
+        ("compose", "--image=", "'' is no name of an image"),
+        ("kubernetes", "--image zmqim:", "'zmqim:' is no name of an image"),
         ("kubernetes", "--storage-class a:b", "'a:b' is no name"),
     ],
 )
