@@ -2,14 +2,14 @@
 
 If a disk or a share is not mounted, its mount point is a plain folder. A backup into it would
 succeed, and be lost together with the data. So a folder is refused if it is below a mount point
-that is not mounted. /etc/fstab names such points, and ``run/backup_mounts.json`` has the points
-that held earlier backups.
+that is not mounted. /etc/fstab and systemd's units name such points, and ``run/backup_mounts.json``
+has the points that held earlier backups. For a disk that somebody mounts by hand, the only sign
+before the first backup is a place in /mnt or /media.
 """
 
 from __future__ import annotations
 
 import os
-from collections.abc import Sequence
 from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
@@ -20,7 +20,14 @@ import msgspec
 from zmqim.errors import UsageError, ZmqimError
 from zmqim.node.folders import DataFolder, write_whole
 from zmqim.store.folder.files import disk_errors
-from zmqim.system.mounts import Mount, fstab_points, mount_of, own_mounts, real_path
+from zmqim.system.mounts import (
+    bare_mount_point,
+    fstab_points,
+    mount_of,
+    own_mounts,
+    real_path,
+    unit_points,
+)
 
 MOUNTS_MAX: Final = 100
 """Maximum number of mount points that a host remembers. When reached: it forgets the oldest."""
@@ -36,18 +43,12 @@ class _Seen(StrEnum):
     """The operator has confirmed with --force that nothing is mounted there."""
 
 
-def check_mount(folder: Path, data: DataFolder, *, is_forced: bool = False) -> None:
-    """Raise `UsageError` if the disk of the folder is not mounted. Otherwise remember the mount."""
-    is_same = is_on_disk_of(folder, data)  # First, because a look starts an automount.
-    mounts = own_mounts()
-    if not mounts:
-        return
-    before = _read_notes(data)
-    notes, point = dict(before), mount_of(folder, mounts).point
-    missing = _missing_mounts(folder, data, mounts, notes)
-    if is_same and notes.get(str(point)) is _Seen.OTHER_DISK:
-        # A container sees a mount, although the share behind it is not mounted on the host.
-        missing[point] = "earlier backups went to another disk there"
+def check_mount(
+    folder: Path, data: DataFolder, *, is_forced: bool = False, is_strict: bool = False
+) -> None:
+    """Raise `UsageError` if the disk of the folder is not mounted. Otherwise remember the mount.
+    With `is_strict`, each folder in /mnt and /media must be a mount point."""
+    missing = missing_mounts(folder, data, is_strict=is_strict)
     if missing and not is_forced:
         place, why = next(iter(missing.items()))
         raise UsageError(
@@ -55,13 +56,42 @@ def check_mount(folder: Path, data: DataFolder, *, is_forced: bool = False) -> N
             hint="Mount the disk. If the backups belong on this disk now, run the command once with"
             " --force.",
         )
-    notes |= dict.fromkeys(map(str, missing), _Seen.GONE)
+    before, point = _read_notes(data), mount_of(folder, own_mounts()).point
+    notes = before | dict.fromkeys(map(str, missing), _Seen.GONE)
     if not real_path(data.path).is_relative_to(point):
-        notes[str(point)] = _Seen.SAME_DISK if is_same else _Seen.OTHER_DISK
+        notes[str(point)] = _Seen.SAME_DISK if is_on_disk_of(folder, data) else _Seen.OTHER_DISK
     if notes != before:
         with suppress(ZmqimError):  # A backup must also work with a full or read-only data folder.
             newest = dict(list(notes.items())[-MOUNTS_MAX:])
             write_whole(data.run / _NOTES, msgspec.json.encode(newest))
+
+
+def missing_mounts(folder: Path, data: DataFolder, *, is_strict: bool) -> dict[Path, str]:
+    """Return the points above the folder at which a mount is missing, each with the evidence."""
+    is_same = is_on_disk_of(folder, data)  # First, because a look starts an automount.
+    mounts = own_mounts()
+    if not mounts:
+        return {}
+    notes, mounted = _read_notes(data), mount_of(folder, mounts).point
+    expected = dict.fromkeys(unit_points(), "a mount unit of systemd names it")
+    expected |= dict.fromkeys(fstab_points(), "/etc/fstab names it")
+    expected |= dict.fromkeys(map(Path, notes), "earlier backups went there")
+    missing = {
+        point: why
+        for point, why in expected.items()
+        if real_path(folder).is_relative_to(point)
+        and not mounted.is_relative_to(point)
+        and not real_path(data.path).is_relative_to(point)
+        and notes.get(str(point)) is not _Seen.GONE
+    }
+    if is_same and notes.get(str(mounted)) is _Seen.OTHER_DISK:
+        # A container sees a mount, although the share behind it is not mounted on the host.
+        missing[mounted] = "earlier backups went to another disk there"
+    bare = bare_mount_point(folder, mounts) if is_strict else None
+    is_accepted = notes.get(str(bare)) in (_Seen.GONE, _Seen.SAME_DISK)
+    if bare and not is_accepted and bare != bare_mount_point(data.path, mounts):
+        missing.setdefault(bare, f"{bare.parent} is the place for other disks")
+    return missing
 
 
 def is_on_disk_of(folder: Path, data: DataFolder) -> bool:
@@ -80,23 +110,6 @@ def device_of(folder: Path) -> int:
     real = real_path(folder)
     with disk_errors(folder):
         return next(one for one in (real, *real.parents) if os.path.exists(one)).stat().st_dev
-
-
-def _missing_mounts(
-    folder: Path, data: DataFolder, mounts: Sequence[Mount], notes: dict[str, _Seen]
-) -> dict[Path, str]:
-    """Return the points above the folder at which a mount is missing, each with the evidence."""
-    expected = dict.fromkeys(fstab_points(), "/etc/fstab names it")
-    expected |= dict.fromkeys(map(Path, notes), "earlier backups went there")
-    mounted = mount_of(folder, mounts).point
-    return {
-        point: why
-        for point, why in expected.items()
-        if real_path(folder).is_relative_to(point)
-        and not mounted.is_relative_to(point)
-        and not real_path(data.path).is_relative_to(point)
-        and notes.get(str(point)) is not _Seen.GONE
-    }
 
 
 def _read_notes(data: DataFolder) -> dict[str, _Seen]:

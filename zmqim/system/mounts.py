@@ -9,6 +9,7 @@ from __future__ import annotations
 import os
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from enum import IntEnum
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -23,6 +24,8 @@ _UNNAMED_VOLUME: Final = re.compile(
 )
 _CONTAINER_VOLUME: Final = re.compile(r"/[0-9a-f]{64}/(volumes|userdata)/")
 """containerd and CRI-O make such a folder for the VOLUME line of an image."""
+_PLACE_FOR_DISKS: Final = re.compile(r"(?:/@[^/]*)?(/(?:mnt|media)/[^/]+)")
+"""With btrfs, the system is in a subvolume such as `@`."""
 
 
 class Lifetime(IntEnum):
@@ -39,6 +42,8 @@ class Mount(NamedTuple):
 
     point: Path
     lifetime: Lifetime
+    source: Path = Path("/")
+    """The folder of the file system that appears at `point`."""
 
 
 def own_mounts() -> list[Mount]:
@@ -56,6 +61,28 @@ def fstab_points() -> list[Path]:
         return points_in(os.fsdecode(Path("/etc/fstab").read_bytes()))
     except OSError:
         return []
+
+
+def unit_points(folder: Path = Path("/etc/systemd/system")) -> list[Path]:
+    """Return the mount points that the site's own mount units of systemd name."""
+    points = []
+    with suppress(OSError):
+        for unit in folder.glob("*.mount"):
+            with suppress(OSError):
+                text = os.fsdecode(unit.read_bytes())
+                points += re.findall(r"(?m)^[ \t]*Where[ \t]*=[ \t]*(/.*?)\s*$", text)
+    return [real_path(Path(point)) for point in points]
+
+
+def bare_mount_point(path: Path, mounts: Sequence[Mount]) -> Path | None:
+    """Return the folder such as /mnt/nas above `path`, if that is only a folder of the machine's
+    system disk. This also works for a folder that a container has from its machine."""
+    mount = mount_of(path, mounts)
+    inside = mount.source / real_path(path).relative_to(mount.point)
+    # A whole disk may have a folder `media` of its own.
+    found = _PLACE_FOR_DISKS.match(str(inside))
+    is_system = mount.point == Path("/") or _PLACE_FOR_DISKS.match(str(mount.source))
+    return Path(found[1]) if found and is_system else None
 
 
 def points_in(fstab: str) -> list[Path]:
@@ -82,7 +109,7 @@ def mounts_in(table: str, *, is_container: bool = False) -> list[Mount]:
             lifetime = Lifetime.UNNAMED_VOLUME
         else:
             lifetime = Lifetime.LASTING
-        mounts.append(Mount(Path(point), lifetime))
+        mounts.append(Mount(Path(point), lifetime, Path(source)))
     return mounts
 
 

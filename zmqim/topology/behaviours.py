@@ -44,6 +44,9 @@ class Behaviours:
     restore_keeps_revocations: bool = _since(
         V0_8, "`zmqim backup restore` applies later erasures and revocations again"
     )
+    backups_need_mounts: bool = _since(
+        V0_8, "a backup refuses a folder in /mnt or /media at which no disk is mounted"
+    )
     undo_is_final: bool = _since(V0_8, "a second `zmqim apply --undo` changes nothing")
     lost_data_stops_start: bool = _since(
         V0_8, "a server that has lost its data does not start as an empty chat"

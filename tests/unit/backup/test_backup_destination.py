@@ -11,7 +11,7 @@ from zmqim.backup.destination import check_mount, is_on_disk_of
 from zmqim.cli import main
 from zmqim.errors import UsageError
 from zmqim.node.folders import DataFolder
-from zmqim.system.mounts import points_in
+from zmqim.system.mounts import mounts_in, points_in, unit_points
 from zmqim.system.paths import check_local
 
 
@@ -86,6 +86,37 @@ def test_a_folder_below_an_unmounted_point_of_fstab_is_refused(data, tmp_path, m
             check_mount(tmp_path / name / "zmqim", data)
     check_mount(tmp_path / "link" / "zmqim", data, is_forced=True)
     check_mount(tmp_path / "my nas" / "zmqim", data)
+
+
+def test_a_folder_below_an_inactive_mount_unit_is_refused(data, tmp_path, monkeypatch):
+    (tmp_path / "nas.mount").write_text(f"[Mount]\nWhat=nas:/b\nWhere={tmp_path}/nas\n")
+    monkeypatch.setattr(destination, "unit_points", lambda: unit_points(tmp_path))
+    with pytest.raises(UsageError, match="nas is not mounted, but a mount unit"):
+        check_mount(tmp_path / "nas" / "zmqim", data)
+
+
+@pytest.mark.parametrize(
+    ("folder", "source", "point", "is_refused"),
+    [
+        ("/mnt/nas/zmqim", "/", "/", True),
+        ("/media/usb", "/@", "/", True),
+        ("/backups", "/mnt/nas/zmqim", "/backups", True),  # A container has it from its machine.
+        ("/mnt/nas/zmqim", "/zmqim", "/mnt/nas/zmqim", False),
+        ("/mnt/nas/media/zmqim", "/", "/mnt/nas", False),
+        ("/var/backups/zmqim", "/", "/", False),
+    ],
+)
+def test_the_first_backup_needs_a_disk_in_a_place_for_disks(
+    folder, source, point, is_refused, data, monkeypatch
+):
+    table = f"1 0 8:1 / / rw - ext4 a rw\n2 1 8:2 {source} {point} rw - ext4 b rw"
+    monkeypatch.setattr(destination, "own_mounts", lambda: mounts_in(table))
+    assert not destination.missing_mounts(Path(folder), data, is_strict=False)
+    if is_refused:
+        with pytest.raises(UsageError, match="is the place for other disks"):
+            check_mount(Path(folder), data, is_strict=True)
+    check_mount(Path(folder), data, is_strict=True, is_forced=is_refused)
+    assert not destination.missing_mounts(Path(folder), data, is_strict=True)
 
 
 @pytest.mark.needs_root

@@ -7,6 +7,7 @@ from threading import Event
 import pytest
 from helpers.real.running_cluster import topology_text
 
+from zmqim.backup import destination
 from zmqim.cli import main
 from zmqim.node.nightly import readiness
 from zmqim.topology.backup_settings import BackupSettings
@@ -25,6 +26,14 @@ def test_before_the_start_it_checks_the_folder_and_the_program(tmp_path, monkeyp
     found = {one["name"]: one["change"] for one in json.loads(capsys.readouterr().out)["checks"]}
     assert "is no folder" in found["backups"]
     assert "apt install restic" in found["restic"]
+
+
+def test_it_names_a_disk_that_is_not_mounted(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(destination, "fstab_points", lambda: [tmp_path / "nas"])
+    (tmp_path / "site.toml").write_text(f'{topology_text()}\n[backup]\nfolder = "{tmp_path}/nas/b"')
+    assert main(["doctor", f"{tmp_path}/site.toml", "--data", f"{tmp_path}/data"]) == 1
+    assert f"nothing is mounted at {tmp_path}/nas, but /etc/fstab" in capsys.readouterr().out
+    assert not (tmp_path / "data").exists()
 
 
 @pytest.mark.needs_restic

@@ -162,8 +162,11 @@ class Steps:
         return self._running.host in ("", self._topology.hosts[0].name)
 
     def _check_mount(self, folder: Path) -> None:
+        is_strict = self._topology.behaviours.backups_need_mounts
         try:
-            check_mount(folder, self._running.folder, is_forced=self._job.is_forced)
+            check_mount(
+                folder, self._running.folder, is_forced=self._job.is_forced, is_strict=is_strict
+            )
         except UsageError as error:
             hint = f"Mount the disk, and restart zmqim. If the disk is gone for good, {_FORCE}"
             raise UsageError(error.what, hint=hint) from None

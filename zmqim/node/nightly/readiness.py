@@ -32,13 +32,14 @@ def check_backups(settings: BackupSettings | None, *, is_service: bool) -> list[
     """Return the checks. Outside the service, restic's variables may be absent."""
     if settings is None:
         return []
-    checks = [_in_time("backups", lambda: _folder(Path(settings.folder)))]
+    checks = [in_time("backups", lambda: _folder(Path(settings.folder)))]
     if settings.restic:
-        checks.append(_in_time("restic", lambda: _restic(is_service=is_service)))
+        checks.append(in_time("restic", lambda: _restic(is_service=is_service)))
     return checks
 
 
-def _in_time(name: str, look: Callable[[], tuple[str, str]]) -> Check:
+def in_time(name: str, look: Callable[[], tuple[str, str]]) -> Check:
+    """Return the check that `look` makes, or a failed check if a disk holds it up."""
     found: list[tuple[str, str]] = []
     if name in _looks:
         _looks[name].join(LOOK_SECONDS_MAX / 10)

@@ -59,7 +59,8 @@ def run_create(arguments: Mapping[str, Any]) -> int:
 
 
 def _create(running: Running, folder: Path, arguments: Mapping[str, Any]) -> int:
-    check_mount(folder, running.folder, is_forced=arguments["--force"])
+    is_strict = running.topology().behaviours.backups_need_mounts
+    check_mount(folder, running.folder, is_forced=arguments["--force"], is_strict=is_strict)
     secrets = _collect(running, arguments)
     here = running.topology().processes(running.host)
     if secrets and secrets.is_all and not any(isinstance(one, Storage) for one in here):
@@ -193,7 +194,8 @@ def run_follow(arguments: Mapping[str, Any]) -> int:
         signal.signal(signal.SIGINT, signal.default_int_handler)
 
     running = running_cluster(arguments["--data"])
-    check_mount(folder, running.folder, is_forced=arguments["--force"])
+    is_strict = running.topology().behaviours.backups_need_mounts
+    check_mount(folder, running.folder, is_forced=arguments["--force"], is_strict=is_strict)
     follower = Follower(lambda: running_cluster(arguments["--data"]), folder, int(every), say)
     if sentence := _sentence_of_disk(folder, running):
         print(sentence, file=sys.stderr, flush=True)
