@@ -10,7 +10,9 @@ The structs are a wire format in JSON: add fields only with a default.
 
 from __future__ import annotations
 
+import tomllib
 from collections.abc import Iterable, Mapping, Sequence
+from hashlib import blake2b
 from typing import Final
 
 import msgspec
@@ -26,6 +28,17 @@ PROPOSALS_MAX: Final = 4
 """Maximum number of proposals per board. When reached: the board forgets the oldest."""
 FRESH_MS: Final = 15_000
 """Age from which the author of a report or a proposal counts as silent."""
+_OWN_KEYS: Final = ("api_key_file", "backup", "data", "metrics")
+"""Keys of a topology that concern only the host that reads them."""
+
+
+def file_digest(topology: Topology) -> str:
+    """Return a digest of the settings that all hosts must share, or "" after the first `zmqim
+    apply`. It covers the values as written, so that all releases agree on it."""
+    if topology.layout is not None:
+        return ""  # The cluster gives each host the same text.
+    shared = {key: one for key, one in tomllib.loads(topology.text).items() if key not in _OWN_KEYS}
+    return blake2b(msgspec.json.encode(shared, order="sorted"), digest_size=8).hexdigest()
 
 
 class HostReport(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -49,6 +62,8 @@ class HostReport(msgspec.Struct, frozen=True, omit_defaults=True):
     """The number of the last one that has failed."""
     defaults: str = ""
     """The topology's `defaults`. Before the first `zmqim apply`, each host reads its own file."""
+    file: str = ""
+    """The `file_digest` of that file. Empty for a host of 0.7."""
 
 
 class Post(msgspec.Struct, frozen=True, omit_defaults=True):

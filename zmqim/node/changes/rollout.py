@@ -26,7 +26,7 @@ from typing import Final, NamedTuple
 
 from zmqim.bus.messages import Role
 from zmqim.ids import NodeName
-from zmqim.node.changes.board import HostReport
+from zmqim.node.changes.board import HostReport, file_digest
 from zmqim.node.changes.process_changes import host_changes
 from zmqim.node.changes.replacements import Replace, Replacements
 from zmqim.node.changes.turns import Turns, change_of
@@ -104,6 +104,7 @@ class Rollout:
         self.awaited: Sequence[NodeName] = ()
         """The storages that are down, and for which a restart waits."""
         self._topology = topology
+        self._file = file_digest(topology)
         self._host = host
         self._replacements = Replacements(host)
         self._settled_at = 0
@@ -166,6 +167,7 @@ class Rollout:
             tries=self._tries,
             failed_try=self._failed_try,
             defaults=self._topology.defaults,
+            file=self._file if self._topology.layout is None else "",
         )
 
     def unproven(self, now: int) -> list[NodeName]:

@@ -9,17 +9,21 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import Any, Final
 
-from zmqim.node.changes.board import View
+from zmqim.node.changes.board import View, file_digest
 from zmqim.topology import Topology
 
 TOPOLOGY_VERSION: Final = "topology_version"
 """The key in a process's status with the newest version that the process has learned."""
+_SAME_FILE: Final = (
+    "Give all hosts the same topology file, and restart the hosts whose file has changed with"
+    " `zmqim down` and `zmqim up`."
+)
 
 
 def topology_problems(
     taken: Topology, here: str, answers: Mapping[str, Mapping[str, Any]], board: View | None
 ) -> list[str]:
-    """Return a sentence for each host that is behind or has other defaults. `taken` is the topology
+    """Return a sentence for each host that is behind or has another file. `taken` is the topology
     of this host's supervisor, and `answers` are those of its processes."""
     reports = {
         host: entry.report
@@ -37,13 +41,22 @@ def topology_problems(
         for host, version in sorted(versions.items())
         if version < present
     ]
-    return behind + [
-        f"Host {host} has {_named(report.defaults)}, but this host has {_named(taken.defaults)}, so"
-        " they treat messages differently. Give all hosts the same topology file, and restart the"
-        " hosts whose file has changed with `zmqim down` and `zmqim up`."
+    peers = {
+        host: report
         for host, report in sorted(reports.items())
-        if host != here and report.version == taken.version and report.defaults != taken.defaults
+        if host != here and report.version == taken.version
+    }
+    own = file_digest(taken) if peers else ""
+    differences = [
+        f"Host {host} has {_named(report.defaults)}, but this host has {_named(taken.defaults)}, so"
+        " they treat messages differently."
+        if report.defaults != taken.defaults
+        else f"Host {host} has started with other settings than this host: compare their"
+        " <data>/run/topology.toml."
+        for host, report in peers.items()
+        if report.defaults != taken.defaults or (own and report.file not in ("", own))
     ]
+    return behind + [f"{one} {_SAME_FILE}" for one in differences]
 
 
 def _named(defaults: str) -> str:
