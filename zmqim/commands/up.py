@@ -22,6 +22,7 @@ import os
 import shutil
 import sys
 import time
+import tomllib
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from collections.abc import Set as AbstractSet
@@ -125,8 +126,12 @@ def run(arguments: Mapping[str, str | None]) -> int:
             "For the topology in this folder, run `zmqim up topology.toml`.",
             file=sys.stderr,
         )
-    path = find(given) if given else shipped(QUICKSTART)
-    wanted = load(path, key_needed=False)
+    try:
+        path = find(given) if given else shipped(QUICKSTART)
+        wanted = load(path, key_needed=False)
+    except ZmqimError:
+        _tell_faulty_file(arguments)
+        raise
     raise_soft_limits()
     data = DataFolder(arguments["--data"] or wanted.data_folder)
     is_taken = data.locked()
@@ -265,6 +270,29 @@ def _supervise(
     if code != EXIT_OK:
         _tell_refusal(topology, host, data, is_data_lost=False)
     return code
+
+
+def _tell_faulty_file(arguments: Mapping[str, str | None]) -> None:
+    """Send the alert about a topology file that cannot be read. The topology of the last start
+    names the receiver."""
+    with suppress(ZmqimError):
+        data = DataFolder(arguments["--data"] or _data_folder_in(arguments["TOPOLOGY"] or ""))
+        last = load(data.topology, key_needed=False)
+        if not data.locked():
+            _tell_refusal(last, arguments["--host"] or "", data, is_data_lost=False)
+
+
+def _data_folder_in(file: str) -> str:
+    """Return the data folder of a faulty topology file, whose line for it may still be whole."""
+    with suppress(OSError, ValueError):
+        table = ""
+        for line in Path(file).read_text(encoding="utf-8-sig", errors="replace").splitlines():
+            if line.lstrip().startswith("["):
+                table = line
+                continue
+            with suppress(tomllib.TOMLDecodeError, KeyError, TypeError):
+                return str(tomllib.loads(f"{table}\n{line}")["data"]["folder"])
+    return DATA_FOLDER_DEFAULT
 
 
 def _tell_refusal(topology: Topology, host: str, data: DataFolder, *, is_data_lost: bool) -> None:

@@ -68,7 +68,7 @@ restic = true              # RESTIC_REPOSITORY and RESTIC_PASSWORD name the repo
 _ALERTS: Final = """\
 [alerts]                   # tells a person of problems: docs/operate/monitor.md
 format = "{format}"
-url_env = "ALERT_URL"
+url_env = "ALERT_URL"      # url_file and heartbeat_file can change without a restart
 heartbeat_env = "HEARTBEAT_URL"
 """
 

@@ -4,8 +4,8 @@ A problem must last for its delay, and no cause may explain it. Then it gets the
 each day "lasts", and at last "ended". No queue holds messages: each turn compares the problems with
 the records of what the receiver has taken. So a failed message is simply due again.
 
-A host tells its own problems alone. For those of the cluster, the hosts share their sightings and
-records on the boards of the routers, and take turns:
+A host tells its own problems alone. For those of the cluster, and those that all hosts often have
+at once, the hosts share their sightings and records on the boards of the routers, and take turns:
 
 1. A host with a due message posts a claim, and reads the board in the same question.
 2. It sends only if the board has no other claim. Of two claims, the later host's name gives way.
@@ -152,7 +152,7 @@ class Alerter:
     def notice(self, now: int, wall_ms: int) -> Notice:
         """Return this host's post for the boards. Give their answer to `hear`."""
         self._is_claiming = self._wants_turn(now, wall_ms)
-        shared = {name: one for name, one in self._records.items() if KINDS[name].is_of_cluster}
+        shared = {name: one for name, one in self._records.items() if KINDS[name].is_shared}
         # This host may stay silent about CUT_OFF, so it must not explain what the others see.
         sightings = [one for one in self._look.sightings if one.name != CUT_OFF.name]
         return Notice(self.here, _capped(sightings), shared, self._is_claiming)
@@ -178,9 +178,9 @@ class Alerter:
         due = list(self._due(now, wall_ms))
         if not self.here:
             return due
-        own = [one for one in due if not one.kind.is_of_cluster]
+        own = [one for one in due if not one.kind.is_shared]
         # One message a turn, so that the claim cannot expire while this host sends.
-        shared = [one for one in due if one.kind.is_of_cluster][:1]
+        shared = [one for one in due if one.kind.is_shared][:1]
         return shared + own if self._has_turn(now) else own
 
     def refusal(self, wall_ms: int, kind: Kind) -> Message | None:
@@ -243,12 +243,18 @@ class Alerter:
             return not self._look.serves
         if kind.is_of_cluster and not self._look.has_majority:
             return True
+        is_common = kind.is_common and bool(self.here)
+        if is_common and not (self._look.has_majority and self._has_board):
+            return True
         subjects = self._records[kind.name].subjects
         total = {cause.name for cause in kind.causes if not cause.is_partial}
         for one in sightings:
             if one.name == kind.name and self._is_mine(one):
                 return True
-            if one.name in total and (KINDS[one.name].is_of_cluster or one.host == self.here):
+            is_near = one.host in subjects if is_common else one.host == self.here
+            if one.name in total and (KINDS[one.name].is_of_cluster or is_near):
+                return True
+            if is_common and is_near and one.name in (HOST_DOWN.name, PROCESS_DOWN.name):
                 return True
             if one.name == PROCESS_DOWN.name and one.subject in subjects:
                 return True
@@ -257,7 +263,7 @@ class Alerter:
         return False
 
     def _is_mine(self, sighting: Sighting) -> bool:
-        return KINDS[sighting.name].is_of_cluster or sighting.host == self.here
+        return KINDS[sighting.name].is_shared or sighting.host == self.here
 
     def _find_untold(self, now: int) -> None:
         present: dict[str, set[str]] = {}
@@ -271,11 +277,12 @@ class Alerter:
         self._untold = {
             name: subjects
             for name, subjects in self._untold.items()
-            if not (self.here and (KINDS[name].is_of_cluster or name == CUT_OFF.name))
+            if not (self.here and (KINDS[name].is_shared or name == CUT_OFF.name))
         }
         for name, subjects in ripe.items():
             told = self._records[name].subjects if self._is_open(KINDS[name]) else None
-            if told is None or (KINDS[name].tells_each and not subjects <= {"", *told}):
+            tells_each = KINDS[name].tells_each or (KINDS[name].is_common and bool(self.here))
+            if told is None or (tells_each and not subjects <= {"", *told}):
                 named = (*(told or ()), *sorted(present[name].difference(("", *(told or ())))))
                 if named[:SUBJECTS_MAX] != told:
                     self._untold[name] = named[:SUBJECTS_MAX]
@@ -299,7 +306,8 @@ class Alerter:
     def _due(self, now: int, wall_ms: int) -> Iterator[Message]:
         for kind in KINDS.values() if self.can_send and self._began is not None else ():
             is_waiting = now < self._retries.get(kind.name, (0, now))[1]
-            may_speak = self._look.has_majority or not kind.is_of_cluster
+            needs_majority = kind.is_shared if self.here else kind.is_of_cluster
+            may_speak = self._look.has_majority or not needs_majority
             if may_speak and not is_waiting and (message := self._message(now, wall_ms, kind)):
                 yield message
 
@@ -348,7 +356,7 @@ class Alerter:
 
     def _wants_turn(self, now: int, wall_ms: int) -> bool:
         gives_way = any(other.claims and other.host < self.here for other in self._others)
-        return not gives_way and any(one.kind.is_of_cluster for one in self._due(now, wall_ms))
+        return not gives_way and any(one.kind.is_shared for one in self._due(now, wall_ms))
 
     def _has_turn(self, now: int) -> bool:
         # After a change of the way, the hosts need a minute to agree on it.

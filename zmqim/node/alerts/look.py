@@ -65,7 +65,7 @@ def _sightings(
             continue
         for subject in alert["subjects"] or ("",):
             host = subject if kind is HOST_DOWN else places.get(subject, here)
-            sightings.add(Sighting(kind.name, subject, host))
+            sightings.add(Sighting(kind.name, host if here and kind.is_common else subject, host))
     return frozenset(sightings)
 
 

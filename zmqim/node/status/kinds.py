@@ -28,6 +28,7 @@ DISK_FILLING: Final = Kind(
     "The disk of the data is filling up.",
     _ROOM,
     minutes=2,
+    is_common=True,
     causes=(DISK_FULL,),
     fails_check=always,
     begins="the disk is filling up",
@@ -36,6 +37,7 @@ BACKUP_DISK_FILLING: Final = Kind(
     "backup_disk_filling",
     "The disk of the backups is filling up.",
     "Make room on that disk, or lower `keep` in [backup].",
+    is_common=True,
     causes=(DISK_FULL,),
     is_partial=True,  # Backups can fit on such a disk for months, and fail for other reasons.
 )
@@ -44,6 +46,7 @@ DISK_SLOW: Final = Kind(
     "A disk is slow, and messages wait for it.",
     "Find out what keeps the disk busy: docs/operate/damage.md#a-slow-disk",
     minutes=3,
+    is_common=True,
     causes=(DISK_FULL,),
     is_partial=True,
     fails_check=always,
@@ -122,6 +125,7 @@ OVERLOADED: Final = Kind(
     "A process is overloaded.",
     "Look at `zmqim top`, and at the other programs of this machine.",
     minutes=3,
+    is_common=True,
     causes=(DISK_SLOW,),
     is_partial=True,
     fails_check=always,
@@ -131,6 +135,7 @@ MEMORY_HIGH: Final = Kind(
     "A process takes far more memory than it should.",
     "If `zmqim top` shows no backlog, run `zmqim restart NAME`.",
     minutes=3,
+    is_common=True,
     fails_check=always,
 )
 _OUTAGES: Final = (DISK_FULL, CUT_OFF, HOST_DOWN, PROCESS_DOWN, PROCESS_DYING)
@@ -215,6 +220,7 @@ CERTIFICATE_EXPIRING: Final = Kind(
     "certificate_expiring",
     "The certificate of a listener expires soon, or clients refuse it.",
     "`zmqim status` names it. Renew it: docs/operate/secure.md#certificates",
+    is_common=True,
     fails_check=always,
     begins="the certificate of ",
 )
@@ -239,6 +245,7 @@ CLIENTS_TURNED_AWAY: Final = Kind(
     "A gateway turns clients away.",
     "`zmqim status` names the limit. Raise it, or add a gateway.",
     minutes=2,
+    is_common=True,
     causes=(*_FAILURES, OVERLOADED),
     fails_check=always,
     begins=r"all \S+ client connections|(new clients|HTTP callers) were turned|messages or calls",
@@ -264,6 +271,7 @@ DEAD_LETTERS: Final = Kind(
     "dead_letters",
     "The application has refused events of a webhook for good.",
     "`zmqim webhooks list` shows why. Then replay or drop them.",
+    is_common=True,
     fails_check=always,
     begins=r"webhook \S+: [\d,]+ events? (is a|are) dead letter",
 )
@@ -309,6 +317,7 @@ SECRET_UNUSABLE: Final = Kind(
     "secret_unusable",
     "The file of a secret cannot be used. The gateway serves, but cannot restart.",
     "`zmqim status` names the file. Repair it.",
+    is_common=True,
     fails_check=always,
     begins=".* The old secret stays in use",
 )
@@ -317,6 +326,7 @@ OTHER_PROBLEM: Final = Kind(
     "A process reports a problem.",
     _STATUS,
     minutes=3,
+    is_common=True,
     causes=_FAILURES,
     fails_check=always,
 )
@@ -327,6 +337,7 @@ BACKUP_FAILED: Final = Kind(
     "backup_failed",
     "The last backup has failed.",
     _BACKUP,
+    is_common=True,
     causes=(*_FAILURES, BACKUP_DISK_FILLING),
     aftermath_minutes=35,
 )
@@ -334,6 +345,7 @@ BACKUP_NOT_SENT: Final = Kind(
     "backup_not_sent",
     "The last backup has not reached the repository of restic.",
     _BACKUP,
+    is_common=True,
     causes=(DISK_FULL, BACKUP_DISK_FILLING, BACKUP_FAILED),
     aftermath_minutes=20,
 )
@@ -341,12 +353,14 @@ BACKUP_LACKS_SITE_FILES: Final = Kind(
     "backup_lacks_site_files",
     "The backups have the messages, but lack some of the site's own files.",
     "`zmqim status` names them. Let the service read them, or change `site_files` in [backup].",
+    is_common=True,
 )
 _NO_BACKUP: Final = (*BACKUP_NOT_SENT.causes, BACKUP_NOT_SENT)
 BACKUP_NOT_REMOVED: Final = Kind(
     "backup_not_removed",
     "Old backups or snapshots cannot be removed, so they take more and more room.",
     _BACKUP,
+    is_common=True,
     causes=_NO_BACKUP,
     aftermath_minutes=65,
 )
@@ -355,6 +369,7 @@ BACKUP_CHECK_FAILED: Final = Kind(
     "backup_check_failed",
     "The weekly check of restic's repository has failed.",
     _DRILL,
+    is_common=True,
     causes=_NO_BACKUP,
     aftermath_minutes=370,
 )
@@ -362,6 +377,7 @@ BACKUP_DRILL_FAILED: Final = Kind(
     "backup_drill_failed",
     "The monthly trial restore has failed, so the backups may not bring the chat back.",
     _DRILL,
+    is_common=True,
     causes=(*_NO_BACKUP, BACKUP_CHECK_FAILED),
     aftermath_minutes=370,
 )
@@ -369,6 +385,7 @@ BACKUP_DRILL_NO_ROOM: Final = Kind(
     "backup_drill_no_room",
     "The disk of the backups has no room for the monthly trial restore.",
     "Make room on that disk, or lower `keep` in [backup]. Then run `zmqim backup run --drill`.",
+    is_common=True,
     causes=_NO_BACKUP,
     aftermath_minutes=370,
 )
@@ -376,6 +393,7 @@ BACKUP_OLD: Final = Kind(
     "backup_old",
     "This host has made or sent no whole backup for more than a night.",
     _BACKUP,
+    is_common=True,
     causes=(*BACKUP_FAILED.causes, BACKUP_FAILED, BACKUP_NOT_SENT),
     aftermath_minutes=65,
 )
@@ -383,6 +401,7 @@ BACKUP_MISSING: Final = Kind(
     "backup_missing",
     "This host has never made a backup.",
     "Add [backup] to the topology: docs/operate/backup.md",
+    is_common=True,
     causes=BACKUP_OLD.causes,
     aftermath_minutes=65,
 )
@@ -390,7 +409,8 @@ BACKUP_ON_DATA_DISK: Final = Kind(
     "backup_on_data_disk",
     "The backups are on the disk of the data, so one broken disk loses both.",
     "Use another disk, or a repository of restic elsewhere: docs/operate/backup.md",
-    minutes=4,
+    minutes=3,
+    is_common=True,
     causes=BACKUP_OLD.causes,
     fails_check=never,
 )

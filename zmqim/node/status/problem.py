@@ -45,6 +45,9 @@ class Kind:
     needs up to 2 minutes more if its sender fails, and a message must come within 5."""
     is_of_cluster: bool = False
     """True if several hosts see the problem, and only one of them must tell it."""
+    is_common: bool = False
+    """True if a host has this problem by itself, but one cause often gives it to all hosts. Then
+    one message names them all."""
     causes: tuple[Kind, ...] = ()
     """The kinds that can cause this one. While one of them lasts, this one sends no message."""
     aftermath_minutes: int = 3
@@ -58,6 +61,11 @@ class Kind:
     """Tells whether `status` shows a problem or only a note. Both send alerts."""
     begins: str = ""
     """A pattern for the start of the sentences with which a process reports this kind."""
+
+    @property
+    def is_shared(self) -> bool:
+        """True if the hosts agree on one sender for this kind."""
+        return self.is_of_cluster or self.is_common
 
 
 class Problem(NamedTuple):

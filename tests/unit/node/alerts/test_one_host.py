@@ -55,7 +55,7 @@ def test_each_lasting_problem_is_told_within_five_minutes_and_so_is_its_end(host
 
 
 def test_a_problem_of_the_cluster_leaves_time_for_a_second_sender():
-    assert max(kind.minutes for kind in KINDS.values() if kind.is_of_cluster) <= 3
+    assert max(kind.minutes for kind in KINDS.values() if kind.is_shared) <= 3
 
 
 def test_a_short_problem_is_not_told(host):

@@ -5,6 +5,7 @@ from contextlib import closing
 
 import pytest
 from helpers.real.alert_receiver import AlertReceiver
+from helpers.real.running_cluster import topology_text
 
 from zmqim.cli import main
 from zmqim.node.alerts.records import State
@@ -42,3 +43,22 @@ def test_a_host_tells_of_its_refused_start_only_if_no_other_host_would(
             StateFile(load(path, key_needed=False), DataFolder(data)).save(State())
             assert (main(up), receiver.heard()) == (2, [])
         assert (main(up), main(up), receiver.heard()) == (2, 2, [f"{problem} began"])
+
+
+@pytest.mark.parametrize("fault", ["[[gateway", "replcas = 3", None])
+def test_a_faulty_or_missing_file_is_told_to_the_receiver_of_the_last_start(
+    fault, tmp_path, monkeypatch
+):
+    monkeypatch.setenv("ZMQIM_WITNESS", str(tmp_path / "had-data"))
+    path, data = tmp_path / "topology.toml", DataFolder(tmp_path / "data")
+    text = f'{topology_text()}\n[alerts]\nformat = "json"\nurl_env = "URL"\n'
+    text += f'[data]\nfolder = "{data.path}"\n'
+    data.create()
+    data.topology.write_text(text)
+    StateFile(load(data.topology, key_needed=False), data).save(State())
+    if fault:
+        path.write_text(f"{fault}\n{text}")
+    up = ["up", str(path), *([] if fault else ["--data", str(data.path)])]
+    with closing(AlertReceiver()) as receiver:
+        monkeypatch.setenv("URL", receiver.url)
+        assert (main(up), main(up), receiver.heard()) == (2, 2, ["start_failed began"])

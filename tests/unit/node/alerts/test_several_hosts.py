@@ -58,6 +58,7 @@ class Cluster:
         self.cores, self.steps, self.due, self.boards = {}, {}, {}, {}
         self.states = dict.fromkeys(HOSTS, State())
         self.cut_off, self.mute, self.reporters = set(), set(), set()
+        self.report, self.subjects = "webhook im: it fails", ()
         self.dies_with_the_turn, self.dead = False, ""
         for host in HOSTS:
             self.start(host)
@@ -95,7 +96,7 @@ class Cluster:
         skew = self.random.randrange(10 * 24 * 60 * MINUTE)
         while True:
             began = self.now
-            reports = ("webhook im: it fails",) if host in self.reporters else ()
+            reports = (self.report,) if host in self.reporters else ()
             core.see(self.now, look_from(host, self.reached(host), reports))
             yield from self.ask_boards(host, skew)
             if core.has_changed_claim(self.now, self.now + skew):
@@ -110,6 +111,7 @@ class Cluster:
                     core.failed(self.now, self.now + skew, message)
                 else:
                     self.heard.append(f"{message.kind.name} {message.stage}")
+                    self.subjects = message.subjects
                     core.sent(self.now + skew, message)
             if messages:
                 yield from self.ask_boards(host, skew)
@@ -178,7 +180,27 @@ def the_only_board_dies(cluster):
     the_first_host_dies_between_the_messages(cluster)
 
 
+def all_hosts_have_their_own_problem(cluster):
+    cluster.report, cluster.reporters = "the certificate of ws has expired", set(HOSTS)
+    assert (cluster.run(5), cluster.subjects) == (["certificate_expiring began"], HOSTS)
+    cluster.reporters = {"c"}
+    cluster.kill("c")
+    assert cluster.run(5) == HOST[:1]
+    cluster.reporters = set()
+    cluster.start("c")
+    assert sorted(cluster.run(6)) == ["certificate_expiring ended", HOST[1]]
+
+
+def a_further_host_gets_the_problem(cluster):
+    cluster.report, cluster.reporters = "the certificate of ws has expired", {"c"}
+    assert (cluster.run(5), cluster.subjects) == (["certificate_expiring began"], ("c",))
+    cluster.reporters = {"b", "c"}
+    assert (cluster.run(5), cluster.subjects) == (["certificate_expiring lasts"], ("c", "b"))
+
+
 FAULTS = (
+    all_hosts_have_their_own_problem,
+    a_further_host_gets_the_problem,
     all_see_a_problem,
     the_sender_dies_with_its_turn,
     the_first_host_dies_between_the_messages,
@@ -236,6 +258,7 @@ class SpeaksWithoutMajority(Alerter):
     ("mistake", "fault"),
     [
         (IgnoresClaims, all_see_a_problem),
+        (IgnoresClaims, all_hosts_have_their_own_problem),
         (ForgetsRecords, all_see_a_problem),
         (BelievesOldClaims, the_sender_dies_with_its_turn),
         (SpeaksWithoutMajority, a_host_is_cut_off),

@@ -74,8 +74,12 @@ def test_a_disk_is_reported_once_whoever_measures_it(tmp_path):
 
 def test_the_manual_has_each_name_with_its_delay():
     page = (ROOT / "docs/operate/monitor.md").read_text()
-    rows = re.findall(r"(?m)^\| `(\w+)` \| (\d) \| (host|cluster) \|", page)
+    rows = re.findall(r"(?m)^\| `(\w+)` \| (\d) \| (hosts?|cluster) \|", page)
     assert sorted(rows) == sorted(
-        (name, str(kind.minutes), "cluster" if kind.is_of_cluster else "host")
+        (
+            name,
+            str(kind.minutes),
+            "cluster" if kind.is_of_cluster else "hosts" if kind.is_common else "host",
+        )
         for name, kind in KINDS.items()
     )
