@@ -406,6 +406,7 @@ def main() -> None:
         data, topology = folder / "data", folder / "topology.toml"
         topology.write_text(topology_text(application.port, given.storages))
         environment = {"PATH": "/usr/bin:/bin", "IM_SECRET": "any secret of the webhook"}
+        environment["XDG_STATE_HOME"] = place  # The witness goes away with the folder.
         up = subprocess.Popen(
             [given.zmqim, "up", str(topology), "--data", str(data)], env=environment
         )

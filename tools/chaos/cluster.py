@@ -342,6 +342,7 @@ class Cluster:
 
     def _host(self, name: str, clock_host: str) -> Host:
         environment = {**os.environ, "ZMQIM_API_KEY": self.api_key}
+        environment["XDG_STATE_HOME"] = str(self.folder / "state")  # It gets the witnesses.
         if self.net:
             environment["ZMQIM_BUS_KEY"] = self.api_key
         if name == clock_host:
