@@ -1,12 +1,14 @@
 """Check whether the processes of this host answer. Service managers run this every few seconds.
 
 Usage:
-  zmqim probe [--ready] [--data DIR]
+  zmqim probe [--ready] [--caught-up] [--data DIR]
 
 Options:
-  --ready     Also check that each process of this host serves, and each gateway as /readyz does.
-  --data DIR  The data folder of the cluster [default: zmqim-data].
-  -h --help   Show this.
+  --ready      Also check that each process of this host serves, and each gateway as /readyz does.
+  --caught-up  Like --ready, but also fail until the storages of this host have caught up after
+               their start. This does not fail if no other host could serve the clients instead.
+  --data DIR   The data folder of the cluster [default: zmqim-data].
+  -h --help    Show this.
 
 The exit code is 0 if all is well, and 1 if a process hangs, or with --ready if a process does not
 serve. It is 3 if no cluster runs on the data folder, and 7 if `zmqim up` itself hangs. For problems
@@ -16,6 +18,7 @@ of the whole cluster see `zmqim status --check`.
 from __future__ import annotations
 
 from collections.abc import Mapping
+from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -26,6 +29,8 @@ from zmqim.node.control import SUPERVISOR, ask
 from zmqim.system.paths import absolute_path
 
 READY = "ready"
+CAUGHT_UP = "caught_up"
+"""The file in `run/` that names the last processes whose storages have caught up."""
 
 
 def run(arguments: Mapping[str, Any]) -> int:
@@ -39,15 +44,47 @@ def run(arguments: Mapping[str, Any]) -> int:
         DataFolder(folder.parent).check_access(NotRunning)
         raise NotRunning(f"No cluster runs on {str(folder.parent)!r}.") from None
     assert isinstance(processes, dict)
+    needs_ready = arguments["--ready"] or arguments["--caught-up"]
     for name, process in processes.items():
         if process["condition"] == READY:
             why = _why_not_ready(folder, name)
-            if why and arguments["--ready"]:
+            if why and needs_ready:
                 raise ZmqimError(f"{name} is not ready: {why}.")
-        elif arguments["--ready"]:
+        elif needs_ready:
             why = process["error"] or process.get("end", "")
             raise ZmqimError(f"{name} is {process['condition']}. {why}".strip())
+    if arguments["--caught-up"]:
+        _check_caught_up(folder, processes)
     return EXIT_OK
+
+
+def _check_caught_up(folder: Path, processes: Mapping[str, Any]) -> None:
+    """Raise ZmqimError while this host catches up for the first time since its processes started.
+    A later lag does not count: under load, it would take the hosts from the clients in turn."""
+    starts = " ".join(_start_of(one["pid"]) for one in processes.values()).encode()
+    with suppress(OSError):
+        if (folder / CAUGHT_UP).read_bytes() == starts:
+            return
+    from zmqim.node.cluster import ask_all, running_cluster
+    from zmqim.node.status.catching_up import has_stand_in, hosts_behind
+
+    cluster = running_cluster(folder.parent)
+    found, topology = ask_all(cluster), cluster.topology()
+    behind = hosts_behind(topology, found)
+    if cluster.host not in behind:
+        with suppress(OSError):  # On a full disk, each probe asks again.
+            (folder / CAUGHT_UP).write_bytes(starts)
+    elif has_stand_in(topology, found, behind):
+        raise ZmqimError(f"{cluster.host} is catching up.", hint="`zmqim status` shows how far.")
+
+
+def _start_of(pid: int) -> str:
+    """Return the pid with its time of start, because each new container has the same pids."""
+    try:
+        fields = Path(f"/proc/{pid}/stat").read_bytes().rpartition(b")")[2].split()
+    except OSError:
+        return str(pid)
+    return f"{pid}@{int(fields[19])}"
 
 
 def _why_not_ready(folder: Path, name: str) -> str:

@@ -352,11 +352,16 @@ def _sysctls(low_ports: bool) -> str:
 def _readiness(topology: Topology) -> str:
     """Return the readiness probe.
 
-    With several pods, a pod with a failed process gets no clients, and an update stops there. A
-    single pod must get clients as long as its first gateway works.
+    With several pods, a pod that has a failed process or catches up gets no clients, and the
+    disruption budget keeps the other pods. A single pod must get clients as long as its first
+    gateway works.
     """
     listeners = outer_listeners(topology, topology.hosts[0].name)
-    if len(topology.hosts) > 1 or not listeners:
+    if len(topology.hosts) > 1:
+        # Fallback for 0.7: its image does not know --caught-up, and ends with exit code 2.
+        script = "zmqim probe --caught-up || { [ $? = 2 ] && zmqim probe --ready; }"
+        check = f'exec: {{command: [sh, -c, "{script}"]}}'
+    elif not listeners:
         check = "exec: {command: [zmqim, probe, --ready]}"
     else:
         check = f"tcpSocket: {{port: {listeners[0].port}}}"

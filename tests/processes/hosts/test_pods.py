@@ -7,6 +7,7 @@ Each pod is a network namespace. The pods ask a DNS server, with the search list
 from __future__ import annotations
 
 import ctypes
+import json
 import os
 import shutil
 import signal
@@ -139,7 +140,7 @@ class Pods:
             output = partial(self.output, pod)
             wait_for(lambda output=output: "Serving" in output(), 90, output)
             wait_for(
-                lambda pod=pod: self.run(pod, "probe", "--ready").returncode == 0,
+                lambda pod=pod: self.run(pod, "probe", "--caught-up").returncode == 0,
                 90,
                 output,
             )
@@ -187,6 +188,8 @@ def test_a_pod_may_come_back_with_another_address(pods: Pods) -> None:
     wait_for(lambda: "for the DNS" in pods.output(moved), 60, "the pod finds its stale record")
     pods.publish()
     pods.wait_ready([moved])
+    found = json.loads(pods.run(PODS[0], "status", "--json").stdout)
+    assert all(one["fully_replicated"] for one in found["partitions"]), found["problems"]
     pods.wait_whole(PODS[2])
     pods.send(moved)
 

@@ -20,7 +20,7 @@ reached: `zmqim status` says that it is catching up."""
 
 META = "meta"
 """The id of the meta group, which `status` shows like a partition."""
-_STORING = ("leader", "replicating")
+STORING = ("leader", "replicating")
 """States of a voter that stores the entries of its leader."""
 
 
@@ -109,7 +109,7 @@ class Partition:
             return None if self.leader or self.source is Source.NOBODY else False
         assert self.wanted is not None, "a leader knows it"
         return len(self.voters) >= self.wanted and all(
-            voter.state in _STORING and not voter.is_behind and voter.name not in self.damaged
+            voter.state in STORING and not voter.is_behind and voter.name not in self.damaged
             for voter in self.voters
         )
 

@@ -1,0 +1,85 @@
+"""A pod that catches up holds up a drain, and never takes the last gateway from the clients."""
+
+import json
+import subprocess
+from types import SimpleNamespace
+
+import pytest
+import yaml
+
+from zmqim.cli import main
+from zmqim.commands import probe
+from zmqim.node import cluster
+from zmqim.node.status.partitions import Partition, Replica, Source
+from zmqim.render.kubernetes import files_for_kubernetes
+from zmqim.topology import read_learned, shipped
+
+TOPOLOGY = read_learned(shipped("three-hosts.toml").read_text())
+FIRST, SECOND, THIRD = (one.name for one in TOPOLOGY.storages)
+WHOLE = [Replica(SECOND, "leader", 0), Replica(THIRD, "replicating", 0)]
+LATE = Replica(FIRST, "replicating", 5_000)
+
+
+def led(*voters, learners=()):
+    return Partition(0, Source.LEADER, SECOND, 1, voters, learners, wanted=3, serving=True)
+
+
+@pytest.fixture
+def is_ready(tmp_path, monkeypatch):
+    """Run the probe on the first host, whose cluster has these partitions."""
+    (tmp_path / "run").mkdir()
+    host = TOPOLOGY.hosts[0].name
+
+    def run(*partitions, down=(), pid=1):
+        rows = [
+            {"name": one.name, "state": "down" if one.role.name in down else "alive"}
+            for one in TOPOLOGY.processes()
+        ]
+        found = {"host": host, "processes": rows, "partitions": [p.to_json() for p in partitions]}
+        answer = {"processes": {FIRST: {"condition": "ready", "pid": pid}}}
+        running = SimpleNamespace(host=host, topology=lambda: TOPOLOGY)
+        monkeypatch.setattr(probe, "ask", lambda *_: answer)
+        monkeypatch.setattr(cluster, "running_cluster", lambda _: running)
+        monkeypatch.setattr(cluster, "ask_all", lambda _: json.loads(json.dumps(found)))
+        return main(["probe", "--caught-up", "--data", str(tmp_path)]) == 0
+
+    return run
+
+
+@pytest.mark.parametrize(
+    "partition",
+    [
+        led(*WHOLE, LATE),
+        led(*WHOLE, Replica(FIRST, "probing", 0)),
+        led(*WHOLE, Replica(FIRST, "replicating", 0, segments_lacking=1)),
+        led(*WHOLE, learners=(Replica(FIRST, "replicating", 0),)),
+        led(*WHOLE),
+    ],
+)
+def test_a_host_waits_for_its_own_replicas(partition, is_ready):
+    assert not is_ready(partition)
+
+
+def test_a_host_does_not_wait_for_the_replicas_of_another(is_ready):
+    assert is_ready(led(WHOLE[0], Replica(FIRST, "replicating", 0), Replica(THIRD, "snapshot", 9)))
+
+
+def test_a_lag_counts_only_after_a_start(is_ready):
+    assert is_ready(led(*WHOLE, Replica(FIRST, "replicating", 0)))
+    assert is_ready(led(*WHOLE, LATE))
+    assert not is_ready(led(*WHOLE, LATE), pid=2)
+
+
+def test_a_host_is_ready_while_no_other_could_serve_its_clients(is_ready):
+    assert is_ready(Partition(0, Source.NOBODY, None, None))
+    assert is_ready(led(*WHOLE, LATE), down=["GATEWAY"])
+    assert not is_ready(led(*WHOLE, LATE))
+
+
+@pytest.mark.parametrize(("new", "old", "code"), [(0, 1, 0), (1, 0, 1), (2, 0, 0), (2, 1, 1)])
+def test_the_pods_ask_an_image_of_0_7_only_whether_it_serves(new, old, code):
+    *_, pods = yaml.safe_load_all(files_for_kubernetes(TOPOLOGY, "zmqim:1")["zmqim.yaml"])
+    (container,) = pods["spec"]["template"]["spec"]["containers"]
+    *shell, script = container["readinessProbe"]["exec"]["command"]
+    image = f'zmqim() {{ [ "$2" = --caught-up ] && return {new}; return {old}; }}; '
+    assert subprocess.run([*shell, image + script], check=False).returncode == code

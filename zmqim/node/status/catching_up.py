@@ -1,0 +1,57 @@
+"""Decides whether a host that has just started must still count as not ready.
+
+Kubernetes has one readiness for two purposes: a pod that is not ready holds up `kubectl drain`,
+and it gets no clients. So a host that catches up steps back only while another host can serve its
+clients. At a first start all hosts are behind, and none of them waits for another.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from typing import Any
+
+from zmqim.node.status.partitions import META, STORING, Source
+from zmqim.ring.document import ring_of
+from zmqim.topology import Topology
+
+
+def hosts_behind(topology: Topology, found: Mapping[str, Any]) -> set[str]:
+    """Return the hosts with a replica that its leader does not know to be complete. `found` is the
+    content of `zmqim status --json`."""
+    placement = ring_of(topology).placement
+    behind = set() if found["partitions"] else {one.name for one in topology.storages}
+    for partition in found["partitions"]:
+        voters, learners = partition["voters"], partition["learners"]
+        owners = () if partition["id"] == META else placement[partition["id"]]
+        if partition["known_by"] != Source.LEADER:
+            behind.update(owners, (one["name"] for one in voters))
+            continue
+        behind.update(one["name"] for one in (*voters, *learners) if _lacks_data(one))
+        if len(voters) < partition["replicas_wanted"]:
+            # A storage that has lost its disk is no voter until it has the data again.
+            behind.update({*owners, *(one["name"] for one in learners)} - _names(voters))
+    return {one.host for one in topology.storages if one.name in behind}
+
+
+def has_stand_in(topology: Topology, found: Mapping[str, Any], behind: set[str]) -> bool:
+    """Return True if each kind of client of this host finds a gateway on a host that is not
+    `behind`."""
+    alive = {row["name"] for row in found["processes"] if row["state"] == "alive"}
+    needed, offered = set(), set()
+    for gateway in topology.gateways:
+        kinds = {(one.scheme, one.serves_backends) for one in gateway.listeners if not one.connects}
+        if gateway.host == found["host"]:
+            needed |= kinds
+        elif gateway.name in alive and gateway.host not in behind:
+            offered |= kinds
+    return needed <= offered
+
+
+def _lacks_data(replica: Mapping[str, Any]) -> bool:
+    return bool(
+        replica["state"] not in STORING or replica["catching_up"] or replica["segments_lacking"]
+    )
+
+
+def _names(replicas: list[Mapping[str, Any]]) -> set[str]:
+    return {one["name"] for one in replicas}
