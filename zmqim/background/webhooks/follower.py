@@ -24,7 +24,7 @@ from zmqim.background.log_cursor import BEHIND_THE_LOG, LogCursor, poll_pause_ms
 from zmqim.background.webhooks.delivery import Delivery
 from zmqim.background.webhooks.mutes import MuteReader
 from zmqim.background.webhooks.page_events import events_of, page_with
-from zmqim.background.webhooks.recipients import Unanswered, offline_of
+from zmqim.background.webhooks.recipients import Offline, Unanswered, offline_of
 from zmqim.background.webhooks.retries import Backlog, Retries
 from zmqim.backoff import growing_pause
 from zmqim.chat.queries import FollowQuery
@@ -37,6 +37,7 @@ from zmqim.ring.routers import owner_of
 from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.webhook_settings import (
     ANNOUNCED,
+    GAP,
     MESSAGE_OFFLINE,
     MESSAGE_UPDATED,
     WebhookSettings,
@@ -152,6 +153,9 @@ class WebhookFollower:
                 more = await self._catch_up(cursor)
             if self._has_room(now):
                 more |= await self._read_on(cursor)
+            for partition in list(cursor.backlog.put_off):
+                with suppress(Unanswered):
+                    more |= await self._tell_put_off(cursor, partition)
             settled = cursor.settled
             is_worth_it = (cursor.is_dirty and settled > cursor.stored) or cursor.holds_log(settled)
             if is_worth_it and now - cursor.booked_at >= WEBHOOK_BOOK_MS:
@@ -188,6 +192,35 @@ class WebhookFollower:
         cursor.backlog.channels.advance(catch_up, page.upto)
         return True
 
+    async def _tell_put_off(self, cursor: Cursor, partition: int) -> bool:
+        """Deliver a page of msg.offline for the users of a partition that was silent."""
+        assert self._mutes is not None
+        if self._mutes.is_left_out(partition):
+            return False
+        put_off = cursor.backlog.put_off
+        after, until = put_off[partition]
+        page = await self._read(cursor, after, until)
+        read_at, offline = monotonic(), await self._offline_of(page, partition)
+        if offline.put_off or page.upto <= after:
+            return False
+        events = events_of(self._settings, cursor.partition, page, offline)
+        wanted = (one for one in events if one.name in (MESSAGE_OFFLINE, GAP))
+        await self._retries.post_late(cursor.backlog, after, wanted, read_at)
+        put_off[partition] = page.upto, until
+        if page.upto >= until:
+            del put_off[partition]
+        return True
+
+    async def _offline_of(self, page: FollowedPage, partition: int | None = None) -> Offline:
+        return await offline_of(
+            self._port,
+            page.messages,
+            self._mutes,
+            set(page.narrowed),
+            skips_gone=self._behaviours.offline_skips_hidden,
+            only_partition=partition,
+        )
+
     async def _read(self, cursor: Cursor, after: int, until: int = 0) -> FollowedPage:
         with_changes = MESSAGE_UPDATED in self._settings.events
         with_events = any(event in ANNOUNCED for event in self._settings.events)
@@ -221,10 +254,8 @@ class WebhookFollower:
     async def _tell(self, cursor: Cursor, after: int, page: FollowedPage) -> None:
         read_at, offline = monotonic(), None
         if MESSAGE_OFFLINE in self._settings.events:
-            skips_gone, narrowed = self._behaviours.offline_skips_hidden, set(page.narrowed)
-            offline = await offline_of(
-                self._port, page.messages, self._mutes, narrowed, skips_gone=skips_gone
-            )
+            offline = await self._offline_of(page)
+            cursor.backlog.note_put_off(offline.put_off, after, page.upto)
         if page.lost_upto:
             self._port.count("webhook_gaps")
         events = events_of(self._settings, cursor.partition, page, offline)
@@ -240,7 +271,7 @@ class WebhookFollower:
         """Stop working for a partition that now belongs to another gateway."""
         cursor.upto = -1
         cursor.is_dirty = False
-        if cursor.backlog.cancel() or cursor.backlog.channels:
+        if cursor.backlog.cancel() or cursor.backlog.channels or cursor.backlog.put_off:
             cursor.backlog = Backlog()
         self._followed(cursor.partition)
 

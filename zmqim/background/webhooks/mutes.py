@@ -18,7 +18,7 @@ MUTES_PER_TRIP_MAX: Final = 5_000
 follow in another trip."""
 BLOCKS_WAIT_SECONDS_MAX: Final = 30
 """Maximum time for which a webhook waits for a silent partition that has the blocks of recipients.
-When reached: msg.offline names these users, until the partition answers again."""
+When reached: these users get their msg.offline later, when the partition answers again."""
 _PAUSE_PER_WAIT: Final = 3
 """A partition that gave no answer is left out for this many times the wait. So its timeouts take
 only a quarter of a webhook's time, and a quick refusal costs few mutes."""
@@ -32,10 +32,12 @@ class Unanswered(Exception):
 
 
 class Choices(NamedTuple):
-    """The mutes by channel, and the packed blocks of each user who has some."""
+    """The mutes by channel, and the packed blocks of each user who has some. `put_off` has the
+    partitions whose users count as muted, and need another read later."""
 
     muted: dict[Channel, dict[str, str]]
     blocked: dict[str, bytes]
+    put_off: set[int]
 
 
 class MuteReader:
@@ -43,8 +45,8 @@ class MuteReader:
 
     A user whose partition is silent counts as one without mutes and blocks. Otherwise one partition
     without a leader would stop the events of all other partitions. Blocks are worth the wait
-    for a new leader, so with them `read` first raises `Unanswered`. Without `may_wait`, it reports
-    such users as muted.
+    for a new leader, so with them `read` first raises `Unanswered`, and then puts the users off.
+    Without `may_wait`, it reports such users as muted at once.
     """
 
     def __init__(
@@ -63,12 +65,16 @@ class MuteReader:
     async def read(self, asker: Asker, uids: Mapping[Channel, Sequence[str]]) -> Choices:
         """Return the choices of these users of each channel."""
         wanted = [MuteWanted(uid, *channel) for channel, some in uids.items() for uid in some]
-        found = Choices({channel: {} for channel in uids}, {})
+        found = Choices({channel: {} for channel in uids}, {}, set())
         for first in range(0, len(wanted), MUTES_PER_TRIP_MAX):
             rest = wanted[first : first + MUTES_PER_TRIP_MAX]
             while rest:
                 rest = await self._trip(asker, rest, found)
         return found
+
+    def is_left_out(self, partition: int) -> bool:
+        """Return True if `read` would not ask this silent partition now."""
+        return self._clock() < self._silent_until.get(partition, 0)
 
     async def _trip(
         self, asker: Asker, wanted: list[MuteWanted], found: Choices
@@ -113,11 +119,12 @@ class MuteReader:
     def _take_silence(self, partition: int, wanted: list[MuteWanted], found: Choices) -> None:
         if not self._with_blocked:
             return
-        if not self._may_wait:
-            for one in wanted:
-                found.muted[one.channel_type, one.channel_id][one.uid] = "none"
-        elif self._clock() < self._waits_until[partition]:
-            raise Unanswered
+        if self._may_wait:
+            if self._clock() < self._waits_until[partition]:
+                raise Unanswered
+            found.put_off.add(partition)
+        for one in wanted:
+            found.muted[one.channel_type, one.channel_id][one.uid] = "none"
 
 
 def without_muted(uids: Sequence[str], muted: Muted, payload: bytes) -> list[str]:

@@ -54,6 +54,8 @@ class Offline:
         self._hidden_upto = hidden_upto
         self._choices = choices
         self._gone = gone
+        self.put_off = choices.put_off
+        """The silent partitions, whose users no slice has."""
 
     def slices(self, row: MessageRow) -> Iterator[list[str]]:
         """Yield the offline recipients of a message, without its sender, in groups that fit into
@@ -90,10 +92,11 @@ async def offline_of(
     narrowed: Container[int] = (),
     *,
     skips_gone: bool = False,
+    only_partition: int | None = None,
 ) -> Offline:
     """Return the offline members of these messages' channels. With `mutes`, leave out those who
     have muted them. `narrowed` is as in `FollowedPage`. Raise `Unanswered` if a partition or router
-    does not answer."""
+    does not answer. With `only_partition`, return only its users."""
     asker = Asker(port, port.context.topology.partitions)
     members: dict[_Name, list[str]] = {}
     roots: dict[_Name, set[int]] = {}
@@ -105,7 +108,11 @@ async def offline_of(
         message = decode_send(row.operation)
         name = (message.channel_type, message.channel_id)
         if name not in members:
-            members[name] = await _members(asker, *name)
+            members[name] = [
+                uid
+                for uid in await _members(asker, *name)
+                if only_partition is None or asker.partition_of_user(uid) == only_partition
+            ]
         if root := root_in(message.setting):
             roots.setdefault(name, set()).add(root)
         if row.message_id in narrowed:
@@ -120,7 +127,7 @@ async def offline_of(
         log: await _hidden_upto(asker, log, first, offline[log[:2]])
         for log, first in firsts.items()
     }
-    choices = await mutes.read(asker, offline) if mutes else Choices({}, {})
+    choices = await mutes.read(asker, offline) if mutes else Choices({}, {}, set())
     return Offline(offline, followers, hidden_upto, choices, gone)
 
 

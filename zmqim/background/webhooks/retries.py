@@ -18,6 +18,7 @@ from functools import partial
 from typing import Any, Final
 
 from zmqim.background.webhooks.delivery import WEBHOOK_TRIES_MAX, Aside, Delivery
+from zmqim.background.webhooks.mutes import Unanswered
 from zmqim.background.webhooks.page_events import PageEvent
 from zmqim.background.webhooks.waiting import WaitingChannels
 from zmqim.limits import MB
@@ -45,10 +46,20 @@ class Backlog:
     holding: set[asyncio.Task[None]] = field(default_factory=set)
     aside: dict[asyncio.Task[None], int] = field(default_factory=dict)
     """The tasks that retry events aside, each with the log index before its event."""
+    put_off: dict[int, tuple[int, int]] = field(default_factory=dict)
+    """By a silent partition: its users lack msg.offline after the first log index, and up to the
+    second."""
 
     def settled(self, upto: int) -> int:
         """Return the log index up to which no event needs a retry."""
-        return min([self.channels.settled(upto), *self.aside.values()])
+        put_off = (after for after, _ in self.put_off.values())
+        return min([self.channels.settled(upto), *self.aside.values(), *put_off])
+
+    def note_put_off(self, partitions: Iterable[int], after: int, upto: int) -> None:
+        """Note that the msg.offline of a page has left out the users of these partitions."""
+        for partition in partitions:
+            first, last = self.put_off.get(partition, (after, upto))
+            self.put_off[partition] = min(first, after), max(last, upto)
 
     def cancel(self) -> list[asyncio.Task[None]]:
         """Cancel all retries, and return their tasks."""
@@ -103,6 +114,21 @@ class Retries:
         if failed:
             backlog.channels.hold(_channels_of(failed), after)
             self._split(backlog, after, failed, 1, is_late=is_late)
+
+    async def post_late(
+        self, backlog: Backlog, after: int, events: Iterable[PageEvent[Any]], read_at: float
+    ) -> None:
+        """Do the same as `post` for events that have lost their place in their channel's order.
+        Retry them aside, so that no channel waits for them."""
+        aside = partial(self._retry_aside, backlog, after)
+        for event in events:
+            if 2 * self._aside_count >= WEBHOOK_ASIDE_MAX:
+                raise Unanswered
+            left, _ = await self._delivery.try_once(
+                event.name, event.body(), aside, read_at=read_at
+            )
+            if left:
+                await aside(event.name, event.last(left).body())
 
     async def _try_each(
         self,

@@ -144,6 +144,26 @@ def test_an_event_waits_some_time_for_the_blocks_of_a_silent_partition(returns):
         now[0] += 3_600
 
 
+def test_the_users_of_a_silent_partition_get_a_late_event_that_respects_their_blocks():
+    gateway, now = gateway_with("msg.notify", "msg.offline"), [0]
+    gateway.follower._mutes = MuteReader(lambda: now[0], with_blocked=True)
+    gateway.world.write(route_key_of_user("bob"), Block(1, "bob", ["ada"], True))
+    told(gateway)
+    answering, before = gateway.ask, gateway.place.settled
+    watch_mutes(gateway, fails=True)
+    gateway.world.send(message("ada", "g", "1"))
+    assert told(gateway) == []
+    now[0] += BLOCKS_WAIT_SECONDS_MAX
+    assert [name for name, _ in told(gateway)] == ["msg.notify"]
+    gateway.world.send(message("dan", "g", "2"))
+    assert [name for name, _ in told(gateway)] == ["msg.notify"]
+    assert gateway.place.settled == before, "another gateway would still find these messages"
+
+    gateway.ask = answering
+    assert [body["to_uids"] for _, body in told(gateway)] == [["cid", "dan"], ["ada", "bob", "cid"]]
+    assert gateway.place.settled == gateway.place.upto
+
+
 def test_an_unstored_message_leaves_out_users_whose_blocks_are_unknown():
     gateway = gateway_with("msg.offline")
     watch_mutes(gateway, fails=True)
