@@ -108,12 +108,14 @@ def test_the_answer_after_an_ended_lane_is_not_lost(stage, lane, pause, monkeypa
     bot = Bot(stage)
     bot.add(EventType.CLOSE, "plan", snapshot={"text": "Look it up"})
     assert texts(stage, pause) == (["Look it up"] if pause > 1 else [])
+    assert not any(one.is_quiet for _, one in stage.last)
     if lane == "in the finish":
         bot.add(EventType.FINISH, snapshot={"text": TEXT})
     else:
         bot.add(EventType.DELTA, lane, delta=TEXT)
         bot.add(EventType.CLOSE, lane)
     assert (texts(stage, 5), awaited(stage)) == ([TEXT], 0)
+    assert [one.is_quiet for _, one in stage.last] == [pause > 1]
 
 
 @pytest.mark.parametrize("ahead", ["reader", "writer"])

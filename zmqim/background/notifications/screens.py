@@ -31,6 +31,8 @@ class Shown(NamedTuple):
     was_read: bool = False
     """True for an answer whose message the user had marked as read before its end."""
     is_of_edit: bool = False
+    first_end: int = 0
+    """For an answer: the log index of the end that has rung. A later lane ends it again."""
 
 
 @dataclass(slots=True)

@@ -102,6 +102,13 @@ def is_repeat(run: Run, sequence: int, shown: Shown | None) -> bool:
     return run.is_of_edit or shown.is_of_edit
 
 
+def has_rung(run: Run, sequence: int, shown: Shown | None) -> bool:
+    """Return True if a device shows an earlier lane of this answer, so a new text is enough."""
+    if shown is None or run.end is None or not shown.sequence == sequence == run.last:
+        return False
+    return 0 < shown.first_end < run.end.log_index
+
+
 def tells_read_answer(run: Run, row: ConversationRow) -> bool:
     """Return True if the run's last message notifies although the user may have marked it as read.
     That needs an end of its stream that the user has seen nowhere."""

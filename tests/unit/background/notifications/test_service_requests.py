@@ -189,6 +189,13 @@ def test_fcm_names_done_notifications_and_replaces_a_text_without_a_sound(rigs):
     assert "sound" not in json.dumps(recalled).lower()
 
 
+def test_a_later_lane_of_an_answer_makes_no_sound(rigs):
+    for service in ("fcm", "webhook"):
+        rigs[service].send(replace(NOTE, is_update=True))
+    assert b"sound" not in rigs["fcm"].requests[-1].body.lower()
+    assert json.loads(rigs["webhook"].requests[-1].body)["quiet"] is True
+
+
 def test_fcm_stores_no_replacement_in_place_of_another_alert(rigs):
     rig = rigs["fcm"]
     rig.requests.clear()

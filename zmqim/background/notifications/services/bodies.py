@@ -45,6 +45,8 @@ def facts_of(what: Notification | BadgeUpdate) -> Json:
         return {"type": "badge", "uid": what.uid, "badge": what.badge, **more}
     if what.is_recalled:
         more["recalled"] = True
+    if what.is_update:
+        more["quiet"] = True
     return {
         "type": "message" if what.channel_type else "test",
         "uid": what.uid,
@@ -86,7 +88,7 @@ def apple_fields(what: Notification | BadgeUpdate) -> Json:
     if isinstance(what, BadgeUpdate):
         # Only an app that is awake can remove notifications.
         return {"badge": what.badge, **({"content-available": 1} if what.done else {})}
-    if what.is_recalled:
+    if what.is_quiet:
         return {"badge": what.badge, "interruption-level": "passive", "mutable-content": 1}
     return {"badge": what.badge, "sound": "default", "mutable-content": 1}
 

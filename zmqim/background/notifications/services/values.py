@@ -78,6 +78,13 @@ class Notification:
     """True if this replaces the text of a recalled message, without a sound."""
     may_be_stored: bool = True
     """APNs and FCM store one alert for an absent phone. False if this must not take its place."""
+    is_update: bool = False
+    """True if this gives a shown answer the text of a later lane, without a sound."""
+
+    @property
+    def is_quiet(self) -> bool:
+        """True if the device must not ring."""
+        return self.is_recalled or self.is_update
 
 
 @dataclass(frozen=True, slots=True)

@@ -43,6 +43,7 @@ class MessagePush(BadgePush):
     from_uid: str
     timestamp: int
     recalled: NotRequired[Annotated[bool, Meta(description="True if the message was recalled.")]]
+    quiet: NotRequired[Annotated[bool, Meta(description="True for a new text without a sound.")]]
     title: Annotated[str, Meta(description="The first line that the device shows.")]
     body: Annotated[str, Meta(description="The text that the device shows.")]
 

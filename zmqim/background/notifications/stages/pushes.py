@@ -6,6 +6,7 @@ from dataclasses import replace
 from itertools import islice
 from typing import Final
 
+from zmqim.background.notifications import telling
 from zmqim.background.notifications.screens import DONE_PER_DEVICE_MAX, Screen, Shown
 from zmqim.background.notifications.services.values import BadgeUpdate, Done, Notification
 from zmqim.background.notifications.stages.plans import TYPES_OF_TWO, DevicePlan, Due
@@ -63,6 +64,10 @@ def screen_after(
         was_read = due is not None and due.unread.is_read
         is_of_edit = due is not None and due.run.is_of_edit
         shown = Shown(push.message_seq, push.message_id, has_text, was_read, is_of_edit)
+        if push.is_update:
+            shown = shown._replace(first_end=screen.shown[payload.name].first_end)
+        elif due is not None and due.run.end is not None and due.run.last == push.message_seq:
+            shown = shown._replace(first_end=due.run.end.log_index)
         screen.show(payload.name, shown)
         if push.may_be_stored:
             screen.stored = payload.name
@@ -98,6 +103,7 @@ def _message(plan: DevicePlan, due: Due, *, with_content: bool) -> Notification:
         sender,
         seconds_of(due.message.hlc),
         due.unread.count,
+        is_update=telling.has_rung(due.run, due.message.sequence, plan.screen.shown.get(due.name)),
     )
 
 

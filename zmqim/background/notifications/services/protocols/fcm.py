@@ -110,7 +110,7 @@ class Fcm:
             android["ttl"] = "0s"
         # A device has only four collapse keys, so conversations use tags.
         shown: Json = {"tag": tag_of(what), "notificationCount": what.unread}
-        if what.is_recalled:
+        if what.is_quiet:
             shown["notificationPriority"] = "PRIORITY_LOW"
         else:
             shown["defaultSound"] = True
