@@ -10,6 +10,7 @@ import asyncio
 from typing import Final
 
 from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import Done, Operation
 from zmqim.chat.features.followers.model import Follow, FollowerMoved
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.partitions.refusals import Problem
@@ -53,9 +54,11 @@ class LogCursor:
         """Return True if the position should move to `index` even without news."""
         return index - self.stored >= IDLE_ENTRIES_MAX
 
-    async def store(self, index: int) -> bool:
-        """Store the position in the partition's log. Return False if no answer comes."""
-        if await self._asker.try_write(FollowerMoved(self._name, index).at(self.partition)) is None:
+    async def store(self, index: int, move: Operation[Done] | None = None) -> bool:
+        """Store the position in the partition's log. Return False if no answer comes. `move` is an
+        operation that stores more than the position."""
+        move = move or FollowerMoved(self._name, index)
+        if await self._asker.try_write(move.at(self.partition)) is None:
             return False
         self.stored = max(self.stored, index)
         return True

@@ -41,7 +41,14 @@ from zmqim.chat.features.parking import model as parking
 from zmqim.chat.features.postponed.model import Postpone
 from zmqim.chat.features.profiles import model as profiles
 from zmqim.chat.features.receipts.model import MarkRead, NoteRead, ReadMark
-from zmqim.chat.features.reminders.model import ChangePlan, EndReminders, Plan, Reminded, Span
+from zmqim.chat.features.reminders.model import (
+    ChangePlan,
+    EndReminders,
+    MovePlanner,
+    Plan,
+    Reminded,
+    Span,
+)
 from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.rooms.model import SetRoom
 from zmqim.chat.features.send_bans.model import SetSendBan
@@ -171,6 +178,7 @@ OPERATIONS = [
         Plan(0, 1, [Span(GROUP, "g", 1, 0, 1)], [Span(GROUP, "h", 1, 1, 1)], "a"),
         [(GROUP, "g", Reminded(1, 1, 1, "a"))],
     ),
+    MovePlanner(1, 1),
     EndReminders(),
 ]
 OF_LEADERS = {one.struct for one in catalog.OPERATIONS.values() if one.sender is Sender.LEADER}

@@ -7,10 +7,12 @@ from random import Random
 
 import msgspec
 import pytest
+from helpers.scenarios.notifier_stage import NotifierStage
 from helpers.scenarios.push_stage import GROUP, Stage
 
 from zmqim.background.reminders import plans
 from zmqim.background.reminders.rounds import end_reminders
+from zmqim.chat.answers import reminders as answers
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.features.changes.model import EditMessage, RecallMessage
 from zmqim.chat.features.overview.model import ChangeSettings
@@ -219,6 +221,26 @@ def test_a_switch_off_drops_the_plans_and_lets_the_logs_go(stage):
     stage.switch_on()
     stage.wait(AFTER + 1)
     assert stage.texts("kim") == stage.texts("lee") == []
+
+
+def test_a_gap_in_the_log_loses_no_reminder_and_repeats_none(stage, monkeypatch):
+    monkeypatch.setattr(answers, "REMINDER_ITEMS_MAX", 2)  # The channels need several pages.
+    stage.commit(AddMembers(GROUP, "crowd", ["ann", "ned", "oda", "pia"]))
+    stage.say("told", "before the gap")
+    stage.wait(2 * AFTER)
+    stage.plugin.end()
+    for uid in ("told", "max", "max", "has-read"):
+        sent = stage.say(uid, "in the gap")
+    stage.read("has-read", sent)
+    stage.say("crowd", "for you", GROUP, mention={"uids": ["ned"]})
+    NotifierStage.lose_logs(stage)
+    stage.say("max", "after the gap")
+    stage.posts.clear()
+    stage.switch_on()
+    stage.wait(2 * AFTER)
+    assert sorted(one["uid"] for one in stage.posts) == ["max", "ned"]
+    assert stage.texts("max") == [[["in the gap", "in the gap", "after the gap"]]]
+    assert stage.gateways[0].core.counters.by_name["reminders_gaps"]
 
 
 def test_an_edit_that_adds_a_mention_reminds_that_user(stage):

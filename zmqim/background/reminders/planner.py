@@ -2,6 +2,9 @@
 
 A round reads the new messages, and plans those of the round before. People who are chatting have
 read by then, so they cause no write. The stored position passes a message only after its plans.
+
+If the log has a gap, the planner goes through all channels of the partition instead, and takes
+their messages after the last planned one.
 """
 
 from __future__ import annotations
@@ -24,7 +27,14 @@ from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.news.model import may_notify
 from zmqim.chat.features.overview.mentions import mentioned_in
-from zmqim.chat.features.reminders.model import REMINDER_ITEMS_MAX, REMINDERS, Plan, Span
+from zmqim.chat.features.reminders.model import (
+    REMINDER_ITEMS_MAX,
+    REMINDERS,
+    MovePlanner,
+    Plan,
+    Span,
+    UnplannedQuery,
+)
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, UID_BYTES_MAX
 
 ROUND_PAGES_MAX: Final = 200
@@ -74,6 +84,10 @@ class Planner:
         self._cursor = LogCursor(tools.reads, REMINDERS, partition)
         self._held: dict[Name, _News] = {}
         self._should_move = False
+        self._last_hlc = 0
+        """The stamp of the last message that the planner has read."""
+        self._gap_after: bytes | None = None
+        """After a gap: the key of the last channel that the planner has looked at."""
 
     async def step(self) -> bool:
         """Do one round. Return True if the log has more messages already."""
@@ -83,14 +97,25 @@ class Planner:
         for start in range(0, len(names), _CHANNELS_AT_ONCE):
             is_complete &= await self._plan_channels(names[start : start + _CHANNELS_AT_ONCE])
         self._tools.note_planning(cursor.partition, is_stuck=not is_complete)
-        if is_complete and (self._should_move or cursor.holds_log(cursor.upto)):
-            self._should_move = not await cursor.store(cursor.upto)
+        may_move = is_complete and self._gap_after is None
+        if may_move and (self._should_move or cursor.holds_log(cursor.upto)):
+            move = MovePlanner(cursor.upto, self._last_hlc)
+            self._should_move = not await cursor.store(cursor.upto, move)
         if len(self._held) >= ROUND_PAGES_MAX * FOLLOWED_MESSAGES_MAX:
             return False
         for _ in range(ROUND_PAGES_MAX):
-            if not await self._read_page():
+            if self._gap_after is not None:
+                await self._read_channels(self._gap_after)
+            elif not await self._read_page():
                 return False
         return True
+
+    async def _read_channels(self, after: bytes) -> None:
+        query = UnplannedQuery(after).at(self._cursor.partition)
+        page = answered(await self._reads.try_read(query))
+        for span in page.spans:
+            self._hold((span.channel_type, span.channel_id), span.first, span.last).mention([None])
+        self._gap_after = page.next or None
 
     async def _read_page(self) -> bool:
         cursor, port = self._cursor, self._tools.port
@@ -104,23 +129,28 @@ class Planner:
         self.has_asked = True
         if page.lost_upto:
             port.count("reminders_gaps")
+            self._gap_after = b""
         for message in page.messages:
+            self._last_hlc = max(self._last_hlc, message.hlc)
             self._note(message)
         for mention in page.mentions:
             self._note_edit(mention)
         cursor.advance(page.upto, page.position)
         self._should_move |= bool(page.messages or page.mentions or page.lost_upto or page.is_cut)
-        return page.more
+        return page.more or bool(page.lost_upto)
 
     def _note(self, message: MessageRow) -> None:
         send = decode_send(message.operation)
         if not may_notify(send, self._reads.counts_all):
             return
-        name = send.channel_type, send.channel_id
-        news = self._held.setdefault(name, _News(message.sequence, message.sequence))
-        news.first, news.last = news.first or message.sequence, max(news.last, message.sequence)
+        news = self._hold((send.channel_type, send.channel_id), message.sequence, message.sequence)
         if not news.mentions_all:
             news.mention(mentioned_in(send.payload))
+
+    def _hold(self, name: Name, first: int, last: int) -> _News:
+        news = self._held.setdefault(name, _News(first, last))
+        news.first, news.last = min(news.first or first, first), max(news.last, last)
+        return news
 
     def _note_edit(self, added: AddedMention) -> None:
         news = self._held.setdefault((added.channel_type, added.channel_id), _News(0, 0))

@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import members_channel, named_in
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import size_of_messages
+from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import STREAM_SETTING, MessageRow, decode_send
 from zmqim.chat.features.reminders.model import (
     PLAN_DUE,
@@ -22,10 +23,14 @@ from zmqim.chat.features.reminders.model import (
     MissedWanted,
     Plans,
     PlansQuery,
+    Span,
+    Unplanned,
+    UnplannedQuery,
     UserPlan,
 )
-from zmqim.chat.features.reminders.rows import plan_of, reminded_key, reminded_of
+from zmqim.chat.features.reminders.rows import plan_of, planned_upto, reminded_key, reminded_of
 from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.machine.rows.keys import key_above
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.counting import Counting
@@ -68,6 +73,22 @@ def _due(state: Tables, query: DueQuery, hlc: int) -> DueUsers:
         return DueUsers([])
     rows = state.rows.scan(PLAN_DUE, (), REMINDER_ITEMS_MAX)
     return DueUsers([key[1] for key, _ in rows if key[0] <= query.ms])
+
+
+def _unplanned(state: Tables, query: UnplannedQuery, hlc: int) -> Unplanned:
+    stamp, base = planned_upto(state), state.keys.prefix + HEAD.tag
+    if not stamp:  # The cluster is freshly restored, and no message of a backup reminds.
+        return Unplanned([], b"")
+    rows = state.view.scan(base + query.after + b"\0", key_above(base), limit=REMINDER_ITEMS_MAX)
+    spans: list[Span] = []
+    for _, body in rows:
+        head = decode_head_row(body)
+        if head.last_sequence and not head.command:
+            channel = state.heads.find(head.channel_type, head.channel_id)
+            first, last = state.messages.last_upto(channel, stamp) + 1, channel.head.last_sequence
+            if first <= last:
+                spans.append(Span(head.channel_type, head.channel_id, first, last, 0))
+    return Unplanned(spans, rows[-1][0][len(base) :] if len(rows) == REMINDER_ITEMS_MAX else b"")
 
 
 def _missed_page(state: Tables, query: MissedQuery, hlc: int) -> MissedPage:
@@ -181,4 +202,9 @@ class _Search:
         return found[::-1]
 
 
-ANSWERS: Final[QueryRules] = {PlansQuery: _plans, DueQuery: _due, MissedQuery: _missed_page}
+ANSWERS: Final[QueryRules] = {
+    PlansQuery: _plans,
+    DueQuery: _due,
+    MissedQuery: _missed_page,
+    UnplannedQuery: _unplanned,
+}

@@ -12,12 +12,18 @@ from zmqim.chat.features.followers.model import (
     Unfollow,
 )
 from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.reminders.model import REMINDERS
+from zmqim.chat.features.reminders.rows import note_planned
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 
 
 def _change(state: Tables, change: FollowerChange) -> Done | Rejected:
-    return state.followers.apply(state.applied.index, change)
+    is_new = state.followers.position(change.name) is None
+    result = state.followers.apply(state.applied.index, change)
+    if is_new and change.name == REMINDERS and state.followers.position(REMINDERS) is not None:
+        note_planned(state, state.applied.hlc)  # No earlier message causes a reminder.
+    return result
 
 
 RULES: Final[Rules] = Rules(operations={Follow: _change, FollowerMoved: _change, Unfollow: _change})

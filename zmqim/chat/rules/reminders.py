@@ -7,16 +7,19 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.encoding import Done, encode
-from zmqim.chat.features.followers.model import Unfollow
+from zmqim.chat.features.followers.model import FollowerMoved, Unfollow
+from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.reminders.model import (
     PLAN,
     PLAN_DUE,
+    PLANNED,
     REMINDED,
     REMINDERS,
     ChangePlan,
     EndReminders,
+    MovePlanner,
 )
-from zmqim.chat.features.reminders.rows import plan_of, reminded_key, reminded_of
+from zmqim.chat.features.reminders.rows import note_planned, plan_of, reminded_key, reminded_of
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 
@@ -40,12 +43,19 @@ def _change(state: Tables, change: ChangePlan) -> Done:
     return Done(state.applied.index)
 
 
+def _move(state: Tables, move: MovePlanner) -> Done | Rejected:
+    if state.followers.position(REMINDERS) is not None:
+        note_planned(state, min(move.hlc, state.applied.hlc))
+    return state.followers.apply(state.applied.index, FollowerMoved(REMINDERS, move.upto))
+
+
 def _end(state: Tables, operation: EndReminders) -> None:
     due = state.rows.scan(PLAN_DUE, (), _ROWS_PER_ENTRY)
     for key, _ in due:
         _delete_plan(state, key[1])
     if len(due) < _ROWS_PER_ENTRY:
         state.followers.apply(state.applied.index, Unfollow(REMINDERS))
+        state.rows.delete_one(PLANNED, ())
 
 
 def _delete_plan(state: Tables, uid: str) -> None:
@@ -55,4 +65,6 @@ def _delete_plan(state: Tables, uid: str) -> None:
     state.rows.delete_one(PLAN, (uid,))
 
 
-RULES: Final[Rules] = Rules(operations={ChangePlan: _change, EndReminders: _end})
+RULES: Final[Rules] = Rules(
+    operations={ChangePlan: _change, MovePlanner: _move, EndReminders: _end}
+)

@@ -58,6 +58,16 @@ REMINDED: Final = RowKind(
     export=Omitted.DELIVERY,
 )
 """The last `Reminded`s of a conversation, newest first."""
+PLANNED: Final = RowKind(
+    b"ru",
+    (),
+    Backup.LEFT_OUT,
+    with_message=Fate.KEPT,
+    with_user=Fate.KEPT,
+    export=Omitted.DELIVERY,
+)
+"""The stamp up to which the partition's messages need no further plan. It stands in for the
+position of REMINDERS when the log has a gap."""
 
 
 class Span(Value, frozen=True):
@@ -107,6 +117,28 @@ class ChangePlan(Operation[Done], tag=350, frozen=True):
 
 class EndReminders(Operation[Done], tag=351, frozen=True):
     """Delete some plans. After the last one, remove the follower REMINDERS."""
+
+
+class MovePlanner(Operation[Done], tag=352, frozen=True):
+    """Do the same as `FollowerMoved` for REMINDERS. `hlc` is the stamp of the last message up to
+    the index `upto`, or 0."""
+
+    upto: int
+    hlc: int
+
+
+class UnplannedQuery(Query["Unplanned"], tag=353, frozen=True):
+    """Find the messages after the stamp PLANNED, in the next channels after the key `after`."""
+
+    after: bytes
+
+
+class Unplanned(Result, tag=353, frozen=True):
+    """A span for each channel with such messages. `next` is the `after` of the next page, or empty
+    at the end."""
+
+    spans: list[Span]
+    next: bytes
 
 
 class PlansQuery(Query["Plans"], tag=350, frozen=True):
@@ -215,7 +247,7 @@ def _check_missed(query: MissedQuery) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[PLAN, PLAN_DUE, REMINDED],
+    rows=[PLAN, PLAN_DUE, REMINDED, PLANNED],
     operations=[
         OperationKind(
             ChangePlan,
@@ -229,11 +261,21 @@ FEATURE: Final = Feature(
         OperationKind(
             EndReminders, Sender.GATEWAY, Route.ANY, Content.NONE, no_check, log_version=8
         ),
+        OperationKind(
+            MovePlanner,
+            Sender.GATEWAY,
+            Route.ANY,
+            Content.NONE,
+            no_check,
+            log_version=8,
+            may_be_late=True,
+        ),
     ],
     queries=[
         QueryKind(PlansQuery, Route.ANY, _check_plans),
         QueryKind(DueQuery, Route.ANY, no_check),
         QueryKind(MissedQuery, Route.ANY, _check_missed),
+        QueryKind(UnplannedQuery, Route.ANY, no_check),
     ],
-    results=[Plans, DueUsers, MissedPage],
+    results=[Plans, DueUsers, MissedPage, Unplanned],
 )

@@ -6,11 +6,12 @@ from typing import Final
 
 import msgspec
 
-from zmqim.chat.features.reminders.model import PLAN, REMINDED, Plan, Reminded
+from zmqim.chat.features.reminders.model import PLAN, PLANNED, REMINDED, Plan, Reminded
 from zmqim.chat.machine.rows.keys import channel_digest
 from zmqim.chat.machine.tables import Tables
 
 _decode_plan: Final = msgspec.msgpack.Decoder(Plan).decode
+_decode_stamp: Final = msgspec.msgpack.Decoder(int).decode
 _decode_reminded: Final = msgspec.msgpack.Decoder(list[Reminded]).decode
 
 
@@ -21,6 +22,18 @@ def plan_of(state: Tables, uid: str) -> Plan:
     if body is not None:
         return _decode_plan(body)
     return Plan(-(state.owners.owner(uid).number % (1 << 63)))  # msgpack has no lower number.
+
+
+def planned_upto(state: Tables) -> int:
+    """Return the stamp in the row PLANNED, or 0."""
+    body = state.rows.get(PLANNED, ())
+    return 0 if body is None else _decode_stamp(body)
+
+
+def note_planned(state: Tables, hlc: int) -> None:
+    """Raise the stamp in the row PLANNED."""
+    if hlc > planned_upto(state):
+        state.rows.put(PLANNED, (), msgspec.msgpack.encode(hlc))
 
 
 def reminded_key(uid: str, channel_type: int, channel_id: str) -> tuple[str, bytes]:
