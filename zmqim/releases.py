@@ -233,6 +233,8 @@ V0_8: Final = Release(
         "notifications": "proxy",
         "fcm": "apps",
         "me": "exchange_messages_max",
+        "jwt": "guests",
+        "public": "guests_per_address",
         "before_send": "authorization_file",
         "datasource": "authorization_file",
         "listeners": "authorization_file",
@@ -242,6 +244,7 @@ V0_8: Final = Release(
         Advice(
             "me", "exchange_messages_max", 10, "bots stop answering each other after 10 messages"
         ),
+        Advice("jwt", "guests", True, "a JWT with the claim guest can only watch live rooms"),
     ),
 )
 

@@ -23,6 +23,7 @@ ADDED = {
     ".me.calls_per_second": 20,
     ".me.failed_logins_per_minute": 30,
     ".files.credentials": "keys",
+    ".public.guests_per_address": 2_000,
 }
 """The values of the fields that later releases have added. Any other new field must be off."""
 

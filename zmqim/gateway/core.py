@@ -56,7 +56,7 @@ from zmqim.bus.messages import (
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.hints import EVERYTHING
-from zmqim.gateway.budgets.addresses import address_places
+from zmqim.gateway.budgets.addresses import address_places, guest_places
 from zmqim.gateway.budgets.allowances import Allowances
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.pacer import Pacer
@@ -99,6 +99,7 @@ from zmqim.gateway.requests.requests import Numbers, Requests
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.requests.waves import Waves
+from zmqim.gateway.sessions.guests import Guests
 from zmqim.gateway.sessions.listing import page, totals
 from zmqim.gateway.sessions.logins import Logins
 from zmqim.gateway.sessions.presence import Presence
@@ -222,6 +223,7 @@ class GatewayCore:
         )
         self._positions = Positions(self._sessions, self._gap_reader, self._wheel, ring.partitions)
         self._reports = Reports(self._sessions, self._positions, self._wheel)
+        self._guests = Guests(self._sessions, self._wheel, bounds, self.counters)
         self._logins = Logins(
             self._sessions,
             self._requests,
@@ -234,6 +236,7 @@ class GatewayCore:
             self.counters,
             node_id or number,
             self.budgets,
+            self._guests,
         )
         self._contact = Contact(
             self._requests,
@@ -406,6 +409,9 @@ class GatewayCore:
         for packet in packets:
             if found.phase is not OPEN:
                 self._before_open(now, found, packet)
+            elif found.guest:
+                if self._guests.admits(now, found, packet):
+                    self._serve(now, found, packet)
             elif self._pacer.admits(now, found, packet):
                 self._serve(now, found, packet)
         self._sessions.balance_reading(found)
@@ -597,6 +603,7 @@ class GatewayCore:
                 allowances, self._sessions, self._requests, self._sender.refuse
             )
             self._sessions.places = address_places(topology)
+            self._guests.places = guest_places(topology)
 
     def use_words(self, words: WordList) -> None:
         """From now on, search the texts of users for these words. `limit_users` comes first."""

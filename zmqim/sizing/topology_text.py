@@ -47,6 +47,8 @@ features = ["profiles", "groups", "members", "settings", "blocks", "joining", "r
 [public]                   # limits that people never meet, and scripts do: docs/operate/public.md
 # To let a bot send more than a person, uncomment this line.
 # exempt_uids = ["echo"]
+# To let users write into live rooms, uncomment this line.
+# channel_types = ["person", "group", "live"]
 
 [search]                   # remove this line to save the disk space and time of the index
 

@@ -70,6 +70,7 @@ HELP: Final = {
     "gateway_slowed_file_bytes_per_day": "Files refused by file_bytes_per_day of [public].",
     "gateway_slowed_messages_per_minute": "Messages and calls refused by messages_per_minute.",
     "gateway_slowed_strangers_per_day": "First messages refused by strangers_per_day of [public].",
+    "gateway_guests_refused": "Guests refused by guests_per_address, or by a full gateway.",
     "gateway_connections_of_address_refused": "Connections refused by logins_per_address.",
     "gateway_slowed_answers": "Reads of users that waited for memory for a large answer.",
     "gateway_slowed_calls": "Calls of users that were refused with status 429.",

@@ -30,6 +30,8 @@ class PublicSettings:
     words_file: str = ""
     known_uids_only: bool = False
     """True if users can add, block and write to only uids that have had a token or a login."""
+    guests_per_address: int = 2_000
+    """Maximum number of guests of one address who watch live rooms."""
 
 
 def read_public(table: Table, type_names: Sequence[str]) -> PublicSettings:

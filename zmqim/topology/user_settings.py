@@ -90,6 +90,8 @@ class JwtSettings:
     """The time by which the issuer sets `iat` back."""
     generate_secret: bool = False
     """True if the gateways create the secret, and keep it in the data folder."""
+    guests: bool = False
+    """True if the claim `guest` makes a login that can only watch live rooms."""
 
     @property
     def title(self) -> str:
@@ -150,6 +152,7 @@ def read_jwt(table: Table, read_url: Callable[[Table, str], str]) -> JwtSettings
         disconnect_at_expiry=table.flag("disconnect_at_expiry", False),
         backdated_seconds=table.integer("backdated_seconds", 0, 0, 3_600),
         generate_secret=table.flag("generate_secret", False),
+        guests=table.flag("guests", False),
     )
     if sum(bool(getattr(settings, key)) for key in _KEY_PLACES) != 1:
         table.fault("", f"needs exactly one of {', '.join(_KEY_PLACES)}")

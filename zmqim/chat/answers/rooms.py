@@ -68,6 +68,7 @@ def _without_messages(reader: Reader) -> RoomPage:
         change=state.changes.counter(channel.chan16).change,
         erasures=state.changes.erasures,
         epoch=state.changes.epoch,
+        first_sequence=reader.first,
     )
 
 

@@ -1,4 +1,4 @@
-"""Bounds the connections that one address has before their login, under `[public]`.
+"""Bounds the connections that one address has before their login, or as guests, under `[public]`.
 
 The gateway's own machine and the trusted proxies have no bound, because they stand for many people.
 """
@@ -13,7 +13,7 @@ from zmqim.topology.values import Topology, is_loopback
 
 
 class AddressPlaces:
-    """The connections that have not logged in, by their address."""
+    """Connections by their address."""
 
     def __init__(self, places_max: int, is_exempt: Callable[[str], bool]) -> None:
         self._places_max = places_max
@@ -49,10 +49,17 @@ class AddressPlaces:
 
 
 def address_places(topology: Topology) -> AddressPlaces | None:
-    """Return empty places, or None if the topology sets no bound."""
-    if topology.public is None:
-        return None
+    """Return empty places for logins, or None if the topology sets no bound."""
+    public = topology.public
+    return None if public is None else _places(topology, public.logins_per_address)
+
+
+def guest_places(topology: Topology) -> AddressPlaces | None:
+    """Return empty places for guests, or None if the topology sets no bound."""
+    public = topology.public
+    return None if public is None else _places(topology, public.guests_per_address)
+
+
+def _places(topology: Topology, count: int) -> AddressPlaces:
     proxies = TrustedProxies(topology.trusted_proxies)
-    return AddressPlaces(
-        topology.public.logins_per_address, lambda host: is_loopback(host) or host in proxies
-    )
+    return AddressPlaces(count, lambda host: is_loopback(host) or host in proxies)

@@ -87,7 +87,9 @@ class Reports:
         by_number, sleepers = self._sessions.by_number, self._sessions.sleepers
         router = self._routers.get(source)
         if router is None:
-            announced = {n for n, one in by_number.items() if one.phase >= Phase.ADMITTING}
+            announced = {
+                n for n, one in by_number.items() if one.phase >= Phase.ADMITTING and not one.guest
+            }
             router = self._routers[source] = _Router(announced.union(sleepers))
             self._positions.start(now)
         router.unknown.update([n for n in report.forgotten if n in by_number or n in sleepers])

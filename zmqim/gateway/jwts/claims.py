@@ -29,6 +29,8 @@ class Accepted(NamedTuple):
     issued_ms: int
     expiry_ms: int
     device_level: int
+    is_guest: bool = False
+    """True if the JWT only lets its holder watch live rooms."""
 
 
 class WrongClaim(Exception):
@@ -67,7 +69,10 @@ def check_claims(
     if issued_ms <= logout_ms:
         rule = f"the user logged out at {logout_ms / 1_000}: get a new JWT"
         raise WrongClaim(claims, "iat", rule if logout_ms else "it must be above 0")
-    return Accepted(issued_ms, expiry_ms, _device_level(claims, settings.device_level_claim))
+    # Some providers write each custom claim as a string. An unclear value gives the lesser right.
+    is_guest = settings.guests and claims.get("guest") not in (None, False, "", "0", "false")
+    level = 0 if is_guest else _device_level(claims, settings.device_level_claim)
+    return Accepted(issued_ms, expiry_ms, level, is_guest)
 
 
 def shown(value: object) -> str:

@@ -10,6 +10,8 @@ from zmqim.gateway.jwts.claims import Accepted
 def writes_of_login(jwt: Accepted, row: UserRow, device_flag: int, wall_ms: int) -> list[Operation]:
     """Return the operations for the user's partition. Most logins need none."""
     writes: list[Operation] = []
+    if jwt.is_guest:
+        return writes
     if not row.exists:
         writes.append(AddUser(row.uid, device_flag, row.endings))
     if jwt.issued_ms > wall_ms:

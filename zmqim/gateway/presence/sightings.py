@@ -72,7 +72,8 @@ class Sightings:
     def _note(self, now: int, sessions: list[Session]) -> None:
         seconds = (now + self.wall_offset_ms) // 1_000
         for one in sessions:
-            if len(self._unstored) < UNSTORED_MAX or one.uid in self._unstored:
+            has_room = len(self._unstored) < UNSTORED_MAX or one.uid in self._unstored
+            if has_room and not one.guest:
                 self._unstored[one.uid] = Sighting(one.uid, one.owner, seconds)
 
     def _store_due(self, now: int, _: None) -> None:

@@ -34,10 +34,11 @@ from zmqim.gateway.jwts.login_writes import writes_of_login
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.requests.requests import DONE, Numbers, Requests, user_row
 from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.sessions.guests import Guests, lacks_token
 from zmqim.gateway.sessions.login_reads import LoginReads
 from zmqim.gateway.sessions.presence import Presence
 from zmqim.gateway.sessions.rechecks import Rechecks, take_send_ban
-from zmqim.gateway.sessions.sessions import Phase, Session, Sessions
+from zmqim.gateway.sessions.sessions import Guest, Phase, Session, Sessions
 from zmqim.gateway.sessions.tokens import token_is_right
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName
@@ -86,6 +87,7 @@ class Logins:
         counters: Counters,
         gateway_number: int,
         budgets: Budgets,
+        guests: Guests,
     ) -> None:
         """`gateway_number` is the node id in a CONNACK."""
         self._sessions = sessions
@@ -99,6 +101,7 @@ class Logins:
         self._counters = counters
         self._gateway_number = gateway_number
         self._budgets = budgets
+        self._guests = guests
         self._reads = LoginReads(requests, routers, self._user_read)
         self._logins: dict[int, _PendingLogin] = {}
         self._by_session: dict[int, int] = {}
@@ -120,7 +123,7 @@ class Logins:
 
     def connect(self, now: int, session: Session, packet: Connect) -> None:
         """Take the CONNECT of a session in phase NEW."""
-        if not is_valid_uid(packet.uid):
+        if not is_valid_uid(packet.uid) and not lacks_token(packet):
             self._refuse(now, session, packet, Reason.SYSTEM_ERROR)
             return
         if not packet.key_usable:
@@ -129,6 +132,9 @@ class Logins:
         self._sessions.name(session, packet)
         if self._sessions.draining:
             self._sessions.end(session, CloseReason.DRAINING)
+            return
+        if lacks_token(packet):
+            self._open_guest(now, session, Guest.WITHOUT_TOKEN)
             return
         session.phase = Phase.READING
         self._wheel.add(now + limits.CONNACK_DEADLINE_MS, self._connack_overdue, session)
@@ -206,7 +212,7 @@ class Logins:
                 session.expires_at = verdict.expiry_ms - self.wall_offset_ms
             for operation in writes_of_login(verdict, row, flag, wall_ms):
                 self._write(now, row.uid, encode(operation))
-            self._accept_token(now, session, packet, row, verdict.device_level)
+            self._accept_token(now, session, packet, row, verdict.device_level, verdict.is_guest)
 
     def _wait_for_keys(self, now: int, session: Session) -> None:
         # If the provider is down, the deadline of the CONNACK ends this wait.
@@ -230,7 +236,13 @@ class Logins:
         )
 
     def _accept_token(
-        self, now: int, session: Session, packet: Connect, row: UserRow, device_level: int
+        self,
+        now: int,
+        session: Session,
+        packet: Connect,
+        row: UserRow,
+        device_level: int,
+        is_guest: bool = False,
     ) -> None:
         if row.ban:
             self._refuse(now, session, packet, Reason.BANNED)
@@ -241,8 +253,15 @@ class Logins:
         session.user_version = row.version
         session.owner, session.owned_from = row.owner, row.owned_from
         session.endings = row.endings
-        session.phase = Phase.ADMITTING
-        self._log_in(now, session, row.login_no)
+        if is_guest:
+            self._open_guest(now, session, Guest.WITH_JWT)
+        else:
+            session.phase = Phase.ADMITTING
+            self._log_in(now, session, row.login_no)
+
+    def _open_guest(self, now: int, session: Session, kind: Guest) -> None:
+        if self._guests.enter(now, session, kind):
+            self._open(now, session)
 
     def _log_in(self, now: int, session: Session, login_no: int) -> None:
         pause = self._budgets.login_pause(now, session.uid)
@@ -327,6 +346,8 @@ class Logins:
         self._counters.count("connects")
         session.active_at = session.admitted_at = now
         self._plan_end(session)
+        if session.guest:
+            return
         partition = self._routers.partition_of(route_key_of_user(session.uid))
         if not self._reports.rule_out_change(session, partition):
             self._rechecks.check(now, session)
@@ -347,6 +368,8 @@ class Logins:
             self._sessions.end(session, CloseReason.IDLE)
         else:
             self._plan_end(session)
+            if session.guest is Guest.WITH_JWT:  # No router tells of this user's ban or logout.
+                self._rechecks.check_soon(now, [number])
 
     def _ended(self, session: Session) -> None:
         self._reads.forget(session)

@@ -80,7 +80,7 @@ class Rechecks:
     def check_all(self, now: int) -> None:
         """Read the rows of all open sessions, a few at a time."""
         for number, session in self._sessions.by_number.items():
-            if session.phase is OPEN:
+            if session.phase is OPEN and not session.guest:
                 self._waiting[number] = None
         # The router first needs time for the announcements. It reports all changes after them.
         self._go_on_at(now + limits.REQUEST_RETRY_MS)

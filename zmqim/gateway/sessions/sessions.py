@@ -227,12 +227,24 @@ class Sessions:
         session.ignores_close = _is_flutter(connect)
         self._by_uid.setdefault(connect.uid, []).append(session)
 
+    def make_guest(self, session: Session, kind: Guest) -> None:
+        """Let a session that has no login yet be none of its uid's sessions."""
+        session.guest = kind
+        self._unlist(session)
+
+    def _unlist(self, session: Session) -> None:
+        mates = self._by_uid.get(session.uid)
+        if mates is not None and session in mates:
+            mates.remove(session)
+            if not mates:
+                del self._by_uid[session.uid]
+
     def opened(self, session: Session) -> None:
         """Change the phase of a session to OPEN."""
         session.phase = Phase.OPEN
         session.connect = None
         self._end_connecting(session)
-        if self.is_watched:
+        if self.is_watched and not session.guest:
             self._effects.append(self._change(session, online=True))
 
     def _end_connecting(self, session: Session) -> None:
@@ -241,7 +253,7 @@ class Sessions:
             self.places.free(session.number)
 
     def of_uid(self, uid: str) -> tuple[Session, ...]:
-        """Return the sessions whose CONNECT named `uid`, admitted or not."""
+        """Return the sessions whose CONNECT named `uid`, admitted or not, without guests."""
         return tuple(self._by_uid.get(uid, ()))
 
     def record_of(self, number: int) -> Record | None:
@@ -296,12 +308,8 @@ class Sessions:
         self.send_bytes_over += session.inbound.send_bytes
         self.push_bytes_over += session.outbound.push_bytes
         del self.by_number[session.number]
-        mates = self._by_uid.get(session.uid)
-        if mates is not None and session in mates:
-            mates.remove(session)
-            if not mates:
-                del self._by_uid[session.uid]
-        if was_open and self.is_watched:
+        self._unlist(session)
+        if was_open and self.is_watched and not session.guest:
             self._effects.append(self._change(session, online=False))
 
     def _change(self, session: Session, *, online: bool) -> SessionChanged:

@@ -168,6 +168,9 @@ class AccessTokens:
             return await self._accept_jwt(data, row, wall_ms, has_waited=True)
         if isinstance(verdict, Refused):
             raise _login_failed(verdict.detail)
+        if verdict.is_guest:
+            hint = "connect a socket with this JWT, and subscribe to a live room"
+            raise Problem(403, "guest_only", "a guest can only watch live rooms", hint=hint)
         for operation in writes_of_login(verdict, row, data.device_flag, wall_ms):
             with suppress(Problem):  # A login also works on a full disk.
                 await self._caller.write(operation)

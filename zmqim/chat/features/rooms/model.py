@@ -74,6 +74,8 @@ class RoomPage(Result, tag=400, frozen=True):
     erasures: int = 0
     """The number of the partition's last erasure."""
     epoch: int = 0
+    first_sequence: int = 1
+    """The first sequence that retention has not removed."""
 
 
 class RoomUsersQuery(Query["RoomUsers"], tag=401, frozen=True):
