@@ -65,7 +65,7 @@ def restore(server: Server, choice: Choice, wishes: Wishes) -> None:
         _check_choice(server, backups, choice)
         facts = _verify(server, backups, choice)
         is_forced = needs_force(facts, choice)
-        with undone_on_failure([server.topology, server.secrets, *server.written_files()]):
+        with undone_on_failure([server.topology, *server.secret_files, *server.written_files()]):
             if not server.topology.exists():
                 _unpack(server, backups, choice)
             elif repository and _is_installed_anew(server, backups / f"{facts['name']}{_MANIFEST}"):

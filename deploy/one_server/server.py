@@ -45,6 +45,8 @@ class Server(ABC):
         """The folder of the rendered files."""
         self.witness = witness
         self.secrets = site / "secrets.env"
+        self.alert_files = [site / "alerts/url", site / "alerts/heartbeat"]
+        """Have the addresses for alerts. The running chat takes a changed file."""
         self.record = out / "render.toml"
         self.caddy = out / "caddy"
         self.caddy_mark = site / ".caddy-started"
@@ -65,14 +67,22 @@ class Server(ABC):
         """The public name of the chat."""
         return str(tables_of(text_of(self.topology)).get("domain", ""))
 
+    @property
+    def secret_files(self) -> list[Path]:
+        """The files in which the script keeps secrets."""
+        return [self.secrets, *self.alert_files]
+
     def variables(self) -> dict[str, str]:
         """Return the values in secrets.env."""
         return read_variables(text_of(self.secrets))
 
     def keep_variables(self, values: Variables) -> None:
         """Write values into secrets.env. The chat's user may read the file, for the backups."""
-        text = with_variables(text_of(self.secrets), values)
-        write(self.secrets, text, 0o640, (os.getuid(), self.owner()[1]))
+        self.keep_secret(self.secrets, with_variables(text_of(self.secrets), values))
+
+    def keep_secret(self, file: Path, text: str) -> None:
+        """Write a file that only root and the chat's user can read."""
+        write(file, text, 0o640, (os.getuid(), self.owner()[1]))
 
     def give_folder(self, folder: Path) -> None:
         """Create a folder that only the chat's user can read."""

@@ -1,4 +1,4 @@
-"""Turns the operator's options into the tables [backup] and [alerts], and into secrets.env."""
+"""Turns the operator's options into the tables [backup] and [alerts], and their secrets."""
 
 from __future__ import annotations
 
@@ -15,7 +15,9 @@ from one_server.system import Failure, rewrite, text_of
 from one_server.toml_text import table_of, with_keys
 from one_server.variables import line_of
 
-_SITE_NAMES: Final = ("caddy", "compose.override.yaml", "render.toml", "systemd")
+ALERT_KEYS: Final = ("url", "heartbeat")
+"""The starts of the keys of [alerts] for `Server.alert_files`."""
+_SITE_NAMES: Final = ("alerts", "caddy", "compose.override.yaml", "render.toml", "systemd")
 """The site's files that a backup keeps, if it cannot keep the whole folder."""
 
 
@@ -40,8 +42,11 @@ def alert_variables(server: Server, wishes: Wishes) -> dict[str, str]:
     """Return the addresses that --alerts needs."""
     if not wishes.alerts:
         return {}
-    known = {**server.variables(), **wishes.environment}
-    url, heartbeat = _alert_names(text_of(server.topology))
+    url, heartbeat = names = _alert_names(text_of(server.topology))
+    kept = {
+        name: text_of(file).strip() for name, file in zip(names, server.alert_files, strict=True)
+    }
+    known = {**kept, **server.variables(), **wishes.environment}
     found = {name: known.get(name, "") for name in (url, heartbeat)}
     if not found[url]:
         found[url] = ask(url, "the address for alerts")
@@ -72,7 +77,10 @@ def check_new_backup_folder(server: Server, wishes: Wishes) -> None:
 def write_settings(server: Server, wishes: Wishes, variables: Mapping[str, str]) -> None:
     """Write the tables and the variables, and create the folders that they name."""
     server.create_witness()
-    rewrite(server.topology, with_tables(text_of(server.topology), server, wishes))
+    topology, variables = with_tables(text_of(server.topology), server, wishes), dict(variables)
+    if wishes.alerts:
+        topology = _with_alerts(topology, server, wishes.alerts, variables)
+    rewrite(server.topology, topology)
     if server.record.exists():  # The table now has these options of 0.7.
         moved = {"backup-folder": None, "backup-keep": None}
         rewrite(server.record, with_keys(text_of(server.record), server.kind, moved))
@@ -81,7 +89,7 @@ def write_settings(server: Server, wishes: Wishes, variables: Mapping[str, str])
 
 
 def with_tables(topology: str, server: Server, wishes: Wishes) -> str:
-    """Return a topology with the wishes. It keeps the folder and the count that the server has."""
+    """Return a topology with [backup]. It keeps the folder and the count that the server has."""
     present = table_of(topology, "backup")
     remembered = table_of(text_of(server.record), server.kind)
     folder = Path(wishes.backup_folder or server.backups)
@@ -96,12 +104,22 @@ def with_tables(topology: str, server: Server, wishes: Wishes) -> str:
     listed = [one for one in present.get("site_files", ()) if not folder.is_relative_to(one)]
     if wishes.repository or "site_files" not in present or listed != present["site_files"]:
         backup["site_files"] = list(dict.fromkeys([*listed, *site_paths(server, folder)]))
-    topology = with_keys(topology, "backup", backup)
-    if wishes.alerts:
-        url, heartbeat = _alert_names(topology)
-        alerts = {"format": wishes.alerts, "url_env": url, "heartbeat_env": heartbeat}
-        topology = with_keys(topology, "alerts", alerts)
-    return topology
+    return with_keys(topology, "backup", backup)
+
+
+def _with_alerts(topology: str, server: Server, chosen: str, variables: dict[str, str]) -> str:
+    """Return a topology with [alerts], and move the addresses from `variables` into their files.
+    An address for which the operator has chosen a variable or another file stays a variable."""
+    table, keys = table_of(topology, "alerts"), {"format": chosen}
+    for key, name, file in zip(ALERT_KEYS, _alert_names(topology), server.alert_files, strict=True):
+        if f"{key}_env" in table or table.get(f"{key}_file", str(file)) != str(file):
+            keys[f"{key}_env"] = name
+        elif address := variables.get(name):
+            file.parent.mkdir(exist_ok=True)
+            file.parent.chmod(0o755)
+            server.keep_secret(file, f"{address}\n")
+            keys[f"{key}_file"], variables[name] = str(file), ""
+    return with_keys(topology, "alerts", keys)
 
 
 def _alert_names(topology: str) -> tuple[str, str]:

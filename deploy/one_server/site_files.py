@@ -12,7 +12,7 @@ from pathlib import Path
 from one_server.compose import ComposeServer
 from one_server.saved_files import save_files
 from one_server.server import Server
-from one_server.settings import site_paths
+from one_server.settings import ALERT_KEYS, site_paths
 from one_server.system import text_of, write
 from one_server.systemd import SystemdServer
 from one_server.toml_text import table_of, with_keys, without_layout
@@ -36,6 +36,7 @@ def put_back_site(server: Server, unpacked: Path, aside: Path | None = None) -> 
             if aside or not place.exists() or _is_only_a_default(place, server):
                 # The chat's user had to read each file, or else the backup would lack it.
                 mode = file.stat().st_mode & 0o755 | 0o640
+                mode = 0o640 if place in server.alert_files else mode
                 write(place, text_of(file), mode, (os.getuid(), server.owner()[1]))
         elif not (_is_generated(path, server) or _is_generated(path, other) or path.exists()):
             print(f"Note: {path} is not put back. `zmqim backup unpack` gets it from the backup.")
@@ -46,6 +47,9 @@ def put_back_site(server: Server, unpacked: Path, aside: Path | None = None) -> 
         if kept != listed:
             kept += site_paths(server, Path(table_of(topology, "backup")["folder"]))
             topology = with_keys(topology, "backup", {"site_files": list(dict.fromkeys(kept))})
+    for key, old, new in zip(ALERT_KEYS, other.alert_files, server.alert_files, strict=True):
+        if table_of(topology, "alerts").get(f"{key}_file") == str(old):
+            topology = with_keys(topology, "alerts", {f"{key}_file": str(new)})
     if aside:
         save_files([server.topology], aside)
     write(server.topology, topology)
@@ -56,6 +60,8 @@ def _place_of(path: Path, server: Server, other: Server) -> Path | None:
     backups. So a file goes only where the site's settings are."""
     if path.is_relative_to(other.caddy):
         path = server.caddy / path.relative_to(other.caddy)
+    if path in other.alert_files:
+        path = server.alert_files[other.alert_files.index(path)]
     if path == server.record:
         return path
     return path if _is_of(path, server) and not _is_generated(path, server) else None

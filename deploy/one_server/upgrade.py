@@ -63,7 +63,7 @@ def upgrade(
         server.install_program(is_beside=True)
         has_new_formats = way.release not in ("", server.release())
         way.save_files()
-        with undone_on_failure([server.topology, server.secrets, *server.written_files()]):
+        with undone_on_failure([server.topology, *server.secret_files, *server.written_files()]):
             _take_applied_topology(server, way)
             write_settings(server, wishes, variables)
             server.render(render_options)

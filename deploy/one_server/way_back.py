@@ -67,7 +67,7 @@ class WayBack:
 
     def save_files(self) -> None:
         """Copy the files that the upgrade will change."""
-        save_files([self.server.secrets, *self._files()], self.folder / "files")
+        save_files([*self.server.secret_files, *self._files()], self.folder / "files")
 
     def keep(self) -> None:
         """Let `go-back` find this way, as the newest one."""
@@ -112,7 +112,7 @@ class WayBack:
         if restores:
             write(self.folder / _RESTORING, "")
         server.stop()
-        put_back([server.secrets] * with_secrets + self._files(), self.folder / "files")
+        put_back(server.secret_files * with_secrets + self._files(), self.folder / "files")
         server.program = self.program
         server.switch_program()
         if restores:

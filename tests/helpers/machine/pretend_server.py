@@ -107,7 +107,7 @@ class PretendServer:
 
     def settings(self):
         """Return the text of each file that runs the chat."""
-        files = (self.places.topology, self.places.secrets, *self.places.written_files())
+        files = (self.places.topology, *self.places.secret_files, *self.places.written_files())
         return {one: one.read_text() for one in files if one.exists()}
 
     def _run(self, words, *, env, check, input, **_):

@@ -134,6 +134,9 @@ def test_the_server_is_public_and_returns_from_its_repository(tmp_path):
         assert "zmqim up" not in printed
         assert site.run(f"ssh host-2 cat {OPTIONS}") == NO_AUTHORITY
         restored = site.run("ssh host-2 cat /etc/zmqim/secrets.env")
+        assert site.run("ssh host-2 cat /etc/zmqim/alerts/url") == "http://127.0.0.1:9/?a=$b&c\n"
+        tried = site.run(f"ssh host-2 zmqim doctor --test-alert {DATA} || true")
+        assert "the connection fails" in tried, tried  # So the service can read the address.
         assert sorted(restored.splitlines()) == sorted(secrets.splitlines())
         assert site.run("ssh host-2 cat /var/lib/zmqim/secrets/api_key").strip() == api_key
         visitor = Visitor(site, "host-2")

@@ -27,13 +27,19 @@ def test_the_options_reach_the_tables_and_the_secrets_but_no_command_line(server
     password = server.repository[0]
     assert f"RESTIC_PASSWORD={password}\n" in capsys.readouterr().out
     restic = {"RESTIC_PASSWORD": password, "RESTIC_REPOSITORY": REPOSITORY.split()[1]}
-    assert server.places.variables() == SECRETS | restic
+    url, heartbeat = server.places.alert_files
+    assert server.places.variables() | {"ALERT_URL": url.read_text().strip()} == SECRETS | restic
+    assert "ALERT_URL" not in server.places.variables()  # It would win over the file.
+    assert (url.stat().st_mode & 0o777, heartbeat.exists()) == (0o640, False)
     assert server.places.secrets.stat().st_mode & 0o777 == 0o640
     assert not [one for one in server.places.variables().values() if one in str(server.commands)]
     assert table(server, "backup")["restic"]
     assert str(server.places.site) in table(server, "backup")["site_files"]
-    assert table(server, "alerts")["format"] == "slack"
+    assert table(server, "alerts") == {"format": "slack", "url_file": str(url)}
     assert server.ran("backup run")
+    server.script("upgrade --alerts ntfy", HEARTBEAT_URL="https://monitor.example.com")
+    assert url.read_text().strip() == SECRETS["ALERT_URL"]
+    assert table(server, "alerts")["heartbeat_file"] == str(heartbeat)
 
 
 @pytest.mark.parametrize(
@@ -163,7 +169,9 @@ def test_a_new_server_gets_the_settings_of_the_lost_one(server, lost_kind, monke
     own = (server.places.secrets, server.places.site, *server.places.own_paths())
     assert table(server, "backup")["site_files"] == [str(one) for one in own]
     assert server.ran("backup fetch .* --from=chat")
-    assert table(server, "alerts") == table_of(topology, "alerts")
+    url = server.places.alert_files[0]
+    assert table(server, "alerts") == {"format": "slack", "url_file": str(url)}
+    assert (url.read_text().strip(), url.stat().st_mode & 0o777) == (SECRETS["ALERT_URL"], 0o640)
     assert [one.name for one in (tmp_path / "mnt/b").iterdir()] == ["backup-0.backup.json"]
     assert (server.running, server.places.domain) == ("0.8", DOMAIN)
 
