@@ -165,6 +165,13 @@ def test_a_change_can_be_paused_resumed_and_undone(new_cluster: ClusterMaker) ->
     wait_for(lambda: not cluster.pid("storage-2"), 20, "storage-2 has ended")
     assert "storage-2 has left the cluster" in cluster.output()
 
+    cluster.down()
+    (aside,) = (cluster.data / "storages.left").iterdir()
+    aside.rename(cluster.data / "storage-2")  # As after a kill of `zmqim up` before the move.
+    cluster.up()
+    assert not (cluster.data / "storage-2").exists()
+    assert [one.name[:9] for one in aside.parent.iterdir()] == ["storage-2"]
+
 
 def test_routers_gateways_and_listeners_change_too(new_cluster: ClusterMaker) -> None:
     cluster = new_cluster(topology_text(gateways=2, routers=1)).up()

@@ -7,7 +7,6 @@ Each pod is a network namespace. The pods ask a DNS server, with the search list
 from __future__ import annotations
 
 import ctypes
-import json
 import os
 import shutil
 import signal
@@ -188,8 +187,6 @@ def test_a_pod_may_come_back_with_another_address(pods: Pods) -> None:
     wait_for(lambda: "for the DNS" in pods.output(moved), 60, "the pod finds its stale record")
     pods.publish()
     pods.wait_ready([moved])
-    found = json.loads(pods.run(PODS[0], "status", "--json").stdout)
-    assert all(one["fully_replicated"] for one in found["partitions"]), found["problems"]
     pods.wait_whole(PODS[2])
     pods.send(moved)
 

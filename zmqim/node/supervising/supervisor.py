@@ -33,7 +33,7 @@ from zmqim.errors import EXIT_FAILED, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.alerts.watcher import Watcher
 from zmqim.node.bus_keys import QUESTION, read_bus_keys
-from zmqim.node.changes.process_changes import host_changes
+from zmqim.node.changes.process_changes import host_changes, topology_before
 from zmqim.node.changes.rollout import LOOK_AGAIN_MS, Child
 from zmqim.node.changes.rollout_shell import HostCheck, RolloutShell
 from zmqim.node.control import SUPERVISOR, ControlServer
@@ -185,6 +185,7 @@ class Supervisor:
         self._rollout = RolloutShell(topology, host, data, self, check, audience.say)
         self._poll.register(self._rollout.threads, select.POLLIN)
         if before is None:
+            self._put_aside_leftovers()
             self._rollout.resume(_now())
         else:
             self._core.go_on()
@@ -569,6 +570,13 @@ class Supervisor:
         if process.role is Role.STORAGE:
             self._put_aside(name)
         self._logger.info("left the cluster", name=name)
+
+    def _put_aside_leftovers(self) -> None:
+        """Finish the last change for storages that left while `zmqim up` did not run."""
+        present = {one.name for one in self._topology.processes()}
+        for storage in topology_before(self._topology).storages:
+            if storage.name not in present:
+                self._put_aside(storage.name)
 
     def _put_aside(self, name: NodeName) -> None:
         """Move the data of a removed storage away, so that a new storage can get the old name."""
