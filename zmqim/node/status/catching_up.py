@@ -8,25 +8,36 @@ clients. At a first start all hosts are behind, and none of them waits for anoth
 from __future__ import annotations
 
 from collections.abc import Mapping
-from typing import Any
+from typing import Any, Final
 
 from zmqim.node.status.partitions import META, STORING, Source
 from zmqim.ring.document import ring_of
 from zmqim.topology import Topology
+
+_NO_VOTE: Final = ("learner", "damaged")
 
 
 def hosts_behind(topology: Topology, found: Mapping[str, Any]) -> set[str]:
     """Return the hosts with a replica that its leader does not know to be complete. `found` is the
     content of `zmqim status --json`."""
     placement = ring_of(topology).placement
-    behind = set() if found["partitions"] else {one.name for one in topology.storages}
+    storages = [one.name for one in topology.storages]
+    behind: set[str] = set() if found["partitions"] else set(storages)
+    # After the loss of a disk, a leader still counts the old replica of that name for a moment.
+    held = {
+        name: {one["id"] for one in answer.get("partitions", ()) if one["role"] not in _NO_VOTE}
+        for name, answer in found["details"].items()
+    }
     for partition in found["partitions"]:
         voters, learners = partition["voters"], partition["learners"]
-        owners = () if partition["id"] == META else placement[partition["id"]]
+        owners = storages if partition["id"] == META else placement[partition["id"]]
         if partition["known_by"] != Source.LEADER:
             behind.update(owners, (one["name"] for one in voters))
             continue
         behind.update(one["name"] for one in (*voters, *learners) if _lacks_data(one))
+        behind.update(
+            name for name in _names(voters) & held.keys() if partition["id"] not in held[name]
+        )
         if len(voters) < partition["replicas_wanted"]:
             # A storage that has lost its disk is no voter until it has the data again.
             behind.update({*owners, *(one["name"] for one in learners)} - _names(voters))

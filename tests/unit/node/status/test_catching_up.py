@@ -2,6 +2,7 @@
 
 import json
 import subprocess
+from dataclasses import replace
 from types import SimpleNamespace
 
 import pytest
@@ -10,7 +11,7 @@ import yaml
 from zmqim.cli import main
 from zmqim.commands import probe
 from zmqim.node import cluster
-from zmqim.node.status.partitions import Partition, Replica, Source
+from zmqim.node.status.partitions import META, Partition, Replica, Source
 from zmqim.render.kubernetes import files_for_kubernetes
 from zmqim.topology import read_learned, shipped
 
@@ -30,12 +31,15 @@ def is_ready(tmp_path, monkeypatch):
     (tmp_path / "run").mkdir()
     host = TOPOLOGY.hosts[0].name
 
-    def run(*partitions, down=(), pid=1):
+    def run(*partitions, down=(), pid=1, role="follower"):
         rows = [
             {"name": one.name, "state": "down" if one.role.name in down else "alive"}
             for one in TOPOLOGY.processes()
         ]
         found = {"host": host, "processes": rows, "partitions": [p.to_json() for p in partitions]}
+        found["details"] = {
+            FIRST: {"partitions": [{"id": one.id, "role": role} for one in partitions]}
+        }
         answer = {"processes": {FIRST: {"condition": "ready", "pid": pid}}}
         running = SimpleNamespace(host=host, topology=lambda: TOPOLOGY)
         monkeypatch.setattr(probe, "ask", lambda *_: answer)
@@ -54,10 +58,15 @@ def is_ready(tmp_path, monkeypatch):
         led(*WHOLE, Replica(FIRST, "replicating", 0, segments_lacking=1)),
         led(*WHOLE, learners=(Replica(FIRST, "replicating", 0),)),
         led(*WHOLE),
+        replace(led(*WHOLE), id=META),
     ],
 )
 def test_a_host_waits_for_its_own_replicas(partition, is_ready):
     assert not is_ready(partition)
+
+
+def test_a_host_with_an_empty_disk_does_not_count_as_its_former_self(is_ready):
+    assert not is_ready(led(*WHOLE, Replica(FIRST, "replicating", 0)), role="learner")
 
 
 def test_a_host_does_not_wait_for_the_replicas_of_another(is_ready):
