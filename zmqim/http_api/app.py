@@ -19,6 +19,7 @@ from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.http_api.partitions.json_cache import JsonCache
 from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.serving.signer import Signer
+from zmqim.http_api.socket_address import WithSocketAddress
 from zmqim.http_api.wire.exchange import Application
 from zmqim.http_api.workers.load_history import LoadHistory
 from zmqim.http_api.workers.siblings import Siblings
@@ -77,5 +78,6 @@ def make_app(
     app = WithDownloads(app, Caller(backends), port, access)
     files = read_pages() if has_pages and serves_backends else {}
     if serves_users:
+        app = WithSocketAddress(app, port)
         files = files | read_client(is_public=topology.behaviours.public_modules)
     return WithPages(app, files) if files else app
