@@ -54,6 +54,12 @@ export class Chat {
     person(uid: string): import("./conversation.js").Conversation;
     /** @param {string} id */
     group(id: string): import("./conversation.js").Conversation;
+    /**
+     * Watch a live room until its `close`. The room's code loads at the first call.
+     * @param {string} id
+     * @returns {Promise<import("./live/live_room.js").LiveRoom>}
+     */
+    watch(id: string): Promise<import("./live/live_room.js").LiveRoom>;
     /** @param {Details & {name: string, members?: string[]}} group */
     createGroup({ members, ...details }: Details & {
         name: string;
@@ -212,7 +218,12 @@ export type Settings = {
      */
     checkSeconds?: number | undefined;
 };
-export type Options = import("./network/api.js").Login & Settings;
+export type Login = import("./network/api.js").Login;
+export type WatchLogin = Omit<Login, "token"> & {
+    watchOnly: true;
+    token?: Login["token"];
+};
+export type Options = (Login | WatchLogin) & Settings;
 export type Events = {
     /**
      * Anything has changed. The value is the new `revision`.

@@ -32,4 +32,5 @@ export class ChatError extends Error {
     isTemporary: boolean;
 }
 export function asChatError(error: unknown): ChatError;
+export function hasEnded(): ChatError;
 export function storageFailed(error: unknown): ChatError;

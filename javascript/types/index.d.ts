@@ -6,6 +6,7 @@ export type Link = import("./community/shapes.js").Link;
 export type Report = import("./community/shapes.js").Report;
 export type Rules = import("./community/shapes.js").Rules;
 export type Attachment = import("./files/shapes.js").Attachment;
+export type LiveRoom = import("./live/live_room.js").LiveRoom;
 export type Source = import("./network/transfer.js").Source;
 export type Button = import("./message.js").Button;
 export type Channel = import("./message.js").Channel;

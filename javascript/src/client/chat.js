@@ -24,7 +24,9 @@ import { Session } from "./session.js";
  * @property {new (address: string) => unknown} [WebSocket] For Node.js before version 22.
  * @property {number} [checkSeconds] How often the client reads its whole list. 3,600 by default.
  */
-/** @typedef {import("./network/api.js").Login & Settings} Options */
+/** @typedef {import("./network/api.js").Login} Login */
+/** @typedef {Omit<Login, "token"> & {watchOnly: true, token?: Login["token"]}} WatchLogin */
+/** @typedef {(Login | WatchLogin) & Settings} Options */
 /**
  * @typedef {object} Events
  * @property {number} change Anything has changed. The value is the new `revision`.
@@ -161,6 +163,15 @@ export class Chat {
   /** @param {string} id */
   group(id) {
     return this.conversation({ type: GROUP, id });
+  }
+
+  /**
+   * Watch a live room until its `close`. The room's code loads at the first call.
+   * @param {string} id
+   * @returns {Promise<import("./live/live_room.js").LiveRoom>}
+   */
+  async watch(id) {
+    return (await import("./live/watches.js")).watch(this.#session, id);
   }
 
   /** @param {Details & {name: string, members?: string[]}} group */

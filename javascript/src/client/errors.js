@@ -44,6 +44,8 @@ export class ChatError extends Error {
 export const asChatError = (error) =>
   error instanceof ChatError ? error : new ChatError("unreachable", String(error), { status: 0 });
 
+export const hasEnded = () => new ChatError("ended", "the chat has ended");
+
 /** @param {unknown} error The error of a store that is full or broken. */
 export const storageFailed = (error) => new ChatError("storage_failed", String(error));
 

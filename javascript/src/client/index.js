@@ -10,6 +10,7 @@ export { GROUP, Message, PERSON, SYSTEM_UID } from "./message.js";
 /** @typedef {import("./community/shapes.js").Report} Report */
 /** @typedef {import("./community/shapes.js").Rules} Rules */
 /** @typedef {import("./files/shapes.js").Attachment} Attachment */
+/** @typedef {import("./live/live_room.js").LiveRoom} LiveRoom */
 /** @typedef {import("./network/transfer.js").Source} Source */
 /** @typedef {import("./message.js").Button} Button */
 /** @typedef {import("./message.js").Channel} Channel */

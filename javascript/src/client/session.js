@@ -1,6 +1,6 @@
 // Connects the inner parts of a client: it hands out what arrives, and starts each catch-up.
 
-import { asChatError, nullIfRefused } from "./errors.js";
+import { asChatError, hasEnded, nullIfRefused } from "./errors.js";
 import { Addresses } from "./files/addresses.js";
 import { Uploads } from "./files/uploads.js";
 import { channelIn, pushedMessage, SYSTEM_UID } from "./message.js";
@@ -99,6 +99,7 @@ export class Session {
     this.wishes = { ...WISHES, details: !options.allReadEvents };
     this.#checkSeconds = checkSeconds;
     this.api = new Api(options, () => {
+      if (options.watchOnly) return;
       for (const room of this.rooms.all) room.forget();
       this.start(this.rooms.readAll());
     });
@@ -115,6 +116,7 @@ export class Session {
       changed: () => this.#takeState(),
       traced: (frame) => this.emit("frame", frame),
       notified: (method, params) => {
+        if (options.watchOnly) return;
         if (method === "recv") this.#takeMessage(params);
         if (method === "event") this.#takeEvent(params.type, JSON.parse(params.data));
         this.changed();
@@ -124,12 +126,21 @@ export class Session {
 
   /** Connect, and wait for the conversations: those of the copy, or else those of the server. */
   async connect() {
-    const listed = this.#readFirstList();
+    const listed = this.api.watchOnly ? this.#logIn() : this.#readFirstList();
     this.#watch();
     listed.catch(() => {}); // `problem` has the error.
     await this.copy?.loaded;
     if (!this.copy?.isShown) await listed;
     await this.outbox.restore();
+  }
+
+  async #logIn() {
+    const { connection } = this;
+    connection.connect();
+    while (connection.state !== "online") {
+      await new Promise((resolve) => (this.#endWait = resolve));
+      if (connection.state === "ended") throw connection.problem ?? hasEnded();
+    }
   }
 
   /** The list also comes without a socket. */
@@ -225,6 +236,7 @@ export class Session {
   }
 
   async #catchUp() {
+    if (this.api.watchOnly) return this.#endWait({});
     const { place } = this.connection;
     const granted = await this.connection.enable({ ...this.wishes, ...place }).catch(() => null);
     if (!granted) return; // The socket is lost, and the next one catches up.

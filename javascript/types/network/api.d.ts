@@ -1,9 +1,4 @@
 /**
- * Return the `sub` of a JWT, or "" for any other token.
- * @param {string} token
- */
-export function userIn(token: string): string;
-/**
  * Return the JSON of an answer, or throw its refusal.
  * @param {Response} answer
  * @param {string} url
@@ -12,12 +7,13 @@ export function jsonOf(answer: Response, url: string): Promise<any>;
 /** @param {import("./transfer.js").Source} file */
 export function checkedFile(file: import("./transfer.js").Source): import("./transfer.js").Source;
 export const UIDS_PER_CALL: 200;
+export function userIn(token: string): string;
 export class Api {
     /**
-     * @param {Login} login
+     * @param {Omit<Login, "token"> & Partial<Login>} login
      * @param {() => void} onRestore Runs before anybody gets the first answer of a new epoch.
      */
-    constructor(login: Login, onRestore?: () => void);
+    constructor(login: Omit<Login, "token"> & Partial<Login>, onRestore?: () => void);
     /** @type {string[]} */
     features: string[];
     timeLimits: {
@@ -31,6 +27,8 @@ export class Api {
         bytesMax: number;
         isPrivate: boolean;
     } | null;
+    /** A guest only watches live rooms, and makes no calls. */
+    isGuest: boolean;
     /** While this is true, each call fails. */
     hasEnded: boolean;
     /** @type {number | undefined} The content epoch. A restore of the cluster raises it. */
@@ -38,6 +36,7 @@ export class Api {
     /** The time of the last waking, or Infinity during a sleep. A sleep uses up no patience. */
     wokeAt: number;
     base: string;
+    watchOnly: boolean | undefined;
     uid: string;
     deviceFlag: number;
     /** Return the app's token. The app is asked again only after `forgetToken`. */
@@ -97,6 +96,11 @@ export type Login = {
      * Returns a JWT or a registered token.
      */
     token: () => string | Promise<string>;
+    /**
+     * The client only watches live rooms, and reads no conversations.
+     * An empty token, or a JWT with the claim `guest`, then makes it a guest.
+     */
+    watchOnly?: boolean | undefined;
     /**
      * By default the JWT's `sub`.
      */

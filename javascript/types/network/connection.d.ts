@@ -15,6 +15,8 @@ export class Connection {
         cursor?: string;
         heard?: number;
     };
+    /** @type {import("../live/watches.js").Watches | undefined} Set by the first `chat.watch`. */
+    watches: import("../live/watches.js").Watches | undefined;
     /** The server's time. */
     get now(): number;
     /** True while the socket has not reached the server. */

@@ -39,6 +39,13 @@ export function useThread(channel: import("../index.js").Channel | null | undefi
     markRead?: boolean;
 }): ThreadSnapshot | null;
 /**
+ * Watch a live room while the component shows it. Return null until the room's code has loaded.
+ * A failed load throws, as that of `lazy` does.
+ * @param {string | null | undefined} id
+ * @returns {LiveRoomSnapshot | null}
+ */
+export function useLiveRoom(id: string | null | undefined): LiveRoomSnapshot | null;
+/**
  * Return a safe address for a file: "" while it is not known yet, and null if there is none.
  * @param {string | undefined} url The `url` or `cover` of `message.file`.
  * @param {import("../files/addresses.js").Variant} [variant]
@@ -59,6 +66,7 @@ export type Conversation = import("../index.js").Conversation;
 export type Options = import("../index.js").Options;
 export type ChatSnapshot = import("./snapshots.js").ChatSnapshot;
 export type LineSnapshot = import("./snapshots.js").LineSnapshot;
+export type LiveRoomSnapshot = import("./snapshots.js").LiveRoomSnapshot;
 export type MessageSnapshot = import("./snapshots.js").MessageSnapshot;
 export type ConversationSnapshot = import("./snapshots.js").HistorySnapshot & {
     readonly problem: ChatError | null;

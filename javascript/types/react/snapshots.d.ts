@@ -16,6 +16,11 @@ export function conversationSnapshot(chat: Chat, conversation: Conversation): Hi
  */
 export function threadSnapshot(chat: Chat, thread: import("../threads.js").Thread): RepliesSnapshot;
 /**
+ * @param {LiveRoom} room
+ * @returns {LiveRoomSnapshot}
+ */
+export function liveRoomSnapshot(room: LiveRoom): LiveRoomSnapshot;
+/**
  * Return a deep copy of `next`. Each part that equals its part in `before` keeps its identity.
  * Objects of classes are not copied.
  * @template Value
@@ -55,9 +60,17 @@ export type RepliesSnapshot = Copy<import("../threads.js").Thread, (typeof THREA
     root: MessageSnapshot | null;
     messages: readonly MessageSnapshot[];
 }>;
+export type LiveRoom = import("../index.js").LiveRoom;
+export type LiveMessage = NamedMessage & Readonly<{
+    key: string;
+    isOfHost: boolean;
+    skipped: number;
+}>;
+export type LiveRoomSnapshot = Copy<LiveRoom, (typeof LIVE_ROOM)[number]> & Readonly<Record<"messages" | "pins", readonly LiveMessage[]>>;
 declare const MESSAGE: readonly ["id", "number", "sequence", "sender", "time", "text", "payload", "file", "progress", "state", "problem", "replyTo", "version", "reactions", "isPinned", "isDeleted", "revoker", "stream", "expiresAt", "threadRoot", "thread"];
 declare const CHAT: readonly ["uid", "state", "problem", "unread", "isFromCopy", "hasThreads"];
 declare const LINE: readonly ["type", "id", "title", "avatar", "extra", "time", "unread", "isMentioned", "notify", "isQuiet", "isPinned", "typers", "role", "memberCount", "isDisbanded", "isGone"];
 declare const HISTORY: readonly ["isLoaded", "hasOlder", "hasNewer", "readSequence", "members", "hasMoreMembers"];
 declare const THREAD: readonly ["sequence", "isLoaded", "hasOlder", "hasNewer", "isFollowed", "isUnread", "isMentioned"];
+declare const LIVE_ROOM: readonly ["id", "state", "title", "viewers", "hosts", "slowSeconds", "isReadOnly", "isHost", "restriction", "mutedUntil", "waitUntil", "isPaused", "missed"];
 export {};

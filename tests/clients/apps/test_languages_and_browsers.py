@@ -13,8 +13,9 @@ TEXTS = ROOT / "javascript/src/components/texts"
 READ = """
 import { TEXTS } from "./chat.js";
 import { INBOX_TEXTS } from "./inbox.js";
+import { LIVE_TEXTS } from "./live.js";
 import { loadLanguage, translationOf } from "./lookup.js";
-const pairs = Object.entries({ ...TEXTS, ...INBOX_TEXTS });
+const pairs = Object.entries({ ...TEXTS, ...INBOX_TEXTS, ...LIVE_TEXTS });
 const column = (index) => Object.fromEntries(pairs.map(([name, pair]) => [name, pair[index]]));
 const all = { en: column(0), zh: column(1) };
 for (const code of ["ar", "de", "es", "fr", "ja", "pt", "ru"]) {

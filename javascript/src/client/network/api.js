@@ -1,6 +1,6 @@
 // The HTTP calls under /me/. This module logs in, renews both tokens, and repeats failed calls.
 
-import { asChatError, ChatError } from "../errors.js";
+import { asChatError, ChatError, hasEnded } from "../errors.js";
 import { decoded } from "../payloads.js";
 import { checkGlobals, isReactNative } from "./platform.js";
 import { pauseAfter, sleep, within } from "../tasks.js";
@@ -11,6 +11,8 @@ import { postFile } from "./transfer.js";
  * @typedef {object} Login
  * @property {string} address The listener that serves /me/.
  * @property {() => string | Promise<string>} token Returns a JWT or a registered token.
+ * @property {boolean} [watchOnly] The client only watches live rooms, and reads no conversations.
+ *   An empty token, or a JWT with the claim `guest`, then makes it a guest.
  * @property {string} [uid] By default the JWT's `sub`.
  * @property {number} [deviceFlag] 0 app, 1 web (default), 2 PC.
  * @property {(path: string, body: object | null, accessToken: string,
@@ -27,14 +29,20 @@ export const UIDS_PER_CALL = 200;
 const LOOPBACK = /\/\/(127\.0\.0\.1|0\.0\.0\.0|\[::1?\]|localhost)(?=[:/]|$)/;
 const HOST = /\/\/(\[.*?\]|[^:/]*)/;
 
+/** The token of a guest who has none. */
+const NO_TOKEN = "guest";
+
 /**
  * Return the `sub` of a JWT, or "" for any other token.
  * @param {string} token
  */
-export function userIn(token) {
+export const userIn = (token) => String(claimsIn(token).sub ?? "");
+
+/** @param {string} token */
+function claimsIn(token) {
   const claims = (token.split(".")[1] ?? "").replaceAll("-", "+").replaceAll("_", "/");
   // The `atob` of some versions of Hermes needs the padding.
-  return String(decoded(claims + "=".repeat(-claims.length & 3)).sub ?? "");
+  return decoded(claims + "=".repeat(-claims.length & 3));
 }
 
 export class Api {
@@ -45,6 +53,8 @@ export class Api {
   hasPrivateProfiles = false;
   /** @type {{bytesMax: number, isPrivate: boolean} | null} */
   files = null;
+  /** A guest only watches live rooms, and makes no calls. */
+  isGuest = false;
   /** While this is true, each call fails. */
   hasEnded = false;
   /** @type {number | undefined} The content epoch. A restore of the cluster raises it. */
@@ -65,12 +75,14 @@ export class Api {
   #access = null;
 
   /**
-   * @param {Login} login
+   * @param {Omit<Login, "token"> & Partial<Login>} login
    * @param {() => void} onRestore Runs before anybody gets the first answer of a new epoch.
    */
   constructor(login, onRestore = () => {}) {
     checkGlobals();
-    if (typeof login.token !== "function") throw new TypeError("token must be a function");
+    if (typeof login.token !== "function" && (login.token || !login.watchOnly)) {
+      throw new TypeError("token must be a function");
+    }
     const { address } = login;
     const page = /^\//.test(address) && globalThis.location?.href;
     this.base = String(page ? new URL(address, page) : address).replace(/\/?$/, "/me");
@@ -79,6 +91,7 @@ export class Api {
     }
     this.#login = login;
     this.#onRestore = onRestore;
+    this.watchOnly = login.watchOnly;
     this.uid = login.uid ?? "";
     this.deviceFlag = login.deviceFlag ?? 1;
   }
@@ -96,10 +109,14 @@ export class Api {
   }
 
   async #askForToken() {
-    const asked = Promise.resolve(this.#login.token()).then((token) => ({ token }));
+    const asked = Promise.resolve(this.#login.token?.()).then((token) => ({ token }));
     const answer = await within(ANSWER_MS_MAX, asked);
     if (!answer) throw new Error("the token function does not answer");
     const { token } = answer;
+    if (this.watchOnly) {
+      this.isGuest = token ? claimsIn(String(token)).guest === true : !this.uid;
+      if (this.isGuest && !token) return NO_TOKEN;
+    }
     if (!token || typeof token !== "string") {
       throw new ChatError("no_token", "the token function returned no token");
     }
@@ -209,6 +226,7 @@ export class Api {
    * @param {number} patienceMs
    */
   async #repeat(attempt, patienceMs) {
+    if (this.isGuest) throw new ChatError("guest", "a guest can only watch", { status: 403 });
     const start = performance.now();
     let wasRenewed = false;
     for (let failures = 1; !this.hasEnded; failures++) {
@@ -228,7 +246,7 @@ export class Api {
         if (!hasExpired) await sleep(Math.max(pauseAfter(failures), 1_000 * error.retryAfter));
       }
     }
-    throw new ChatError("ended", "the chat has ended");
+    throw hasEnded();
   }
 
   /**
@@ -257,7 +275,10 @@ export class Api {
   /** Return the address of the user's WebSocket. */
   async socketAddress() {
     this.#route = {};
-    const known = await this.#repeat(async () => this.#route, 0);
+    if (this.watchOnly) await this.token();
+    const known = await (this.isGuest
+      ? this.#request("/client/socket.json", null, "")
+      : this.#repeat(async () => this.#route, 0));
     const route = "ws_addr" in known ? known : await this.call("/route", null, 0);
     const { ws_addr: plain, wss_addr: secure } = route;
     if (!plain && !secure) {

@@ -47,6 +47,8 @@ export class Connection {
   problem = null;
   /** @type {{cursor?: string, heard?: number}} With this, the next socket resumes the last one. */
   place = {};
+  /** @type {import("../live/watches.js").Watches | undefined} Set by the first `chat.watch`. */
+  watches;
   /** The number of events on this socket. */
   #count = { heard: 0 };
   /** The server's clock minus this device's. */
@@ -187,7 +189,7 @@ export class Connection {
     const pause = isSpread
       ? pauseAfter(1) + Math.random() * RETURN_MS_MAX
       : pauseAfter(this.#failures);
-    this.#retry = setTimeout(() => this.connect(), pause);
+    this.#retry = setTimeout(() => this.connect(), pause + (this.watches?.returnMs() ?? 0));
     this.#change("lost", problem);
   }
 
@@ -263,6 +265,7 @@ export class Connection {
     const { id, method, params, result, error } = JSON.parse(received);
     const asked = this.#waiting.get(id);
     this.#owner.traced({ method: asked?.method ?? method, sent: asked?.sent ?? null, received });
+    if (this.watches?.take(method, params)) return;
     if (method === "recv") {
       const { header, messageId, messageSeq } = params;
       const ack = { jsonrpc: "2.0", method: "recvack", params: { header, messageId, messageSeq } };

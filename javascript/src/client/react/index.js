@@ -15,6 +15,7 @@ import {
   chatSnapshot,
   conversationSnapshot,
   lineSnapshot,
+  liveRoomSnapshot,
   NO_CHAT,
   stable,
   threadSnapshot,
@@ -26,6 +27,7 @@ import {
 /** @typedef {import("../index.js").Options} Options */
 /** @typedef {import("./snapshots.js").ChatSnapshot} ChatSnapshot */
 /** @typedef {import("./snapshots.js").LineSnapshot} LineSnapshot */
+/** @typedef {import("./snapshots.js").LiveRoomSnapshot} LiveRoomSnapshot */
 /** @typedef {import("./snapshots.js").MessageSnapshot} MessageSnapshot */
 /**
  * @typedef {import("./snapshots.js").HistorySnapshot & {readonly problem: ChatError | null}} ConversationSnapshot
@@ -116,6 +118,42 @@ export function useThread(channel, root, { markRead = false } = {}) {
   const shown = useChatValue(select, null);
   useOpening(shown?.live.conversation);
   return useShown(shown, markRead);
+}
+
+/**
+ * Watch a live room while the component shows it. Return null until the room's code has loaded.
+ * A failed load throws, as that of `lazy` does.
+ * @param {string | null | undefined} id
+ * @returns {LiveRoomSnapshot | null}
+ */
+export function useLiveRoom(id) {
+  const chat = useChatValue((one) => /** @type {Chat | null} */ (one), null);
+  const [room, setRoom] = useState(/** @type {import("../index.js").LiveRoom | null} */ (null));
+  useEffect(() => {
+    if (!chat || !id) return;
+    let isShown = true;
+    const watching = chat.watch(id);
+    watching.then(
+      (one) => isShown && setRoom(one),
+      (error) =>
+        setRoom(() => {
+          throw error;
+        }),
+    );
+    return () => {
+      isShown = false;
+      setRoom(null);
+      watching.then(
+        (one) => one.close(),
+        () => {},
+      );
+    };
+  }, [chat, id]);
+  const select = useMemo(
+    () => () => (room && room.id === id ? liveRoomSnapshot(room) : null),
+    [room, id],
+  );
+  return useChatValue(select, null);
 }
 
 /**

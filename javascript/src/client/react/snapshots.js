@@ -28,6 +28,13 @@
  *   & Readonly<{root: MessageSnapshot | null, messages: readonly MessageSnapshot[]}>} RepliesSnapshot
  */
 
+/** @typedef {import("../index.js").LiveRoom} LiveRoom */
+/** @typedef {NamedMessage & Readonly<{key: string, isOfHost: boolean, skipped: number}>} LiveMessage */
+/**
+ * @typedef {Copy<LiveRoom, (typeof LIVE_ROOM)[number]>
+ *   & Readonly<Record<"messages" | "pins", readonly LiveMessage[]>>} LiveRoomSnapshot
+ */
+
 /** Maximum depth of a comparison, because a payload can have any depth. Deeper values count as new. */
 const DEPTH_MAX = 16;
 
@@ -51,6 +58,11 @@ const HISTORY = /** @type {const} */ ([
 // prettier-ignore
 const THREAD = /** @type {const} */ ([
   "sequence", "isLoaded", "hasOlder", "hasNewer", "isFollowed", "isUnread", "isMentioned",
+]);
+// prettier-ignore
+const LIVE_ROOM = /** @type {const} */ ([
+  "id", "state", "title", "viewers", "hosts", "slowSeconds", "isReadOnly", "isHost", "restriction",
+  "mutedUntil", "waitUntil", "isPaused", "missed",
 ]);
 // prettier-ignore
 const MESSAGE = /** @type {const} */ ([
@@ -115,6 +127,23 @@ export function threadSnapshot(chat, thread) {
   const { conversation, root, messages } = thread;
   const shown = (/** @type {Message} */ one) => messageSnapshot(chat, conversation, one);
   return { ...copy(thread, THREAD), root: root && shown(root), messages: messages.map(shown) };
+}
+
+/**
+ * @param {LiveRoom} room
+ * @returns {LiveRoomSnapshot}
+ */
+export function liveRoomSnapshot(room) {
+  const { skips, hosts, messages, pins } = room;
+  /** @param {Message} one */
+  const shown = (one) => ({
+    ...copy(one, MESSAGE),
+    key: keyOf(one),
+    senderName: room.nameOf(one.sender),
+    isOfHost: hosts.includes(one.sender),
+    skipped: skips.get(one) ?? 0,
+  });
+  return { ...copy(room, LIVE_ROOM), messages: messages.map(shown), pins: pins.map(shown) };
 }
 
 /**

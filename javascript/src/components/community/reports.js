@@ -19,7 +19,7 @@ const REASONS = ["spam", "harassment", "inappropriate", "illegal", "other"];
 /**
  * Report a message. Without one, report the other person or the group.
  * @param {Context} ui
- * @param {Conversation} conversation
+ * @param {Pick<Conversation, "type" | "id" | "report">} conversation
  * @param {Message} [message]
  */
 export async function askReport(ui, conversation, message) {
@@ -29,7 +29,9 @@ export async function askReport(ui, conversation, message) {
   const reason = choice("reason", REASONS, "spam", textOf);
   const comment = element("input", { id: "comment", maxlength: 1000, autocomplete: "off" });
   const isSure = await ask(ui, {
-    title: ui.say(`report_${kind}`, { name: ui.personName(conversation.id) }),
+    title: ui.say(`report_${kind}`, {
+      name: kind === "user" ? ui.personName(conversation.id) : "",
+    }),
     button: ui.say("report"),
     fields: [field(ui, "reason", "reason", reason), field(ui, "comment", "comment", comment)],
     read: () => true,

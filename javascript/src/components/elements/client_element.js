@@ -7,6 +7,7 @@ import { TEXTS } from "../texts/chat.js";
 import { loadLanguage, localeOf, textsFor, translationOf } from "../texts/lookup.js";
 import { loginOf, useClient } from "./clients.js";
 import { watchProblems } from "./problems.js";
+import { watches } from "./tokens.js";
 
 /** @import { Chat, Options } from "../../client/chat.js" */
 /** @import { Holder } from "../../client/react/holder.js" */
@@ -241,7 +242,13 @@ export class ClientElement extends Base {
     const locale = localeOf(this);
     const holder = this.#use?.holder;
     // A framework can pass an equal object at each rendering.
-    const built = [holder, locale, translationOf(locale), JSON.stringify(this.texts)];
+    const built = [
+      holder,
+      locale,
+      translationOf(locale),
+      JSON.stringify(this.texts),
+      watches(this),
+    ];
     const isWaiting = this.isConnected && this.#waitsFor(locale);
     const isSame = built.every((one, index) => one === this.#built[index]);
     const hasSameClient = holder === this.#built[0];

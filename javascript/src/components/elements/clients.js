@@ -6,7 +6,7 @@ import { Holder, retain } from "../../client/react/holder.js";
 import { threads } from "../../client/threads.js";
 import { tabStorage } from "../storage.js";
 import { forgetDraftsAtLogout } from "../writing/drafts.js";
-import { readToken, tokenSourceOf } from "./tokens.js";
+import { readToken, tokenSourceOf, watches } from "./tokens.js";
 
 /** @import { Chat } from "../../client/chat.js" */
 /** @import { ClientElement } from "./client_element.js" */
@@ -21,6 +21,8 @@ import { readToken, tokenSourceOf } from "./tokens.js";
 
 /** A framework can pass a new function at each rendering, and each check calls the app's backend. */
 const CHECK_PAUSE_MS = 2_000;
+/** Stands for a guest without a token. No uid has this sign. */
+const GUEST = "@";
 
 /** @type {WeakMap<Chat, Holder>} For an app that passes the client of one element on to another. */
 const holders = new WeakMap();
@@ -34,7 +36,8 @@ const uses = new Set();
  */
 export function loginOf(host, given) {
   const { address, uid, deviceFlag } = host;
-  return given ?? (tokenSourceOf(host) ? JSON.stringify([address, uid, deviceFlag]) : null);
+  const login = [address, uid, deviceFlag, watches(host), !(host.token ?? host.tokenUrl)];
+  return given ?? (tokenSourceOf(host) ? JSON.stringify(login) : null);
 }
 
 /**
@@ -94,6 +97,8 @@ class OwnClient {
   #hasUid;
   /** The `sub` of the tokens so far. */
   #user = "";
+  /** The user of an empty token. */
+  #nobody;
   #isCheckDue = false;
   #pause = 0;
 
@@ -101,11 +106,14 @@ class OwnClient {
    * @param {ClientElement} host
    * @param {TokenSource} source
    */
-  constructor({ address = "", uid, deviceFlag, options }, source) {
+  constructor(host, source) {
+    const { address = "", uid, deviceFlag, options } = host;
+    const watchOnly = watches(host);
+    this.#nobody = watchOnly ? GUEST : "";
     this.source = source;
     this.#hasUid = Boolean(uid);
-    const storage = options?.offline ? undefined : tabStorage();
-    const login = { address, uid, deviceFlag, token: () => this.#token() };
+    const storage = options?.offline || watchOnly ? undefined : tabStorage();
+    const login = { address, uid, deviceFlag, watchOnly, token: () => this.#token() };
     const lifecycle = pageLifecycle();
     this.holder = new Holder({ threads, lifecycle, storage, ...options, ...login });
     const chat = this.holder.start();
@@ -129,10 +137,10 @@ class OwnClient {
 
   async #token() {
     const token = await readToken(this.source, !this.#hasUid || Boolean(this.#user));
-    if (!token) return "";
-    const user = userIn(token);
+    if (!token && !this.#nobody) return "";
+    const user = token ? userIn(token) : GUEST;
     this.#user ||= user;
-    if (this.#hasUid || user === this.#user) return token;
+    if (this.#hasUid || user === this.#user) return token ?? "";
     this.#outdate();
     return "";
   }
@@ -145,7 +153,7 @@ class OwnClient {
     this.#pause = setTimeout(() => this.#checkUser(), CHECK_PAUSE_MS);
     const { source } = this;
     try {
-      const user = userIn((await readToken(source, true)) ?? "");
+      const user = userIn((await readToken(source, true)) ?? "") || this.#nobody;
       if (this.holder.chat?.state !== "ended") this.#user ||= user;
       if (user !== this.#user) this.#outdate();
     } catch {

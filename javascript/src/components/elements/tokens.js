@@ -12,7 +12,13 @@ const ANSWER_MS_MAX = 15_000;
 const ERROR_PAGE = /<(!doctype|html|head|body|h1)\b/i;
 
 /** @param {ClientElement} host */
-export const tokenSourceOf = (host) => host.token ?? host.tokenUrl;
+export const watches = (host) => host.hasAttribute("watch");
+
+const noToken = () => null;
+
+/** @param {ClientElement} host An element that watches a live room needs no token. */
+export const tokenSourceOf = (host) =>
+  host.token ?? host.tokenUrl ?? (watches(host) ? noToken : undefined);
 
 /** @param {string} address */
 async function fetchToken(address) {

@@ -119,11 +119,22 @@ export function showMenu(ui, anchor, open, message, actions) {
   more.addEventListener("click", choice(pick));
   const nodes = entries.map(nodeOf).filter((one) => one !== null);
   if (!nodes.length) return;
-  const menu = element("dialog", { class: "menu", "aria-label": ui.say("actions") }, nodes);
+  const menu = showMenuBeside(ui, anchor, ui.say("actions"), nodes);
+}
+
+/**
+ * @param {Context} ui
+ * @param {Element} anchor
+ * @param {string} label
+ * @param {Node[]} nodes
+ */
+export function showMenuBeside(ui, anchor, label, nodes) {
+  const menu = element("dialog", { class: "menu", "aria-label": label }, nodes);
   menu.addEventListener("click", (event) => event.target === menu && menu.close());
   menu.addEventListener("close", () => menu.remove());
   ui.showDialog(menu);
   place(menu, anchor.getBoundingClientRect());
+  return menu;
 }
 
 /**

@@ -65,7 +65,7 @@ export class Frame {
   drawIdle(name) {
     const { isReady, say } = this.#ui;
     // The closed pane is hidden, but its head still has names.
-    if (this.#ui.isLoggedOut) for (const id of HEAD_PARTS) this.#ui.part(id).replaceChildren();
+    if (this.#ui.isLoggedOut) for (const id of HEAD_PARTS) this.#ui.part(id)?.replaceChildren();
     this.#idle.hidden = name === null;
     const text = isReady ? name : this.#bar.hidden && "connecting";
     this.#idle.textContent = text ? say(text) : "";

@@ -4,6 +4,7 @@
  * @param {boolean} needsJwt
  */
 export function readToken(source: TokenSource, needsJwt: boolean): Promise<string | null>;
+export function watches(host: ClientElement): boolean;
 export function tokenSourceOf(host: ClientElement): string | TokenFunction | undefined;
 /**
  * Null: nobody is logged in.

@@ -1,0 +1,100 @@
+// The newest messages of a live room, its pins, and the places where messages were skipped.
+//
+// A paused feed keeps a second list, which gets no new messages. Edits and deletions reach both.
+
+import { update } from "../message.js";
+
+/** @typedef {import("../message.js").Message} Message */
+
+/** Maximum number of messages of a room. When reached: the oldest one goes. */
+const MESSAGES_MAX = 200;
+
+export class Feed {
+  /** @type {Message[]} In the order of their sequences. A deleted one keeps its place. */
+  newest = [];
+  /** @type {Message[] | null} The messages at the start of the pause. */
+  held = null;
+  /** @type {Message[]} */
+  pins = [];
+  /** The number of messages since the start of the pause. */
+  missed = 0;
+  /** @type {WeakMap<Message, number>} The number of skipped messages before a message. */
+  #skips = new WeakMap();
+  #skipped = 0;
+
+  get #known() {
+    return [...(this.held ?? []), ...this.newest, ...this.pins];
+  }
+
+  /** @param {Message[]} messages A message that stays keeps its object. */
+  replace(messages) {
+    const known = new Map(this.newest.map((one) => [one.id, one]));
+    this.newest = messages.map((one) => Object.assign(known.get(one.id) ?? one, one));
+    this.held &&= [...this.newest];
+    this.#skips = new WeakMap();
+    this.#skipped = this.missed = 0;
+  }
+
+  /** @param {number} count So many messages are missing before the next pushed one. */
+  skip(count) {
+    this.#skipped += count;
+    if (this.held) this.missed += count;
+  }
+
+  /** @param {Message} message A pushed message. */
+  push(message) {
+    const kept = this.put(message);
+    if (this.#skipped) this.#skips.set(kept, this.#skipped);
+    this.#skipped = 0;
+  }
+
+  /** @param {Message} message Return the message, or the earlier object of its sequence. */
+  put(message) {
+    const { newest } = this;
+    const before = newest.findLastIndex((one) => one.sequence <= message.sequence);
+    if (newest[before]?.sequence === message.sequence) return newest[before];
+    newest.splice(before + 1, 0, message);
+    if (newest.length > MESSAGES_MAX) newest.shift();
+    if (this.held) this.missed += 1;
+    return message;
+  }
+
+  /** @param {Message} edited */
+  edit(edited) {
+    for (const one of this.#known) if (one.sequence === edited.sequence) update(one, edited);
+  }
+
+  /** @param {number[]} sequences */
+  delete(sequences) {
+    const gone = new Set(sequences.map(Number));
+    for (const one of this.#known) {
+      if (gone.has(one.sequence))
+        Object.assign(one, { isDeleted: true, payload: {}, stream: null });
+    }
+  }
+
+  /**
+   * Return the number of skipped messages before each shown message that has some.
+   * @param {(message: Message) => boolean} shows
+   */
+  skipsBefore(shows) {
+    /** @type {Map<Message, number>} */
+    const found = new Map();
+    let count = 0;
+    for (const one of this.held ?? this.newest) {
+      count += this.#skips.get(one) ?? 0;
+      if (!count || !shows(one)) continue;
+      found.set(one, count);
+      count = 0;
+    }
+    return found;
+  }
+
+  /**
+   * Return the next time at which a message expires, or Infinity.
+   * @param {number} now
+   */
+  expiryAfter(now) {
+    return Math.min(...this.#known.map((one) => one.expiresAt).filter((time) => time > now));
+  }
+}

@@ -1,0 +1,173 @@
+// What a viewer or a host does about a live room: the menu of a message, and the room's settings.
+
+import { element, icon } from "../../elements.js";
+import { communityDialogs } from "../community/on_demand.js";
+import { ask } from "../dialogs/dialogs.js";
+import {
+  button,
+  choice,
+  DAY,
+  durationText,
+  HOUR,
+  setting,
+  showPanel,
+  timeText,
+} from "../dialogs/panel.js";
+import { showMenuBeside } from "../messages/menu.js";
+import { senderName, wordsIn } from "./rows.js";
+
+/** @import { LiveRoom } from "../../client/live/live_room.js" */
+/** @import { Message } from "../../client/message.js" */
+/** @import { Context } from "../context.js" */
+
+const SLOW_SECONDS = [0, 3, 10, 30, 60, 300];
+const MUTE_SECONDS = [60, 600, HOUR, DAY];
+const QUOTED_LENGTH_MAX = 200;
+
+/**
+ * Return the names of the entries of a message's menu.
+ * @param {Context} ui
+ * @param {LiveRoom} room
+ * @param {Message} message
+ */
+function entriesFor({ chat, allows }, room, { id, sender, time }) {
+  if (!id || room.restriction === "guest") return [];
+  const { isHost } = room;
+  const isOwn = sender === chat.uid;
+  const isOfOther = Boolean(sender) && !isOwn;
+  const isOfViewer = isOfOther && !room.hosts.includes(sender);
+  const isInTime = Date.now() - time < 1_000 * chat.timeLimits.recall;
+  return /** @type {const} */ ([
+    isHost && "pin",
+    (isHost || (isOwn && isInTime)) && "delete",
+    isHost && isOfViewer && "mute",
+    isHost && isOfViewer && "ban",
+    isOfOther && allows("reports") && "report",
+    isOfOther && allows("blocks") && "block",
+  ]).filter((name) => name !== false);
+}
+
+/** @type {(ui: Context, room: LiveRoom, message: Message) => boolean} */
+export const hasMenu = (ui, room, message) => entriesFor(ui, room, message).length > 0;
+
+/**
+ * Show the menu beside `anchor`. It quotes the message, because a finger can miss in a busy room.
+ * @param {Context} ui
+ * @param {Element} anchor
+ * @param {LiveRoom} room
+ * @param {Message} message
+ */
+export function showLiveMenu(ui, anchor, room, message) {
+  const uids = [message.sender];
+  const name = senderName(ui, room, message.sender);
+  const isPinned = room.pins.some((one) => one.id === message.id);
+  /** @param {string} text */
+  const say = (text) => ui.say(text, { name });
+
+  async function pin() {
+    // The room shows one pin, so a new pin replaces the earlier ones.
+    const earlier = isPinned ? [] : room.pins;
+    await room.pin(message, !isPinned);
+    for (const one of earlier) await room.pin(one, false);
+  }
+  async function mute() {
+    const seconds = choice("mute-seconds", MUTE_SECONDS, 600, (one) => durationText(ui, one));
+    const fields = [setting(ui, "liveMuteFor", seconds)];
+    const question = { title: say("liveMute"), button: say("mute"), fields, read: () => true };
+    if (!(await ask(ui, question))) return;
+    await room.mute(uids, Number(seconds.value));
+    ui.toast(say("liveIsMuted"));
+  }
+  async function ban() {
+    const recall = element("input", { id: "recall-all", type: "checkbox" });
+    const fields = [setting(ui, "liveRecallAll", recall)];
+    const question = { title: say("liveBanSure"), button: say("liveBanNow"), fields };
+    if (!(await ask(ui, { ...question, read: () => true }))) return;
+    await room.ban(uids, { recall: recall.checked });
+    ui.toast(say("liveIsBanned"));
+  }
+  const report = async () => (await communityDialogs(ui)).askReport(ui, room, message);
+  /** @type {Record<string, [drawing: string, text: string, run: () => Promise<unknown>]>} */
+  const all = {
+    pin: ["pin", isPinned ? "unpin" : "pin", pin],
+    delete: ["recall", "discard", () => room.delete(message)],
+    mute: ["mute", "liveMute", mute],
+    ban: ["close", "liveBan", ban],
+    report: ["warning", "report", report],
+    block: ["person", "block", () => ui.chat.block(uids)],
+  };
+  const nodes = entriesFor(ui, room, message).map((action) => {
+    const [drawing, text, run] = all[action];
+    const onclick = ui.guarded(() => (menu.close(), run()));
+    const properties = { class: "menu-item", "data-action": action, onclick };
+    return element(
+      "button",
+      properties,
+      icon(drawing),
+      element("span", { class: "truncate" }, say(text)),
+    );
+  });
+  const quote = element(
+    "p",
+    { class: "quote" },
+    element("strong", { class: "truncate", dir: "auto" }, name),
+    element(
+      "span",
+      { class: "truncate", dir: "auto" },
+      wordsIn(ui, message).slice(0, QUOTED_LENGTH_MAX),
+    ),
+  );
+  const menu = showMenuBeside(ui, anchor, ui.say("liveActions"), [quote, ...nodes]);
+}
+
+/**
+ * Show the user's blocks, and to a host also the rules, the mutes and the bans.
+ * @param {Context} ui
+ * @param {LiveRoom} room
+ */
+export function showRoomSettings(ui, room) {
+  // The room's own values change only with the gateway's next event.
+  let { slowSeconds, isReadOnly } = room;
+  showPanel(ui, ui.say("liveSettings"), async (act) => {
+    /** @type {(uid: string, about: string, action: string, undo: () => unknown) => HTMLElement} */
+    const line = (uid, about, action, undo) =>
+      element(
+        "div",
+        { class: "line" },
+        element(
+          "div",
+          { class: "grows truncate" },
+          element("bdi", {}, senderName(ui, room, uid)),
+          element("p", { class: "muted small truncate" }, about),
+        ),
+        button(ui, action, act(undo)),
+      );
+    const blocks = ui.chat.blocked.map((uid) =>
+      line(uid, ui.say("liveBlocked"), "liveUndo", () => ui.chat.block([uid], false)),
+    );
+    if (!room.isHost) return blocks;
+    const { muted, banned } = await room.measures();
+    const setSlowMode = act(async ({ value }) => {
+      await room.setSlowMode(Number(value));
+      slowSeconds = Number(value);
+    });
+    const setReadOnly = act(async ({ checked }) => {
+      await room.setReadOnly(checked);
+      isReadOnly = checked;
+    });
+    const pauses = [...new Set([...SLOW_SECONDS, slowSeconds])];
+    /** @param {number} seconds */
+    const pauseText = (seconds) => (seconds ? durationText(ui, seconds) : ui.say("off"));
+    const box = { id: "read-only", type: "checkbox", checked: isReadOnly, onchange: setReadOnly };
+    return [
+      setting(ui, "liveSlowMode", choice("slow-mode", pauses, slowSeconds, pauseText, setSlowMode)),
+      setting(ui, "liveOnlyHosts", element("input", box)),
+      muted.map(({ uid, until }) => {
+        const about = ui.say("liveMutedUntil", { time: timeText(ui, until) });
+        return line(uid, about, "liveUndo", () => room.mute([uid], 0));
+      }),
+      banned.map((uid) => line(uid, ui.say("liveBannedOne"), "liveUndo", () => room.unban([uid]))),
+      blocks,
+    ];
+  });
+}

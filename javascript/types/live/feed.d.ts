@@ -1,0 +1,34 @@
+export class Feed {
+    /** @type {Message[]} In the order of their sequences. A deleted one keeps its place. */
+    newest: Message[];
+    /** @type {Message[] | null} The messages at the start of the pause. */
+    held: Message[] | null;
+    /** @type {Message[]} */
+    pins: Message[];
+    /** The number of messages since the start of the pause. */
+    missed: number;
+    /** @param {Message[]} messages A message that stays keeps its object. */
+    replace(messages: Message[]): void;
+    /** @param {number} count So many messages are missing before the next pushed one. */
+    skip(count: number): void;
+    /** @param {Message} message A pushed message. */
+    push(message: Message): void;
+    /** @param {Message} message Return the message, or the earlier object of its sequence. */
+    put(message: Message): import("../message.js").Message;
+    /** @param {Message} edited */
+    edit(edited: Message): void;
+    /** @param {number[]} sequences */
+    delete(sequences: number[]): void;
+    /**
+     * Return the number of skipped messages before each shown message that has some.
+     * @param {(message: Message) => boolean} shows
+     */
+    skipsBefore(shows: (message: Message) => boolean): Map<import("../message.js").Message, number>;
+    /**
+     * Return the next time at which a message expires, or Infinity.
+     * @param {number} now
+     */
+    expiryAfter(now: number): number;
+    #private;
+}
+export type Message = import("../message.js").Message;
