@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{J as o,K as r,L as m,M as p}from"./parts/chunk-K3VEHJL5.js";export{o as appLifecycle,r as pageLifecycle,m as pickedFile,p as registerDevice};
+import{N as o,O as r,P as m,Q as p}from"./parts/chunk-CKBNUB7C.js";export{o as appLifecycle,r as pageLifecycle,m as pickedFile,p as registerDevice};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{P as o}from"./parts/chunk-K3VEHJL5.js";export{o as threads};
+import{T as o}from"./parts/chunk-CKBNUB7C.js";export{o as threads};

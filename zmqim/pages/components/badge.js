@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{h as m,i as o}from"../client/parts/chunk-3FV4PEKE.js";import"../client/parts/chunk-K3VEHJL5.js";m("zmqim-badge",o);export{o as BadgeElement};
+import{i as m,j as o}from"../client/parts/chunk-56YSPVTQ.js";import"../client/parts/chunk-CKBNUB7C.js";m("zmqim-badge",o);export{o as BadgeElement};

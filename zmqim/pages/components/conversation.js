@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{_ as r,h as o}from"../client/parts/chunk-3FV4PEKE.js";import"../client/parts/chunk-K3VEHJL5.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{da as r,i as o}from"../client/parts/chunk-56YSPVTQ.js";import"../client/parts/chunk-CKBNUB7C.js";o("zmqim-conversation",r);export{r as ConversationElement};
