@@ -31,7 +31,8 @@ async def register_device(caller: Caller, uid: str, device: DeviceRow, endings: 
 async def _keep_logs(caller: Caller) -> None:
     """Let all partitions keep their news for the notifier, before the first device exists.
 
-    The last partition comes last, so its answer stands for all.
+    The last partition comes last, so its answer stands for all. The notifier then follows the logs
+    for good, also after the last device has ended.
     """
     query = FollowQuery(NOTIFIER, BEHIND_THE_LOG, 1)
     if (await caller.read(query.at(caller.partitions[-1]))).position < 0:

@@ -15,7 +15,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.overview.model import ChangeSettings, MutesQuery
-from zmqim.chat.features.owners.model import BeginErasure, EndErasure
+from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.operations import DeleteMessages
 from zmqim.chat.queries import Together, decode_query
@@ -211,6 +211,17 @@ def test_a_clear_is_reported_once_and_up_to_the_last_message():
         gateway.world.write(b"", DeleteMessages(2, "g", [], 99))
         gateway.world.write(b"", DeleteMessages(2, "unknown", [], 99))
         assert removals(gateway) == expected
+
+
+def test_the_erasure_of_a_groups_last_reader_is_a_clear():
+    gateway = gateway_with("msg.updated")
+    gateway.world.send(message("ada", "g", "1"), message("ada", "g", "2"))
+    for uid in ("ada", "bob", "cid"):
+        gateway.world.write(b"", ForgetUser(2, "g", uid, 1_000))
+    assert removals(gateway) == []
+    for _ in range(2):
+        gateway.world.write(b"", ForgetUser(2, "g", "dan", 1_000))
+    assert removals(gateway) == [removal("clear", message_seq=2)]
 
 
 def test_a_removal_with_recall_is_reported_for_its_group():
