@@ -19,12 +19,17 @@ def open_index(path: Path, fields: Sequence[str], position: Position) -> Index:
     if path.exists():
         index = Index(path, fields)
         if index.progress.label == label:
+            try:
+                index.check_progress()
+            except sqlite3.Error:
+                index.close()
+                raise
             return index
         index.close()
     remove_index(path)
     path.parent.mkdir(mode=0o700, exist_ok=True)
     index = Index(path, fields)
-    index.progress = Progress(label, purged_bounds=position.bounds, purged_at=time.time())
+    index.begin(Progress(label, purged_bounds=position.bounds, purged_at=time.time()))
     return index
 
 

@@ -14,6 +14,7 @@ from msgspec.structs import replace
 
 from zmqim.search.index import Index
 from zmqim.search.requests import (
+    NO_GAP,
     ChannelNames,
     Deletion,
     ListChannels,
@@ -51,7 +52,7 @@ class Follower:
         self.read = 0
         """Number of messages that were read since the indexer last took this number."""
         self.damaged: set[bytes] = set()
-        """Channels whose next messages are in a damaged segment."""
+        """Channels with messages that the index lacks, because they are in a damaged segment."""
         self._storage = storage
         self._replica = position.partition, position.origin
         self._behind: dict[bytes, None] = {}
@@ -135,6 +136,7 @@ class Follower:
                 for one, cursor in pairs
                 if cursor.sequence < one.end.sequence
                 or cursor.change < one.end.change
+                or cursor.gap != NO_GAP
                 or (cursor.streams and cursor.chan16 not in done and self._may_have_events(one))
             }
             if behind <= done or time.monotonic() >= until:

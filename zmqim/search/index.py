@@ -23,11 +23,12 @@ from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.features.search.model import Hit, Hits
 from zmqim.chat.reading.expiry import end_of_send
 from zmqim.ids import ERA_MS, HLC_COUNTER_BITS
+from zmqim.search import checksums
 from zmqim.search.payloads import add_streamed, content_of, text_in, type_of
 from zmqim.search.requests import Cursor, Deletion, News, Readable, Search, Streamed, Unfinished
 from zmqim.search.text import phrases_of, tokenized
 
-INDEX_VERSION: Final = 2
+INDEX_VERSION: Final = 3
 """Version of the tables and tokens. The indexer replaces an index of any other version."""
 _STEPS_PER_LOOK: Final = 500
 """Number of SQLite's steps after which a search asks whether it must stop. One step of FTS5 can
@@ -41,14 +42,17 @@ BEGIN;
 CREATE TABLE IF NOT EXISTS progress (id INTEGER PRIMARY KEY, body BLOB);
 CREATE TABLE IF NOT EXISTS channels (
     id INTEGER PRIMARY KEY, chan16 BLOB UNIQUE, type INT, name TEXT, last INT, change INT,
-    streams BLOB);
+    streams BLOB, gap_first INT, gap_last INT);
 CREATE TABLE IF NOT EXISTS messages (
     id INTEGER PRIMARY KEY, channel INT, sequence INT, stamp INT, expiry INT, sender INT,
-    topic INT, payload_type INT, streamed_at INT);
+    topic INT, payload_type INT, written_at INT);
 CREATE INDEX IF NOT EXISTS places ON messages (channel, sequence);
-CREATE TABLE IF NOT EXISTS dead (id INTEGER PRIMARY KEY);
+CREATE TABLE IF NOT EXISTS dead (
+    id INTEGER PRIMARY KEY, channel INT, sequence INT, stamp INT, expiry INT, sender INT,
+    topic INT, payload_type INT, written_at INT);
 CREATE TRIGGER IF NOT EXISTS note_dead AFTER DELETE ON messages
-    BEGIN INSERT INTO dead VALUES (old.id); END;
+    BEGIN INSERT INTO dead VALUES (old.id, old.channel, old.sequence, old.stamp, old.expiry,
+        old.sender, old.topic, old.payload_type, old.written_at); END;
 CREATE VIRTUAL TABLE IF NOT EXISTS words
     USING fts5({columns}, content = '', columnsize = 0, tokenize = 'ascii');
 COMMIT;
@@ -63,6 +67,7 @@ WHERE channel = (SELECT id FROM channels WHERE chan16 = ?) AND sender = ? AND st
 """
 _CHECKS_WORDS_FROM: Final = (3, 34)
 """An earlier SQLite cannot check a table of FTS5 without content, and calls a sound one damaged."""
+_CursorRow = tuple[bytes, int, int, bytes, int, int]
 _NO_STREAM: Final = Streamed("", 0)
 _decode_streams: Final = msgspec.msgpack.Decoder(tuple[Unfinished, ...]).decode
 _CHANNEL_TYPE: Final = "(SELECT type FROM channels WHERE channels.id = channel)"
@@ -84,6 +89,13 @@ class Progress(msgspec.Struct):
     purged_at: float = 0.0
     """Seconds since 1970."""
     is_built: bool = False
+    checksum: int = 0
+    """The checksum of all other tables (`zmqim.search.checksums`)."""
+    own_checksum: int = 0
+    """The checksum of the fields above."""
+
+    def checksum_of_fields(self) -> int:
+        return xxh3_64_intdigest(msgspec.json.encode(msgspec.structs.astuple(self)[:-1]))
 
 
 class Index:
@@ -102,7 +114,7 @@ class Index:
                 self._db.execute("BEGIN")
             else:
                 self._db.executescript(_SCHEMA.format(columns=", ".join(self._columns)))
-            row = self._db.execute("SELECT body FROM progress").fetchone()
+            row = self._db.execute("SELECT CAST(ifnull(body, 0) AS BLOB) FROM progress").fetchone()
             self.progress = msgspec.json.decode(row[0], type=Progress) if row else Progress()
         except BaseException:
             self._db.close()
@@ -111,8 +123,22 @@ class Index:
     def close(self) -> None:
         self._db.close()
 
+    def begin(self, progress: Progress) -> None:
+        """Give a new index its first progress."""
+        self.progress = progress
+        self._count(checksums.of_schema(self._db))
+
+    def check_progress(self) -> None:
+        """Raise `sqlite3.DatabaseError` if the stored progress was damaged."""
+        if self.progress.own_checksum != self.progress.checksum_of_fields():
+            raise sqlite3.DatabaseError("the progress of the index fails its checksum")
+
+    def _count(self, parts: int) -> None:
+        self.progress.checksum = (self.progress.checksum + parts) % checksums.MODULUS
+
     def commit(self) -> None:
         """Store all changes together with `progress`."""
+        self.progress.own_checksum = self.progress.checksum_of_fields()
         self._db.execute(
             "REPLACE INTO progress VALUES (1, ?)", [msgspec.json.encode(self.progress)]
         )
@@ -124,11 +150,13 @@ class Index:
 
     def cursors(self, chan16s: Sequence[bytes]) -> list[Cursor]:
         """Return how far the index has read these channels."""
-        columns = "chan16, last, change, streams"
+        columns = "chan16, last, change, streams, gap_first, gap_last"
         select = f"SELECT {columns} FROM channels WHERE chan16 IN ({_marks(chan16s)})"
+        # A flipped bit can change the type of a value.
+        rows = msgspec.convert(self._db.execute(select, chan16s).fetchall(), list[_CursorRow])
         known = {
-            chan16: Cursor(chan16, last, change, _decode_streams(streams))
-            for chan16, last, change, streams in self._db.execute(select, chan16s)
+            chan16: Cursor(chan16, last, change, _decode_streams(streams), (first, upto))
+            for chan16, last, change, streams, first, upto in rows
         }
         return [known.get(one) or Cursor(one, 0, 0) for one in chan16s]
 
@@ -139,39 +167,48 @@ class Index:
     def add(self, news: Sequence[News]) -> None:
         """Add new messages, replace changed ones, and move the cursors."""
         channels = [(*_columns_of(one.cursor), one.channel_type, one.channel_id) for one in news]
+        chan16s = [one.cursor.chan16 for one in news]
+        select = f"SELECT * FROM channels WHERE chan16 IN ({_marks(chan16s)})"
+        before = checksums.of_rows(self._db.execute(select, chan16s))
         self._db.executemany(
-            "INSERT INTO channels (chan16, last, change, streams, type, name) "
-            "VALUES (?, ?, ?, ?, ?, ?) ON CONFLICT (chan16) DO UPDATE "
-            "SET last = excluded.last, change = excluded.change, streams = excluded.streams",
+            "INSERT INTO channels (chan16, last, change, streams, gap_first, gap_last, type, name) "
+            "VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (chan16) DO UPDATE "
+            "SET last = excluded.last, change = excluded.change, streams = excluded.streams, "
+            "gap_first = excluded.gap_first, gap_last = excluded.gap_last",
             channels,
         )
-        numbers = self._numbers([one.cursor.chan16 for one in news])
-        rows: list[tuple[int, MessageRow, Streamed]] = []
+        stored = self._db.execute(select, chan16s).fetchall()
+        self._count(checksums.of_rows(stored) - before)
+        numbers = {chan16: number for number, chan16, *_ in stored}
+        rows: list[tuple[int, MessageRow, str, int]] = []
         for one in news:
             chan16 = one.cursor.chan16
             for row in one.changed:
                 self._db.execute(_DELETE, (chan16, row.sequence, row.sequence))
-            rows += [
-                (numbers[chan16], row, one.streamed.get(row.sequence, _NO_STREAM))
-                for row in one.changed + one.added
-            ]
+            for row in one.changed + one.added:
+                streamed = one.streamed.get(row.sequence, _NO_STREAM)
+                written_at = max(streamed.log_index, one.edited_at.get(row.sequence, 0))
+                rows.append((numbers[chan16], row, streamed.text, written_at))
         self._insert(rows)
         self.commit()
 
-    def _insert(self, rows: list[tuple[int, MessageRow, Streamed]]) -> None:
+    def _insert(self, rows: list[tuple[int, MessageRow, str, int]]) -> None:
         messages, words = [], []
-        for channel, row, streamed in rows:
+        for channel, row, streamed, written_at in rows:
             send = decode_send(row.operation)
             content = content_of(send)
             if content is None:
                 continue
-            add_streamed(content, streamed.text)
+            add_streamed(content, streamed)
             number = self.progress.last_id = self.progress.last_id + 1
             times = row.hlc, end_of_send(send, row.hlc)
             facts = _digest(send.from_uid), _digest(send.topic), type_of(content)
-            messages.append((number, channel, row.sequence, *times, *facts, streamed.log_index))
+            messages.append((number, channel, row.sequence, *times, *facts, written_at))
             texts = [text_in(content, field) for field in self.fields]
-            words.append((number, *[text and tokenized(text) for text in texts], f"c{channel}"))
+            tokens = [*[text and tokenized(text) for text in texts], f"c{channel}"]
+            words.append((number, *tokens))
+            self._count(checksums.of_words(number, tokens))
+        self._count(checksums.of_rows(messages))
         self._db.executemany("INSERT INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)", messages)
         names, marks = ", ".join(self._columns), _marks(self._columns)
         self._db.executemany(f"INSERT INTO words (rowid, {names}) VALUES (?, {marks})", words)
@@ -202,10 +239,14 @@ class Index:
             raise sqlite3.DatabaseError("the index fails SQLite's integrity check")
         if sqlite3.sqlite_version_info >= _CHECKS_WORDS_FROM:
             db.execute("INSERT INTO words (words) VALUES ('integrity-check')")
+        self.check_progress()
+        if checksums.of_file(db, self._columns) != self.progress.checksum:
+            raise sqlite3.DatabaseError("the index fails its checksum")
         if bounds:
             db.execute(f"DELETE FROM messages WHERE stamp <= {_bound(bounds)}")
         if self.has_dead():
             self._remove_dead_tokens()
+            self.progress.checksum = checksums.of_file(db, self._columns)
         db.execute("INSERT INTO words (words) VALUES ('optimize')")
         self.progress.purged, self.progress.purged_bounds = self.progress.deleted, bounds
         self.progress.purged_at = time.time()
@@ -216,9 +257,9 @@ class Index:
         # FTS5 must be told the tokens of a row that it deletes, and only the index still has them.
         texts = [f"group_concat(CASE col WHEN '{one}' THEN term END, ' ')" for one in self._columns]
         self._db.executescript(f"""
-            CREATE VIRTUAL TABLE temp.tokens USING fts5vocab(main, words, instance);
             CREATE TABLE temp.gone AS
-                SELECT doc, {", ".join(texts)} FROM tokens WHERE +doc IN dead GROUP BY doc;
+                SELECT doc, {", ".join(texts)} FROM tokens WHERE +doc IN (SELECT id FROM dead)
+                GROUP BY doc;
             INSERT INTO words (words, rowid, {", ".join(self._columns)})
                 SELECT 'delete', * FROM gone ORDER BY doc;
             DELETE FROM dead;
@@ -295,7 +336,8 @@ class Index:
             ORDER BY stamp DESC, type DESC, name DESC, sequence DESC LIMIT ?
         """
         rows = self._db.execute(select, [*values, search.count]).fetchall()
-        return Hits([Hit(*row[:4]) for row in rows], rows[0][4] if rows else 0, search.is_complete)
+        hits = msgspec.convert([row[:4] for row in rows], list[Hit])
+        return Hits(hits, rows[0][4] if rows else 0, search.is_complete)
 
     def _expression(self, texts: dict[str, str]) -> str:
         """Return the query for FTS5. No token has a quote, so no text becomes syntax."""
@@ -307,8 +349,9 @@ class Index:
         return " OR ".join(choices)
 
 
-def _columns_of(cursor: Cursor) -> tuple[bytes, int, int, bytes]:
-    return cursor.chan16, cursor.sequence, cursor.change, msgspec.msgpack.encode(cursor.streams)
+def _columns_of(cursor: Cursor) -> tuple[bytes, int, int, bytes, int, int]:
+    streams = msgspec.msgpack.encode(cursor.streams)
+    return cursor.chan16, cursor.sequence, cursor.change, streams, *cursor.gap
 
 
 def _older_versions(channels: list[Readable]) -> list[News]:
@@ -349,7 +392,7 @@ def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:
             if one.hidden_upto:
                 case += f" AND sequence > {one.hidden_upto:d}"
             if one.removed_at:
-                case += f" AND streamed_at <= {one.removed_at:d}"
+                case += f" AND written_at <= {one.removed_at:d}"
             if older := [row.sequence for row in one.older_versions]:
                 case += f" AND sequence NOT IN ({_listed(older)})"
             cases.append(case)

@@ -257,7 +257,13 @@ class Indexer:
             yield
         except ReplicaGone:
             self._remove(partition)
-        except (sqlite3.Error, msgspec.DecodeError, OSError, DiskError) as error:
+        except (
+            sqlite3.Error,
+            msgspec.DecodeError,
+            UnicodeDecodeError,
+            OSError,
+            DiskError,
+        ) as error:
             self._is_report_due = True
             if _is_damage(error):
                 self._problems[partition] = "an index was damaged, and is built again"

@@ -3,12 +3,16 @@ so nothing queues up between the two processes."""
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
 from zmqim.chat.encoding import Value
 from zmqim.chat.features.deletions.model import Bounds
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.search.model import Filters, Hits
+
+NO_GAP: Final = (0, 0)
 
 
 class Position(Value, frozen=True):
@@ -48,6 +52,8 @@ class Cursor(Value, frozen=True):
     sequence: int
     change: int
     streams: tuple[Unfinished, ...] = ()
+    gap: tuple[int, int] = NO_GAP
+    """The first and the last sequence that a damaged segment has kept from the index."""
 
 
 class Readable(Value, frozen=True):
@@ -160,6 +166,8 @@ class News(Value, frozen=True):
     is_damaged: bool = False
     streamed: dict[int, Streamed] = msgspec.field(default_factory=dict)
     """The streams of these messages, by sequence."""
+    edited_at: dict[int, int] = msgspec.field(default_factory=dict)
+    """The log index of the last edit of these messages, by sequence."""
 
 
 class ReadDeletions(Read, tag=5, frozen=True):

@@ -38,10 +38,10 @@ def test_through_sends_edits_recalls_removals_and_sealing(tmp_path, monkeypatch,
     play(tmp_path, seed)
 
 
-@pytest.mark.parametrize("mistake", ["keeps deleted messages", "shows later edits"])
+@pytest.mark.parametrize("mistake", ["keeps deleted messages", "misses earlier versions"])
 def test_a_planted_mistake_is_caught(tmp_path, monkeypatch, mistake):
-    if mistake == "shows later edits":
-        monkeypatch.setattr(source.Source, "_older_versions", lambda *_: [])
+    if mistake == "misses earlier versions":
+        monkeypatch.setattr(source.Source, "_older_versions", lambda *_: ([], True))
     else:
         delete = Index.delete
         monkeypatch.setattr(Index, "delete", lambda index, _, upto: delete(index, [], upto))

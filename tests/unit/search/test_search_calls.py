@@ -1,7 +1,9 @@
 """Searches through the HTTP API, with a real index."""
 
 import json
+import sqlite3
 from base64 import b64encode
+from contextlib import closing
 from dataclasses import replace
 from unicodedata import normalize
 
@@ -11,6 +13,9 @@ from helpers.scenarios.searched_chat import SEARCH, USER_SEARCH, content_in, pay
 
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.messages.model import SendMessage
+from zmqim.errors import SegmentDamaged
+from zmqim.search import indexer
+from zmqim.storage.search import source
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 
@@ -41,6 +46,15 @@ def index_bytes(rig):
     return b"".join(file.read_bytes() for file in rig.folder.iterdir())
 
 
+def problem_of_daily_check(rig):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(indexer, "UNCHECKED_SECONDS_MAX", -1)
+        rig._loop.call(rig.indexer.begin_round)
+    rig.indexer._purge[1].exception()
+    rig._loop.call(rig.indexer.begin_round)
+    return rig._loop.call(rig.indexer._report).problem
+
+
 def test_it_finds_and_marks_what_people_type(rig):
     for searched, marked in [
         ("北京", "东北，京剧在[北京]大学"),
@@ -67,6 +81,7 @@ def test_it_finds_and_marks_what_people_type(rig):
         send(rig, marked.replace("[", "").replace("]", ""))
         (message,) = search(rig, searched, highlights=["payload.content"])["messages"]
         assert content_in(message) == marked.replace("[", "<mark>").replace("]", "</mark>")
+    assert problem_of_daily_check(rig) == ""
     for nothing in ("北京剧", "カス", '"', "*", "\0", "c1", "0x", "type"):
         assert found(rig, nothing) == [], nothing
 
@@ -99,6 +114,7 @@ def test_an_object_in_a_highlighted_field_is_escaped_once(rig):
 def test_a_word_that_sqlite_cuts_leaves_the_index(rig):
     send(rig, "", payload=b64encode(("xylophone" + "ж" * 20_000).encode()).decode())
     assert found(rig, "xylophone") == [1]
+    assert problem_of_daily_check(rig) == ""
     rig.done("/user/erase", uid="ann")
     rig.erase_content()
     assert b"xylophone" not in index_bytes(rig)
@@ -215,3 +231,66 @@ def test_a_damaged_index_is_built_again(rig, intact):
     file.write_bytes(file.read_bytes()[:intact].ljust(file.stat().st_size, b"x"))
     assert search(rig, "word")["incomplete"]
     assert found(rig, "word") == [1]
+
+
+def flip_in_a_word(file):
+    file.write_bytes(file.read_bytes().replace(b"xylophone", b"xylophond"))
+
+
+def flip_in_a_row(file):
+    with closing(sqlite3.connect(file)) as db, db:
+        db.execute("UPDATE messages SET expiry = 1")
+
+
+@pytest.mark.parametrize("flip", [flip_in_a_word, flip_in_a_row])
+def test_the_daily_check_finds_a_flipped_bit_that_hides_a_message(rig, flip):
+    send(rig, "xylophone")
+    rig.follow()
+    rig.restart_indexer()
+    flip(*rig.folder.iterdir())
+    send(rig, "later")
+    assert (found(rig, "xylophone"), found(rig, "later")) == ([], [2])
+    assert "damaged" in problem_of_daily_check(rig)
+    assert found(rig, "xylophone") == [1]
+
+
+def test_the_index_passes_a_damaged_segment_and_returns_after_its_repair(rig, monkeypatch):
+    for _ in range(6):
+        send(rig, "word")
+    damaged, read = {2, 3, 4}, source.Source._message
+
+    def read_unless_damaged(self, reader, sequence):
+        if sequence in damaged:
+            raise SegmentDamaged.__new__(SegmentDamaged)
+        return read(self, reader, sequence)
+
+    monkeypatch.setattr(source, "READ_MESSAGES_MAX", 2)
+    monkeypatch.setattr(source.Source, "_message", read_unless_damaged)
+    answer = search(rig, "word")
+    assert [one["message_seq"] for one in answer["messages"]] == [6, 5, 1]
+    assert answer["incomplete"]
+    rig.restart_indexer()
+    assert rig.done(SEARCH)["incomplete"]
+    damaged.clear()
+    assert found(rig, "word") == [6, 5, 4, 3, 2, 1]
+
+
+def test_a_removed_member_searches_a_channel_with_many_edits(rig, monkeypatch):
+    monkeypatch.setattr(source, "EDITED_MESSAGES_MAX", 2)
+    monkeypatch.setattr(source, "_EDITS_PER_SCAN", 2)
+    ids = [send(rig, "old")["message_id"] for _ in range(7)]
+
+    def edit(some, text):
+        for one in some:
+            fields = {"expected_version": "0", "request_id": str(one), "payload": payload_of(text)}
+            rig.done("/message/update", **GROUP, login_uid="ann", message_id=one, **fields)
+
+    edit(ids[:3], "old too")
+    rig.done("/channel/subscriber_remove", **GROUP, subscribers=["bob"])
+    edit(ids[3:5], "secret")
+    assert found(rig, "old") == [7, 6, 5, 4, 3, 2, 1]
+    edit(ids[5:6], "secret")
+    answer = search(rig, "old")
+    assert [one["message_seq"] for one in answer["messages"]] == [7, 6, 5, 3, 2, 1]
+    assert answer["incomplete"]
+    assert search(rig, "secret")["total"] == 0

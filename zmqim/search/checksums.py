@@ -1,0 +1,67 @@
+"""The checksum of an index's content. SQLite checks only the structure of its file.
+
+The checksum is a sum with one part for each row and each token. So a write adds its own parts, and
+only a purge reads everything. A part leaves the sum as it is read, so no write covers up damage.
+"""
+
+from __future__ import annotations
+
+import re
+import sqlite3
+from collections.abc import Iterable, Sequence
+from itertools import count
+from operator import mul
+from typing import Final
+from zlib import crc32
+
+import msgspec
+from xxhash import xxh3_64_intdigest
+
+MODULUS: Final = (1 << 61) - 1
+_PRIME: Final = 1_048_573
+"""The weight of a text is a cube modulo this number. With plain row ids, damage that turns the rows
+118 and 122 into twice 120 would keep the sum."""
+_COLUMN_STEP: Final = 7_919
+_TOKENS: Final = re.compile(rb"([0-9a-z\x80-\xff]{1,32768})[0-9a-z\x80-\xff]*")
+"""The tokens of FTS5's tokenizer `ascii`, which cuts long ones."""
+_encode: Final = msgspec.msgpack.Encoder().encode
+
+
+def of_rows(rows: Iterable[Sequence[object]]) -> int:
+    """Return the parts of some rows of a plain table."""
+    return sum(map(xxh3_64_intdigest, map(_encode, rows)))
+
+
+def of_words(row_id: int, texts: Sequence[str]) -> int:
+    """Return the parts of one row of the table `words`: each token, weighted by its place."""
+    total = 0
+    for column, text in enumerate(texts):
+        if text:
+            weight = 1 + pow(row_id + column * _COLUMN_STEP, 3, _PRIME)
+            tokens = _TOKENS.findall(text.encode().lower())
+            total += weight * sum(map(mul, map(crc32, tokens), count(1)))
+    return total
+
+
+def of_schema(db: sqlite3.Connection) -> int:
+    """Return the parts of the statements that have made the tables."""
+    return of_rows(db.execute("SELECT name, sql FROM sqlite_master"))
+
+
+def of_file(db: sqlite3.Connection, columns: Sequence[str]) -> int:
+    """Read a whole index, and return its checksum."""
+    total = of_schema(db)
+    for table in ("channels", "messages", "dead"):
+        total += of_rows(db.execute(f"SELECT * FROM {table}"))
+    numbers = " ".join(f"WHEN '{name}' THEN {number}" for number, name in enumerate(columns))
+    tokens = "temp.tokens USING fts5vocab(main, words, instance)"
+    db.execute(f"CREATE VIRTUAL TABLE IF NOT EXISTS {tokens}")
+    select = f"""
+        SELECT CAST(term AS BLOB), sum((1 + text * text * text % {_PRIME}) * (1 + offset))
+        FROM (
+            SELECT term, offset, (doc + CASE col {numbers} END * {_COLUMN_STEP}) % {_PRIME} AS text
+            FROM tokens)
+        GROUP BY term
+    """
+    total += sum(crc32(term or b"") * (places or 0) for term, places in db.execute(select))
+    return total % MODULUS
