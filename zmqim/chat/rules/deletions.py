@@ -12,6 +12,7 @@ from zmqim.chat.features.deletions.model import (
     EraseUser,
     Expire,
 )
+from zmqim.chat.features.members.model import decode_head_row
 from zmqim.chat.features.unread.gone import ALWAYS
 from zmqim.chat.features.users.endings import count_ending
 from zmqim.chat.features.users.model import ClearToken
@@ -76,6 +77,19 @@ def _erased(state: Tables, operation: Erased) -> None:
 def _expire(state: Tables, operation: Expire) -> None:
     state.retention.expire(operation.bounds)
     state.heads.forget_newest()
+    sweep_notes(state)
+
+
+def sweep_notes(state: Tables) -> None:
+    """Let some notes of deleted and expiring messages follow their messages under retention."""
+    expiry = state.retention.expiry
+
+    def bound_of(chan16: bytes) -> int:
+        body = state.view.get(state.keys.head_tag + chan16)
+        return 0 if body is None else expiry.bound(decode_head_row(body).channel_type)
+
+    if expiry.highest:
+        state.gone.sweep(state.applied.hlc, bound_of)
 
 
 def _drop_hashes(state: Tables, operation: DropHashes) -> None:

@@ -7,11 +7,13 @@ from typing import Final
 from zmqim.chat.features.sealing.model import Merge, Seal, Sealed
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.deletions import sweep_notes
 
 
 def _seal(state: Tables, operation: Seal) -> None:
     if state.sealed.seal(state.applied.hlc, operation, state.retention.expiry.bounds):
         state.applied.unsealed = 0
+        sweep_notes(state)  # A busy partition makes more notes than the daily `Expire` sweeps.
 
 
 def _finish(state: Tables, operation: Sealed) -> None:

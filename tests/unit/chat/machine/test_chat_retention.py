@@ -7,6 +7,9 @@ from helpers.cores.chat_partition import Partition
 
 from zmqim.chat.codes import EventType, MessageFlag
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.unread import gone
+from zmqim.chat.features.unread.model import GONE_FROM
 from zmqim.chat.operations import (
     STREAM_SETTING,
     AddMembers,
@@ -35,6 +38,7 @@ from zmqim.chat.results import (
     MessagesPage,
     Sent,
 )
+from zmqim.releases import CURRENT, V0_7
 
 GROUP = 2
 
@@ -185,3 +189,30 @@ def test_an_event_under_a_reused_client_msg_no_is_in_a_repeated_notice(reused: P
     index, notice = reused.notices[-1]
     reused.apply(DeleteMessages(GROUP, "g", [1]))
     assert reused.notice_again(index) == encode(notice)
+
+
+@pytest.mark.parametrize(("release", "left"), [(CURRENT, [3, 1, 0]), (V0_7, [3, 3, 3])])
+def test_the_notes_of_deleted_messages_go_with_retention(monkeypatch, release, left):
+    monkeypatch.setattr(gone, "SWEPT_ROWS", 2)
+    partition = Partition()
+    partition.apply(RaiseVersion(release.log_version))
+
+    def send_and_delete(name, sequence):
+        partition.apply(SendMessage(GROUP, name, "ann", str(sequence), b"x", backend=True))
+        partition.apply(DeleteMessages(GROUP, name, [sequence]))
+
+    def notes_after_a_round(bound):
+        for _ in range(2):
+            partition.turn()
+            partition.apply(Expire(((0, 1), (GROUP, bound))))
+        return len(partition.state.rows.scan(GONE_FROM, (), None))
+
+    for name in "abc":
+        partition.apply(AddMembers(GROUP, name, ["ann"]))
+        send_and_delete(name, 1)
+    counts = [notes_after_a_round(1)]
+    before_second_message = partition.hlc
+    send_and_delete("b", 2)
+    counts.append(notes_after_a_round(before_second_message))
+    counts.append(notes_after_a_round(partition.hlc))
+    assert counts == left

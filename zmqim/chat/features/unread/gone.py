@@ -6,11 +6,14 @@ message of the channel, and afterwards only the unread ones among 512 to 767.
 
 Messages of 0.6, of an import and of a restore have no notes. A count reads them once after a
 storage's start, and keeps the notes in memory.
+
+With retention, a *sweep* writes the present stamp into each note, and a later sweep deletes the
+note when that stamp is too old. So no rule must read a message to learn its age.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from typing import Final
 
 from lru import LRU
@@ -18,10 +21,11 @@ from lru import LRU
 from zmqim.chat.features.changes.rows import body_of_number
 from zmqim.chat.features.history.rows import MessageRows
 from zmqim.chat.features.partition.rows import LogVersion
-from zmqim.chat.features.unread.model import GONE_FROM, NOTED_AFTER
-from zmqim.chat.machine.rows.declared import DeclaredRows
+from zmqim.chat.features.unread.model import GONE_FROM, NOTED_AFTER, SWEPT_UPTO
+from zmqim.chat.machine.rows.declared import DeclaredRows, KeyValues
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.releases import V0_7
+from zmqim.chat.schema.row_kinds import CHAN_BYTES
+from zmqim.releases import V0_7, V0_8
 
 SPAN: Final = 256
 SPANS_MAX: Final = 400
@@ -30,6 +34,13 @@ reached: the messages of older such spans are not unread with the defaults of 0.
 defaults, their hidden messages count too."""
 ALWAYS: Final = 1
 """The time of a deletion. It has passed on each clock."""
+SWEPT_ROWS: Final = 2_500
+"""Number of notes that one sweep looks at. All replicas must use the same."""
+_TIME_BYTES: Final = 8
+
+
+def _time_in(body: bytes) -> int:
+    return int.from_bytes(body[:_TIME_BYTES], "big")
 
 
 class GoneNotes:
@@ -83,9 +94,31 @@ class GoneMessages:
                 cached.add(number, from_ms)
             if self._version.number >= V0_7.log_version:
                 body = self._rows.get(GONE_FROM, (chan16, number))
-                if body is None or from_ms < int.from_bytes(body, "big"):
-                    self._rows.put(GONE_FROM, (chan16, number), body_of_number(from_ms))
+                earliest = from_ms if body is None else min(from_ms, _time_in(body))
+                if body != body_of_number(earliest):  # A new note also ends a sweep's stamp.
+                    self._rows.put(GONE_FROM, (chan16, number), body_of_number(earliest))
                     self._has_rows = True
+
+    def sweep(self, hlc: int, bound_of: Callable[[bytes], int]) -> None:
+        """Stamp or delete the next notes. `bound_of` takes a chan16, and returns the stamp up to
+        which retention has removed the channel's messages."""
+        if self._version.number < V0_8.log_version:
+            return
+        place = self._rows.get(SWEPT_UPTO, ())
+        after: KeyValues = ()
+        if place is not None:
+            after = (place[:CHAN_BYTES], int.from_bytes(place[CHAN_BYTES:], "big"))
+            self._rows.delete_one(SWEPT_UPTO, ())
+        notes = self._rows.scan(GONE_FROM, (), SWEPT_ROWS, after)
+        for key, body in notes:
+            if len(body) <= _TIME_BYTES:
+                stamped = body.rjust(_TIME_BYTES, b"\0") + body_of_number(hlc)
+                self._rows.put(GONE_FROM, tuple(key), stamped)
+            elif int.from_bytes(body[_TIME_BYTES:], "big") <= bound_of(key[0]):
+                self._rows.delete_one(GONE_FROM, tuple(key))
+        if len(notes) == SWEPT_ROWS:
+            last = notes[-1][0]
+            self._rows.put(SWEPT_UPTO, (), last[0] + body_of_number(last[1]))
 
     # ---- for queries ----
 
@@ -98,7 +131,7 @@ class GoneMessages:
             notes = GoneNotes(self._last_without_notes(channel))
             if self._has_rows:
                 for key, body in self._rows.last(GONE_FROM, (channel.chan16,), SPANS_MAX + 1):
-                    notes.add(key[1], int.from_bytes(body, "big"))
+                    notes.add(key[1], _time_in(body))
             self._cached[channel.chan16] = notes
         return notes
 

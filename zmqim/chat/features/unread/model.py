@@ -16,10 +16,17 @@ GONE_FROM: Final = RowKind(
     with_user=Fate.KEPT,
     export=Omitted.DERIVED,
 )
-"""By the number of a span: the time in milliseconds from which one of its messages may be gone."""
+"""By the number of a span: the time in milliseconds from which one of its messages may be gone.
+After a sweep, the time has 8 bytes, and a stamp follows that no noted message exceeds."""
+SWEPT_UPTO: Final = RowKind(
+    b"vw", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT, export=Omitted.DERIVED
+)
+"""The key of the row GONE_FROM after which the next sweep goes on."""
 NOTED_AFTER: Final = RowKind(
     b"vn", (), Backup.LEFT_OUT, with_message=Fate.KEPT, with_user=Fate.KEPT, export=Omitted.DERIVED
 )
 """The stamp after which the rows GONE_FROM know all messages of the partition."""
 
-FEATURE: Final = Feature(rows=[GONE_FROM, NOTED_AFTER], operations=[], queries=[], results=[])
+FEATURE: Final = Feature(
+    rows=[GONE_FROM, NOTED_AFTER, SWEPT_UPTO], operations=[], queries=[], results=[]
+)
