@@ -14,8 +14,9 @@ from zmqim.chat.features.changes.model import EDIT, PIN, EditRow
 from zmqim.chat.features.controls.model import HIDDEN, LAST_SEND, MUTED, NO_CONTROLS
 from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.features.erasure_jobs.model import MAKER
+from zmqim.chat.features.groups.authors import decode_fields
 from zmqim.chat.features.groups.heirs import banned_heirs_of, has_heir
-from zmqim.chat.features.groups.model import INVITED
+from zmqim.chat.features.groups.model import AUTHOR, INVITED
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.joining.model import BARRED, JOIN_REQUEST, SEATS, JoinRequest
 from zmqim.chat.features.joining.rows import entrance_of
@@ -125,6 +126,8 @@ class ChannelStates:
         for kind, value in _MARKS.items():
             for (_, uid), _ in self._rows(kind):
                 self._write(value, uid)
+        for (_, uid), body in self._rows(AUTHOR):
+            self._write(states.Author(decode_fields(body)), uid)
         for uid, until in self._numbers(MUTED):
             if until > self._now_ms:
                 self._write(states.Mute(until), uid)

@@ -213,6 +213,13 @@ class Invited(Value):
     kind, needs = "invited", _IN_GROUP
 
 
+class Author(Value):
+    """The user gave the group these fields of its profile. They go with the user's erasure."""
+
+    kind, needs = "author", _IN_GROUP
+    fields: list[Literal["name", "avatar", "extra"]]
+
+
 class Barred(Value):
     """No link lets the user in."""
 

@@ -70,6 +70,12 @@ class Behaviours:
     names_begin_empty: bool = _since(
         V0_8, "/channel replaces a disbanded group, and an erased uid leaves all whitelists"
     )
+    calls_need_audit_entry: bool = _since(
+        V0_8, "a call that deletes, bans or mutes runs only after the audit log has its entry"
+    )
+    erasure_empties_group_profiles: bool = _since(
+        V0_8, "a group loses the name, avatar and `extra` that an erased user gave it"
+    )
     banned_never_inherit: bool = _since(
         V0_8, "a banned user inherits no group, even if nobody else can"
     )

@@ -40,8 +40,10 @@ from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.later_rules import for_friends_only, needs_later_rules, unguarded
 from zmqim.chat.operations import OutboxDone, SendMessage, decode_operation
 from zmqim.chat.queries import OutboxQuery, Together, decode_query
+from zmqim.chat.refusal_codes import unknown_tag
 from zmqim.chat.results import Answers, Result, Sent, decode_result
 from zmqim.chat.rules.replies import marked_if_reply
+from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import DeadlinePassed, WireError
 from zmqim.gateway.budgets.port import BudgetPort
 from zmqim.gateway.plugin import (
@@ -170,6 +172,9 @@ class HttpPort:
         if raises_version and not self.partition.state.version.number:
             self.partition.apply(DropHashes())
         check_change(operation)
+        declared = OPERATIONS[type(operation)]
+        if declared.has_fallback and declared.log_version > self.partition.state.version.number:
+            raise unknown_tag("the partition does not have the log version yet")
         if kind == ItemKind.TRANSIENT:
             assert isinstance(operation, SendMessage)
             refusal = self.partition.state.refusal(operation)

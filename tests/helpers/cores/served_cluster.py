@@ -19,6 +19,7 @@ from helpers.cores.seeds import SMALL_PLAN
 
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.features.receipts.model import ReadMark
+from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.app import make_app
 from zmqim.http_api.wire.exchange import Body, Request
@@ -145,6 +146,13 @@ class ServedCluster:
 
     def done(self, path: str, **fields: object) -> Any:
         return self.end(self.begin(path, **fields))
+
+    def read(self, query: Any) -> Any:
+        """Return a partition's answer to a query."""
+        asker = Asker(self.port, self.port.context.topology.partitions)
+        reading = self._loop.create_task(asker.read(query))
+        self.until(reading.done)
+        return reading.result()
 
     def log_in(self, uid: str) -> Device:
         """Give `uid` a token, and connect a master device."""

@@ -22,7 +22,7 @@ from zmqim.chat.codes import EventType, ListAction, ListName
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.allowances.model import Spend
 from zmqim.chat.features.announcements.model import Announce
-from zmqim.chat.features.audit.model import Action, RecordAction
+from zmqim.chat.features.audit.model import Action, BeginAction, RecordAction, SettleAction
 from zmqim.chat.features.changes import model as changes
 from zmqim.chat.features.controls import model as controls
 from zmqim.chat.features.devices import model as devices
@@ -110,6 +110,7 @@ OPERATIONS = [
     leftovers.DropLeftGroups("ada", ["g"]),
     leftovers.ForgetLists("ada", ListName.DENY),
     owners.ForgetUser(GROUP, "g", "ada", 5),
+    owners.LeaveDenyList(GROUP, "g", "ada", 5),
     owners.LeaveAllowList(GROUP, "g", "ada", 5),
     owners.EndErasure("ada", 5, (5,), (5,)),
     changes.EditMessage(GROUP, "g", 1, "ada", b"", b"new", 0, FRESH),
@@ -166,6 +167,8 @@ OPERATIONS = [
     reports.ResolveReport(1, "dismissed", "note", "ada", "g", "key"),
     reports.DropOldRecords(1),
     RecordAction(Action("ban", "/channel/info", "key", "ada", GROUP, "g", ["bob"], 1)),
+    BeginAction(Action("ban", "/channel/info", "key", "ada", GROUP, "g", ["bob"], 1)),
+    SettleAction(1, True),
     Spend("ada", [1], 0, 1, 60_000),
     ops.Follow("hook"),
     ops.FollowerMoved("hook", 1),

@@ -71,6 +71,7 @@ STATES = [
     line("ownership", G, has_heir=True, skips_banned=True),
     *[line(kind, CY) for kind in ("banned_heir", "maker", "barred", "erased_member", "denied")],
     *[line(kind, BOB) for kind in ("invited", "allowed")],
+    line("author", BOB, fields=["name"]),
     line("mute", BOB, until=SOON_MS),
     line("last_send", BOB, time=5),
     line("link", G | ANN, **LINK, needs_approval=True),

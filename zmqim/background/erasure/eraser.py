@@ -26,13 +26,14 @@ from zmqim.chat.features.owners.model import (
     EndErasure,
     ForgetUser,
     LeaveAllowList,
+    LeaveDenyList,
 )
 from zmqim.chat.features.reports.model import MODERATION
 from zmqim.chat.operations import BindCommands, ChangeList, DeleteMessages
 from zmqim.chat.queries import ConversationsQuery, ListQuery, OutboxQuery
 from zmqim.gateway.partitions.asker import Asker, request_id
 from zmqim.gateway.partitions.bans import banned_heirs
-from zmqim.gateway.partitions.refusals import Problem
+from zmqim.gateway.partitions.refusals import Problem, StorageTooOld
 from zmqim.limits import HTTP_SENDS_AT_ONCE_MAX, MEMBERS_PER_ENTRY_MAX
 from zmqim.topology.behaviours import NO_BEHAVIOURS, Behaviours
 
@@ -55,7 +56,7 @@ class Eraser:
     lists go too. With `clears`, so do other users' person conversations in which only this user has
     written. With `is_own`, the measures against the uid stay, and so does the evidence of open
     reports for `evidence_days`. With `names_begin_empty` among the `behaviours`, every allow list
-    forgets the uid."""
+    forgets the uid. With `unblocks`, so does every deny list."""
 
     def __init__(
         self,
@@ -65,6 +66,7 @@ class Eraser:
         *,
         leaves: bool,
         clears: bool = False,
+        unblocks: bool = False,
         is_own: bool = False,
         evidence_days: int = 0,
         behaviours: Behaviours = NO_BEHAVIOURS,
@@ -76,6 +78,7 @@ class Eraser:
         self._together = together
         self._leaves = leaves
         self._clears = clears
+        self._unblocks = unblocks
         self._behaviours = behaviours
         self._is_own = is_own
         self._evidence_days = evidence_days if is_own else 0
@@ -163,7 +166,7 @@ class Eraser:
         """Let the other channels of one partition forget the user, and delete the leftovers."""
         after, forgets = b"", self._behaviours.names_begin_empty
         while True:
-            query = TracesQuery(self._uid, after, self._clears, forgets)
+            query = TracesQuery(self._uid, after, self._clears, forgets, self._unblocks)
             found = await self._asker.read(query.at(partition))
             for channel in found.known_in:
                 if channel not in self._forgotten:
@@ -172,6 +175,10 @@ class Eraser:
             for channel in found.allowed_in if self._leaves or forgets else []:
                 leave = LeaveAllowList(*channel, self._uid, begun_at, request_id(), forgets)
                 await self._asker.write(leave)
+            if self._unblocks and found.denied_in is None:
+                raise StorageTooOld
+            for channel in found.denied_in or []:
+                await self._asker.write(LeaveDenyList(*channel, self._uid, begun_at, request_id()))
             upto = self._lists_upto
             ruled = found.ruled if upto else []
             if found.dead or found.empty_groups or ruled:
@@ -195,8 +202,9 @@ class Eraser:
         stays = is_chat and not self._leaves
         never = self._behaviours.banned_never_inherit
         banned = await banned_heirs(self._asker, channel, self._uid, never=never)
+        empties = self._behaviours.erasure_empties_group_profiles
         forget = ForgetUser(
-            *channel, self._uid, begun_at, request_id(), stays, self._is_own, banned
+            *channel, self._uid, begun_at, request_id(), stays, self._is_own, banned, empties
         )
         done = await self._asker.write(forget)
         self._last_index[partition] = max(self._last_index[partition], done.log_index)

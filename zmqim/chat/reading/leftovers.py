@@ -20,10 +20,10 @@ from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.owners.starts import DROPPED
 from zmqim.chat.machine.rows.heads import Channel, Head
-from zmqim.chat.machine.rows.keys import ALLOW_TAG, MEMBER_TAG
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.errors import SegmentDamaged
-from zmqim.releases import V0_5, V0_6
+from zmqim.releases import V0_5, V0_6, V0_8
 
 DEAD_COMMANDS_MAX: Final = 100
 """Maximum number of commands in a channel that can count as dead. When exceeded: its conversations
@@ -75,6 +75,8 @@ def traces(state: Tables, query: TracesQuery, hlc: int) -> Traces:
     rows = state.rows.scan(HEAD, (), LEFTOVERS_AT_ONCE_MAX, after)
     changed = {one.chan16: one for one in state.heads.unflushed}
     found, work_max = Traces([]), state.view.work + _WORK_MAX
+    if query.with_denials and state.version.number >= V0_8.log_version:
+        found = replace(found, denied_in=[])
     read_upto = b""
     for count, (key, body) in enumerate(rows, 1):
         channel = changed.get(key[0])
@@ -110,6 +112,8 @@ def _look_at(state: Tables, query: TracesQuery, channel: Channel, found: Traces)
         query.with_removals and _was_allowed_by_person(state, channel, uid)
     ):
         found.allowed_in.append((kind, name))
+    if found.denied_in is not None and state.sets.get(DENY_TAG, channel, uid) is not None:
+        found.denied_in.append((kind, name))
 
 
 def _was_allowed_by_person(state: Tables, channel: Channel, uid: str) -> bool:

@@ -4,17 +4,23 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import replace
+
 from zmqim.chat.features.audit import model
 from zmqim.chat.features.audit.model import (
     BY_USER,
     ENTRY,
+    ActionBegun,
+    BeginAction,
     RecordAction,
+    SettleAction,
 )
 from zmqim.chat.features.audit.rows import (
     add_entry,
     delete_entry,
     entry_count,
     oldest_of_user,
+    settle_entry,
     sort_of,
 )
 from zmqim.chat.features.reports.model import MODERATION
@@ -34,4 +40,15 @@ def _record(state: Tables, record: RecordAction) -> None:
         delete_entry(state, sort, state.rows.scan(ENTRY, (MODERATION, sort), 1)[0][0][-1])
 
 
-RULES: Final[Rules] = Rules(operations={RecordAction: _record})
+def _begin(state: Tables, begin: BeginAction) -> ActionBegun:
+    _record(state, RecordAction(replace(begin.action, is_certain=False)))
+    return ActionBegun(state.applied.hlc)
+
+
+def _settle(state: Tables, settle: SettleAction) -> None:
+    settle_entry(state, settle.stamp, settle.took_effect)
+
+
+RULES: Final[Rules] = Rules(
+    operations={RecordAction: _record, BeginAction: _begin, SettleAction: _settle}
+)

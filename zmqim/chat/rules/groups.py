@@ -10,6 +10,7 @@ from msgspec.structs import replace
 from zmqim.chat.features.controls.model import ADD
 from zmqim.chat.features.controls.rows import controls_of, muted_until
 from zmqim.chat.features.erasure_jobs.rows import note_maker
+from zmqim.chat.features.groups.authors import forget_author, note_author
 from zmqim.chat.features.groups.heirs import has_heir, note_succession, put_banned_heirs
 from zmqim.chat.features.groups.model import (
     DAY_MS,
@@ -121,6 +122,7 @@ def _create(state: Tables, channel: Channel, change: ChangeGroup) -> Change | De
     note_succession(state, channel, has_heir=False)
     note_maker(state, channel, change.owner)
     group = GroupRow(change.patch.applied_to(NO_PROFILE), {change.owner: OWNER}, is_owned=True)
+    note_author(state, channel, change.uid, NO_PROFILE, group.profile)
     return add_to_group(state, channel, group, replace(change, uids=[change.owner, *change.uids]))
 
 
@@ -177,9 +179,22 @@ def _update(
     profile = change.patch.applied_to(group.profile)
     if profile == group.profile:
         return ACCEPTED
+    note_author(state, channel, change.uid, group.profile, profile)
     group.profile = profile
     choose_avatar(state, GROUP_TYPE, change.channel_id, profile.avatar)
     return Change(None, [record(state, channel, group, change)], ACCEPTED)
+
+
+def end_authorship(state: Tables, channel: Channel, uid: str, empties: bool) -> list[Derived]:
+    """Forget what an erased user gave a group's profile. With `empties`, remove that too."""
+    if channel.head.channel_type != GROUP_TYPE or not channel.exists:
+        return []
+    patch, group = forget_author(state, channel, uid), group_of(state, channel)
+    if patch is None or group is None or not empties:
+        return []
+    change = ChangeGroup(GROUP_TYPE, channel.head.channel_id, "", "update", patch=patch)
+    made = _update(state, channel, group, change)
+    return list(made.derived) if isinstance(made, Change) else []
 
 
 def _set_role(

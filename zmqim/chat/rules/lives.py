@@ -17,7 +17,14 @@ from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.features.conversations.rows import ending_reports
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.erasure_jobs.model import MAKER
-from zmqim.chat.features.groups.model import BANNED_HEIRS, GROUP, INVITED, SUCCESSION, GroupRow
+from zmqim.chat.features.groups.model import (
+    AUTHOR,
+    BANNED_HEIRS,
+    GROUP,
+    INVITED,
+    SUCCESSION,
+    GroupRow,
+)
 from zmqim.chat.features.groups.rows import group_of, put_group
 from zmqim.chat.features.joining.model import JOIN_REQUEST, SEATS, Entrance
 from zmqim.chat.features.joining.rows import entrance_of, put_entrance
@@ -38,6 +45,7 @@ from zmqim.chat.rules.members import drop_members
 
 ENDED_ROWS: Final = (
     ALLOWED,
+    AUTHOR,
     BANNED_HEIRS,
     FORMER_MEMBER,
     HIDDEN,

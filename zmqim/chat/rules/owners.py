@@ -28,6 +28,7 @@ from zmqim.chat.features.owners.model import (
     EndErasure,
     ForgetUser,
     LeaveAllowList,
+    LeaveDenyList,
     OwnerRow,
     PrepareErasure,
     of_channel,
@@ -41,7 +42,9 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.allow_lists import leave_allow_list
 from zmqim.chat.rules.deleted_changes import remove_erased_reactions
 from zmqim.chat.rules.deletions import erase_messages, erase_rows
+from zmqim.chat.rules.deny_lists import leave_deny_list
 from zmqim.chat.rules.group_ending import end_group
+from zmqim.chat.rules.groups import end_authorship
 from zmqim.chat.rules.measures import blank_reservations, keeps_measures, restore_bans
 from zmqim.chat.rules.members import forget_member
 from zmqim.limits import CONVERSATIONS_PAGE_MAX
@@ -84,14 +87,15 @@ def _forget(state: Tables, operation: ForgetUser) -> Change | None:
         state.heads.changed(channel)
         channel.head.floors[uid] = start
     member = state.sets.of_member(channel, uid)
+    updates = end_authorship(state, channel, uid, operation.empties_profile)
     if member is None or (member.present and member.version > operation.begun_at):
-        return None
+        return Change(None, updates) if updates else None
     heads, index, partitions = state.heads, state.applied.index, state.partitions
     # A user whom the channel's id names gets the conversation from the start.
     uids = [uid] if member.present and not is_named else []
     if member.present and operation.stays:
         reports = membership_reports(heads, channel, index, uids, [], partitions)
-        return Change(None, reports + end_role(state, channel, uid, operation.banned))
+        return Change(None, updates + reports + end_role(state, channel, uid, operation.banned))
     state.rows.delete_one(WATCHER, (channel.chan16, uid))
     # Another erasure at the same time may have reported that the member stays.
     reports = membership_reports(heads, channel, index, [], uids, partitions)
@@ -103,7 +107,7 @@ def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     events = after_members(state, channel, [], uids, removal)
     if member.present:
         end_group(state, channel)
-    return Change(notice, reports + events)
+    return Change(notice, updates + reports + events)
 
 
 def _end(state: Tables, operation: EndErasure) -> Change:
@@ -175,6 +179,7 @@ RULES: Final[Rules] = Rules(
         BeginErasure: _begin,
         ForgetUser: _forget,
         LeaveAllowList: leave_allow_list,
+        LeaveDenyList: leave_deny_list,
         EndErasure: _end,
     },
     before={EraseUser: _lift_fence},

@@ -115,14 +115,18 @@ async def erase_user(data: UserRequest, caller: GivenCaller) -> Ok:
     can have the uid.
 
     The uid leaves temporary channels and the system uids. Other memberships and all lists stay,
-    unless you set `leave_channels`. If the call fails, repeat it. GET /user/erase says when the
-    content has also left the disks.
+    unless you set `leave_channels`. Blacklists keep the uid, so that the same person cannot return
+    past a block, unless you set `leave_blacklists`. If the call fails, repeat it. GET /user/erase
+    says when the content has also left the disks.
     """
     check_uid(data.uid)
     if data.uid == SYSTEM_UID:
         raise bad_request(f"{SYSTEM_UID} is the system account, not a user", "use another uid")
     leaves, behaviours = bool(data.leave_channels), caller.topology.behaviours
-    eraser = Eraser(caller, data.uid, write_together, leaves=leaves, behaviours=behaviours)
+    unblocks = bool(data.leave_blacklists)
+    eraser = Eraser(
+        caller, data.uid, write_together, leaves=leaves, unblocks=unblocks, behaviours=behaviours
+    )
     await eraser.erase(await end_logins(caller, caller.topology, data.uid, EVERY_FLAG))
     await wait_for_new_jwts(caller, data.uid)
     return Ok()

@@ -106,6 +106,8 @@ class Caller(Asker):
         """The limits of `[public]`. Backends and exempt users have none."""
         self.changed_nothing = False
         """True if the last write has found everything as it should be."""
+        self.has_written = False
+        """True if a partition has accepted a write of this call."""
         self._meter = meter
         self._holding = holding
 
@@ -215,6 +217,7 @@ class Caller(Asker):
         result = await super()._commit(asked)
         is_repeat = isinstance(result, Changed) and not result.is_new
         self.changed_nothing = is_repeat or result == UNCHANGED
+        self.has_written |= not (self.changed_nothing or isinstance(result, Problem))
         if self.public and finding and not isinstance(result, Problem):
             await self.public.report(finding, operation, result)
         return result

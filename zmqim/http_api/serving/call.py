@@ -61,8 +61,10 @@ class Call:
         given = {**self._given, CALLER: caller, ORIGIN: request.origin}
         if self.types.takes_file:
             given[INCOMING] = IncomingFile(request, check_again)
-        running = self.route.fn(**values, **{name: given[name] for name in self.types.given})
-        return audited(caller, self.route, values, running) if self.route.audit else running
+        route, wanted = self.route, {name: given[name] for name in self.types.given}
+        if route.audit:
+            return audited(caller, route, values, lambda: route.fn(**values, **wanted))
+        return route.fn(**values, **wanted)
 
 
 def response_of(answer: object) -> Response:

@@ -1,13 +1,14 @@
 """Writes the audit entry of each call that declares one.
 
-An entry takes only ids, numbers and flags from a request, so it never has a user's text. The entry
-follows the call, and its failure never fails the call: the gateway's log gets the entry instead.
+An entry takes only ids, numbers and flags from a request, so it never has a user's text. With the
+defaults of 0.8, the entry is stored as uncertain before the call runs, and settled after it. So a
+gateway can die at any step. Without them, the entry follows the call, and never fails it.
 """
 
 from __future__ import annotations
 
 import asyncio
-from collections.abc import Awaitable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
 from http import HTTPStatus
 from typing import Any, Final
 
@@ -16,9 +17,16 @@ from msgspec.structs import replace
 
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.codes import ChannelType
-from zmqim.chat.features.audit.model import AUDIT_LIST_MAX, Action, RecordAction
+from zmqim.chat.features.audit.model import (
+    AUDIT_LIST_MAX,
+    Action,
+    BeginAction,
+    RecordAction,
+    SettleAction,
+)
 from zmqim.chat.features.messages.model import MessagesBy, decode_send
 from zmqim.gateway.partitions.asker import request_id
+from zmqim.gateway.partitions.refusals import Decided, StorageTooOld
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import BODY, Route
@@ -35,27 +43,43 @@ _MESSAGE_IDS: Final = ("message_id", "message_ids")
 
 
 async def audited(
-    caller: Caller, route: Route, values: Mapping[str, Any], running: Awaitable[object]
+    caller: Caller, route: Route, values: Mapping[str, Any], run: Callable[[], Awaitable[object]]
 ) -> object:
     """Return the answer of a call. Record the call, unless it was refused, or a user's call has
     changed nothing."""
     assert route.audit is not None
     data = values.get(BODY)
     if route.audit.only_if is not None and not route.audit.only_if(data):
-        return await running
+        return await run()
     fields = values if data is None else msgspec.structs.asdict(data)
     action = _action_of(caller, route.audit.action, route.path, fields)
+    message_id = int(fields.get("message_id") or 0)
+    if message_id and (author := await _author_of(caller, action, message_id)):
+        if author == action.actor:
+            return await run()  # A user who recalls an own message moderates nobody.
+        action = replace(action, uids=[author], uid_count=1)
+    shared, stamp = caller.shared, 0
+    if caller.topology.behaviours.calls_need_audit_entry:
+        stamp = await _begin(shared, action)
     try:
-        answer = await running
+        answer = await run()
     except asyncio.CancelledError:
-        _log(caller.shared.port, replace(action, is_certain=False))
+        if not stamp:
+            _log(shared.port, replace(action, is_certain=False))
         raise
     except Problem as problem:
-        if problem.status == HTTPStatus.SERVICE_UNAVAILABLE:
-            await _record(caller, replace(action, is_certain=False), 0)
+        is_half_done = caller.has_written and not isinstance(problem, Decided)
+        if is_half_done or problem.status == HTTPStatus.SERVICE_UNAVAILABLE:
+            if not stamp:
+                await _finish(shared, _store(shared, replace(action, is_certain=False)))
+        elif stamp:
+            await _finish(shared, _settle(shared, stamp, took_effect=False))
         raise
-    if not (caller.uid and caller.changed_nothing):
-        await _record(caller, action, int(fields.get("message_id") or 0))
+    took_effect = not (caller.uid and caller.changed_nothing)
+    if stamp:
+        await _finish(shared, _settle(shared, stamp, took_effect=took_effect))
+    elif took_effect:
+        await _finish(shared, _store(shared, action))
     return answer
 
 
@@ -89,16 +113,30 @@ def _detail(name: str, value: object) -> object:
     return int(value) if isinstance(value, int) else None
 
 
-async def _record(caller: Caller, action: Action, message_id: int) -> None:
-    """Store an entry. The write passes no budget, so a user at a limit cannot act unrecorded."""
-    if message_id and (author := await _author_of(caller, action, message_id)):
-        if author == action.actor:
-            return  # A user who recalls an own message moderates nobody.
-        action = replace(action, uids=[author], uid_count=1)
-    task = asyncio.create_task(_store(caller.shared, action))
-    caller.shared.hints.add(task)
-    task.add_done_callback(caller.shared.hints.discard)
+async def _begin(shared: Shared, action: Action) -> int:
+    """Store an uncertain entry, and return its stamp. No write of an entry passes a budget, so a
+    user at a limit cannot act unrecorded."""
+    try:
+        return (await Caller(shared).write(BeginAction(action, request_id()))).stamp
+    except StorageTooOld:
+        return 0  # Fallback for 0.7: its log version takes an entry only after the call.
+    except Problem as problem:
+        if problem.status != HTTPStatus.SERVICE_UNAVAILABLE:
+            raise
+        msg = "the call was not made, because the partition of the audit log did not answer"
+        raise Problem(problem.status, "unavailable", msg, hint="try again") from None
+
+
+async def _finish(shared: Shared, write: Coroutine[None, None, None]) -> None:
+    """Make the last write of an entry, and wait for it for a moment."""
+    task = asyncio.create_task(write)
+    shared.hints.add(task)
+    task.add_done_callback(shared.hints.discard)
     await asyncio.wait([task], timeout=ENTRY_WAIT_MS_MAX / 1_000)
+
+
+async def _settle(shared: Shared, stamp: int, *, took_effect: bool) -> None:
+    await Caller(shared).try_write(SettleAction(stamp, took_effect))
 
 
 async def _store(shared: Shared, action: Action) -> None:

@@ -40,6 +40,9 @@ class UserRequest(JsonObject):
     leave_channels: Annotated[
         Flag, about("1: also leave all channels and whitelists, and empty the user's own lists.")
     ] = 0
+    leave_blacklists: Annotated[
+        Flag, about("1: also leave the blacklists of channels and of other users.")
+    ] = 0
 
 
 Uid = Annotated[str, Meta(min_length=1, max_length=512, description="The user.")]

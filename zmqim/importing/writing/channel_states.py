@@ -18,7 +18,7 @@ from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.erasure_jobs.rows import note_maker
 from zmqim.chat.features.files.model import group_avatar
 from zmqim.chat.features.groups.heirs import note_succession, put_banned_heirs
-from zmqim.chat.features.groups.model import INVITED, BannedHeirs, GroupRow
+from zmqim.chat.features.groups.model import AUTHOR, INVITED, BannedHeirs, GroupRow
 from zmqim.chat.features.groups.rows import group_of, put_group
 from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.joining.model import (
@@ -195,6 +195,8 @@ class StateWriter:
                 put_banned_heirs(tables, channel, self._banned)
             case states.Maker():
                 note_maker(tables, channel, uid)
+            case states.Author():
+                rows.put(AUTHOR, key, encode(value.fields))
             case states.Invited() | states.ErasedMember():
                 rows.put(_MARKS[type(value)], key, b"")
             case _:

@@ -19,7 +19,7 @@ from zmqim.chat.features.controls.model import HIDDEN, LAST_SEND, MUTED
 from zmqim.chat.features.controls.rows import controls_of, number_of
 from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.groups.heirs import banned_heirs_of, has_heir
-from zmqim.chat.features.groups.model import INVITED, RESERVATIONS, Reservation
+from zmqim.chat.features.groups.model import AUTHOR, INVITED, RESERVATIONS, Reservation
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.joining.model import BARRED, JOIN_REQUEST, SEATS, JoinRequest, Link
@@ -107,6 +107,8 @@ def _group_has(work: ChannelImport, uid: str, value: states.Value) -> bool:
     match value:
         case states.Controls():
             return astuple(value) == astuple(controls_of(channel))[:3]
+        case states.Author():
+            return rows.get(AUTHOR, key) == encode(value.fields)
         case states.Mute():
             return number_of(rows, MUTED, channel, uid) == value.until
         case states.LastSend():

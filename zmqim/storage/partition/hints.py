@@ -22,6 +22,7 @@ from zmqim.chat.features.leftovers.model import DropConversations
 from zmqim.chat.features.long_changes.model import ChangeSet, Disband, RenewGroup, TakeStep
 from zmqim.chat.features.members.model import ChangeList, UpsertChannel, decode_head_row
 from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.owners.model import LeaveDenyList
 from zmqim.chat.features.profiles.model import SetProfile
 from zmqim.chat.features.receipts.model import MarkRead
 from zmqim.chat.features.threads.model import FollowThread, ReadThread
@@ -99,6 +100,8 @@ def hints_of(state: Tables, operation: Operation, may_differ: bool) -> list[Hint
 def _of_channel(state: Tables, operation: Operation, may_differ: bool) -> list[Hint]:
     if isinstance(operation, (ChangeList, ChangeSet)) and operation.channel_type == _PERSON:
         return [_everything_of(operation.channel_id)] if operation.which == ListName.DENY else []
+    if isinstance(operation, LeaveDenyList) and operation.channel_type == _PERSON:
+        return [_everything_of(operation.channel_id)]
     if isinstance(operation, (UpsertChannel, ChangeSet, RenewGroup, Disband)) and may_differ:
         return _for_members(state, operation.channel_type, operation.channel_id)
     if isinstance(operation, DeleteMessages) and operation.erased_uid:

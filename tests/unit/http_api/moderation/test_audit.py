@@ -1,6 +1,7 @@
 """The audit log says who did what, and has no text."""
 
 import asyncio
+from dataclasses import replace
 
 import msgspec
 import pytest
@@ -20,7 +21,7 @@ from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving import recorder
 from zmqim.node.folders import DataFolder
-from zmqim.releases import V0_6
+from zmqim.releases import CURRENT, V0_6
 
 TROLL = {"channel_id": "troll", "channel_type": 1}
 CALLS = [
@@ -41,9 +42,16 @@ CALLS = [
 ]
 
 
+BOTH_WAYS = pytest.mark.parametrize("rig", [False, True], ids=["after", "before"], indirect=True)
+
+
 @pytest.fixture
-def rig():
+def rig(request):
     with ReportRig() as rig:
+        context, is_first = rig.port.context, getattr(request, "param", False)
+        behaviours = replace(context.topology.behaviours, calls_need_audit_entry=is_first)
+        context.topology = replace(context.topology, behaviours=behaviours)
+        rig.port.partition.apply(RaiseVersion(CURRENT.log_version))
         rig.before = len(rig.audit())
         yield rig
 
@@ -61,6 +69,7 @@ def test_a_measure_gets_one_entry(rig, path, fields, action, uids, details):
     assert details.items() <= entry["details"].items()
 
 
+@BOTH_WAYS
 def test_an_entry_names_the_admin_and_the_author_and_has_no_text(rig):
     assert rig.tries("admin", "/message/recall", message_id=rig.insult) == 200
     (entry,) = new_entries(rig)
@@ -70,6 +79,7 @@ def test_an_entry_names_the_admin_and_the_author_and_has_no_text(rig):
     assert b"insult" not in rig.moderation_rows()
 
 
+@BOTH_WAYS
 def test_refused_and_private_calls_get_no_entry(rig):
     assert rig.tries("member", "/message/recall", message_id=rig.insult) == "not_own_message"
     assert rig.tries("troll", "/message/recall", message_id=rig.insult) == 200
@@ -86,6 +96,7 @@ def test_an_admin_sees_the_entries_of_the_group_without_the_names_of_keys(rig):
     assert (entry["action"], entry["key"]) == ("delete", "backend")
 
 
+@BOTH_WAYS
 def test_a_call_with_an_unknown_outcome_gets_an_uncertain_entry(rig):
     ask = rig.port.ask
 

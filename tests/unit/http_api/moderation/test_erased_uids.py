@@ -1,6 +1,7 @@
 """An erased uid loses its rights. After an own erasure it keeps its measures."""
 
 import asyncio
+from dataclasses import replace
 
 import pytest
 from helpers.clients.group_rig import GroupRig
@@ -13,9 +14,10 @@ from zmqim.chat.codes import Reason
 from zmqim.chat.features.allowances.model import Spend
 from zmqim.chat.features.erasure_jobs.model import MadeGroupsQuery, StartErasureJob
 from zmqim.chat.features.groups.model import DAY_MS, GROUPS_PER_DAY_MAX, ReserveGroup
+from zmqim.chat.features.members.model import DENIED
 from zmqim.chat.features.owners.model import LeaveAllowList
 from zmqim.gateway.partitions.asker import Asker
-from zmqim.releases import V0_5
+from zmqim.releases import V0_5, V0_7
 
 BOB = {"channel_id": "bob", "channel_type": 1}
 
@@ -167,3 +169,37 @@ def test_a_late_step_leaves_the_entry_of_the_next_owner(rig):
     rig.done("/channel/whitelist_add", **BOB, uids=["eve"])
     rig.port.partition.apply(LeaveAllowList(1, "bob", "eve", begun_at))
     assert whitelist(rig, BOB) == ["eve"]
+
+
+@pytest.mark.parametrize("leaves", [0, 1])
+def test_blacklists_keep_an_erased_uid_unless_the_operator_says_otherwise(rig, leaves):
+    for channel in (BOB, rig.group):
+        rig.done("/channel/blacklist_add", **channel, uids=["eve", "mallory"])
+    rig.done("/user/erase", uid="eve", leave_blacklists=leaves)
+    rig.port.settle()
+    for channel in (BOB, rig.group):
+        assert reason_for(rig, "eve", channel) == (
+            Reason.SUCCESS if leaves else Reason.IN_BLACKLIST
+        )
+    assert reason_for(rig, "mallory", BOB) == Reason.IN_BLACKLIST
+    named = {key[1] for key, _ in rig.port.partition.state.rows.scan(DENIED, (), None)}
+    assert named == ({"mallory"} if leaves else {"eve", "mallory"})
+
+
+def test_leaving_blacklists_fails_until_the_upgrade_has_ended():
+    assert GroupRig(release=V0_7).post("/user/erase", uid="eve", leave_blacklists=1)[0] == 503
+
+
+@pytest.mark.parametrize("empties", [False, True])
+def test_a_group_loses_only_the_fields_that_the_erased_user_gave_it_last(rig, empties):
+    context = rig.port.context
+    behaviours = replace(context.topology.behaviours, erasure_empties_group_profiles=empties)
+    context.topology = replace(context.topology, behaviours=behaviours)
+    avatar = "https://example.org/a.png"
+    assert rig.tries("admin", "/group/update", name="Mine", avatar=avatar, extra={"a": 1}) == 200
+    assert rig.tries("owner", "/group/update", name="Ours", avatar=avatar) == 200
+    assert rig.tries("admin", "/group/leave") == 200
+    rig.done("/user/erase", uid="admin")
+    (info,) = rig.rows("member").values()
+    wanted = ("Ours", "", {}) if empties else ("Ours", avatar, {"a": 1})
+    assert (info["title"], info["avatar"], info["extra"]) == wanted

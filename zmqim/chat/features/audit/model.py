@@ -71,6 +71,26 @@ class RecordAction(Operation[Done], tag=205, frozen=True):
     request_id: bytes = b""
 
 
+class BeginAction(Operation["ActionBegun"], tag=206, frozen=True):
+    """Add the entry of a call that is about to run. It stays uncertain until `SettleAction`."""
+
+    action: Action
+    request_id: bytes = b""
+
+
+class ActionBegun(Result, tag=206, frozen=True):
+    """The stamp of the new entry."""
+
+    stamp: int
+
+
+class SettleAction(Operation[Done], tag=207, frozen=True):
+    """Make an uncertain entry certain if its call `took_effect`, or else delete it."""
+
+    stamp: int
+    took_effect: bool
+
+
 class AuditQuery(Query["AuditPage"], tag=205, frozen=True):
     """Read entries with stamps below `before`, unless it is 0, newest first. With a `uid` or a
     channel, read only the entries that name it."""
@@ -89,12 +109,16 @@ class AuditPage(Result, tag=205, frozen=True):
     next_before: int = 0
 
 
-def _check_record(record: RecordAction) -> None:
+def _check_record(record: RecordAction | BeginAction) -> None:
     action = record.action
     check_count(action.uids, AUDIT_LIST_MAX, "uids")
     check_texts([action.name, action.call, action.key, action.actor, action.channel_id])
     check_texts(action.uids)
     check_count(action.details, _DETAILS_BYTES_MAX, "bytes in details")
+
+
+def _check_settle(settle: SettleAction) -> None:
+    check_number(settle.stamp, "stamp")
 
 
 def _check_query(query: AuditQuery) -> None:
@@ -113,8 +137,27 @@ FEATURE: Final = Feature(
             _check_record,
             log_version=5,
             may_be_late=True,
-        )
+        ),
+        OperationKind(
+            BeginAction,
+            Sender.GATEWAY,
+            Route.REPORTS,
+            Content.NONE,
+            _check_record,
+            log_version=8,
+            has_fallback=True,
+            may_be_late=True,
+        ),
+        OperationKind(
+            SettleAction,
+            Sender.GATEWAY,
+            Route.REPORTS,
+            Content.NONE,
+            _check_settle,
+            log_version=8,
+            may_be_late=True,
+        ),
     ],
     queries=[QueryKind(AuditQuery, Route.REPORTS, _check_query)],
-    results=[AuditPage],
+    results=[AuditPage, ActionBegun],
 )

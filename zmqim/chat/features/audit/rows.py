@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 import msgspec
+from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.audit.model import BY_KEY, BY_USER, ENTRY, INDEXED, TALLY, Action, Tally
@@ -70,6 +71,20 @@ def add_entry(state: Tables, action: Action) -> None:
         for name in _lists_of(action):
             state.rows.put(INDEXED, (MODERATION, name, stamp), bytes([sort]))
     state.rows.put(ENTRY, (MODERATION, sort, stamp), encode((_next_number(state, sort), action)))
+
+
+def settle_entry(state: Tables, stamp: int, took_effect: bool) -> None:
+    """Make an uncertain entry certain, or delete it. Leave any other entry as it is."""
+    for sort in (BY_KEY, BY_USER):
+        body = state.rows.get(ENTRY, (MODERATION, sort, stamp))
+        if body is None:
+            continue
+        number, action = decode_entry(body)
+        if took_effect:
+            certain = replace(action, is_certain=True)
+            state.rows.put(ENTRY, (MODERATION, sort, stamp), encode((number, certain)))
+        elif not action.is_certain:
+            delete_entry(state, sort, stamp)
 
 
 def delete_entry(state: Tables, sort: int, stamp: int) -> None:

@@ -80,6 +80,15 @@ INVITED: Final = RowKind(
     export=Lines("invited"),
 )
 """Another user has added this member, who had not asked for it."""
+AUTHOR: Final = RowKind(
+    b"ga",
+    (Part.CHANNEL, Part.USER),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.OWN_RULE,
+    export=Lines("author"),
+)
+"""The names of the fields in the group's profile whose present values this user gave."""
 
 
 class GroupRow(msgspec.Struct, array_like=True):
@@ -211,7 +220,7 @@ def _check_reserve(reserve: ReserveGroup) -> None:
 
 
 FEATURE: Final = Feature(
-    rows=[GROUP, RESERVATIONS, SUCCESSION, BANNED_HEIRS, INVITED],
+    rows=[GROUP, RESERVATIONS, SUCCESSION, BANNED_HEIRS, INVITED, AUTHOR],
     operations=[
         OperationKind(
             ChangeGroup,

@@ -17,7 +17,14 @@ from zmqim.chat.features.announcements.model import (
 from zmqim.chat.features.controls.rows import controls_of, hide_history, muted_until
 from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.groups.heirs import banned_heirs_of, note_succession, put_banned_heirs
-from zmqim.chat.features.groups.model import GROUP, HEIRS_MAX, INVITED, ChangeGroup, GroupRow
+from zmqim.chat.features.groups.model import (
+    AUTHOR,
+    GROUP,
+    HEIRS_MAX,
+    INVITED,
+    ChangeGroup,
+    GroupRow,
+)
 from zmqim.chat.features.joining.rows import (
     end_entrance,
     end_links,
@@ -182,6 +189,7 @@ def forget_if_ended(state: Tables, channel: Channel, group: GroupRow) -> None:
     if head.disband and not head.member_count and state.version.number >= V0_5.log_version:
         group.profile = NO_PROFILE
         end_entrance(state, channel)
+        state.rows.delete(AUTHOR, (channel.chan16,))
         state.rows.delete(MAKER, (channel.chan16,))
 
 

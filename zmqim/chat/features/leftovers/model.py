@@ -52,6 +52,7 @@ class TracesQuery(Query["Traces"], tag=130, frozen=True):
     with_persons: bool = False
     with_removals: bool = False
     """True if `allowed_in` also has the people who have taken `uid` off their allow lists."""
+    with_denials: bool = False
 
 
 class DeadChannelsQuery(Query["Traces"], tag=131, frozen=True):
@@ -74,6 +75,9 @@ class Traces(Result, tag=130, frozen=True):
     allowed_in: list[tuple[int, str]] = msgspec.field(default_factory=list)
     """The channels and people whose allow lists name the user. It is empty until the partition
     takes `LeaveAllowList`."""
+    denied_in: list[tuple[int, str]] | None = None
+    """The channels and people whose deny lists name the user, or once did. It is None unless the
+    query is `with_denials`, and the partition takes `LeaveDenyList`."""
 
 
 class DropLeftovers(Operation[Done], tag=130, frozen=True):

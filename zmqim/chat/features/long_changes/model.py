@@ -19,7 +19,7 @@ from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.joining.model import DecideRequests, UseLink
 from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMembers, UpsertChannel
-from zmqim.chat.features.owners.model import BeginErasure, ForgetUser, LeaveAllowList
+from zmqim.chat.features.owners.model import BeginErasure, ForgetUser, LeaveAllowList, LeaveDenyList
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.send_bans.model import SetSendBan
@@ -142,6 +142,7 @@ Waiting = (
     | Block
     | ForgetUser
     | LeaveAllowList
+    | LeaveDenyList
     | BeginErasure
 )
 """The operations that get UNDER_WAY during a long change of their channel or user."""

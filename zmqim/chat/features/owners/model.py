@@ -117,6 +117,8 @@ class ForgetUser(Operation[Done], tag=87, frozen=True):
     is_own: bool = False
     banned: tuple[str, ...] = ()
     """As in `ChangeGroup`."""
+    empties_profile: bool = False
+    """True if a group loses the name, avatar and `extra` that `uid` gave it."""
 
 
 class LeaveAllowList(Operation[Done], tag=190, frozen=True):
@@ -129,6 +131,17 @@ class LeaveAllowList(Operation[Done], tag=190, frozen=True):
     begun_at: int
     request_id: bytes = b""
     forgets: bool = False
+
+
+class LeaveDenyList(Operation[Done], tag=191, frozen=True):
+    """Take `uid` off the deny list of a channel or a person, unless `uid` got there after the log
+    index `begun_at`."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    begun_at: int
+    request_id: bytes = b""
 
 
 class EndErasure(Operation[Done], tag=88, frozen=True):
@@ -158,7 +171,7 @@ class Begun(Result, tag=86, frozen=True):
 NOT_BEGUN: Final = Begun(0, 0)
 
 
-def _check_channel(operation: ForgetUser | LeaveAllowList) -> None:
+def _check_channel(operation: ForgetUser | LeaveAllowList | LeaveDenyList) -> None:
     check_channel_type(operation.channel_type)
 
 
@@ -191,6 +204,14 @@ FEATURE: Final = Feature(
             Content.NONE,
             _check_channel,
             log_version=6,
+        ),
+        OperationKind(
+            LeaveDenyList,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.NONE,
+            _check_channel,
+            log_version=8,
         ),
         OperationKind(
             EndErasure, Sender.GATEWAY, Route.USER, Content.NONE, no_check, log_version=3

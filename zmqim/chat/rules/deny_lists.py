@@ -1,0 +1,25 @@
+"""Takes an erased uid off the deny lists of channels and of other users."""
+
+from __future__ import annotations
+
+from zmqim.chat.codes import ListAction, ListName
+from zmqim.chat.features.members.model import DENIED, ChangeList
+from zmqim.chat.features.owners.model import LeaveDenyList
+from zmqim.chat.machine.rows.keys import DENY_TAG
+from zmqim.chat.machine.rules import Change
+from zmqim.chat.machine.tables import Tables
+from zmqim.chat.rules.members import change_list
+
+
+def leave_deny_list(state: Tables, leave: LeaveDenyList) -> Change | None:
+    """Remove the uid, and the row that a former entry leaves."""
+    kind, name = leave.channel_type, leave.channel_id
+    channel = state.heads.find(kind, name)
+    entry = state.sets.get(DENY_TAG, channel, leave.uid)
+    if entry is None or entry.version > leave.begun_at:
+        return None
+    removal = ChangeList(kind, name, int(ListName.DENY), int(ListAction.REMOVE), [leave.uid])
+    made = change_list(state, removal)
+    assert isinstance(made, Change), "a partition serves each channel that has a list"
+    state.rows.delete_one(DENIED, (channel.chan16, leave.uid))
+    return made
