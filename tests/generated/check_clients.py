@@ -77,6 +77,8 @@ def test_a_client_makes_each_call_and_keeps_each_value(cluster, caller, tmp_path
     picture.write_bytes(landscape(120, 60))
     faults, refused = {}, {}
     for path, methods in document["paths"].items():
+        if "/file/uploads" in path:  # A client of tus makes these requests.
+            continue
         for call in methods.values():
             scene = Scene(cluster, picture)
             result = caller.ask(

@@ -1,12 +1,16 @@
 """Chromium with the addresses of files, an early refusal, and the upload form at /docs."""
 
 import io
+import threading
 import wave
+from functools import partial
+from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
 from helpers.clients.file_rig import FileRig, photo
 from helpers.cores.http_rig import KEY
 from helpers.real.file_stores import FilePlace
+from helpers.repository import TESTS
 
 pytestmark = pytest.mark.needs_chromium
 
@@ -31,6 +35,39 @@ def test_a_picture_and_a_sound_open_in_their_own_tab(rig, chromium):
     page.wait("document.images[0].naturalHeight === 900")
     page.go(f"{site}{rig.stored(second_of_silence(), name='a.wav')['url']}")
     page.wait("document.querySelector('video').duration === 1")
+
+
+@pytest.mark.needs_node
+def test_the_client_of_tus_resumes_and_cancels_from_another_origin(rig, chromium):
+    folder = TESTS / "clients/node_modules/tus-js-client/dist"
+    handler = partial(SimpleHTTPRequestHandler, directory=folder)
+    with ThreadingHTTPServer(("127.0.0.1", 0), handler) as site:
+        threading.Thread(target=site.serve_forever, args=(0.01,), daemon=True).start()
+        origin = f"http://127.0.0.1:{site.server_port}"
+        page = chromium.open(origin)
+        page.run("import('/tus.js').then(() => true)")
+        site.shutdown()
+    api = rig.listen(me="yes", cors_origins=origin).base_url
+    began_at, size, status = page.run(f"""(async () => {{
+      const headers = {rig.login_of("ann")};
+      const send = (options) => new Promise((resolve, onError) => {{
+        const upload = new tus.Upload(new Blob([new Uint8Array(300_000)]), {{
+          headers, onError, chunkSize: 100_000, ...options(() => resolve(upload)),
+        }});
+        upload.start();
+      }});
+      const endpoint = "{api}/me/file/uploads/?channel_id=team&channel_type=2&client_msg_no=tus";
+      const first = await send((end) => ({{ endpoint, onChunkComplete: end }}));
+      await first.abort();
+      const offsets = [];
+      const onChunkComplete = (size, offset) => offsets.push(offset - size);
+      const uploadUrl = first.url;
+      const second = await send((onSuccess) => ({{ uploadUrl, onChunkComplete, onSuccess }}));
+      const {{ size }} = await (await fetch(first.url, {{ headers }})).json();
+      await second.abort(true);
+      return [offsets[0], size, (await fetch(first.url, {{ headers }})).status];
+    }})()""")
+    assert (began_at >= 100_000, size, status) == (True, 300_000, 404)
 
 
 def test_a_page_cannot_run_an_upload_and_sees_an_early_refusal(rig, chromium):

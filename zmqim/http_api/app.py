@@ -12,6 +12,8 @@ from zmqim.http_api.dispatcher import Dispatcher
 from zmqim.http_api.files.downloads.access import PrivateAccess
 from zmqim.http_api.files.downloads.server import WithDownloads
 from zmqim.http_api.files.uploads.places import UploadPlaces
+from zmqim.http_api.files.uploads.steps import UPLOAD_STEPS
+from zmqim.http_api.files.uploads.tus import WithTus
 from zmqim.http_api.me.guard import Guard
 from zmqim.http_api.messages.streams.senders import StreamSenders
 from zmqim.http_api.pages import WithPages, read_client, read_pages
@@ -65,9 +67,9 @@ def make_app(
     serves_users = serves_users or not serves_backends
     app: Application = Dispatcher(
         backends,
-        ROUTES if serves_backends else (),
+        (*ROUTES, *UPLOAD_STEPS) if serves_backends else (),
         given,
-        Guard(port, ROUTES, given, siblings) if serves_users else None,
+        Guard(port, (*ROUTES, *UPLOAD_STEPS), given, siblings) if serves_users else None,
         bench_is_on=bench_is_on,
         needs_key=needs_key,
         wukongim_key=wukongim_key,
@@ -76,6 +78,7 @@ def make_app(
         app = WithSealedCalls(app, port)
     access = PrivateAccess(app, signer, checks_keys=needs_key)
     app = WithDownloads(app, Caller(backends), port, access)
+    app = WithTus(app, port, serves_users=serves_users, serves_backends=serves_backends)
     files = read_pages() if has_pages and serves_backends else {}
     if serves_users:
         app = WithSocketAddress(app, port)

@@ -15,7 +15,7 @@ from zmqim.http_api.admission.memory import AnswerMemory, Holding
 from zmqim.http_api.admission.public_calls import PublicRefusal
 from zmqim.http_api.admission.rates import TooManyRequests
 from zmqim.http_api.calls.problems import Problem, stopped, stopped_reading
-from zmqim.http_api.calls.route import BENCH_PATH, Route
+from zmqim.http_api.calls.route import BENCH_PATH, STEP, Route
 from zmqim.http_api.document.asyncapi import ASYNCAPI_PATH, asyncapi_response
 from zmqim.http_api.document.openapi import DOCUMENT_PATHS, OPENAPI_HEADERS, Document
 from zmqim.http_api.document.user_openapi import user_document_of
@@ -55,7 +55,7 @@ class Dispatcher:
         self._port = port = backends.port
         self._calls = {(one.method, one.path): Call(one, given) for one in routes}
         self._guard = guard
-        self._document = Document(routes)
+        self._document = Document([one for one in routes if one.method != STEP])
         self._document_memory = AnswerMemory()
         """Readers of the document need no key, so they must not hold up the backends."""
         self._bench_is_on = bench_is_on

@@ -56,8 +56,8 @@ _PAGE_ORDER: Final = (
     "server.bench",
 )
 """The page /docs shows the calls of these modules first."""
-_SKIPPED: Final = ("me.own_calls", "serving.form")
-"""The calls that only users have, and a module whose import is slow."""
+_SKIPPED: Final = ("me.own_calls", "files.uploads.steps", "serving.form")
+"""The calls that only users have, the steps of tus, and a module whose import is slow."""
 
 
 def routes_in(module: str) -> Iterator[Route]:

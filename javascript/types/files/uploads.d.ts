@@ -22,6 +22,10 @@ export type Job = {
      */
     given?: string[] | undefined;
     /**
+     * See `Transfer`. The offline copy keeps them.
+     */
+    places?: Record<string, string> | undefined;
+    /**
      * True if the job outlives a restart.
      */
     isKept?: boolean | undefined;

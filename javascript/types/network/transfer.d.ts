@@ -23,5 +23,13 @@ export type Transfer = {
      * Gets the sent share, from 0 to 1.
      */
     onProgress?: ((share: number) => void) | undefined;
+    /**
+     * The addresses of the file's resumable uploads.
+     */
+    places?: Record<string, string> | undefined;
+    /**
+     * Runs when `places` has a new address.
+     */
+    onPlace?: (() => void) | undefined;
 };
-export type Poster = (url: string, headers: Record<string, string>, transfer: Required<Transfer>) => Promise<Response>;
+export type Poster = (url: string, headers: Record<string, string>, transfer: Required<Omit<Transfer, "places" | "onPlace">>) => Promise<Response>;

@@ -59,6 +59,8 @@ def operations(cluster: Any) -> Operations:
     """Every call of the document that the cluster serves."""
     # The gateway builds the document at the first request. A busy machine needs more than 10 s.
     document = httpx.get(f"{cluster.http}/docs/openapi.json", timeout=120).json()
+    for path in ("/file/uploads", "/file/uploads/{upload_id}"):
+        del document["paths"][path]  # The requests of tus have their own tests.
     for methods in document["paths"].values():
         for call in methods.values():
             del call["responses"]["default"]  # It would allow any status.

@@ -29,7 +29,9 @@ def calls_of(document):
 
 
 def test_the_document_has_exactly_the_served_calls(document):
-    served = set(MeRig(serves_backends=False).app._app._app._guard.calls)
+    calls = MeRig(serves_backends=False).app._app._app._app._guard.calls
+    served = {one for one in calls if one[0] != "STEP"} | {("POST", "/file/uploads")}
+    served |= {(one, "/file/uploads/{upload_id}") for one in ("HEAD", "PATCH", "GET", "DELETE")}
     served |= {("GET", "/files/{file_id}"), ("GET", "/files/{file_id}/thumbnail")}
     assert {(method, path[3:]) for method, path, _ in calls_of(document)} == served
     requests = [{**call, "responses": None} for _, _, call in calls_of(document)]
@@ -43,6 +45,8 @@ def test_the_manual_and_the_example_of_each_call_compile(document, tmp_path):
     lines = [page.partition("```typescript\n")[2].partition("```")[0], MISTAKES]
     for method, path, call in calls_of(document):
         given = {}
+        if path.startswith("/me/file/uploads"):  # A client of tus makes these requests.
+            continue
         if "requestBody" in call:
             (content,) = call["requestBody"]["content"].values()
             given["body"] = content["schema"]["examples"][0]

@@ -221,7 +221,7 @@ def test_badges_and_the_copy_lose_what_is_gone(project, new_cluster, tmp_path, m
     run(folder, *NODE, "../counts.mjs", env=environment(server.up()))
 
 
-@pytest.mark.parametrize("case", ["sending", "failing", "wukong"])
+@pytest.mark.parametrize("case", ["sending", "failing", "resuming", "wukong"])
 def test_a_case_with_private_files(project, server, case):
     (project / "hills.jpg").write_bytes(landscape())
     run(project, *NODE, "files.mjs", case, env=environment(server))

@@ -9,6 +9,7 @@ import tracemalloc
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES
 from helpers.notifications.sender_rig import table_of
+from helpers.real.cutting_proxy import cutting_proxy
 from helpers.real.drawings import landscape, portrait, silence
 from helpers.real.running_cluster import RunningCluster, topology_text
 
@@ -91,6 +92,17 @@ def test_a_file_streams_from_disk_to_disk(as_ann, cluster, large, tmp_path):
     assert target.read_bytes() == large.read_bytes()
     assert set(tmp_path.iterdir()) == {large, target}
     assert steps[0] < steps[-1] == (SIZE, SIZE)
+
+
+def test_an_upload_goes_on_after_each_cut(cluster, backend, large, dead):
+    async def play():
+        async with cutting_proxy(cluster.http, SIZE // 2) as proxy:
+            me = Me([dead, proxy.address], "ann", "token")
+            return await me.upload("ben", large, client_msg_no="cut"), proxy.sent
+
+    stored, sent = asyncio.run(play())
+    assert (stored.name, backend.read_file(stored.url)) == (large.name, large.read_bytes())
+    assert sent < 1.5 * SIZE
 
 
 def test_a_failed_upload_sends_no_message(as_ann, large):

@@ -1,7 +1,9 @@
 """Kills lose no acknowledged file and leave none for good. An erasure leaves no trace."""
 
 import json
+import os
 import secrets
+import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from hashlib import sha256
@@ -12,6 +14,7 @@ from urllib.parse import urlencode
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
+from helpers.repository import TESTS
 
 from zmqim.background.clean_up.cleaner import CLEAN_QUESTION
 from zmqim.node.control import ask
@@ -106,6 +109,38 @@ def test_an_erasure_and_a_seal_leave_no_byte_and_no_name(chat):
     assert [(one["file_id"], one["name"], one["sha256"]) for one in other["files"]] == [
         (kept, "diary-of-bob", sha256(content.encode()).hexdigest())
     ]
+
+
+def with_tus_client(chat, path, uid, url, stop_at=0):
+    """Run tus-js-client in Node until it has sent `stop_at` bytes, or all. Return what it saw."""
+    script = TESTS / "clients/javascript/tus_driver.mjs"
+    command = ["node", script, path, chat.cluster.api_key, uid, url, str(stop_at)]
+    done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
+    assert done.returncode == 0, done.stderr
+    return json.loads(done.stdout)
+
+
+@pytest.mark.needs_node
+def test_an_upload_goes_on_after_a_kill_and_at_another_gateway(chat, tmp_path):
+    path, data = tmp_path / "diary-of-una", str(chat.cluster.data)
+    path.write_bytes(b"una " + os.urandom(3_000_000))
+    first, second = (one["http"] for one in chat.cluster.gateways)
+    url = with_tus_client(chat, path, "una", f"{first}/file/uploads", 1_000_000)["url"]
+    with_tus_client(chat, path, "uwe", f"{first}/file/uploads", 1_000_000)
+    assert len(chat.stored("una")) == 2
+    assert json.loads(zmqim("files", "check", "--json", "--data", data).stdout)["unknown"] == []
+    backup = zmqim("backup", "create", str(tmp_path / "backup"), "--data", data)
+    assert backup.returncode == 0, backup.stderr
+
+    chat.first.done("/user/erase", uid="uwe")
+    chat.kill("gateway-1")
+    assert with_tus_client(chat, path, "una", url, 2_000_000)["began_at"] == 1_000_000
+    last = with_tus_client(chat, path, "una", url.replace(first, second))
+    assert (last["began_at"], last["file"]["name"]) == (2_000_000, path.name)
+    ask(chat.cluster.data / "run", "gateway-1", CLEAN_QUESTION)
+    file_id = last["file"]["file_id"]
+    wait_for(lambda: chat.stored("una") == {file_id}, WAIT_SECONDS, "all parts go")
+    assert chat.place.objects()[file_id] == path.read_bytes()
 
 
 def test_kills_during_uploads_recalls_and_a_clean_up(chat):

@@ -11,6 +11,7 @@ from zmqim.chat.features.files.model import (
     BY_UPLOADER,
     FILE,
     FILES_PAGE_MAX,
+    UNFINISHED,
     CleanUp,
     CleanUpQuery,
     FileQuery,
@@ -18,11 +19,16 @@ from zmqim.chat.features.files.model import (
     FilesPage,
     FilesQuery,
     MessageFilesQuery,
+    ResumablePage,
+    ResumableQuery,
+    Unfinished,
+    UnfinishedQuery,
     UploadsQuery,
     Usage,
     UsageQuery,
     decode_file,
 )
+from zmqim.chat.features.files.rows import number_in
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.reader import Reader
@@ -82,6 +88,18 @@ def _uploads(state: Tables, query: UploadsQuery, hlc: int) -> FilesPage:
     return FilesPage(shown, f"{keys[-1][1]}:{keys[-1][2]}" if len(keys) == FILES_PAGE_MAX else "")
 
 
+def _resumable(state: Tables, query: ResumableQuery, hlc: int) -> ResumablePage:
+    row, upload = state.files.get(query.file_id), state.files.resumable(query.file_id)
+    if row is None or upload is None or state.file_endings.has_ended(row, hlc) or is_held(row, hlc):
+        return ResumablePage(None)
+    return ResumablePage((row, upload))
+
+
+def _unfinished(state: Tables, query: UnfinishedQuery, hlc: int) -> Unfinished:
+    found = state.rows.scan(UNFINISHED, (query.uid,), FILES_PAGE_MAX)
+    return Unfinished([(number_in(body), key[1]) for key, body in found])
+
+
 def _usage(state: Tables, query: UsageQuery, hlc: int) -> Usage:
     return Usage(state.partition, state.files.usage(query.uid))
 
@@ -91,6 +109,8 @@ ANSWERS: Final[QueryRules] = {
     FilesQuery: _files,
     UploadsQuery: _uploads,
     UsageQuery: _usage,
+    ResumableQuery: _resumable,
+    UnfinishedQuery: _unfinished,
     CleanUpQuery: _clean_up,
     MessageFilesQuery: _of_message,
 }

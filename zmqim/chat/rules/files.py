@@ -7,21 +7,32 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.codes import Reason
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.files.endings import LATE_WRITE_MS
 from zmqim.chat.features.files.holds import hold_files
 from zmqim.chat.features.files.model import (
     CHARGED_BYTES_MIN,
     FILES_PAGE_MAX,
     FILES_PER_MESSAGE_MAX,
+    PARTS_MAX,
+    RESUMABLE,
     STORED,
+    UNFINISHED,
     UPLOADING,
     AbandonFile,
+    AddPart,
     Attachment,
+    CancelUpload,
     CleanUp,
     ConfirmFile,
     FileInfo,
+    FilePart,
     FileRow,
     HoldFiles,
+    OpenUpload,
     ReserveFile,
+    ReservePart,
+    Resumable,
     SweepFiles,
 )
 from zmqim.chat.features.files.rows import bound_to, place_of
@@ -35,10 +46,11 @@ from zmqim.chat.features.profiles.model import ACCEPTED, Decision
 from zmqim.chat.machine.rules import Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.roles import GROUP_TYPE
-from zmqim.ids import HLC_COUNTER_BITS, era_of, stamp_in_era, without_era
+from zmqim.ids import HLC_COUNTER_BITS, era_of, ms_of, stamp_in_era, without_era
 from zmqim.releases import V0_5
 
 _GONE: Final = Decision("message_gone", "the file's message is gone, or the upload took too long")
+_OVERTAKEN: Final = Decision("wrong_offset", "another request has changed the upload")
 
 
 def _reserve(state: Tables, reserve: ReserveFile) -> Decision | Rejected:
@@ -114,7 +126,72 @@ def _confirm(state: Tables, confirm: ConfirmFile) -> Decision:
     if not row.is_stored:
         deadline = without_era(hlc) + (confirm.wait_ms << HLC_COUNTER_BITS)
         state.files.put(replace(row, stage=STORED, info=confirm.info, deadline=deadline))
+        state.file_endings.close_upload(row, hlc)
     return ACCEPTED
+
+
+def _unfinished(state: Tables, file_id: str) -> FileRow | None:
+    row = state.files.get(file_id)
+    if row is None or row.is_stored or state.file_endings.has_ended(row, state.applied.hlc):
+        return None
+    return row
+
+
+def _put_upload(state: Tables, file_id: str, upload: Resumable) -> None:
+    state.rows.put(RESUMABLE, (file_id,), encode(upload))
+    state.rows.put(UNFINISHED, (upload.uid, file_id), encode(ms_of(state.applied.hlc)))
+
+
+def _open(state: Tables, request: OpenUpload) -> Decision:
+    row = _unfinished(state, request.file_id)
+    if row is None:
+        return _GONE
+    if state.files.resumable(row.file_id) is None:
+        texts = request.name, request.media_type, request.metadata
+        _put_upload(state, row.file_id, Resumable(row.attachment.uid, row.info.size, *texts))
+    return ACCEPTED
+
+
+def _reserve_part(state: Tables, reserve: ReservePart) -> Decision:
+    row, upload = _unfinished(state, reserve.file_id), state.files.resumable(reserve.file_id)
+    if row is None or upload is None or upload.offset != reserve.offset:
+        return _OVERTAKEN
+    if state.files.get(reserve.part_id) is not None:
+        return ACCEPTED if upload.pending == reserve.part_id else _OVERTAKEN
+    hlc = state.applied.hlc
+    if upload.pending:
+        state.file_endings.end(FileRow(upload.pending, UPLOADING), hlc)
+    # A part ends with its upload. It needs its own deadline only after a restore.
+    deadline = row.deadline + (LATE_WRITE_MS << HLC_COUNTER_BITS)
+    state.files.put(FileRow(reserve.part_id, UPLOADING, created=hlc, deadline=deadline))
+    _put_upload(state, row.file_id, replace(upload, pending=reserve.part_id))
+    return ACCEPTED
+
+
+def _add_part(state: Tables, add: AddPart) -> Decision:
+    row, upload = _unfinished(state, add.file_id), state.files.resumable(add.file_id)
+    if row is None or upload is None:
+        return _OVERTAKEN
+    part, kept = FilePart(add.part_id, add.size), len(upload.parts) - add.joined
+    if part in upload.parts:
+        return ACCEPTED
+    if upload.pending != add.part_id or not 0 <= kept < PARTS_MAX:
+        return _OVERTAKEN
+    grown = replace(upload, parts=(*upload.parts[:kept], part), pending="")
+    # Only ConfirmFile completes an upload. A client takes a full offset for a stored file.
+    if not upload.offset < grown.offset < upload.length:
+        return _OVERTAKEN
+    state.file_endings.end_parts(upload.parts[kept:], state.applied.hlc)
+    _put_upload(state, row.file_id, grown)
+    return ACCEPTED
+
+
+def _cancel(state: Tables, cancel: CancelUpload) -> None:
+    row = state.files.get(cancel.file_id)
+    if row is None or state.files.resumable(row.file_id) is None:
+        return
+    if row.stage == UPLOADING or (cancel.unless_sent and not row.bound):
+        state.file_endings.end(row, state.applied.hlc)
 
 
 def _abandon(state: Tables, abandon: AbandonFile) -> None:
@@ -144,6 +221,10 @@ RULES: Final[Rules] = Rules(
         ReserveFile: _reserve,
         ConfirmFile: _confirm,
         AbandonFile: _abandon,
+        OpenUpload: _open,
+        ReservePart: _reserve_part,
+        AddPart: _add_part,
+        CancelUpload: _cancel,
         SweepFiles: _sweep,
         HoldFiles: hold_files,
     },

@@ -13,8 +13,9 @@ from pathlib import Path
 from typing import Any, TypeVar
 
 from zmqim.chat.codes import Reason
+from zmqim.client.files.resumable import RESUMABLE_BYTES_MIN, ResumableUpload
 from zmqim.client.files.shapes import StoredFile, file_id_in, stored_file
-from zmqim.client.files.transfer import Progress, Source, Transfers
+from zmqim.client.files.transfer import Progress, Source, Transfers, opened
 from zmqim.client.messages import MARK_FIELD, Message, Payload, payload_bytes, text_payload, utf8
 from zmqim.errors import RefusedByServer, UsageError
 
@@ -121,9 +122,12 @@ class FileCalls(ABC):
     async def _upload(
         self, path: str, query: Mapping[str, str | int], file: Source, progress: Progress | None
     ) -> StoredFile:
-        answer = await self._transfer(
-            lambda transfers: transfers.upload(path, query, file, progress)
-        )
+        with opened(file) as content:
+            size, answer = content.seek(0, os.SEEK_END), None
+            if size >= RESUMABLE_BYTES_MIN and path == "/file/upload":
+                answer = await self._transfer(ResumableUpload(query, content, size, progress).run)
+            if answer is None:
+                answer = await self._transfer(lambda to: to.upload(path, query, content, progress))
         return stored_file(answer)
 
 

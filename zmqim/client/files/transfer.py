@@ -1,5 +1,5 @@
 """Streams the bytes of a file to or from a gateway. If a connection breaks, the transfer begins
-again at the next gateway."""
+again at the next gateway. `resumable` lets a large upload go on instead."""
 
 from __future__ import annotations
 
@@ -15,6 +15,7 @@ from ssl import SSLContext
 from typing import Any, BinaryIO, TypeVar
 
 import aiohttp
+from yarl import URL
 
 from zmqim.client import http
 from zmqim.errors import DeadlinePassed, NotRunning, RefusedByServer, UsageError, ZmqimError
@@ -45,29 +46,43 @@ class Transfers:
     headers: Mapping[str, str]
     ssl_context: SSLContext | None
 
+    @property
+    def addresses(self) -> list[str]:
+        return [api.rstrip("/") for api in http.checked_addresses(self.api)]
+
     async def upload(
-        self, path: str, query: Mapping[str, str | int], source: Source, progress: Progress | None
+        self, path: str, query: Mapping[str, str | int], file: BinaryIO, progress: Progress | None
     ) -> Any:
         """POST a file, and return the answer's JSON."""
-        path = self.prefix + path
 
-        async def attempt(api: str) -> Any:
-            with _opened(source) as file:
-                async with self._session(api, path, progress) as (session, advance):
-                    body = _Body(file, advance)
-                    try:
-                        async with session.post(
-                            api + path,
-                            params=query,
-                            data=body.pieces(),
-                            headers={"content-length": str(body.size)},
-                            allow_redirects=False,
-                        ) as answer:
-                            return await http.json_of(answer, api + path)
-                    except aiohttp.ClientError as error:
-                        raise body.error or error from None
+        def attempt(api: str) -> Awaitable[Any]:
+            url = URL(api + self.prefix + path).with_query(query)
+            return self.post_bytes(url, {}, file, range(file.seek(0, os.SEEK_END)), progress)
 
-        return await self._with_retries(attempt)
+        return await self.with_retries(attempt)
+
+    async def post_bytes(
+        self,
+        url: URL,
+        headers: Mapping[str, str],
+        file: BinaryIO,
+        offsets: range,
+        progress: Progress | None,
+    ) -> Any:
+        """POST the end of a file once, and return the answer's JSON."""
+        api = str(url.origin())
+        async with self.session(api, url.path, progress) as (session, advance):
+            body = _Body(file, offsets, advance)
+            try:
+                async with session.post(
+                    url,
+                    data=body.pieces(),
+                    headers={**headers, "content-length": str(len(offsets))},
+                    allow_redirects=False,
+                ) as answer:
+                    return await http.json_of(answer, api + url.path)
+            except aiohttp.ClientError as error:
+                raise body.error or error from None
 
     async def download(
         self, path: str, file: BinaryIO, progress: Progress | None, body: Json | None = None
@@ -78,7 +93,7 @@ class Transfers:
         async def attempt(api: str) -> None:
             file.truncate(file.seek(0))
             async with (
-                self._session(api, shown, progress) as (session, advance),
+                self.session(api, shown, progress) as (session, advance),
                 session.request(method, api + path, json=body, allow_redirects=False) as answer,
             ):
                 if answer.status != 200:
@@ -89,7 +104,7 @@ class Transfers:
                     advance(file.tell(), answer.content_length or 0)
 
         # A call with a body can have a rate of a few in a day, so a pause would not help.
-        await (self._with_retries if body is None else self._at_any_gateway)(attempt)
+        await (self.with_retries if body is None else self._at_any_gateway)(attempt)
 
     async def save(
         self, path: str, target: Path, progress: Progress | None, body: Json | None = None
@@ -106,7 +121,8 @@ class Transfers:
         finally:
             part.unlink(missing_ok=True)
 
-    async def _with_retries(self, attempt: Callable[[str], Awaitable[_Result]]) -> _Result:
+    async def with_retries(self, attempt: Callable[[str], Awaitable[_Result]]) -> _Result:
+        """Run `attempt` with the first gateway that answers, and again while that is busy."""
         for seconds in BUSY_PAUSES_SECONDS:
             try:
                 with suppress(http.Unavailable):
@@ -118,14 +134,14 @@ class Transfers:
         return await self._at_any_gateway(attempt)
 
     async def _at_any_gateway(self, attempt: Callable[[str], Awaitable[_Result]]) -> _Result:
-        *others, last = (api.rstrip("/") for api in http.checked_addresses(self.api))
+        *others, last = self.addresses
         for api in others:
             with suppress(NotRunning, http.Unavailable):
                 return await attempt(api)
         return await attempt(last)
 
     @asynccontextmanager
-    async def _session(
+    async def session(
         self, api: str, path: str, progress: Progress | None
     ) -> AsyncIterator[tuple[aiohttp.ClientSession, Progress]]:
         """Yield a session, and the function that notes progress and so moves the deadline."""
@@ -154,16 +170,16 @@ class Transfers:
 class _Body:
     """The bytes of one upload."""
 
-    def __init__(self, file: BinaryIO, advance: Progress) -> None:
-        self.size = file.seek(0, os.SEEK_END)
+    def __init__(self, file: BinaryIO, offsets: range, advance: Progress) -> None:
+        self._start, self.size = offsets.start, offsets.stop
         self.error: Exception | None = None
         """The error of the disk or of `progress`. aiohttp reports it as a broken connection."""
         self._file = file
         self._advance = advance
 
     async def pieces(self) -> AsyncIterator[bytes]:
-        """Yield `size` bytes, also if the file grows meanwhile."""
-        done = self._file.seek(0)
+        """Yield the bytes up to `size`, also if the file grows meanwhile."""
+        done = self._file.seek(self._start)
         try:
             while done < self.size:
                 piece = await asyncio.to_thread(self._read, min(PIECE_BYTES, self.size - done))
@@ -181,7 +197,8 @@ class _Body:
         return piece
 
 
-def _opened(source: Source) -> BinaryIO:
+def opened(source: Source) -> BinaryIO:
+    """Return the file of a path, or of bytes."""
     if isinstance(source, bytes):
         return io.BytesIO(source)
     path = Path(source)

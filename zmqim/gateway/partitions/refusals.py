@@ -89,6 +89,7 @@ DECISIONS: Final = {
     "too_many_waiting": (409, "try again when the admins have answered"),
     "too_many_files": (409, "use another client_msg_no; files without a message go after a day"),
     "message_gone": (409, "upload the file for a new message"),
+    "wrong_offset": (409, "ask for the offset with HEAD, and go on from there"),
     "quota_exceeded": (413, "recall or delete messages with files"),
     "too_many_blocked": (409, "first unblock somebody"),
     "too_many_settings": (409, "first unpin and unmute another conversation"),

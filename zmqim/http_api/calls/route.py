@@ -23,6 +23,11 @@ BODY: Final = "data"
 """Name of the parameter that takes the body."""
 BENCH_PATH: Final = "/bench/v1/"
 """Beginning of the paths of the calls for WuKongIM's load driver."""
+UPLOADS_PATH: Final = "/file/uploads"
+"""The endpoint of tus. Users have it below /me/."""
+STEP: Final = "STEP"
+"""The method of a call that only the gateway itself makes, for a request of another protocol. No
+HTTP request can have it."""
 
 ContentT = TypeVar("ContentT")
 _Fields = ParamSpec("_Fields")
@@ -122,5 +127,7 @@ def _decorator(
 
 get: Final = _decorator("GET", Route)
 """Declares a GET. The query has all parameters that are not `Given`."""
+step: Final = _decorator(STEP, Route)
+"""Declares a call that no document shows."""
 post: Final = _decorator("POST", Route)
-"""Declares a POST. The keywords of both are the fields of `Route`."""
+"""Declares a POST. The keywords of all three are the fields of `Route`."""

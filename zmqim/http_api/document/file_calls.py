@@ -4,10 +4,15 @@ from __future__ import annotations
 
 from typing import Any, Final
 
+from zmqim.http_api.calls.route import UPLOADS_PATH
 from zmqim.http_api.files.addresses import FILES_PATH, THUMBNAIL
 
 _FILE_PATH: Final = FILES_PATH + "{file_id}"
-DOWNLOADS_SENTENCE: Final = f"Download a file from `{_FILE_PATH}` or `{_FILE_PATH}{THUMBNAIL}`. "
+FILES_SENTENCES: Final = (
+    f"Download a file from `{_FILE_PATH}` or `{_FILE_PATH}{THUMBNAIL}`. "
+    f"A client of tus begins an upload at `{UPLOADS_PATH}`, "
+    f"and resumes it at `{UPLOADS_PATH}/{{upload_id}}`. "
+)
 _BYTES: Final = {"type": "string", "format": "binary"}
 _FORM: Final = {
     "type": "object",
@@ -65,3 +70,78 @@ def download_calls(*security: dict[str, Any]) -> dict[str, Any]:
         _FILE_PATH: {"get": _download("downloadFile", "Download a file", [*security])},
         _FILE_PATH + THUMBNAIL: {"get": _download("downloadThumbnail", small, [*security])},
     }
+
+
+def _tus_call(
+    operation: str, summary: str, parameters: list[dict[str, Any]], status: int, headers: str = ""
+) -> dict[str, Any]:
+    """Return a request of tus. `headers` names the headers of its answer."""
+    answer = {
+        "description": "Done.",
+        "headers": {name: {"schema": {"type": "string"}} for name in headers.split()},
+    }
+    return {
+        "tags": ["files"],
+        "operationId": operation,
+        "summary": summary,
+        "description": f"{summary}. This is a request of tus 1.0, so use a client of tus.",
+        "parameters": parameters,
+        "responses": {
+            str(status): answer,
+            "default": {"description": "A refusal.", "content": _PROBLEM},
+        },
+    }
+
+
+def tus_calls(prefix: str, *security: dict[str, Any]) -> dict[str, Any]:
+    """Return the requests of resumable uploads by their paths. `prefix` is "/me" for users."""
+
+    def needed(name: str, place: str, description: str) -> dict[str, Any]:
+        return _parameter(name, place, description) | {"required": True}
+
+    sender = [] if prefix else [_parameter("from_uid", "query", "The sender of the message.")]
+    message = [
+        needed("channel_id", "query", "The channel of the message."),
+        needed("channel_type", "query", "Its type.")
+        | {"schema": {"type": "integer", "format": "int32", "maximum": 255}},
+        needed("client_msg_no", "query", "The number with which you will send the message."),
+    ]
+    version = needed("Tus-Resumable", "header", "1.0.0")
+    upload = [_parameter("upload_id", "path", "The id in `Location`."), *sender]
+    length = needed("Upload-Length", "header", "The size of the file.")
+    metadata = _parameter("Upload-Metadata", "header", "`filename` and `filetype`, in Base64.")
+    offset = needed("Upload-Offset", "header", "The number of bytes that the server has.")
+    progress = "Upload-Offset Upload-Expires"
+    create = _tus_call(
+        "createUpload",
+        "Begin a resumable upload",
+        [*message, *sender, version, length, metadata],
+        201,
+        f"Location {progress}",
+    )
+    calls = {
+        "head": _tus_call(
+            "findUpload",
+            "Ask how far an upload has come",
+            [*upload, version],
+            200,
+            f"{progress} Upload-Length Upload-Metadata",
+        ),
+        "patch": _tus_call(
+            "appendToUpload",
+            "Add bytes to an upload",
+            [*upload, *message, version, offset],
+            204,
+            progress,
+        ),
+        "get": _tus_call("getUploadedFile", "Get the file of a finished upload", upload, 200),
+        "delete": _tus_call("cancelUpload", "Cancel an upload", [*upload, version], 204),
+    }
+    body = {"application/offset+octet-stream": {"schema": _BYTES}}
+    calls["patch"]["requestBody"] = {"description": "The bytes.", "required": True, "content": body}
+    calls["get"]["description"] = "Get the answer of /file/upload. Status 409 if bytes are missing."
+    stored = {"schema": {"$ref": "#/components/schemas/StoredFile"}}
+    calls["get"]["responses"]["200"]["content"] = {"application/json": stored}
+    for call in (create, *calls.values()):
+        call["security"] = [*security]
+    return {prefix + UPLOADS_PATH: {"post": create}, prefix + UPLOADS_PATH + "/{upload_id}": calls}

@@ -14,7 +14,12 @@ import msgspec
 import zmqim
 from zmqim.http_api.calls.route import Route
 from zmqim.http_api.document.asyncapi import ASYNCAPI_PATH, asyncapi_response
-from zmqim.http_api.document.file_calls import DOWNLOADS_SENTENCE, FILE_BODY, download_calls
+from zmqim.http_api.document.file_calls import (
+    FILE_BODY,
+    FILES_SENTENCES,
+    download_calls,
+    tus_calls,
+)
 from zmqim.http_api.document.plain_types import ALSO, Json, make_plain
 from zmqim.http_api.document.reference_page import reference_page, scope_sentence
 from zmqim.http_api.document.shapes import (
@@ -140,6 +145,7 @@ def document_of(routes: Sequence[Route]) -> Json:
     """Return the OpenAPI document for backends: these calls, downloads and webhooks."""
     document = calls_document_of(routes)
     document["paths"] |= download_calls({"key": [Scope.READ]}, {"bearer": [Scope.READ]})
+    document["paths"] |= tus_calls("", {"key": [Scope.SEND]}, {"bearer": [Scope.SEND]})
     add_webhooks(document)
     return document
 
@@ -169,7 +175,7 @@ def calls_document_of(routes: Sequence[Route]) -> Json:
             "/healthz, /readyz and /docs need no key. Where a listener serves /me/, a user posts "
             "`uid`, `token` and `device_flag` to /me/login, and sends the `access_token` of the "
             "answer as `Authorization: Bearer`. /me/docs/openapi.json describes those calls. "
-            + DOWNLOADS_SENTENCE
+            + FILES_SENTENCES
             + FORMS_SENTENCE,
         },
         "servers": [{"url": "/"}],

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from zmqim.http_api.calls.route import Route
-from zmqim.http_api.document.file_calls import download_calls
+from zmqim.http_api.document.file_calls import download_calls, tus_calls
 from zmqim.http_api.document.openapi import FORMS_SENTENCE, calls_document_of
 from zmqim.http_api.document.plain_types import ALSO, Json
 from zmqim.http_api.me.own_calls import OWN_ROUTES, PREFIX, WITHOUT_ACCESS_TOKEN
@@ -45,6 +45,7 @@ def user_document_of(routes: Sequence[Route]) -> Json:
         del shapes[name]
     document["paths"] = {PREFIX + path: calls for path, calls in document["paths"].items()}
     document["paths"] |= download_calls({"access_token": []})
+    document["paths"] |= tus_calls(PREFIX, {"access_token": []})
     document["components"]["securitySchemes"] = {
         "access_token": {"type": "http", "scheme": "bearer"}
     }

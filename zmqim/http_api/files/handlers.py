@@ -74,7 +74,7 @@ async def upload_file(
     `client_msg_no`, and put `url` into its payload. A GET of `url` returns the file for as long as
     the message exists. With `remove_location` in [files], a picture or video loses its location.
     If that fails, a picture gets `location_not_removed`, and with `strict_videos` a video too."""
-    to = _attachment_of(channel_type, channel_id, from_uid, client_msg_no)
+    to = attachment_of(channel_type, channel_id, from_uid, client_msg_no)
     return await Receiver(caller, port, uploads, to).store(incoming, name)
 
 
@@ -97,7 +97,7 @@ async def copy_file(
 ) -> StoredFile:
     """Copy a file for another message, to forward it. The copy has its own `url`, and stays when
     the first message goes. A user can copy only from a message that the user may read."""
-    to = _attachment_of(data.channel_type, data.channel_id, data.from_uid, data.client_msg_no)
+    to = attachment_of(data.channel_type, data.channel_id, data.from_uid, data.client_msg_no)
     receiver = Receiver(caller, port, uploads, to)
     source = await file_rows(caller).look_up(data.file_id, caller.uid)
     if source is None:
@@ -137,7 +137,8 @@ async def sign_files(
     return SignedFiles(signed, settings.link_seconds)
 
 
-def _attachment_of(channel_type: int, channel_id: str, from_uid: str, number: str) -> Attachment:
+def attachment_of(channel_type: int, channel_id: str, from_uid: str, number: str) -> Attachment:
+    """Return the message that a request names."""
     sender = sender_of(from_uid)
     canonical = channel_written_by(channel_type, channel_id, sender)
     if channel_type != ChannelType.PERSON:

@@ -28,6 +28,12 @@ def file_not_found() -> Problem:
     return Problem(404, "file_not_found", "there is no such file", hint=hint)
 
 
+def upload_not_found() -> Problem:
+    """Return the one refusal for an upload that never existed, has ended, or is another user's."""
+    hint = "use the whole address from `Location`, or create a new upload"
+    return Problem(404, "upload_not_found", "there is no such upload", hint=hint)
+
+
 def file_too_large(bytes_max: int) -> Problem:
     """Return the refusal of a file above this size."""
     msg = f"the file is larger than {bytes_max} bytes"

@@ -16,7 +16,7 @@ from zmqim.formats.packed_bytes import GZIP_START
 from zmqim.gateway.budgets.slowed import HTTP_LOGINS
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import Problem, bad_request, refuse_if_pending
-from zmqim.http_api.calls.route import BODY, Route
+from zmqim.http_api.calls.route import BODY, STEP, Route
 from zmqim.http_api.calls.shapes import OptionalText
 from zmqim.http_api.me.access_tokens import AccessTokens, Claims
 from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
@@ -66,7 +66,7 @@ class Guard:
             (one.method, one.path): Call(one, given, _body_for_users(one))
             for one in (*OWN_ROUTES, *(one for one in routes if one.for_users))
         }
-        self.routes = routes
+        self.routes = [one for one in routes if one.method != STEP]
         self._gate = Gate(self.users, siblings, monotonic)
         self._failures = FailedLogins(topology.me.failed_logins_per_minute, siblings)
 

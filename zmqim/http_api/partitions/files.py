@@ -74,7 +74,7 @@ class FileRows:
 
     async def reserve(self, to: Attachment, size: int, *, quota: int, as_client: bool) -> Upload:
         """Store the row of a new file. `size` is 0 if unknown, and `quota` is 0 for no bound."""
-        file_id = make_file_id(self._random_bytes(RANDOM_BYTES), to.channel_type, to.channel_id)
+        file_id = self.new_id(to)
         upload = Upload(file_id, to.uid, quota, max(size, CHARGED_BYTES_MIN))
         reserve = ReserveFile(
             to.channel_type,
@@ -98,6 +98,10 @@ class FileRows:
                 await self.abandon(upload)
                 raise quota_exceeded(quota)
         return upload
+
+    def new_id(self, to: Attachment) -> str:
+        """Return an id for a file, or for a part of one."""
+        return make_file_id(self._random_bytes(RANDOM_BYTES), to.channel_type, to.channel_id)
 
     async def confirm(self, upload: Upload, info: FileInfo) -> None:
         """Record that the objects of a file are durable. Its address works from now on."""

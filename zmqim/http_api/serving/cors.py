@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from typing import Final
 
 from zmqim.http_api.calls.problems import Problem
+from zmqim.http_api.calls.route import UPLOADS_PATH
 from zmqim.http_api.wire.exchange import Application, Request, Response, header, refusal
 from zmqim.topology.http_settings import ANY_ORIGIN
 
@@ -58,7 +59,9 @@ def _explained(response: Response) -> Response:
 
 
 def _permission(preflight: Request) -> Response:
-    headers = [(b"access-control-allow-methods", b"GET, POST"), (b"access-control-max-age", b"600")]
+    is_tus = preflight.path.removeprefix("/me").startswith(UPLOADS_PATH)
+    methods = b"GET, POST, HEAD, PATCH, DELETE" if is_tus else b"GET, POST"
+    headers = [(b"access-control-allow-methods", methods), (b"access-control-max-age", b"600")]
     names = header(preflight.headers, b"access-control-request-headers")
     if _HEADER_NAMES.fullmatch(names):
         headers.append((b"access-control-allow-headers", names))

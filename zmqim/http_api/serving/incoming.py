@@ -48,12 +48,13 @@ class IncomingFile:
             from zmqim.http_api.serving.form import Form  # noqa: PLC0415 - a slow import
 
             form = Form(self.media_type, FORM_BYTES_MAX)
-        while part := await self._next_part(idle_seconds):
+        while part := await self.next_part(idle_seconds):
             yield part if form is None else form.file_bytes_in(part)
         if form is not None:
             self.name, self.media_type = form.finish()
 
-    async def _next_part(self, idle_seconds: float) -> bytes:
+    async def next_part(self, idle_seconds: float) -> bytes:
+        """Return the next bytes of the body, or b"" at its end. A cancellation loses no bytes."""
         began = monotonic()
         if began > self._deadline:
             raise _too_slow(f"the upload takes more than {UPLOAD_SECONDS_MAX} seconds")
@@ -63,7 +64,8 @@ class IncomingFile:
         except TimeoutError:
             msg = f"fewer than {PROGRESS_BYTES_MIN} bytes came in {idle_seconds} seconds"
             raise _too_slow(msg) from None
-        self._waited += monotonic() - began
+        finally:
+            self._waited += monotonic() - began
         if self._body.size >= self._size_at_progress + PROGRESS_BYTES_MIN:
             self._waited, self._size_at_progress = 0.0, self._body.size
         return part

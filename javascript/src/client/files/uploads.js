@@ -4,7 +4,6 @@
 import { asChatError, ChatError, nullIfRefused } from "../errors.js";
 import { fieldsOf } from "../message.js";
 import { inTurns, untilAborted } from "../tasks.js";
-import { measure } from "./media.js";
 import { fileIdIn, payloadFor, VIDEO, VOICE } from "./shapes.js";
 
 /** @typedef {import("../message.js").Payload} Payload */
@@ -14,6 +13,7 @@ import { fileIdIn, payloadFor, VIDEO, VOICE } from "./shapes.js";
  * @typedef {object} Job What must happen before a message can go out.
  * @property {Source} [file] The file to upload. Without it, the server copies the payload's files.
  * @property {string[]} [given] The fields of the payload that the app has set itself.
+ * @property {Record<string, string>} [places] See `Transfer`. The offline copy keeps them.
  * @property {boolean} [isKept] True if the job outlives a restart.
  */
 
@@ -103,13 +103,16 @@ export class Uploads {
       if (!signal.aborted) message.progress = share;
       this.#session.changed();
     };
+    const places = entry.job ? (entry.job.places ??= {}) : {};
+    const onPlace = () => this.#session.copy?.unsent.keep();
     /** @type {(name: unknown, transfer: import("../network/transfer.js").Transfer) => Promise<any>} */
     const store = (name, transfer) =>
       api.upload("/file/upload", { ...targetOf(entry), name }, { ...transfer, signal });
-    const answer = await store(message.payload.name, { file, onProgress });
+    const answer = await store(message.payload.name, { file, onProgress, places, onPlace });
     let payload = payloadFor(answer, file.type ?? "");
     const isMedia = payload.type === VOICE || payload.type === VIDEO;
-    const media = isMedia ? await measure(/** @type {Blob} */ (file)) : null;
+    const player = isMedia ? await import("./media.js").catch(() => null) : null;
+    const media = await player?.measure(/** @type {Blob} */ (file));
     if (media?.isSound) payload = payloadFor(answer, "audio/*");
     if (media && payload.type === VOICE) payload.timeTrad = media.seconds;
     else if (media) {

@@ -24,6 +24,8 @@ import { postFile } from "./transfer.js";
 
 const ANSWER_MS_MAX = 20_000;
 const PATIENCE_MS = 30_000;
+/** A larger file of a message goes on after a broken connection. */
+const ONE_REQUEST_BYTES_MAX = 2 << 20;
 export const UIDS_PER_CALL = 200;
 // React Native's URL finds no host after ws://, and cannot change one.
 const LOOPBACK = /\/\/(127\.0\.0\.1|0\.0\.0\.0|\[::1?\]|localhost)(?=[:/]|$)/;
@@ -204,7 +206,14 @@ export class Api {
       }
       if (this.#login.upload) return this.#login.upload(target, transfer, accessToken);
       const headers = { authorization: `Bearer ${accessToken}` };
-      return jsonOf(await postFile(this.base + target, headers, transfer), this.base + path);
+      const url = this.base + target;
+      const isLarge =
+        size > ONE_REQUEST_BYTES_MAX && "slice" in transfer.file && query.client_msg_no;
+      const tus = isLarge ? await import("./resumable.js").catch(() => null) : null;
+      return (
+        (await tus?.resume(url, headers, transfer)) ??
+        jsonOf(await postFile(url, headers, transfer), this.base + path)
+      );
     }, PATIENCE_MS);
   }
 

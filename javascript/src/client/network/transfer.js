@@ -13,8 +13,10 @@ import { untilAborted } from "../tasks.js";
  * @property {Source} file
  * @property {AbortSignal} [signal]
  * @property {(share: number) => void} [onProgress] Gets the sent share, from 0 to 1.
+ * @property {Record<string, string>} [places] The addresses of the file's resumable uploads.
+ * @property {() => void} [onPlace] Runs when `places` has a new address.
  */
-/** @typedef {(url: string, headers: Record<string, string>, transfer: Required<Transfer>) => Promise<Response>} Poster */
+/** @typedef {(url: string, headers: Record<string, string>, transfer: Required<Omit<Transfer, "places" | "onPlace">>) => Promise<Response>} Poster */
 
 /** An upload fails after this time without progress or an answer. */
 const SILENCE_MS_MAX = 120_000;
@@ -106,5 +108,5 @@ async function postAsStream(url, headers, { file, signal, onProgress }) {
     signal,
   };
   const answer = await fetch(url, request);
-  return new Response(await answer.text(), answer);
+  return new Response((await answer.text()) || null, answer);
 }

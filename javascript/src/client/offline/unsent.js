@@ -36,7 +36,7 @@ function textOf({ room, message, quoted, job, life }, place) {
   // A tab of 0.5 would send a plain row without its file.
   return JSON.stringify({
     row,
-    job: { given: job.given, file: job.file && { uri, size, type } },
+    job: { given: job.given, places: job.places, file: job.file && { uri, size, type } },
   });
 }
 

@@ -1,5 +1,6 @@
 // node files.mjs NAME: one case with files. The server keeps them private, at 8 MB each and 12 MB a user.
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
 import { openAsBlob } from "node:fs";
 import WebSocket from "ws";
 import { installProviders } from "zmqim/wukong";
@@ -89,6 +90,31 @@ const CASES = {
     const later = await online(ann.uid, { storage: { getItem: () => JSON.stringify(rows), setItem() {} } });
     await becomes(() => later.person(cy.uid).messages.map((one) => one.problem?.code ?? one.sequence), ["file_not_found", 1]);
     later.close();
+  },
+
+  async resuming() {
+    const content = randomBytes(5e6);
+    const [real, offsets] = [fetch, []];
+    /** Cut each request after 2 MB, and lose the answer to the last one. */
+    globalThis.fetch = async (url, options) => {
+      if (!options?.headers?.["upload-offset"]) return real(url, options);
+      const offset = Number(options.headers["upload-offset"]);
+      offsets.push(offset);
+      const body = content.subarray(offset, offset + 2e6);
+      await real(url, { method: "POST", headers: { ...options.headers, "content-length": String(body.length) }, body });
+      throw new Error("the connection broke");
+    };
+    const sent = toBen.sendFile(new File([content], "a.bin"));
+    await becomes(() => [sent.state, offsets], ["sent", [0, 2e6, 4e6]]);
+    assert.ok(content.equals(Buffer.from(await (await ben.download(sent.file.url)).arrayBuffer())));
+
+    // An upload that the user discards gives its share of the quota back.
+    const dropped = toBen.sendFile(zeros(6));
+    await becomes(() => offsets.length > 3, true);
+    toBen.discard(dropped);
+    globalThis.fetch = real;
+    const last = toBen.sendFile(zeros(6));
+    await eventually(() => (last.state === "failed" && toBen.retry(last), assert.equal(last.state, "sent")));
   },
 
   async wukong() {

@@ -29,12 +29,13 @@ def document(rig: HttpRig) -> Json:
 
 @pytest.fixture(scope="module")
 def calls(document: Json) -> Calls:
-    """Return the calls by method and path, as in the table of examples. Downloads have none."""
+    """Return the calls by method and path, as in the table of examples. Downloads and tus have
+    none."""
     return {
         f"{method.upper()} {path}": call
         for path, methods in document["paths"].items()
         for method, call in methods.items()
-        if not path.startswith("/me/files/")
+        if not path.startswith(("/me/files/", "/file/uploads"))
     }
 
 

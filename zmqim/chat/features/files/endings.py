@@ -7,6 +7,7 @@ a time, and then delete the mark.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from typing import Final
 
 import msgspec
@@ -27,8 +28,11 @@ from zmqim.chat.features.files.model import (
     HELD,
     HOLD,
     REMOVALS,
+    RESUMABLE,
     STORED,
+    UNFINISHED,
     UPLOADING,
+    FilePart,
     FileRow,
     Removal,
     evidence_owner,
@@ -75,7 +79,26 @@ class FileEndings:
         return row.sequence <= self._mark(DELETED_BEGINNING, (row.chan16,))
 
     def end(self, row: FileRow, hlc: int) -> None:
+        if self._files.resumable(row.file_id) is not None:
+            self.close_upload(row, hlc)
+            self._rows.delete_one(RESUMABLE, (row.file_id,))
         self._files.put(ended(row, hlc))
+
+    def close_upload(self, row: FileRow, hlc: int) -> None:
+        """End the parts of a resumable upload that finishes or ends."""
+        upload = self._files.resumable(row.file_id)
+        if upload is None:
+            return
+        self.end_parts(upload.parts, hlc)
+        if upload.pending:
+            self._files.put(ended(FileRow(upload.pending, UPLOADING, deadline=row.deadline), hlc))
+        self._rows.delete_one(UNFINISHED, (upload.uid, row.file_id))
+        self._rows.put(RESUMABLE, (row.file_id,), encode(replace(upload, parts=(), pending="")))
+
+    def end_parts(self, parts: Sequence[FilePart], hlc: int) -> None:
+        """End parts that no gateway writes any more."""
+        for part in parts:
+            self._files.put(ended(FileRow(part.part_id, STORED), hlc))
 
     def end_avatar(self, row: FileRow, hlc: int) -> None:
         """End an avatar, unless a report holds it."""

@@ -5,6 +5,10 @@ A row names a file before the first byte is in the store, and until the last byt
     ReserveFile → UPLOADING → ConfirmFile → STORED → ENDED → SweepFiles deletes the row
 
 A late or repeated operation undoes nothing, because a file never returns to an earlier stage.
+
+A resumable upload stays UPLOADING over many requests, and keeps its bytes so far as parts:
+
+    ReserveFile → OpenUpload → (ReservePart → AddPart)* → ConfirmFile or CancelUpload
 """
 
 from __future__ import annotations
@@ -16,7 +20,7 @@ import msgspec
 
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
-from zmqim.chat.features.files.ids import is_file_id, route_of
+from zmqim.chat.features.files.ids import RANDOM_BYTES, is_file_id, route_of
 from zmqim.chat.features.profiles.model import Decision
 from zmqim.chat.schema.checks import (
     ID_CHARACTERS_MAX,
@@ -41,6 +45,10 @@ FILES_PAGE_MAX: Final = 128
 page or step follows."""
 CHARGED_BYTES_MIN: Final = 4_096
 """Minimum size with which a file counts towards a quota. So a quota bounds empty files too."""
+PARTS_MAX: Final = 96
+"""Maximum number of parts per resumable upload. When reached: never, because gateways join them."""
+UPLOAD_METADATA_BYTES_MAX: Final = 4_096
+"""Maximum size of the header Upload-Metadata. When reached: status 400."""
 _NUMBER_END: Final = 1 << 44
 """Sizes and durations lie below this number, so that their sums fit into 8 bytes."""
 _SHA256_BYTES: Final = 32
@@ -71,6 +79,10 @@ FILE: Final = _kind(b"ff", Backup.CONVERTED, Lines("message", "avatar"), Part.TE
 """The `FileRow` with this id. All further kinds follow from these rows."""
 USAGE: Final = _kind(b"fq", Backup.FOR_REPLAY, Omitted.DERIVED, Part.USER)
 """The bytes that the files of a user count in this partition."""
+RESUMABLE: Final = _kind(b"fr", Backup.FOR_REPLAY, Omitted.OF_CLUSTER, Part.TEXT)
+"""The `Resumable` of the file with this id. Backups copy no parts, so a restore drops this row."""
+UNFINISHED: Final = _kind(b"fn", Backup.FOR_REPLAY, Omitted.OF_CLUSTER, Part.USER, Part.TEXT)
+"""The time in milliseconds at which a user's unfinished resumable upload last grew."""
 
 # Each key of an index ends with the id of a file. Only BY_UPLOADER can have a body: the size with
 # which the file's thumbnail counts in USAGE.
@@ -172,6 +184,31 @@ class FileRow(Value, frozen=True):
 decode_file: Final = msgspec.msgpack.Decoder(FileRow).decode
 
 
+class FilePart(Value, frozen=True):
+    """An object with some bytes of an upload. It has a `FileRow` without an attachment."""
+
+    part_id: str
+    size: int
+
+
+class Resumable(Value, frozen=True):
+    """Row `fr`. It stays with the stored file, because a client may have lost the last answer."""
+
+    uid: str
+    length: int
+    name: str
+    media_type: str
+    metadata: str
+    parts: tuple[FilePart, ...] = ()
+    pending: str = ""
+    """The id of the part that a gateway writes now."""
+
+    @property
+    def offset(self) -> int:
+        """The number of bytes in the parts."""
+        return sum(one.size for one in self.parts)
+
+
 def evidence_owner(uid: str) -> str:
     """Return the uploader of the files that outlast the own erasure of `uid`. No user can have this
     uid, so the files count towards no quota."""
@@ -217,6 +254,40 @@ class AbandonFile(Operation[Done], tag=4, frozen=True):
     """End a file whose upload has failed. The clean-up removes its objects, also a second time."""
 
     file_id: str
+
+
+class OpenUpload(Operation[Decision], tag=440, frozen=True):
+    """Make a reserved file resumable. Its row has the length."""
+
+    file_id: str
+    name: str
+    media_type: str
+    metadata: str
+
+
+class ReservePart(Operation[Decision], tag=441, frozen=True):
+    """Begin the part that follows `offset`. This ends a part that another gateway writes."""
+
+    file_id: str
+    part_id: str
+    offset: int
+
+
+class AddPart(Operation[Decision], tag=442, frozen=True):
+    """Record that a part is durable. It includes the last `joined` parts, which end."""
+
+    file_id: str
+    part_id: str
+    size: int
+    joined: int
+
+
+class CancelUpload(Operation[Done], tag=443, frozen=True):
+    """End a resumable upload unless it has finished. With `unless_sent`, also end a finished file
+    that has no message."""
+
+    file_id: str
+    unless_sent: bool = False
 
 
 class SweepFiles(Operation["CleanUp"], tag=5, frozen=True):
@@ -284,6 +355,18 @@ class UsageQuery(Query["Usage"], tag=13, frozen=True):
     uid: str
 
 
+class ResumableQuery(Query["ResumablePage"], tag=440, frozen=True):
+    """Read a resumable upload whose file has not ended."""
+
+    file_id: str
+
+
+class UnfinishedQuery(Query["Unfinished"], tag=441, frozen=True):
+    """List the unfinished resumable uploads of a user in a partition."""
+
+    uid: str
+
+
 class CleanUpQuery(Query["CleanUp"], tag=14, frozen=True):
     """Read the work that waits for the clean-up of a partition."""
 
@@ -293,6 +376,18 @@ class FilesPage(Result, tag=12, frozen=True):
 
     rows: list[FileRow]
     next_after: str = ""
+
+
+class ResumablePage(Result, tag=440, frozen=True):
+    """The two rows of a resumable upload, or None."""
+
+    rows: tuple[FileRow, Resumable] | None
+
+
+class Unfinished(Result, tag=441, frozen=True):
+    """For each upload, the time in milliseconds at which it last grew, and its id."""
+
+    uploads: list[tuple[int, str]]
 
 
 class Usage(Result, tag=13, frozen=True):
@@ -319,9 +414,26 @@ def group_avatar(channel_id: str, uploader: str) -> Attachment:
     return Attachment(int(ChannelType.GROUP), channel_id, uploader, "")
 
 
-def _check_id(request: ReserveFile | ConfirmFile | AbandonFile) -> None:
+def _check_id(
+    request: ReserveFile | ConfirmFile | AbandonFile | OpenUpload | CancelUpload,
+) -> None:
     if not is_file_id(request.file_id):
         raise WireError(f"{request.file_id[:64]!r} is not the id of a file")
+
+
+def _check_open(request: OpenUpload) -> None:
+    _check_id(request)
+    check_count(request.name.encode(), FILE_NAME_BYTES_MAX, "bytes in name")
+    check_count(request.media_type.encode(), MEDIA_TYPE_BYTES_MAX, "bytes in a media type")
+    check_count(request.metadata.encode(), UPLOAD_METADATA_BYTES_MAX, "bytes in Upload-Metadata")
+
+
+def _check_part(request: ReservePart | AddPart) -> None:
+    ids, route = (request.file_id, request.part_id), slice(2 * RANDOM_BYTES, None)
+    if not all(map(is_file_id, ids)) or ids[0][route] != ids[1][route]:
+        raise WireError("a part and its file need ids with the same route")
+    if isinstance(request, AddPart):
+        _check_numbers(request.size, request.joined)
 
 
 def _check_numbers(size: int, wait_ms: int) -> None:
@@ -377,6 +489,8 @@ FEATURE: Final = Feature(
         EXPELLED_SENDER,
         FILE,
         USAGE,
+        RESUMABLE,
+        UNFINISHED,
         BY_UPLOADER,
         WAITING,
         BY_MESSAGE,
@@ -431,8 +545,47 @@ FEATURE: Final = Feature(
             log_version=4,
             may_be_late=True,
         ),
+        OperationKind(
+            OpenUpload,
+            Sender.GATEWAY,
+            Route.FILE,
+            Content.CARRIES,
+            _check_open,
+            log_version=8,
+            may_be_late=True,
+            has_fallback=True,
+        ),
+        OperationKind(
+            ReservePart,
+            Sender.GATEWAY,
+            Route.FILE,
+            Content.NONE,
+            _check_part,
+            log_version=8,
+            may_be_late=True,
+        ),
+        OperationKind(
+            AddPart,
+            Sender.GATEWAY,
+            Route.FILE,
+            Content.NONE,
+            _check_part,
+            log_version=8,
+            may_be_late=True,
+        ),
+        OperationKind(
+            CancelUpload,
+            Sender.GATEWAY,
+            Route.FILE,
+            Content.NONE,
+            _check_id,
+            log_version=8,
+            may_be_late=True,
+        ),
     ],
     queries=[
+        QueryKind(ResumableQuery, Route.FILE, check_ids, is_small=True),
+        QueryKind(UnfinishedQuery, Route.ANY, check_ids, is_small=True),
         QueryKind(FileQuery, Route.FILE, check_ids, is_small=True),
         QueryKind(MessageFilesQuery, Route.CHANNEL, _check_message, is_small=True),
         QueryKind(FilesQuery, Route.ANY, no_check),
@@ -440,5 +593,5 @@ FEATURE: Final = Feature(
         QueryKind(UsageQuery, Route.ANY, check_ids, is_small=True),
         QueryKind(CleanUpQuery, Route.ANY, no_check),
     ],
-    results=[FilesPage, Usage, CleanUp],
+    results=[FilesPage, Usage, CleanUp, ResumablePage, Unfinished],
 )

@@ -22,9 +22,11 @@ from zmqim.chat.features.files.model import (
     FILES_PER_MESSAGE_MAX,
     HELD,
     REMOVALS,
+    RESUMABLE,
     USAGE,
     WAITING,
     FileRow,
+    Resumable,
     decode_file,
 )
 from zmqim.chat.features.messages.model import SendMessage
@@ -37,6 +39,7 @@ from zmqim.releases import V0_5
 _FIELDS_IN_0_5: Final = 11
 _BUCKETS: Final = 1 << 14
 _decode_number: Final = msgspec.msgpack.Decoder(int).decode
+_decode_resumable: Final = msgspec.msgpack.Decoder(Resumable).decode
 
 
 class Files:
@@ -57,6 +60,10 @@ class Files:
     def get(self, file_id: str) -> FileRow | None:
         body = self._rows.get(FILE, (file_id,))
         return None if body is None else decode_file(body)
+
+    def resumable(self, file_id: str) -> Resumable | None:
+        body = self._rows.get(RESUMABLE, (file_id,))
+        return None if body is None else _decode_resumable(body)
 
     def listed(
         self, index: RowKind, values: KeyValues, limit: int = FILES_PER_MESSAGE_MAX
@@ -148,7 +155,8 @@ def number_in(body: bytes | None) -> int:
 def _index_keys(row: FileRow) -> list[tuple[RowKind, KeyValues]]:
     if row.stage == ENDED:
         return [(REMOVALS, (row.removals[0],))]
-    keys = [] if row.is_avatar and row.stage == HELD else [place_of(row)]
+    is_part = not row.attachment.channel_id
+    keys = [] if is_part or (row.is_avatar and row.stage == HELD) else [place_of(row)]
     if row.attachment.uid:
         keys.append((BY_UPLOADER, (row.attachment.uid, row.created)))
     if row.sequence:

@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import hashlib
-from collections.abc import AsyncIterator
-from contextlib import aclosing, asynccontextmanager
+from collections.abc import AsyncIterator, Iterator
+from contextlib import aclosing, asynccontextmanager, contextmanager
 from typing import Final, cast
 
 from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, Attachment, FileInfo, FileRow
@@ -46,22 +46,27 @@ class Receiver:
         self._to = to
         self._rows = file_rows(caller)
         self._counted = 0
+        self._unpaid = 0
 
     async def store(self, incoming: IncomingFile, name: str) -> StoredFile:
         """Store the file of a message, and the thumbnail of a picture."""
-        files = self._port.files
         async with self._received(incoming, self._settings.file_bytes_max) as (upload, spool):
-            name = plain_file_name(name or incoming.name) or "file"
-            media_type = media_type_of(incoming.media_type, name, spool.head)
-            if self._settings.remove_location:
-                await self._remove_location(spool)
-            info = FileInfo(spool.size, name, media_type, spool.sha256)
-            if picture := await self._port.thumbnails.of(spool, self._to.uid):
-                _check_room(upload, spool.size + len(picture.thumbnail))
-                await files.put_bytes(thumbnail_key(upload.file_id), picture.thumbnail)
-                info = with_picture(info, picture)
-            await files.put(upload.file_id, spool)
-            return await self._confirm(upload, info)
+            return await self._finish(upload, spool, name or incoming.name, incoming.media_type)
+
+    async def _finish(self, upload: Upload, spool: Spool, name: str, given_type: str) -> StoredFile:
+        """Make a whole spool the file of a message. Resumable uploads end here too."""
+        files = self._port.files
+        name = plain_file_name(name) or "file"
+        media_type = media_type_of(given_type, name, spool.head)
+        if self._settings.remove_location:
+            await self._remove_location(spool)
+        info = FileInfo(spool.size, name, media_type, spool.sha256)
+        if picture := await self._port.thumbnails.of(spool, self._to.uid):
+            _check_room(upload, spool.size + len(picture.thumbnail))
+            await files.put_bytes(thumbnail_key(upload.file_id), picture.thumbnail)
+            info = with_picture(info, picture)
+        await files.put(upload.file_id, spool)
+        return await self._confirm(upload, info)
 
     @asynccontextmanager
     async def avatar(self, incoming: IncomingFile) -> AsyncIterator[StoredFile]:
@@ -95,19 +100,27 @@ class Receiver:
                 await files.copy(thumbnail_key(source.file_id), thumbnail_key(upload.file_id))
             return await self._confirm(upload, source.info)
 
-    @asynccontextmanager
-    async def _reserved(self, size: int) -> AsyncIterator[Upload]:
-        uid, is_user = self._to.uid, bool(self._caller.uid)
-        quota = 0 if uid in self._port.system_uids else self._settings.user_bytes_max
-        uploading = self._rows.uploading(self._to, size, quota=quota, as_client=is_user)
+    @property
+    def _quota(self) -> int:
+        return 0 if self._to.uid in self._port.system_uids else self._settings.user_bytes_max
+
+    @contextmanager
+    def _running(self) -> Iterator[None]:
         try:
             with self._places.taken_by(self._caller.uid), store_refusals(self._port):
-                async with uploading as upload:
-                    await self._count(size)
-                    yield upload
+                yield
         except Problem:
             self._port.count("file_uploads_failed")
             raise
+
+    @asynccontextmanager
+    async def _reserved(self, size: int) -> AsyncIterator[Upload]:
+        is_user = bool(self._caller.uid)
+        uploading = self._rows.uploading(self._to, size, quota=self._quota, as_client=is_user)
+        with self._running():
+            async with uploading as upload:
+                await self._count(size)
+                yield upload
 
     @asynccontextmanager
     async def _received(
@@ -127,21 +140,27 @@ class Receiver:
     async def _read(
         self, incoming: IncomingFile, bytes_max: int, upload: Upload, spool: Spool
     ) -> None:
-        paid = 0
         async with aclosing(incoming.parts(self._settings.upload_idle_seconds)) as parts:
             async for part in parts:
                 size = spool.size + len(part)
                 if size > bytes_max:
                     raise file_too_large(bytes_max)
                 _check_room(upload, size)
-                await self._places.wait_for_turn()
-                await spool.write(part)
                 self._port.count("file_upload_bytes", len(part))
-                if size - paid >= MB:
-                    await self._caller.pause((size - paid) // _BYTES_PER_WORK)
+                if await self._write(spool, part):
                     await self._count(size)
-                    paid = size
         await spool.finish()
+
+    async def _write(self, spool: Spool, content: bytes) -> bool:
+        """Add bytes in the upload's turn. The user pays for each MB, and then this returns True."""
+        await self._places.wait_for_turn()
+        await spool.write(content)
+        self._unpaid += len(content)
+        if self._unpaid < MB:
+            return False
+        work, self._unpaid = self._unpaid // _BYTES_PER_WORK, 0
+        await self._caller.pause(work)
+        return True
 
     async def _remove_location(self, spool: Spool) -> None:
         """Refuse a picture that may keep its location, and with `strict_videos` such a video."""
@@ -165,9 +184,12 @@ class Receiver:
         await self._rows.confirm(upload, info)
         self._port.count("file_uploads")
         self._port.budgets.note_use(self._to.uid, stored_bytes=info.size + info.thumbnail_size)
-        url = url_of(self._settings, upload.file_id)
+        return self._stored_file(upload.file_id, info)
+
+    def _stored_file(self, file_id: str, info: FileInfo) -> StoredFile:
+        url = url_of(self._settings, file_id)
         return StoredFile(
-            upload.file_id,
+            file_id,
             url,
             info.name,
             info.size,

@@ -1,0 +1,9 @@
+/**
+ * Return the stored file, or null if the server cannot resume uploads.
+ * @param {string} target The address of /file/upload with its query.
+ * @param {Record<string, string>} login The header that has the token.
+ * @param {Transfer} transfer Its file is a Blob.
+ */
+export function resume(target: string, login: Record<string, string>, transfer: Transfer): Promise<import("../message.js").Json | null>;
+export type Transfer = import("./transfer.js").Transfer;
+export type Json = import("../message.js").Json;

@@ -1,0 +1,263 @@
+"""Receives a file in several requests, at any gateways (ADR 0048).
+
+The bytes so far are parts in the file store, and the upload's row lists them. The last bytes never
+become a part: they go with all parts into one spool, which ends as each upload does. So a full
+offset always means a stored file.
+"""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager, suppress
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from zmqim.chat.features.files.ids import is_file_id
+from zmqim.chat.features.files.model import (
+    CHARGED_BYTES_MIN,
+    AddPart,
+    CancelUpload,
+    FilePart,
+    FileRow,
+    OpenUpload,
+    ReservePart,
+    Resumable,
+    ResumableQuery,
+    Unfinished,
+    UnfinishedQuery,
+)
+from zmqim.files.errors import ObjectMissing
+from zmqim.files.spool import Spool
+from zmqim.formats.names import plain_file_name
+from zmqim.gateway.partitions.refusals import StorageTooOld, problem_of
+from zmqim.http_api.admission.rates import TooManyRequests
+from zmqim.http_api.calls.problems import Problem, refuse_if_pending
+from zmqim.http_api.files.problems import file_too_large, upload_not_found
+from zmqim.http_api.files.shapes import StoredFile
+from zmqim.http_api.files.uploads.receiver import Receiver
+from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.partitions.files import Upload
+from zmqim.http_api.serving.incoming import IncomingFile
+from zmqim.ids import ms_of
+from zmqim.limits import MB
+from zmqim.topology.pending import Pending
+
+UNFINISHED_UPLOADS_MAX: Final = 32
+"""Maximum number of unfinished resumable uploads per user. When reached: a new one replaces an
+upload that has not grown for 5 minutes, or gets status 429."""
+FORSAKEN_MS: Final = 300_000
+PART_BYTES_MIN: Final = 4 * MB
+"""Size of a full part, unless the file has more than _FULL_PARTS of them. A gateway that dies loses
+less than one part of an upload."""
+PAUSE_SECONDS: Final = 2
+"""Time without bytes after which the gateway stores those that have come. A client whose network
+has changed then finds them, although its old connection still seems open."""
+_FULL_PARTS: Final = 64
+_SMALL_PARTS: Final = 16
+"""Number of small parts at the end of an upload that the next part joins."""
+
+
+class UploadState(Struct):
+    """An upload as its client may know it. `file` is None until the upload has finished."""
+
+    upload_id: str
+    length: int
+    offset: int
+    metadata: str
+    expires_ms: int
+    file: StoredFile | None = None
+
+
+class ResumableReceiver(Receiver):
+    """Serves one request about a resumable upload. Each method can raise `Problem`."""
+
+    async def create(self, length: int, name: str, media_type: str, metadata: str) -> UploadState:
+        """Make each refusal that needs no bytes, and store the upload's rows."""
+        if length > self._settings.file_bytes_max:
+            self._port.count("file_uploads_failed")
+            raise file_too_large(self._settings.file_bytes_max)
+        with self._running():
+            async with self._port.files.spool(length):  # Refuses if the store is full or down.
+                pass
+            upload = await self._rows.reserve(
+                self._to, length, quota=self._quota, as_client=bool(self._caller.uid)
+            )
+            try:
+                await self._open(
+                    OpenUpload(upload.file_id, plain_file_name(name), media_type, metadata)
+                )
+                await self._count(length)
+                row, found = await self._look_up(upload.file_id)
+                if not length:
+                    async with self._port.files.spool() as spool:
+                        return await self._complete(row, found, spool)
+            except Problem:
+                await self._rows.abandon(upload)
+                raise
+        return self._state_of(row, found)
+
+    async def state(self, upload_id: str) -> UploadState:
+        return self._state_of(*await self._look_up(upload_id))
+
+    async def cancel(self, upload_id: str) -> UploadState:
+        """End an upload. The file of a sent message stays, because it goes with its message."""
+        state = await self.state(upload_id)
+        await self._caller.write(CancelUpload(upload_id, unless_sent=True))
+        return state
+
+    async def append(self, upload_id: str, offset: int, incoming: IncomingFile) -> UploadState:
+        """Store the body, or as much of it as comes."""
+        row, upload = await self._look_up(upload_id)
+        if row.attachment != self._to:  # The caller's rights were checked for another channel.
+            raise upload_not_found()
+        state = self._state_of(row, upload)
+        if offset != state.offset:
+            raise problem_of("wrong_offset", f"the upload has {state.offset} bytes")
+        if offset + incoming.least_size > upload.length:
+            raise _too_long(upload)
+        if row.is_stored:
+            return state
+        with self._running():
+            has_more = True
+            while has_more:
+                async with self._port.files.spool() as spool:
+                    try:
+                        has_more = await self._gather(incoming, upload, spool)
+                    except Problem as problem:
+                        if problem.code == "file_too_large" or (
+                            not spool.size and upload.offset == offset
+                        ):
+                            raise
+                        has_more = False  # The answer tells a client that still listens the offset.
+                    if spool.size and incoming.check_caller is not None:
+                        await incoming.check_caller()
+                    if upload.offset + spool.size == upload.length:
+                        return await self._complete(row, upload, spool)
+                    if spool.size:
+                        upload = await self._add_part(row, upload, spool)
+        return self._state_of(row, upload)
+
+    async def _open(self, request: OpenUpload) -> None:
+        """Count after the write, so that of two uploads at once at least one sees the other."""
+        try:
+            await self._caller.write(request)
+        except StorageTooOld:
+            msg = "the cluster cannot resume uploads until its upgrade has finished"
+            raise Problem(404, "resuming_off", msg, hint="use /file/upload") from None
+        if not self._caller.uid:
+            return
+        queries = map(UnfinishedQuery(self._to.uid).at, self._caller.partitions)
+        pages = await self._caller.read_each(queries)
+        found = {one for page in pages if isinstance(page, Unfinished) for one in page.uploads}
+        for grown_ms, upload_id in sorted(found)[:-UNFINISHED_UPLOADS_MAX]:
+            if wall_clock_ms() - grown_ms < FORSAKEN_MS:
+                raise TooManyRequests("unfinished uploads of this user", 10)
+            await self._caller.write(CancelUpload(upload_id))
+
+    async def _look_up(self, upload_id: str) -> tuple[FileRow, Resumable]:
+        if is_file_id(upload_id):
+            rows = (await self._caller.read(ResumableQuery(upload_id))).rows
+            if rows is not None and rows[0].attachment.uid == self._to.uid:
+                return rows
+        raise upload_not_found()
+
+    def _state_of(self, row: FileRow, upload: Resumable) -> UploadState:
+        state = UploadState(row.file_id, upload.length, upload.length, upload.metadata, 0)
+        if row.is_stored:
+            return replace(state, file=self._stored_file(row.file_id, row.info))
+        return replace(state, offset=upload.offset, expires_ms=ms_of(row.ends))
+
+    async def _gather(self, incoming: IncomingFile, upload: Resumable, spool: Spool) -> bool:
+        """Read the bytes of one part. Return False at the end of the body."""
+        missing, full = upload.length - upload.offset, _part_bytes(upload)
+        while spool.size < full or spool.size == missing:
+            try:
+                async with asyncio.timeout(PAUSE_SECONDS if spool.size else None):
+                    content = await incoming.next_part(self._settings.upload_idle_seconds)
+            except TimeoutError:
+                break
+            if not content:
+                return False
+            if spool.size + len(content) > missing:
+                raise _too_long(upload)
+            self._port.count("file_upload_bytes", len(content))
+            await self._write(spool, content)
+        return True
+
+    async def _add_part(self, row: FileRow, upload: Resumable, new: Spool) -> Resumable:
+        """Store new bytes. Join small parts, so that small requests make no long list."""
+        full = _part_bytes(upload)
+        small = [one for one in upload.parts if one.size < full]  # They stand at the end.
+        if len(small) < _SMALL_PARTS and sum(one.size for one in small) + new.size < full:
+            small = []
+        part_id = self._rows.new_id(self._to)
+        async with self._joined(row, small, new) as spool:
+            await self._caller.write(ReservePart(row.file_id, part_id, upload.offset))
+            await self._port.files.put(part_id, spool)
+        await self._caller.write(AddPart(row.file_id, part_id, spool.size, len(small)))
+        kept = upload.parts[: len(upload.parts) - len(small)]
+        return replace(upload, parts=(*kept, FilePart(part_id, spool.size)))
+
+    async def _complete(self, row: FileRow, upload: Resumable, last: Spool) -> UploadState:
+        """Store the file. After a temporary fault, the client sends only the last bytes again."""
+        self._counted = max(upload.length, CHARGED_BYTES_MIN)
+        whole = Upload(row.file_id, self._to.uid, self._quota, self._counted)
+        if whole.quota:
+            whole.room = whole.quota - await self._rows.used_by(whole.uid) + whole.reserved
+        async with self._joined(row, upload.parts, last) as spool:
+            try:
+                stored = await self._finish(whole, spool, upload.name, upload.media_type)
+            except Problem as problem:
+                if problem.code in ("message_gone", "quota_exceeded"):
+                    await self._rows.abandon(whole)  # This request may have written its objects.
+                elif problem.status < 500 and problem.status != 429:
+                    await self._give_up(row)
+                raise
+        return UploadState(row.file_id, upload.length, upload.length, upload.metadata, 0, stored)
+
+    @asynccontextmanager
+    async def _joined(
+        self, row: FileRow, parts: Sequence[FilePart], last: Spool
+    ) -> AsyncIterator[Spool]:
+        """Yield a finished spool with the bytes of `parts` and `last`."""
+        await last.finish()
+        if not parts:
+            yield last
+            return
+        files = self._port.files
+        async with files.spool(sum(one.size for one in parts) + last.size) as spool:
+            for part in parts:
+                await self._copy_part(row, part, spool)
+            async for chunk in files.readers.chunks(last.file, 0, last.size):
+                await self._write(spool, chunk)
+            await spool.finish()
+            yield spool
+
+    async def _copy_part(self, row: FileRow, part: FilePart, spool: Spool) -> None:
+        with suppress(ObjectMissing):
+            async with self._port.files.open(part.part_id) as reading:
+                if reading.size == part.size:
+                    async for chunk in reading.chunks:
+                        await self._write(spool, chunk)
+                    return
+        refuse_if_pending(self._port.context, Pending.STORE)
+        if part not in (await self._look_up(row.file_id))[1].parts:
+            raise problem_of("wrong_offset", "another request has changed the upload")
+        await self._give_up(row)  # The store has lost the part.
+        raise upload_not_found()
+
+    async def _give_up(self, row: FileRow) -> None:
+        with suppress(Problem):  # Then the upload ends at its deadline.
+            await self._caller.write(CancelUpload(row.file_id))
+
+
+def _part_bytes(upload: Resumable) -> int:
+    return max(PART_BYTES_MIN, upload.length // _FULL_PARTS + 1)
+
+
+def _too_long(upload: Resumable) -> Problem:
+    msg = f"the body goes beyond the Upload-Length of {upload.length} bytes"
+    return Problem(413, "file_too_large", msg, hint="create an upload with the right length")

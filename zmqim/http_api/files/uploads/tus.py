@@ -1,0 +1,175 @@
+"""Speaks tus 1.0 with the extensions creation, termination and expiration.
+
+Each request becomes one of the calls in `steps`. The address of an upload names its message in the
+query, so that the call can check the caller's rights before it reads a row.
+"""
+
+from __future__ import annotations
+
+import re
+from base64 import b64decode
+from dataclasses import replace
+from email.utils import formatdate
+from typing import Final
+from urllib.parse import parse_qsl, quote, urlencode
+
+import msgspec
+
+from zmqim.chat.features.files.model import MEDIA_TYPE_BYTES_MAX, UPLOAD_METADATA_BYTES_MAX
+from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.calls.problems import Problem, bad_request
+from zmqim.http_api.calls.route import STEP, UPLOADS_PATH, Route
+from zmqim.http_api.files.problems import settings_of
+from zmqim.http_api.files.uploads.resumable import UploadState
+from zmqim.http_api.files.uploads.steps import append_to_upload, create_upload, find_upload
+from zmqim.http_api.wire.exchange import (
+    JSON_HEADERS,
+    Application,
+    Request,
+    Response,
+    header,
+    refusal,
+)
+
+_VERSION: Final = b"1.0.0"
+_PATH: Final = re.compile(rf"(/me)?{UPLOADS_PATH}(?:/([^/]*))?")
+_NUMBER: Final = re.compile(rb"[0-9]{1,18}")
+_PAIR: Final = re.compile(rb" *([!-~]+)(?: ([A-Za-z0-9+/=]*))? *")
+_BYTES_TYPE: Final = b"application/offset+octet-stream"
+_MESSAGE_FIELDS: Final = ("channel_id", "channel_type", "client_msg_no", "from_uid")
+_COMMON_HEADERS: Final = {
+    b"tus-resumable": _VERSION,
+    b"tus-version": _VERSION,
+    b"cache-control": b"no-store",
+    b"access-control-expose-headers": b"location, retry-after, tus-extension, tus-max-size, "
+    b"tus-resumable, tus-version, upload-expires, upload-length, upload-metadata, upload-offset",
+}
+_decode_state: Final = msgspec.json.Decoder(UploadState).decode
+
+
+class WithTus:
+    """An application that answers the requests of tus, and passes all others to `app`."""
+
+    def __init__(
+        self, app: Application, port: GatewayPort, *, serves_users: bool, serves_backends: bool
+    ) -> None:
+        self._app = app
+        self._port = port
+        self._is_served = {"/me": serves_users, None: serves_backends}
+
+    async def __call__(self, request: Request) -> Response:
+        """Serve one request."""
+        found = _PATH.fullmatch(request.path)
+        if found is None or not self._is_served[found[1]]:
+            return await self._app(request)
+        try:
+            response = await self._serve(request, found[1] or "", found[2] or "")
+        except Problem as problem:
+            response = refusal(problem)
+        return response._replace(headers=[*(dict(response.headers) | _COMMON_HEADERS).items()])
+
+    async def _serve(self, request: Request, prefix: str, upload_id: str) -> Response:
+        override = header(request.headers, b"x-http-method-override").decode("latin-1")
+        method = override.upper() or request.method
+        if method == "OPTIONS":
+            size = b"%d" % settings_of(self._port).file_bytes_max
+            extensions = b"creation,termination,expiration"
+            return Response(204, [(b"tus-extension", extensions), (b"tus-max-size", size)])
+        allowed = ("DELETE", "GET", "HEAD", "PATCH") if upload_id else ("POST",)
+        if method not in allowed:
+            refused = refusal(Problem(405, "method_not_allowed", "Method Not Allowed"))
+            allow = (b"allow", ", ".join([*allowed, "OPTIONS"]).encode())
+            return refused._replace(headers=[*refused.headers, allow])
+        if method != "GET" and header(request.headers, b"tus-resumable") != _VERSION:
+            msg, hint = "the gateway speaks only tus 1.0.0", "send `Tus-Resumable: 1.0.0`"
+            raise Problem(412, "tus_version", msg, hint=hint)
+        given = dict(parse_qsl(request.query.decode("latin-1")))
+        if method == "POST":
+            given = _metadata_of(request) | given
+        message: dict[str, str] = {name: given[name] for name in _MESSAGE_FIELDS if name in given}
+        route, fields = _step_of(method, request, given)
+        query = urlencode({**message, **fields, "upload_id": upload_id}).encode()
+        call = replace(request, method=STEP, path=prefix + route.path, query=query)
+        answer = await self._app(call)
+        if answer.status != 200:
+            return answer
+        state = _decode_state(answer.body)
+        if method != "POST":
+            return _response_of(method, state)
+        # A relative address is right behind each proxy, also below a further path.
+        folder = "" if request.path.endswith("/") else "uploads/"
+        location = f"{folder}{state.upload_id}?{urlencode(message, quote_via=quote)}"
+        return Response(201, [(b"location", location.encode()), *_progress_of(state)])
+
+
+def _step_of(method: str, request: Request, given: dict[str, str]) -> tuple[Route, dict[str, str]]:
+    """Return the call for a request, and its fields beside the message and the upload's id."""
+    if method == "POST":
+        media_type = given.get("filetype") or given.get("type", "")
+        return create_upload, {
+            "length": _number_in(request, "Upload-Length"),
+            "name": given.get("name") or given.get("filename", ""),
+            "media_type": media_type.encode()[:MEDIA_TYPE_BYTES_MAX].decode(errors="ignore"),
+            "metadata": header(request.headers, b"upload-metadata").decode(),
+        }
+    if method != "PATCH":
+        return find_upload, {"cancels": "true" if method == "DELETE" else ""}
+    if header(request.headers, b"content-type").partition(b";")[0].strip().lower() != _BYTES_TYPE:
+        hint = f"send `Content-Type: {_BYTES_TYPE.decode()}`"
+        raise Problem(415, "bad_content_type", "the body has the wrong type", hint=hint)
+    return append_to_upload, {"offset": _number_in(request, "Upload-Offset")}
+
+
+def _number_in(request: Request, name: str) -> str:
+    value = header(request.headers, name.lower().encode())
+    if not _NUMBER.fullmatch(value):
+        raise bad_request(f"the header {name} must be a number of bytes", "see docs/build/files.md")
+    return value.decode()
+
+
+def _metadata_of(request: Request) -> dict[str, str]:
+    """Return the values of Upload-Metadata. Raise `Problem` if the header is malformed."""
+    text = header(request.headers, b"upload-metadata")
+    if len(text) > UPLOAD_METADATA_BYTES_MAX:
+        msg = f"Upload-Metadata has more than {UPLOAD_METADATA_BYTES_MAX} bytes"
+        raise bad_request(msg, "send fewer keys")
+    values: dict[str, str] = {}
+    for pair in text.split(b",") if text else ():
+        found = _PAIR.fullmatch(pair)
+        if found is None or found[1].decode() in values:
+            raise _bad_metadata()
+        try:
+            value = b64decode((found[2] or b"") + b"==")  # Some clients leave the padding out.
+        except ValueError:
+            raise _bad_metadata() from None
+        values[found[1].decode()] = value.decode(errors="replace")
+    return values
+
+
+def _bad_metadata() -> Problem:
+    hint = "send each key once, with a space and its value in Base64, and commas between the pairs"
+    return bad_request("Upload-Metadata is malformed", hint)
+
+
+def _progress_of(state: UploadState) -> list[tuple[bytes, bytes]]:
+    headers = [(b"upload-offset", b"%d" % state.offset)]
+    if state.file is None:
+        date = formatdate(state.expires_ms // 1_000, usegmt=True)
+        headers.append((b"upload-expires", date.encode()))
+    return headers
+
+
+def _response_of(method: str, state: UploadState) -> Response:
+    if method == "DELETE":
+        return Response(204, [])
+    headers = _progress_of(state)
+    if method == "PATCH":
+        return Response(204, headers)
+    if method == "HEAD":
+        metadata = [(b"upload-metadata", state.metadata.encode())] if state.metadata else []
+        return Response(200, [*headers, (b"upload-length", b"%d" % state.length), *metadata])
+    if state.file is None:
+        msg = f"the upload has only {state.offset} of {state.length} bytes"
+        refused = refusal(Problem(409, "upload_unfinished", msg, hint="send the rest with PATCH"))
+        return refused._replace(headers=[*refused.headers, *headers])
+    return Response(200, [*JSON_HEADERS, *headers], msgspec.json.encode(state.file))
