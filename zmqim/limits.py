@@ -181,6 +181,12 @@ LARGE_CHANNEL_DOWN_COUNT = 150
 NOTICES_UNACKED_MAX = 8_192
 """Maximum number of unacknowledged notices per partition in a leader's memory. When reached: later
 notices are read from the log."""
+GATEWAY_ROOMS_MAX = 2_000
+"""Maximum number of live rooms that the sessions of one gateway watch. When reached: a subscribe to
+a further room gets reason 22."""
+ROOM_EMOJIS_MAX = 32
+"""Maximum number of different emojis that count in a live room within a second. When reached:
+reactions with other emojis are dropped."""
 
 # ---- storage ----------------------------------------------------------------------------------
 PARTITIONS_DEFAULT = 32

@@ -7,9 +7,9 @@ docs/internals/bus-messages.md describes the messages for gateways written in ot
 The senders and receivers:
 
     gateway → router   Submit, Login, Announce, Withdraw, PresenceDigest, PresenceShard,
-                       DeliverAck, OnlineQuery, MissingPlan, PassEvent
+                       DeliverAck, OnlineQuery, MissingPlan, PassEvent, Watching
     router → gateway   Answers, LeaderMoved, LoginAck, Kick, Deliver, Dirty, Plan, PresenceDiffers,
-                       OnlineAnswer, UserChanged, PushReport
+                       OnlineAnswer, UserChanged, PushReport, Audience
     router → storage   Propose, NoticeAcks, Answers (to a Submit of the storage)
     storage → router   Outcomes, NoticeBatches, Submit (outbox: operations for other partitions),
                        Leading (in zmqim.bus.replication)
@@ -685,6 +685,9 @@ class Delivery(Body, frozen=True):
     `plan_version` or later. `member_version` is that of the notice.
 
     With an empty `operation` this is a hint (`zmqim.chat.hints`), and `hlc` is its `upto`.
+
+    A delivery of a live channel without sessions and plan is for the viewers of that room. With an
+    empty `operation` it says that the gateway must read the room again.
     """
 
     channel_type: int
@@ -827,6 +830,32 @@ class PushReport(Body, frozen=True):
     has_losses: bool
     lacks_events: bool
     user_changes: list[int] | None = None
+
+
+class RoomCount(Body, frozen=True):
+    """The viewers of a live room, and their new reactions by emoji."""
+
+    channel_id: str
+    viewers: int
+    reactions: dict[str, int] = {}
+
+
+class Watching(Body, frozen=True):
+    """Rooms that have viewers at this gateway. A room with 0 viewers has just lost its last one.
+
+    Each router gets a new room at once, and all rooms about every second. Only one router gets a
+    reaction. With a `request` the gateway only asks for the sums. The answer is an `Audience`.
+    """
+
+    rooms: list[RoomCount]
+    request: int = 0
+
+
+class Audience(Body, frozen=True):
+    """The sums over all gateways for the rooms of a `Watching`, with the same `request`."""
+
+    rooms: list[RoomCount]
+    request: int = 0
 
 
 Message = Body

@@ -9,6 +9,7 @@ These parts do most of the work:
     Sender       takes SENDs to their partitions
     FanOut       takes messages from the routers, and Pusher pushes them to sessions
     Positions    finds missed pushes with the routers' Reports, and GapReader reads them
+    Rooms        keeps the watches of live rooms, and writes the same packets to all viewers
     Tracker      tells sessions what to read again; Sleepers and Resumes do so across an absence
     CommandAcks  stores which commands a person acknowledged
     Presence     tells the routers which sessions are open
@@ -31,6 +32,7 @@ from zmqim.bus.effects import LinkState, Peer, SeenLeader, View
 from zmqim.bus.messages import (
     Announce,
     Answers,
+    Audience,
     BlindSpell,
     CallKind,
     Deliver,
@@ -99,6 +101,8 @@ from zmqim.gateway.requests.requests import Numbers, Requests
 from zmqim.gateway.requests.routers import Routers
 from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.requests.waves import Waves
+from zmqim.gateway.rooms.event_shapes import REACT
+from zmqim.gateway.rooms.rooms import Rooms
 from zmqim.gateway.sessions.guests import Guests
 from zmqim.gateway.sessions.listing import page, totals
 from zmqim.gateway.sessions.logins import Logins
@@ -128,7 +132,6 @@ from zmqim.wkproto.packets import (
     Recvack,
     Send,
     Sub,
-    Suback,
 )
 
 if TYPE_CHECKING:
@@ -190,6 +193,9 @@ class GatewayCore:
         self._uses_hook = False
         self._random = random
         self._command_acks = CommandAcks(self._requests, self._wheel, self.counters)
+        self.rooms = Rooms(
+            self._sessions, self._requests, self._routers, self._wheel, self.counters
+        )
         self._pusher = Pusher(
             self._sessions,
             self._requests,
@@ -197,10 +203,17 @@ class GatewayCore:
             self.counters,
             self._command_acks,
             self._trail,
+            self.rooms.is_watching,
         )
         self.tracker = Tracker(self._sessions, self._wheel, self.counters)
         self._fan_out = FanOut(
-            self._sessions, self._pusher, self._wheel, self.counters, self.budgets, self.tracker
+            self._sessions,
+            self._pusher,
+            self._wheel,
+            self.counters,
+            self.budgets,
+            self.tracker,
+            self.rooms.deliver,
         )
         self._exchange_messages_max = 0
         listeners = self._fan_out.channel_events.read_listeners
@@ -327,6 +340,7 @@ class GatewayCore:
             "presence_watched": self.subscriptions.size,
             "routers": len(self._routers.live),
             "partitions_unprobed": len(self._questions.unprobed),
+            **self.rooms.gauges(),
         }
 
     @property
@@ -379,12 +393,18 @@ class GatewayCore:
             self._sender.public.wall_offset_ms = offset_ms
         self._marks.wall_offset_ms = offset_ms
         self.tracker.wall_offset_ms = offset_ms
+        self.rooms.around.wall_offset_ms = offset_ms
 
     # ---- clients -----------------------------------------------------------------------------
 
-    def session_opened(self, now: Milliseconds, session: int, peer_address: str) -> None:
-        """Add the session of an accepted connection, under a number that was never used."""
-        self._logins.opened(now, self._sessions.open(now, session, peer_address))
+    def session_opened(
+        self, now: Milliseconds, session: int, peer_address: str, shares_bytes: bool = False
+    ) -> None:
+        """Add the session of an accepted connection, under a number that was never used. With
+        `shares_bytes` it gets the packets of live rooms in the effect `ToViewers`."""
+        opened = self._sessions.open(now, session, peer_address)
+        opened.shares_bytes = shares_bytes
+        self._logins.opened(now, opened)
 
     def session_closed(self, now: Milliseconds, session: int) -> None:
         """Forget the session of a connection that is gone."""
@@ -453,15 +473,10 @@ class GatewayCore:
             case Event() if packet.event_type == ASK_BOUND and session.takes_events:
                 wall_ms = now + self._pusher.wall_offset_ms
                 self._sessions.tell(session, bound_packet(self._exchange_messages_max, wall_ms))
+            case Event() if packet.event_type == REACT:
+                self.rooms.react(now, session, packet.data)
             case Sub():
-                answer = Suback(
-                    packet.sub_no,
-                    packet.channel_id,
-                    packet.channel_type,
-                    packet.action,
-                    Reason.NOT_ALLOWED,
-                )
-                self._sessions.tell(session, answer)
+                self.rooms.take_sub(now, session, packet)
             case _:
                 self.counters.count("packets_ignored")
 
@@ -647,6 +662,7 @@ class GatewayCore:
             self._fan_out.router_up(peer.name)
             self._reports.forget(peer.name)
             self._presence.router_up(peer.name)
+            self.rooms.router_up()
             self._rechecks.check_all(now)
 
     def peer_down(self, now: Milliseconds, name: NodeName) -> None:
@@ -749,6 +765,8 @@ class GatewayCore:
                 self._resumes.receive(now, source, message)
             case GatewayCall():
                 self.calls.receive(now, source, message)
+            case Audience():
+                self.rooms.take_audience(now, source, message)
             case OnlineAnswer():
                 self._questions.online_answered(message)
                 self.subscriptions.people.answered(now, message)
@@ -782,6 +800,8 @@ class GatewayCore:
 
     def next_wake(self) -> Milliseconds | None:
         """Return the time at which the next callback or wave is due, or None if none waits."""
+        if self.rooms.has_work:
+            return Milliseconds(0)
         due, wave = self._wheel.next_due(), self._held_until
         if wave is not None and (due is None or wave < due):
             due = wave
@@ -791,6 +811,9 @@ class GatewayCore:
         """End the turn and return its effects."""
         self._pacer.advance(now)
         self._sender.turn += 1
+        has_rooms = self.rooms.has_work
+        if has_rooms:
+            self.rooms.advance(now)
         self._sightings.end_turn(now)
         asks_routers = self._questions.asks_routers()
         for_listeners = self._questions.flush()
@@ -816,7 +839,12 @@ class GatewayCore:
             self._sleepers.end_turn(now)
             effects += self._resumes.end_turn(now)
             self.tracker.end_turn(now)
-        effects += self._sessions.flush()
+        if has_rooms:
+            for_rooms = self.rooms.flush()
+            effects += self._sessions.flush()
+            effects += for_rooms
+        else:
+            effects += self._sessions.flush()
         if self.calls.effects:
             effects += self.calls.effects
             self.calls.effects.clear()

@@ -39,6 +39,33 @@ class ToClient:
         return f"ToClient(session={self.session!r}, packets={self.packets!r})"
 
 
+class SharedPackets:
+    """Packets that many viewers of a live room get. A listener may keep their bytes in `frames`."""
+
+    __slots__ = ("frames", "packets")
+
+    def __init__(self, packets: list[FromServer]) -> None:
+        self.packets = packets
+        self.frames = b""
+        """The WebSocket frames of JSON-RPC, once the first such connection has made them."""
+
+
+class ToViewers(NamedTuple):
+    """Write the same packets to sessions whose connections have `deliver_shared`. Pass those that
+    refuse to `Spreader.refused`, with the same `token`, before the next turn."""
+
+    sessions: list[int]
+    shared: SharedPackets
+    token: int
+
+
+class ViewersCounted(NamedTuple):
+    """The answer to `Census.ask`. `viewers` is None if no router answered."""
+
+    token: int
+    viewers: int | None
+
+
 class CloseClient(NamedTuple):
     """Close the connection of a session that the core has forgotten."""
 
@@ -85,6 +112,8 @@ class Called(NamedTuple):
 Effect = (
     Send
     | ToClient
+    | ToViewers
+    | ViewersCounted
     | CloseClient
     | SetReading
     | Answered

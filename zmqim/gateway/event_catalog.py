@@ -13,6 +13,7 @@ from zmqim.gateway.marks.packets import MARKED_KIND
 from zmqim.gateway.outbound.event_wishes import READY_KIND
 from zmqim.gateway.outbound.stream_events import STREAM_KINDS
 from zmqim.gateway.presence.events import CHANGED_KIND
+from zmqim.gateway.rooms.event_shapes import ROOM_KINDS
 from zmqim.gateway.tracking.tracker import STALE_KIND
 
 SESSION_EVENTS: Final[list[EventKind[Any]]] = [
@@ -23,6 +24,7 @@ SESSION_EVENTS: Final[list[EventKind[Any]]] = [
     CHANGED_KIND,
     REFUSED_KIND,
     *STREAM_KINDS,
+    *ROOM_KINDS,
     # The event of a new report goes to a uid that no user can have.
     *(one for one in EVENTS.values() if one.is_pushed and one is not REPORT_CREATED),
 ]

@@ -9,8 +9,9 @@ from __future__ import annotations
 import asyncio
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Final
+from typing import TYPE_CHECKING, Any, Final
 
+from zmqim.gateway.effects import ToViewers
 from zmqim.gateway.plugin import Listener
 
 if TYPE_CHECKING:
@@ -42,6 +43,21 @@ class PluginCalls:
             self.failed(function, error)
             return False
         return True
+
+    def share(self, connections: dict[int, Any], write: ToViewers) -> tuple[list[int], list[int]]:
+        """Write to viewers. Return the sessions that have refused, and those that have failed."""
+        refused: list[int] = []
+        failed: list[int] = []
+        shared = write.shared
+        for session in write.sessions:
+            connection = connections.get(session)
+            try:
+                if connection is not None and not connection.deliver_shared(shared):
+                    refused.append(session)
+            except Exception as error:
+                self.failed(connection, error)
+                failed.append(session)
+        return refused, failed
 
     def number(self, function: Callable[[], int]) -> int:
         """Return the result of a plug-in's function, or 0 if the function raised an exception."""

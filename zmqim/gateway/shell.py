@@ -46,6 +46,8 @@ from zmqim.gateway.effects import (
     OnlineFound,
     SetReading,
     ToClient,
+    ToViewers,
+    ViewersCounted,
 )
 from zmqim.gateway.file_upkeep import open_store, watch_store
 from zmqim.gateway.jwts.checker import JwtChecker
@@ -105,6 +107,12 @@ DRAIN_SHARE_MS: Final = limits.DRAIN_MS_MAX * 6 // 10
 """The part of DRAIN_MS_MAX for work in flight. The rest is for closing."""
 NOTIFICATIONS: Final = "notifications"
 """The entry point of the plug-in that the table [notifications] starts."""
+SHARING_LISTENERS: Final = (
+    "zmqim.gateway.listeners.websocket_server",
+    "zmqim.gateway.listeners.wkproto",
+)
+"""The modules whose connections have `deliver_shared`. A plug-in, also a subclass of these, gets
+all packets through `deliver`."""
 FAILED_HANDSHAKE: Final = "SSL handshake failed"
 """The message of aiofastnet if a client leaves during its TLS handshake. This is no fault of the
 gateway."""
@@ -475,6 +483,10 @@ class Shell:
                         self._call_connection(session, connections[session].deliver, packets)
                 case Send():
                     again |= not perform_send(self._endpoint, self._core, now, effect)
+                case ToViewers():
+                    self._write_to_viewers(effect)
+                case ViewersCounted(token, viewers):
+                    self._answer(token, viewers)
                 case CloseClient(session, reason):
                     if session in connections:
                         self._plugins.run(connections.pop(session).close, reason)
@@ -499,6 +511,14 @@ class Shell:
                 case _:
                     assert_never(effect)
         return again
+
+    def _write_to_viewers(self, effect: ToViewers) -> None:
+        refused, failed = self._plugins.share(self._connections, effect)
+        for session in failed:
+            self._core.end_session(session, CloseReason.UNAVAILABLE)
+            self._want_turn()
+        if refused:
+            self._core.rooms.spreader.refused(effect.token, refused)
 
     def _call_connection(
         self, session: int, function: Callable[[Any], None], argument: object
@@ -585,6 +605,7 @@ class Shell:
             "problems": problems,
             "not_ready": self.not_ready(),
             "notes": ([*notes, few_files] if few_files else notes) + self.context.api_key_notes(),
+            "room_pages_read": self._core.counters.by_name.get("room_pages_read", 0),
             **self._core.gauges(),
         }
 
@@ -640,7 +661,8 @@ class Shell:
         self._last_session += self._session_step
         number = self._last_session
         self._connections[number] = connection
-        self._core.session_opened(_now(), number, peer_address)
+        shares_bytes = type(connection).__module__ in SHARING_LISTENERS
+        self._core.session_opened(_now(), number, peer_address, shares_bytes)
         return number
 
     def packets(self, session: int, packets: Sequence[FromClient]) -> None:
@@ -713,6 +735,15 @@ class Shell:
         if sessions is None:
             raise DeadlinePassed("No router answered who is online.", hint="Try again.")
         return sessions
+
+    async def viewers(self, room: str) -> int | None:
+        """Return the number of an open room's viewers on all gateways, or None if no router
+        answers."""
+        token, future = self._token()
+        self._core.rooms.census.ask(_now(), token, room)
+        self._want_turn()
+        viewers: int | None = await future
+        return viewers
 
     def _token(self) -> tuple[int, asyncio.Future[Any]]:
         self._last_token += 1

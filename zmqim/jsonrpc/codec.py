@@ -4,7 +4,7 @@
     ping                    a request; its PONG is ``"result":null``
     recvack                 a notification
     disconnect, event       a request or a notification; answered at once
-    subscribe, unsubscribe  refused, because members of a channel get its messages anyway
+    subscribe, unsubscribe  requests that begin and end the watch of a live room
 
 After an `error` the connection stays open, except before connect has succeeded and after a message
 that is too long.
@@ -20,7 +20,7 @@ from typing import Final, NamedTuple, TypeVar
 import msgspec
 from msgspec import Raw
 
-from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.codes import ChannelType, MessageFlag, Reason
 from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, refusal_in
 from zmqim.chat.features.allowances.refusal import Refusal as PublicRefusal
 from zmqim.chat.refusals import sentence_of
@@ -59,6 +59,7 @@ from zmqim.wkproto.packets import (
     Send,
     Sendack,
     Setting,
+    Sub,
     Suback,
 )
 
@@ -82,6 +83,12 @@ _USUAL_FLAGS: Final = frozenset(["dup", *[name for one in _FLAGS + _SETTINGS for
 _LOGIN_SENTENCES: Final[dict[int, str]] = {
     Reason.SYSTEM_ERROR: "the uid is empty, too long, or has a character that none may have",
     Reason.BANNED: "the user is banned",
+}
+_WATCH_SENTENCES: Final[dict[int, str]] = {
+    Reason.NOT_ALLOWED: "this channel is no open live room",
+    Reason.IN_BLACKLIST: "the user is banned from this room",
+    Reason.RATE_LIMITED: "too many rooms, or too many subscribes in a short time",
+    Reason.SYSTEM_ERROR: "the room cannot be read now: try again",
 }
 _NEW: Final = 0
 _CONNECTING: Final = 1
@@ -119,6 +126,7 @@ class ServerCodec:
         "_refusal",
         "_sends",
         "_seq",
+        "_subs",
         "_version",
     )
 
@@ -133,6 +141,8 @@ class ServerCodec:
         self._seq = 0
         self._sends: dict[int, Raw] = {}
         """Request ids of unanswered SENDs, by `client_seq`."""
+        self._subs: dict[str, tuple[Raw | None, str]] = {}
+        """Request ids and `subNo`s of unanswered SUBs, by a `sub_no` of the codec's own."""
         self._pings: deque[Raw | None] = deque()
         """Request ids of unanswered PINGs; None: the PING had no id."""
 
@@ -142,8 +152,8 @@ class ServerCodec:
 
     @property
     def requests_open(self) -> int:
-        """Number of SENDs and PINGs that wait for the gateway's answer."""
-        return len(self._sends) + len(self._pings)
+        """Number of SENDs, SUBs and PINGs that wait for the gateway's answer."""
+        return len(self._sends) + len(self._subs) + len(self._pings)
 
     # ---- from the client ---------------------------------------------------------------------
 
@@ -212,14 +222,27 @@ class ServerCodec:
                 leaving = _params_of(shapes.Leaving, request)
                 packet = Disconnect(leaving.reason_code or 0, leaving.reason or "")
             case "subscribe" | "unsubscribe":
-                sentence = (
-                    f"{method} is not needed: members of a channel get its messages without it"
-                )
-                raise Refusal(Reason.NOT_ALLOWED, sentence)
+                return Taken(self._sub(request, request_id), b"", False)
             case _:
                 name = method[:NAME_CHARACTERS_MAX]
                 raise Refusal(METHOD_NOT_FOUND, f"unknown method {name!r}")
         return Taken(packet, b"" if request_id is None else texts.result(request_id, None), False)
+
+    def _sub(self, request: shapes.Request, request_id: Raw | None) -> Sub:
+        method = request.method
+        try:
+            params = _params_of(shapes.Subscribing, request)
+        except Refusal:
+            params = None
+        if params is None or params.channel_type != ChannelType.LIVE:
+            sentence = f"{method} is not needed: members of a channel get its messages without it"
+            raise Refusal(Reason.NOT_ALLOWED, sentence)
+        channel_id = _short("channelId", params.channel_id)
+        sub_no = _short("subNo", params.sub_no or "")
+        self._check_room()
+        self._seq += 1
+        self._subs[str(self._seq)] = (request_id, sub_no)
+        return Sub(str(self._seq), channel_id, params.channel_type, int(method == "unsubscribe"))
 
     def _connect(self, request: shapes.Request, given_id: Raw | None) -> Connect:
         if self._phase != _NEW:
@@ -278,7 +301,17 @@ class ServerCodec:
                     return b""
                 return texts.happened(packet)
             case Suback():
-                raise WireError("JSON-RPC has no SUBACK")
+                return self._text_of_suback(packet)
+
+    def _text_of_suback(self, packet: Suback) -> bytes:
+        asked = self._subs.pop(packet.sub_no, None)
+        if asked is None:
+            raise WireError("no subscribe waits for this SUBACK")
+        request_id, sub_no = asked
+        if packet.reason != _SUCCESS:
+            sentence = _WATCH_SENTENCES.get(packet.reason) or sentence_of(packet.reason)
+            return texts.error(NO_ID if request_id is None else request_id, packet.reason, sentence)
+        return b"" if request_id is None else texts.subscribed(request_id, sub_no, packet)
 
     def _text_of_connack(self, packet: Connack) -> bytes:
         if packet.reason != _SUCCESS:

@@ -64,6 +64,17 @@ class SendResult(TypedDict):
     message_seq: Annotated[int, Meta(description="The same as `messageSeq`.")]
 
 
+class SubscribeResult(TypedDict):
+    """The result of subscribe and unsubscribe."""
+
+    reasonCode: Annotated[int, Meta(description="Always 1.")]
+    reason_code: Annotated[int, Meta(description="The same as `reasonCode`.")]
+    subNo: Annotated[str, Meta(description="As in the request.")]
+    channelId: str
+    channelType: int
+    action: Annotated[int, Meta(description="0 for subscribe, 1 for unsubscribe.")]
+
+
 class LimitReached(TypedDict):
     """The reason why `[public]` has refused a send."""
 

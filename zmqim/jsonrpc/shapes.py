@@ -81,9 +81,21 @@ class Signalling(Params, frozen=True):
     """Params of event. `data` is an object, or a string with its text."""
 
     type: Literal[
-        "message_updates.enable", "presence.subscribe", "message_read.set", "exchanges.ask"
+        "message_updates.enable",
+        "presence.subscribe",
+        "message_read.set",
+        "exchanges.ask",
+        "room.react",
     ]
     data: str | dict[str, bool | str | int | list[dict[str, str | int]]]
+
+
+class Subscribing(Params, frozen=True):
+    """Params of subscribe and unsubscribe. Only an open live room, of type 9, can be watched."""
+
+    channel_id: str
+    channel_type: Byte
+    sub_no: str | None = None
 
 
 class Leaving(Params, frozen=True):
@@ -103,7 +115,7 @@ _Shape = TypeVar("_Shape", bound=Params)
 _Object: Final = msgspec.json.Decoder(dict[str, object] | None)
 _READERS: Final[dict[type[Params], JsonReader[Params]]] = {
     shape: JsonReader[Params](shape, "the params")
-    for shape in (Connecting, Sending, Acknowledging, Signalling, Leaving)
+    for shape in (Connecting, Sending, Acknowledging, Signalling, Subscribing, Leaving)
 }
 _NAMES: Final = {camel_case(name): name for shape in _READERS for name in shape.__struct_fields__}
 _BY_SMALL_LETTERS: Final = {camel.lower(): name for camel, name in _NAMES.items()}

@@ -26,9 +26,10 @@ from zmqim.jsonrpc.sent_shapes import (
     RecvParams,
     RpcError,
     SendResult,
+    SubscribeResult,
 )
 from zmqim.limits import FRAME_BYTES_MAX
-from zmqim.wkproto.packets import Connack, Disconnect, Event, Recv, Sendack, Setting
+from zmqim.wkproto.packets import Connack, Disconnect, Event, Recv, Sendack, Setting, Suback
 
 VERSION: Final = "2.0"
 _FLAGS_MASK: Final = 15
@@ -39,7 +40,7 @@ _SHOWN_SETTINGS: Final = int(Setting.RECEIPT | Setting.SIGNAL | Setting.TOPIC | 
 _encode: Final = msgspec.json.Encoder().encode
 
 
-def result(request_id: Raw, value: ConnectResult | SendResult | None) -> bytes:
+def result(request_id: Raw, value: ConnectResult | SendResult | SubscribeResult | None) -> bytes:
     """Return the response to a request that succeeded."""
     return _encode({"jsonrpc": VERSION, "id": request_id, "result": value})
 
@@ -95,6 +96,19 @@ def sent(request_id: Raw, packet: Sendack) -> bytes:
             "message_seq": packet.message_seq,
         },
     )
+
+
+def subscribed(request_id: Raw, sub_no: str, packet: Suback) -> bytes:
+    """Return the response to a subscribe or an unsubscribe that succeeded."""
+    answer: SubscribeResult = {
+        "reasonCode": packet.reason,
+        "reason_code": packet.reason,
+        "subNo": sub_no,
+        "channelId": packet.channel_id,
+        "channelType": packet.channel_type,
+        "action": packet.action,
+    }
+    return result(request_id, answer)
 
 
 def received(packet: Recv) -> bytes:

@@ -42,6 +42,7 @@ from zmqim.bus.messages import (
     Submit,
     Underway,
     UserChanged,
+    Watching,
     Withdraw,
 )
 from zmqim.bus.replication import Leading
@@ -258,6 +259,8 @@ class RouterCore:
                 self._sends.append(Send(source, self._online_answer(now, source, message)))
             case GatewayCall():
                 self._pass_call(source, message)
+            case Watching():
+                self._sends.append(Send(source, self.fanout.rooms.take(now, source, message)))
             case MissingPlan():
                 self.fanout.missing_plan(source, message)
             case _:

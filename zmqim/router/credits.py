@@ -162,6 +162,10 @@ class GatewayLink:
             and self._used < GATEWAY_CREDIT_BYTES
         )
 
+    def has_spare_credit(self) -> bool:
+        """Return True if a live room may use the link. Half of the credit is for other chats."""
+        return self.has_credit() and self._used < GATEWAY_CREDIT_BYTES // 2
+
     def push(self, delivery: Delivery, mark: TurnMark | None) -> bool:
         """Add a delivery to the open frame. Return False if the delivery cannot be sent now: then
         call `leave_out`."""

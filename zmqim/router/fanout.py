@@ -45,11 +45,13 @@ from zmqim.router.fanout_lists import LargeChannel, Places, Plans
 from zmqim.router.members import Ask, MemberReads, Members, Snapshot
 from zmqim.router.online_members import OnlineMembers
 from zmqim.router.push_reports import PushReports
+from zmqim.router.rooms import WatchedRooms
 
 _decode_notice: Final = decode_notice
 """A copy, because compiled code looks up an imported name at each use."""
 _PERSON: Final = int(ChannelType.PERSON)
 _AGENT: Final = int(ChannelType.AGENT)
+_LIVE: Final = int(ChannelType.LIVE)
 TRANSIENT: Final = 0
 HINTED_MEMBERS_MAX: Final = 1_000
 """Maximum number of members of a channel in which each change of members is a hint for all of them.
@@ -110,6 +112,7 @@ class Fanout:
         self._online_members = OnlineMembers(self._links, places)
         self._counts = LinkCounts()
         self.reports = PushReports(self._links)
+        self.rooms = WatchedRooms(self._links)
         self._advanced: dict[PartitionId, TurnMark] = {}
         """The partitions with fanned-out notices in this turn."""
         self._settled: dict[PartitionId, None] = {}
@@ -240,6 +243,8 @@ class Fanout:
                 self._online_members.push(notice, snapshot.uids, mark)
             else:
                 self._online_members.push_by_plan(notice, large, mark)
+            if channel_type == _LIVE:
+                self.rooms.push(notice, mark)
             return True
         if isinstance(notice, MembersNotice):
             self._change_members(notice)  # A repeat changes nothing.
@@ -254,6 +259,8 @@ class Fanout:
         mark = self._mark(partition, stream, index, notice)
         for hint in hints:
             self._online_members.hint(hint, hint.uids or members, mark)
+        if isinstance(notice, MembersNotice) and notice.channel_type == _LIVE:
+            self.rooms.doubt(notice.channel_id, mark)
         if isinstance(notice, UserNotice):
             self._online_members.change_user(notice, mark)
             self.reports.note_user_change(partition)
@@ -368,6 +375,7 @@ class Fanout:
         link = self._links.get(gateway)
         if link is not None:
             link.go_down()
+            self.rooms.forget(gateway)
             self.reports.end(gateway)
             self._plans.link_lost(gateway)
 
@@ -376,6 +384,7 @@ class Fanout:
         link = self._links.pop(gateway, None)
         if link is not None:
             link.abandon()
+            self.rooms.forget(gateway)
             self.reports.end(gateway)
             self._plans.link_lost(gateway)
 
@@ -409,6 +418,7 @@ class Fanout:
                 link.retry()
         if self._nudge_at is not None and self._nudge_at <= now:
             self._nudge_at = Milliseconds(now + limits.REQUEST_RETRY_MS) if self._links else None
+            self.rooms.expire(now)
             for name, link in self._links.items():
                 if not self.is_congested.get(name):
                     link.nudge()
@@ -466,6 +476,7 @@ class Fanout:
             "notices_repeated": self.notices_repeated,
             "notice_gaps": self.gaps,
             "deliveries": self._online_members.deliveries,
+            "room_deliveries": self.rooms.deliveries,
             "frames_missing": self.frames_missing,
             "dirty_marked": self._counts.dirty_marked,
             "dirty_dropped": self._counts.dirty_dropped,
@@ -478,6 +489,7 @@ class Fanout:
             "notices_waiting": sum(len(one.queue) for one in self._streams.values()),
             "member_snapshots": len(self._members),
             "large_channels": len(self._plans),
+            "rooms": len(self.rooms.by_room),
         }
 
 

@@ -43,7 +43,7 @@ class OnlineMembers:
         if not sessions:
             return
         for gateway, listed in sessions.items():
-            delivery = _delivery_of(notice, listed)
+            delivery = delivery_of(notice, listed)
             link = self._links[gateway]
             if not link.push(delivery, mark):
                 link.leave_out(delivery, listed)
@@ -59,7 +59,7 @@ class OnlineMembers:
             has_credit = link.has_credit()
             if has_credit:
                 link.update_list(one)
-            delivery = _delivery_of(notice, [], large.number, one.version)
+            delivery = delivery_of(notice, [], large.number, one.version)
             if not (has_credit and link.push(delivery, mark)):
                 link.leave_out(delivery, one.sessions, (large.number, one.revision))
             self.deliveries += 1
@@ -87,9 +87,10 @@ class OnlineMembers:
             self._links[gateway].change_user(notice, mark)
 
 
-def _delivery_of(
+def delivery_of(
     notice: Pushed, sessions: list[int], plan: int = 0, plan_version: int = 0
 ) -> Delivery:
+    """Return the delivery of a notice."""
     if type(notice) is MessageNotice:
         return Delivery(
             notice.channel_type,

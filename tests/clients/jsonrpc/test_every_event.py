@@ -17,7 +17,7 @@ from websockets.sync.client import connect
 
 from zmqim.gateway.event_catalog import SESSION_EVENTS
 from zmqim.topology.webhook_settings import ALL_EVENTS
-from zmqim.wkproto.packets import Event
+from zmqim.wkproto.packets import Event, Recv, Sub, Suback
 
 pytestmark = pytest.mark.slow
 
@@ -85,6 +85,36 @@ def stream(api, team, ann):
     ann.hear(*(f"stream.{name}" for name in STREAM))
 
 
+def watch_room(cluster, api, ann):
+    """Watch over JSON-RPC, and over WKProto with and without events."""
+    room = {"channel_id": "launch", "channel_type": 9}
+    api.done("/channel", **room, open=1, subscribers=["ann"])
+    first = api.sent("bob", text='{"type":1}', **room)
+    ann.put("subscribe", "w", subNo="7", channelId="launch", channelType=9)
+    assert ann.answer("w")["result"]["subNo"] == "7"
+    with (
+        RawClient.login(cluster, api, "new") as new,
+        RawClient.login(cluster, api, "old", version=4) as old,
+    ):
+        for client in (new, old):
+            client.put(Sub("1", "launch", 9, 0))
+            assert client.expect(Suback).reason == 1
+        assert json.loads(new.expect(Event).data)["messages"][0]["message_seq"] == 1
+        assert old.expect(Recv).payload == b'{"type":1}'
+        ann.hear("room.entered", "room.you")
+        for size in (10, 1_000, 60_000):  # Each form of a WebSocket frame's length.
+            api.sent("dan", text="x" * size, **room)
+            assert {len(one.expect(Recv).payload) for one in (new, old)} == {size}
+        for _ in range(4):
+            api.sent("dan", text="x" * 60_000, **room)
+        ann.put("event", type="room.react", data={**room, "emoji": "❤️", "count": 3})
+        api.done("/message/recall", login_uid="bob", **room, message_id=str(first["message_id"]))
+        ann.hear("room.people", "room.skipped", "room.reactions", "room.changed", "room.viewers")
+        api.done("/channel/info", **room, open=0)
+        ann.hear("room.ended", "room.updated")
+        assert old.expect(Suback).action == 1
+
+
 def refused_event(cluster, api):
     """Send faster than `[public]` allows, over WKProto. Return the type of the event."""
     with RawClient.login(cluster, api, "cid") as cid:
@@ -112,6 +142,7 @@ def test_a_cluster_sends_each_declared_event_and_webhook(cluster, application):
         api.done("/user/profile_set", uid="ann", name="Ann")
         api.done("/channel/clear", **team, message_seq=1)
         api.done("/conversations/delete", uid="ann", **team)
+        watch_room(cluster, api, ann)
         ann.types.add(refused_event(cluster, api))
         ann.hear(*(one.name for one in SESSION_EVENTS))
         assert ann.told("recv")["fromUid"] == "ann"

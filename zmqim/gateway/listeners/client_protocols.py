@@ -9,7 +9,9 @@ from __future__ import annotations
 
 import asyncio
 import os
+import socket
 from collections.abc import Sequence
+from contextlib import suppress
 from typing import Final
 
 from zmqim.chat.codes import ChannelType, Reason
@@ -19,6 +21,7 @@ from zmqim.gateway.listeners.client_address import plain_host
 from zmqim.gateway.plugin import Connection, GatewayPort
 from zmqim.jsonrpc.codec import ServerCodec as JsonCodec
 from zmqim.jsonrpc.texts import received
+from zmqim.limits import KB
 from zmqim.wkproto.bodies import SEQUENCE_U32_MAX
 from zmqim.wkproto.codec import ENTROPY_BYTES, ServerCodec
 from zmqim.wkproto.packets import FromServer, Recv, Recvack, Sendack
@@ -28,6 +31,17 @@ _PERSON: Final = int(ChannelType.PERSON)
 CLOSE_GRACE_SECONDS: Final = 3.0
 """Maximum time that a client has to read the last packets after the gateway closed its
 connection."""
+VIEWER_BYTES_MAX: Final = 64 * KB
+"""Maximum number of bytes that wait for a viewer in the gateway, and again in the kernel. When
+reached: the viewer skips messages of its rooms. Its other messages still go out."""
+
+
+def bound_unsent_bytes(transport: asyncio.BaseTransport) -> None:
+    """Keep the kernel from holding megabytes of a room before a slow viewer's other messages."""
+    connection = transport.get_extra_info("socket")
+    if connection is not None:
+        with suppress(OSError):
+            connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, VIEWER_BYTES_MAX)
 
 
 class Sharing:

@@ -34,8 +34,16 @@ from picows import (
 
 from zmqim import limits
 from zmqim.formats.json_reader import BYTE_ORDER_MARK
+from zmqim.gateway.effects import SharedPackets
 from zmqim.gateway.listeners.client_address import TrustedProxies
-from zmqim.gateway.listeners.client_protocols import Client, JsonClient, Sharing, WkprotoClient
+from zmqim.gateway.listeners.client_protocols import (
+    VIEWER_BYTES_MAX,
+    Client,
+    JsonClient,
+    Sharing,
+    WkprotoClient,
+    bound_unsent_bytes,
+)
 from zmqim.gateway.listeners.entrance import Server
 from zmqim.gateway.listeners.library_log import library_log
 from zmqim.gateway.listeners.server import BACKLOG, Connections
@@ -56,6 +64,23 @@ _VERSION: Final = "Sec-WebSocket-Version"
 _JSON_STARTS: Final = (b"{", b"[", b" ", b"\t", b"\r", b"\n", BYTE_ORDER_MARK[:1])
 _BINARY: Final = (WSMsgType.BINARY, WSMsgType.CONTINUATION)
 _DATA: Final = (*_BINARY, WSMsgType.TEXT)
+
+
+def _framed(kind: WSMsgType, messages: list[bytes]) -> bytes:
+    """Return the frames of whole messages of a server (RFC 6455, section 5.2). picows has no call
+    that writes several messages at once."""
+    first = 0x80 | kind.value
+    parts = []
+    for message in messages:
+        size = len(message)
+        if size < 126:
+            parts.append(bytes((first, size)))
+        elif size < 2**16:
+            parts.append(bytes((first, 126)) + size.to_bytes(2))
+        else:
+            parts.append(bytes((first, 127)) + size.to_bytes(8))
+        parts.append(message)
+    return b"".join(parts)
 
 
 class WebSocketServers:
@@ -114,6 +139,7 @@ class WebSocketConnection(WSListener):
     __slots__ = (
         "_client",
         "_connections",
+        "_is_viewer",
         "_kind",
         "_port",
         "_transport",
@@ -133,6 +159,7 @@ class WebSocketConnection(WSListener):
         self._transport: WSTransport | None = None
         self._wkproto: WkprotoClient | None = None
         """The client, once it is known to speak WKProto."""
+        self._is_viewer = False
         self._kind = WSMsgType.BINARY
         """Type of the messages to the client."""
         self.find_client: Callable[[tuple[Any, ...]], tuple[Any, ...]] | None = None
@@ -237,6 +264,28 @@ class WebSocketConnection(WSListener):
             kind = self._kind
             for frame in self._client.frames_of(packets):
                 transport.send(kind, frame)
+
+    def deliver_shared(self, shared: SharedPackets) -> bool:
+        """Send the packets of a room in one write. Return False, and send nothing, if the client is
+        slow. All clients of JSON-RPC get the same bytes."""
+        transport = self._transport
+        if transport is None or transport.is_close_frame_sent:
+            return True
+        stream = transport.underlying_transport
+        if stream.is_closing():
+            return True
+        if not self._is_viewer:
+            self._is_viewer = True
+            bound_unsent_bytes(stream)
+        if stream.get_write_buffer_size() > VIEWER_BYTES_MAX:
+            return False
+        if self._wkproto is not None:
+            stream.write(_framed(WSMsgType.BINARY, self._wkproto.frames_of(shared.packets)))
+            return True
+        if not shared.frames:
+            shared.frames = _framed(WSMsgType.TEXT, self._client.frames_of(shared.packets))
+        stream.write(shared.frames)
+        return True
 
     def close(self, reason: CloseReason) -> None:
         """Send a close frame. Disconnect when the client answers it, or after CLOSE_GRACE_SECONDS.

@@ -15,8 +15,13 @@ from typing import Any, cast
 import aiofastnet
 
 from zmqim import limits
+from zmqim.gateway.effects import SharedPackets
 from zmqim.gateway.listeners.bounded_socket import BoundedSocket, bound_sockets
-from zmqim.gateway.listeners.client_protocols import WkprotoClient
+from zmqim.gateway.listeners.client_protocols import (
+    VIEWER_BYTES_MAX,
+    WkprotoClient,
+    bound_unsent_bytes,
+)
 from zmqim.gateway.listeners.entrance import Server
 from zmqim.gateway.listeners.server import BACKLOG, Connections, ServerListener
 from zmqim.gateway.plugin import CloseReason, GatewayPort
@@ -49,7 +54,15 @@ class WkprotoListener(ServerListener["_Connection"]):
 class _Connection(asyncio.Protocol):
     """One TCP connection."""
 
-    __slots__ = ("_client", "_connections", "_has_place", "_port", "_talking", "_transport")
+    __slots__ = (
+        "_client",
+        "_connections",
+        "_has_place",
+        "_is_viewer",
+        "_port",
+        "_talking",
+        "_transport",
+    )
 
     def __init__(
         self,
@@ -62,6 +75,7 @@ class _Connection(asyncio.Protocol):
         self._port = port
         self._client = client
         self._connections = connections
+        self._is_viewer = False
         self._has_place = has_place
         """True if the listening socket has already found room for this connection."""
         self._transport: asyncio.Transport | None = None
@@ -119,6 +133,19 @@ class _Connection(asyncio.Protocol):
         transport = self._talking
         if transport is not None and not transport.is_closing():
             transport.write(b"".join(self._client.frames_of(packets)))
+
+    def deliver_shared(self, shared: SharedPackets) -> bool:
+        """Write the packets of a room. Return False, and write nothing, if the client is slow."""
+        transport = self._talking
+        if transport is None or transport.is_closing():
+            return True
+        if not self._is_viewer:
+            self._is_viewer = True
+            bound_unsent_bytes(transport)
+        if transport.get_write_buffer_size() > VIEWER_BYTES_MAX:
+            return False
+        transport.write(b"".join(self._client.frames_of(shared.packets)))
+        return True
 
     def close(self, reason: CloseReason) -> None:
         """Write the last packets, then close the gateway's direction of the connection. The

@@ -48,6 +48,7 @@ REPORT_ACK_MS: Final = limits.PUSH_REPORT_MS + 100
 """Time for which the acknowledgement of a `PushReport` waits for that of a later frame. A router
 repeats a frame after REQUEST_RETRY_MS at the earliest."""
 _PERSON: Final = int(ChannelType.PERSON)
+_LIVE: Final = int(ChannelType.LIVE)
 _USUAL_DEVICES: Final = 8
 """Number of sessions in a person channel that the price of a SEND includes."""
 
@@ -95,7 +96,10 @@ class FanOut:
         counters: Counters,
         budgets: Budgets,
         tracker: Tracker,
+        to_room: Callable[[int, NodeName, Delivery], None],
     ) -> None:
+        """`to_room` takes each delivery for the viewers of a live room."""
+        self._to_room = to_room
         self._sessions = sessions
         self._pusher = pusher
         self._wheel = wheel
@@ -145,7 +149,10 @@ class FanOut:
             self.on_newer_lists()
         link.taken = message.frame
         for item, audience in zip(message.items, audiences, strict=True):
-            self._push(now, item, audience)
+            if audience or item.plan or item.channel_type != _LIVE:
+                self._push(now, item, audience)
+            else:
+                self._to_room(now, source, item)
 
     def _push(self, now: int, item: Delivery, audience: list[int] | dict[int, None]) -> None:
         if not item.sequence and not item.operation:

@@ -16,6 +16,7 @@ session costs little memory.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 from zmqim import limits
@@ -71,6 +72,7 @@ _DELETED: Final = int(DELETED_FLAG)
 _RED_DOT: Final = int(MessageFlag.RED_DOT)
 _SYNC_ONCE: Final = int(MessageFlag.SYNC_ONCE)
 _PERSON: Final = int(ChannelType.PERSON)
+_LIVE: Final = int(ChannelType.LIVE)
 
 
 class Message:
@@ -163,7 +165,10 @@ class Pusher:
         counters: Counters,
         command_acks: CommandAcks,
         trail: Trail,
+        is_watching: Callable[[Session, str], bool],
     ) -> None:
+        """`is_watching` returns True if a session gets a live room's messages as its viewer."""
+        self._is_watching = is_watching
         self._sessions = sessions
         self._requests = requests
         self._wheel = wheel
@@ -214,7 +219,7 @@ class Pusher:
         # Messages with NO_PERSIST have no sequence, so a session that cannot take one now never
         # gets it.
         outbound = session.outbound
-        if message.origin == session.origin:
+        if message.origin == session.origin or (session.watches and self._views(session, message)):
             return
         if session.owner and _is_for_erased_owner(session, message):
             return
@@ -234,6 +239,8 @@ class Pusher:
         outbound.cursors[message.key] = message.sequence
         if message.origin == session.origin or message.flags & _DELETED:
             return
+        if session.watches and self._views(session, message):
+            return
         if session.owner and _is_for_erased_owner(session, message):
             return
         if self._is_over(now, message.expires_at):
@@ -252,6 +259,11 @@ class Pusher:
         self._counters.pushed += 1
         if not outbound.redeliver_at or due < outbound.redeliver_at:
             self._redelivery.schedule(session, due)
+
+    def _views(self, session: Session, message: Message) -> bool:
+        """Return True if a host gets the message as a viewer, who gets no commands."""
+        kind, name, is_command = message.key
+        return kind == _LIVE and not is_command and self._is_watching(session, name)
 
     def _is_over(self, now: int, expires_at: int) -> bool:
         if not expires_at or now + self.wall_offset_ms < expires_at:

@@ -91,6 +91,7 @@ class Session:
         "record",
         "salt",
         "send_ban",
+        "shares_bytes",
         "takes_events",
         "uid",
         "user_version",
@@ -147,6 +148,8 @@ class Session:
         """True if it has also asked for events of read positions."""
         self.wants_details = False
         """True if it has also asked for changes in their events, and for fewer read events."""
+        self.shares_bytes = False
+        """True if the connection takes the effect `ToViewers`."""
         self.ignores_close = False
         """True if the client would not notice a close before the CONNACK."""
         self.out: list[FromServer] = []
@@ -275,6 +278,12 @@ class Sessions:
         # JSON-RPC shows the reason of a refusal as an error, and not as an event.
         if type(packet) is Event and packet.event_type != REFUSED_EVENT:
             session.events_out += 1
+
+    def tell_viewer(self, session: Session, packets: list[FromServer]) -> None:
+        """Write packets of a live room. A resume does not count their events."""
+        if not session.out:
+            self._spoken_to.append(session)
+        session.out += packets
 
     def dismiss(self, session: Session, reason: int, text: str) -> None:
         """End an OPEN session with a DISCONNECT, so that its SDK does not reconnect."""

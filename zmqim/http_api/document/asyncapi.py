@@ -20,6 +20,7 @@ from zmqim.gateway.exchange_bound import ASK_BOUND, BoundQuestion
 from zmqim.gateway.marks.packets import MARK, MarkWish
 from zmqim.gateway.outbound.event_wishes import ENABLE, Wish
 from zmqim.gateway.presence.events import SUBSCRIBE, Subscription
+from zmqim.gateway.rooms.event_shapes import REACT, RoomReaction
 from zmqim.http_api.document.field_words import FIELD_WORDS
 from zmqim.http_api.document.plain_types import ALSO, Json, make_plain
 from zmqim.http_api.document.shapes import add_channel, reference, schemas_of
@@ -30,7 +31,12 @@ from zmqim.jsonrpc.texts import VERSION
 
 ASYNCAPI_PATH: Final = "/docs/asyncapi.json"
 _HEADERS: Final = [(b"content-type", b"application/vnd.aai.asyncapi+json")]
-_REQUESTS: Final[dict[str, type]] = {"connect": taken.Connecting, "send": taken.Sending}
+_REQUESTS: Final[dict[str, type]] = {
+    "connect": taken.Connecting,
+    "send": taken.Sending,
+    "subscribe": taken.Subscribing,
+    "unsubscribe": taken.Subscribing,
+}
 _NOTIFICATIONS: Final[dict[str, type]] = {
     "recvack": taken.Acknowledging,
     "disconnect": taken.Leaving,
@@ -40,10 +46,11 @@ _WISHES: Final[dict[str, type]] = {
     SUBSCRIBE: Subscription,
     MARK: MarkWish,
     ASK_BOUND: BoundQuestion,
+    REACT: RoomReaction,
 }
 _SENT: Final = (
     sent.ConnectResult, sent.SendResult, sent.RpcError, sent.RecvParams, sent.EventParams,
-    sent.DisconnectParams, sent.PacketHeader, DetailedFields,
+    sent.DisconnectParams, sent.SubscribeResult, sent.PacketHeader, DetailedFields,
 )  # fmt: skip
 _ID: Final = {
     "type": ["string", "number"],
@@ -90,7 +97,7 @@ def asyncapi_document() -> Json:
 
 
 def _shapes() -> Json:
-    params = [*_REQUESTS.values(), *_NOTIFICATIONS.values()]
+    params = list(dict.fromkeys([*_REQUESTS.values(), *_NOTIFICATIONS.values()]))
     _, shapes = schemas_of(
         [*params, *_WISHES.values(), *_SENT, *(one.body for one in SESSION_EVENTS)]
     )
@@ -150,6 +157,9 @@ def _from_server(shapes: Json) -> Json:
         ),
         "sendResponse": _message(
             "The message is accepted.", id=_ID, result=reference("SendResult")
+        ),
+        "subscribeResponse": _message(
+            "The watch of a room has begun or ended.", id=_ID, result=reference("SubscribeResult")
         ),
         "emptyResponse": _message(
             "The answer to any other request.", id=_ID, result={"type": "null"}

@@ -1,0 +1,233 @@
+"""Viewers of a live room, on the real cores of a simulated cluster."""
+
+from base64 import b64encode
+from contextlib import closing
+
+import pytest
+from helpers.cores.room_stage import ROOM, RoomStage, Screen
+
+from zmqim.gateway.rooms import feed, rooms
+from zmqim.router.rooms import WatchedRooms
+from zmqim.wkproto.packets import Recv, Recvack, Sub, Suback
+
+pytestmark = pytest.mark.promise("P37")
+
+
+@pytest.fixture
+def stage():
+    with closing(RoomStage()) as made:
+        yield made
+
+
+def lose_deliveries(monkeypatch):
+    """Let the router lose all that it has for rooms, without a word."""
+    monkeypatch.setattr(WatchedRooms, "_send", lambda *_: None)
+
+
+def test_a_viewer_gets_the_newest_messages_and_then_each_new_one_once(stage):
+    stage.done("/user/profile_set", uid="bob", name="Bob", avatar="/bob.png")
+    stage.say("bob", *map(str, range(1, 61)))
+    guest, host, old = stage.watch(), stage.watch("ann", 0), stage.watch("old", version=4)
+    (entry,) = guest.events("entered")
+    assert [one["message_seq"] for one in entry["messages"]] == list(range(11, 61))
+    assert entry["people"] == [{"uid": "bob", "name": "Bob", "avatar": "/bob.png"}]
+    assert (entry["hosts"], guest.events("you")) == (["ann"], [])
+    assert host.events("you") == [{**ROOM, "host": True, "can_write": True, "muted_until": 0}]
+    stage.say("cid", "61", "62")
+    stage.say("cid", "command", header={"sync_once": 1})
+    stage.wait(200)
+    old.put(*[Recvack(one.message_id, one.message_seq) for one in old.got(Recv)[:5]])
+    stage.wait(6_000)
+    assert [list(one.texts) for one in (guest, old)] == [list(range(11, 63))] * 2
+    assert [one.payload for one in host.got(Recv) if not one.flags & 4] == [b"61", b"62"]
+    assert [one["people"][0]["uid"] for one in guest.events("people")] == ["cid"]
+    assert guest.events("viewers")[-1]["viewers"] == 3
+    assert stage.subscribe(host, action=1) == 1
+    stage.say("cid", "63")
+    stage.wait(500)
+    assert [one.payload for one in host.got(Recv) if not one.flags & 4] == [b"61", b"62", b"63"]
+
+
+def test_a_crowd_enters_with_one_read_of_the_page_and_is_served_over_several_turns(stage):
+    stage.say("bob", "hello")
+    gateway = stage.simulation.gateways[1]
+    crowd = [Screen(stage, "", 1) for _ in range(900)]
+    stage.wait(10)
+    for screen in crowd:
+        screen.put(Sub("1", "launch", 9, 0))
+    stage.wait(1_000)
+    assert stage.counted("room_pages_read") == 1
+    turn, sizes = gateway.core.turn, []
+    gateway.core.turn = lambda now: sizes.append(len(effects := turn(now))) or effects
+    stage.say("bob", "again")
+    stage.wait(300)
+    assert all(one.texts == {1: "hello", 2: "again"} for one in crowd)
+    assert 300 < max(sizes) < 450
+
+
+@pytest.mark.parametrize("is_lost", [False, True], ids=["pushed", "lost"])
+def test_each_change_reaches_the_screen_and_the_page(stage, monkeypatch, is_lost):
+    screen = stage.watch("vic")
+    if is_lost:
+        lose_deliveries(monkeypatch)
+    pause = 1_400 if is_lost else 350
+
+    def pins():
+        return [one["pins"] for one in screen.events("changed") if "pins" in one][-1]
+
+    def shown():
+        stage.wait(pause)
+        newcomer = stage.watch()
+        assert list(newcomer.texts.items())[-3:] == list(screen.texts.items())[-3:]
+        newcomer.gateway.drop(newcomer.session)
+        return screen.texts
+
+    old, edited = stage.say("bob", "old"), stage.say("bob", "typo")
+    assert shown() == {1: "old", 2: "typo"}
+    edit = {"expected_version": "0", "request_id": "e", "payload": b64encode(b"right").decode()}
+    stage.done("/message/update", **edited, **edit)
+    stage.done("/message/pin", **edited)
+    assert shown() == {1: "old", 2: "right"}
+    assert [one["message_seq"] for one in pins()] == [2]
+    stage.say("cid", *["more"] * 60)
+    assert len(shown()) == 62
+    stage.done("/message/recall", **old)
+    stage.done("/message/recall", **edited)
+    assert list(shown()) == list(range(3, 63))
+    assert pins() == []
+    stage.say("bob", "brief", expire=3)
+    assert shown()[63] == "brief"
+    stage.wait(3_000)
+    assert 63 not in shown()
+    assert len(screen.events("entered")) == 1
+    stage.done("/channel/clear", **ROOM, message_seq=61)
+    assert shown() == {62: "more"}
+
+
+def test_a_ban_ends_the_watch_and_keeps_the_user_out(stage):
+    vic, other = stage.watch("vic"), stage.watch("other")
+    stage.done("/channel/blacklist_add", **ROOM, uids=["vic"])
+    stage.say("bob", "later")
+    stage.wait(300)
+    assert (vic.events("ended"), vic.texts) == ([{**ROOM, "reason": "banned"}], {})
+    assert (stage.subscribe(vic), other.texts) == (4, {1: "later"})
+
+
+def test_a_whitelist_and_many_bans_are_asked_about(stage):
+    for start in range(0, 2_100, 700):
+        stage.done("/channel/blacklist_add", **ROOM, uids=[f"b{start + n}" for n in range(700)])
+    stage.done("/channel/blacklist_add", **ROOM, uids=["zed"])
+    stage.done("/channel/whitelist_add", **ROOM, uids=["zoe"])
+    zoe, vic = stage.watch("zoe"), stage.watch("vic")
+    assert stage.subscribe(stage.connect("zed")) == 4
+    assert (zoe.events("you"), vic.events("you")[0]["can_write"]) == ([], False)
+    stage.done("/channel/blacklist_add", **ROOM, uids=["zoe"])
+    stage.wait(400)
+    assert zoe.events("ended") == [{**ROOM, "reason": "banned"}]
+
+
+def test_settings_and_hosts_reach_the_viewers_and_their_places(stage):
+    vic = stage.watch("vic")
+    stage.done("/channel/info", **ROOM, send_ban=1)
+    stage.wait(400)
+    assert vic.events("changed")[-1]["settings"]["send_ban"] is True
+    stage.done("/channel/subscriber_add", **ROOM, subscribers=["vic"])
+    stage.wait(400)
+    assert vic.events("changed")[-1]["hosts"] == ["ann", "vic"]
+    assert [(one["host"], one["can_write"]) for one in vic.events("you")] == [
+        (False, False),
+        (True, True),
+    ]
+
+
+@pytest.mark.parametrize("flags", [{"open": 0}, {"watch_without_token": 0}, {"disband": 1}])
+def test_no_message_after_the_closing_reaches_a_guest(stage, flags):
+    guest = stage.watch()
+    stage.done("/channel/info", **ROOM, **flags)
+    if "disband" not in flags:
+        stage.say("ann", "secret")
+    stage.wait(1_500)
+    assert (guest.events("ended"), guest.texts) == ([{**ROOM, "reason": "closed"}], {})
+    assert [stage.subscribe(guest, name) for name in ("launch", "unknown", "")] == [11] * 3
+    stage.wait(1_500)
+    assert stage.simulation.routers[0].core.gauges()["rooms"] == 0
+    assert stage.simulation.gateways[1].core.gauges()["rooms"] == 0
+
+
+def test_a_gap_is_filled_in_order_after_the_router_and_a_storage_have_died(stage, monkeypatch):
+    screen = stage.watch("vic")
+    with monkeypatch.context() as patched:
+        lose_deliveries(patched)
+        stage.say("bob", "1", "2")
+        stage.wait(20)
+    stage.say("bob", "3")
+    stage.wait(300)
+    assert (list(screen.texts), stage.counted("room_gaps_read")) == ([1, 2, 3], 1)
+    for node in (stage.simulation.routers[0], stage.simulation.storages[0]):
+        node.kill()
+        stage.wait(200)
+        node.start()
+        stage.say("bob", "later")
+    stage.wait(4_000)
+    assert (list(screen.texts), screen.skipped) == ([1, 2, 3, 4, 5], 0)
+
+
+def test_a_slow_viewer_skips_and_gets_the_room_again_for_a_deletion(stage):
+    slow, quick = stage.watch("slow"), stage.watch("quick")
+    slow.gateway.writable(slow.session, False)
+    last = stage.say("bob", *["text"] * 80)
+    stage.done("/message/send", from_uid="bob", channel_id="slow", channel_type=1, payload="aGk=")
+    stage.wait(2_000)
+    assert (len(quick.texts), slow.texts) == (80, {})
+    slow.gateway.writable(slow.session, True)
+    stage.wait(2_000)
+    assert (slow.skipped, list(slow.texts)) == (30, list(range(31, 81)))
+    assert [one.payload for one in slow.got(Recv) if one.channel_type == 1] == [b"hi"]
+    slow.gateway.writable(slow.session, False)
+    stage.done("/message/recall", **last)
+    stage.wait(1_000)
+    slow.gateway.writable(slow.session, True)
+    stage.wait(2_000)
+    assert (len(slow.events("entered")), max(slow.texts), slow.is_closed) == (2, 79, False)
+
+
+def test_a_fast_room_leaves_out_messages_but_none_of_a_host(stage):
+    screen = stage.watch()
+    for _ in range(4):
+        stage.say("bob", *["viewer"] * 100)
+        stage.say("ann", "host")
+    stage.wait(500)
+    texts = list(screen.texts.values())
+    assert (texts.count("host"), len(texts) + screen.skipped) == (4, 404)
+    assert 2 * feed.ROOM_MESSAGES_RATE_MAX <= texts.count("viewer") < 300
+
+
+def test_hearts_are_summed_over_gateways_and_bounded(stage):
+    here, there = stage.watch(), stage.watch("vic", 0)
+    here.react("❤️", 3)
+    there.react("❤️", 10**30)
+    for wrong in ("a", "<b>", "❤️❤️", "", "❤️ buy"):
+        here.react(wrong)
+    here.react("🔥", -1)
+    here.react("👩🏽‍🚀")
+    stage.wait(3_000)
+    for screen in (here, there):
+        counts = [one["counts"] for one in screen.events("reactions")]
+        sums = {
+            emoji: sum(one.get(emoji, 0) for one in counts) for all_ in counts for emoji in all_
+        }
+        assert sums == {"❤️": 23, "👩🏽‍🚀": 1}
+
+
+def test_the_rooms_and_the_subscribes_of_a_session_are_bounded(stage):
+    names = [f"room-{number}" for number in range(rooms.SESSION_ROOMS_MAX + 1)]
+    for name in names:
+        stage.done("/channel", channel_id=name, channel_type=9, open=1)
+    screen = stage.connect("vic")
+    assert [stage.subscribe(screen, name) for name in names] == [1] * 8 + [22]
+    screen.put(*[Sub("again", names[0], 9, 0)] * 30)
+    stage.wait(1_000)
+    reasons = [one.reason for one in screen.got(Suback) if one.sub_no == "again"]
+    assert len(reasons) == 30
+    assert reasons.count(22) >= 20
+    assert screen.gateway.core.gauges()["room_viewers"] == 8

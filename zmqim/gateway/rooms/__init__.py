@@ -1,0 +1,1 @@
+"""Live rooms: the watches of this gateway's sessions, and the shared writes to their viewers."""

@@ -1,0 +1,118 @@
+"""The page of a room: its newest messages and its pins, which all who enter share."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Sequence
+from typing import Final
+
+from zmqim.chat.features.rooms.model import ENTRY_MESSAGES
+from zmqim.chat.operations import DELETED_FLAG, decode_send
+from zmqim.chat.reading.expiry import end_of_send
+from zmqim.chat.results import MessageRow, StreamView
+from zmqim.gateway.outbound.pusher import Message
+from zmqim.gateway.stored_message import StoredMessage, stored_messages
+from zmqim.limits import KB
+from zmqim.wkproto.packets import Recv
+
+PAGE_BYTES_MAX: Final = 128 * KB
+"""Maximum size of the messages that a viewer gets on entry, and again of the pins. When reached:
+the oldest are left out."""
+EXPIRING_MAX: Final = 2_000
+"""Maximum number of a room's messages whose expiry a gateway awaits. When reached: the viewers get
+the room again, without the older messages."""
+_OVERHEAD_BYTES: Final = 200
+
+
+class Line:
+    """One message of a room. Raise `WireError` if its row cannot be read."""
+
+    __slots__ = ("ends_at", "row", "send", "sequence", "size", "streams")
+
+    def __init__(self, row: MessageRow, streams: Sequence[StreamView] = ()) -> None:
+        self.row = row
+        self.sequence = row.sequence
+        self.send = decode_send(row.operation)
+        self.streams = [one for one in streams if one.sequence == row.sequence]
+        self.ends_at = end_of_send(self.send, row.hlc) if self.send.expire else 0
+        snapshots = sum(len(lane.snapshot) for one in self.streams for lane in one.lanes)
+        self.size = len(row.operation) + len(row.extras) + 2 * snapshots + _OVERHEAD_BYTES
+
+    def is_gone(self, wall_ms: int) -> bool:
+        """Return True if the message is deleted or has expired."""
+        return bool(self.send.flags & DELETED_FLAG) or 0 < self.ends_at <= wall_ms
+
+    def recv(self) -> Recv:
+        """Return the packet in the form of its sender, which has no red dot."""
+        row = self.row
+        return Message(row.sequence, row.message_id, row.hlc, self.send).for_uid(self.send.from_uid)
+
+    def stored(self) -> StoredMessage:
+        """Return the message as the history shows it."""
+        return stored_messages([self.row], self.streams, self.send.channel_id, basic=False)[0]
+
+
+def newest_within(lines: Iterable[Line], size_max: int) -> list[Line]:
+    """Return the last lines that fit into a size, in their order."""
+    kept: list[Line] = []
+    for line in reversed(list(lines)):
+        size_max -= line.size
+        if size_max < 0:
+            break
+        kept.append(line)
+    return kept[::-1]
+
+
+class Page:
+    """The messages up to the room's cursor, without those that are gone."""
+
+    def __init__(self) -> None:
+        self.lines: list[Line] = []
+        self.pins: list[Line] = []
+        self._size = 0
+        self._expiring: dict[int, int] = {}
+        """The end of each expiring message that a viewer may show, by its sequence."""
+
+    @property
+    def is_overfull(self) -> bool:
+        """True if too many messages expire."""
+        return len(self._expiring) > EXPIRING_MAX
+
+    def add(self, line: Line) -> None:
+        """Append the next message."""
+        self.lines.append(line)
+        self._size += line.size
+        while len(self.lines) > ENTRY_MESSAGES or self._size > PAGE_BYTES_MAX:
+            self._size -= self.lines.pop(0).size
+        if line.ends_at:
+            self._expiring[line.sequence] = line.ends_at
+
+    def replace(self, lines: list[Line], pins: list[Line]) -> None:
+        """Take the page as the leader has it."""
+        self.lines, self._size = [], 0
+        for line in lines:
+            self.add(line)
+        self.pins = newest_within(pins, PAGE_BYTES_MAX)
+        self._expiring |= {one.sequence: one.ends_at for one in self.pins if one.ends_at}
+
+    def forget_older(self) -> None:
+        """Stop awaiting the expiry of messages that the page no longer has."""
+        self._expiring = {one.sequence: one.ends_at for one in self.all() if one.ends_at}
+
+    def expire(self, wall_ms: int) -> list[int]:
+        """Remove the messages that have expired, and return their sequences."""
+        over = [sequence for sequence, end in self._expiring.items() if end <= wall_ms]
+        if over:
+            for sequence in over:
+                del self._expiring[sequence]
+            lines = [one for one in self.lines if not one.is_gone(wall_ms)]
+            self.replace(lines, [one for one in self.pins if not one.is_gone(wall_ms)])
+        return over
+
+    def cut(self, first: int) -> None:
+        """Remove the messages before a sequence."""
+        lines = [one for one in self.lines if one.sequence >= first]
+        self.replace(lines, [one for one in self.pins if one.sequence >= first])
+
+    def all(self) -> list[Line]:
+        """Return the pins and the messages."""
+        return self.pins + self.lines
