@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import msgspec
 import pytest
+from helpers.clients.group_rig import GroupRig
 from helpers.clients.me_rig import MeRig
 from helpers.clients.report_rig import ReportRig
 
@@ -12,8 +13,10 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.answers import audit as answers
 from zmqim.chat.features.audit import model
 from zmqim.chat.features.audit.model import Action, RecordAction
+from zmqim.chat.features.owners.model import EndErasure
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.reports.model import REPORTS_KEY
+from zmqim.chat.operations import decode_operation
 from zmqim.commands.parts.key_file import add_key
 from zmqim.gateway.plugin import Answer
 from zmqim.http_api.named_keys import file_in
@@ -21,7 +24,8 @@ from zmqim.http_api.routes import ROUTES
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving import recorder
 from zmqim.node.folders import DataFolder
-from zmqim.releases import CURRENT, V0_6
+from zmqim.releases import CURRENT, V0_6, V0_7
+from zmqim.topology.behaviours import Behaviours
 
 TROLL = {"channel_id": "troll", "channel_type": 1}
 CALLS = [
@@ -107,6 +111,29 @@ def test_a_call_with_an_unknown_outcome_gets_an_uncertain_entry(rig):
     rig.port.ask = without_answer
     assert rig.post("/channel/clear", **rig.group, message_seq=1)[0] == 503
     assert [one["is_certain"] for one in new_entries(rig)] == [False]
+
+
+@BOTH_WAYS
+def test_a_call_that_is_refused_halfway_gets_an_uncertain_entry(rig):
+    ask = rig.port.ask
+
+    async def busy_at_the_end(kind, key, body, deadline_ms):
+        if kind == ItemKind.WRITE and isinstance(decode_operation(body), EndErasure):
+            return Answer(OutcomeCode.BUSY, b"")
+        return await ask(kind, key, body, deadline_ms)
+
+    rig.port.ask = busy_at_the_end
+    assert rig.post("/user/erase", uid="troll")[1]["code"] == "busy"
+    assert [one["is_certain"] for one in new_entries(rig)] == [False]
+
+
+def test_the_entry_follows_its_call_until_the_upgrade_has_ended():
+    rig = GroupRig(release=V0_7)
+    context, behaviours = rig.port.context, Behaviours(calls_need_audit_entry=True)
+    context.topology = replace(context.topology, behaviours=behaviours)
+    rig.done("/user/send_ban", uid="troll", send_ban=1)
+    assert [one["is_certain"] for one in rig.done("/audit/list", uid="troll")["entries"]] == [True]
+    assert rig.port.partition.state.version.number == V0_7.log_version
 
 
 def test_a_call_does_not_depend_on_the_partition_of_the_audit_log(rig, monkeypatch):
