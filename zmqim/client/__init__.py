@@ -25,6 +25,7 @@ from zmqim.client.groups import (
     OverviewRow,
     Profile,
 )
+from zmqim.client.hosts import RoomMeasures
 from zmqim.client.lanes import Lane
 from zmqim.client.me import Me
 from zmqim.client.messages import Button, Message, Reaction, Sent, ThreadSummary, text_payload
@@ -70,6 +71,7 @@ __all__ = [
     "Receipts",
     "RefusedByServer",
     "Report",
+    "RoomMeasures",
     "Sent",
     "StoredFile",
     "ThreadSummary",

@@ -24,6 +24,7 @@ from zmqim.client.core import refusal
 from zmqim.client.files.calls import FileCalls, send_with_files
 from zmqim.client.files.transfer import Progress, Source, Transfers
 from zmqim.client.groups import GroupCalls, uid_list
+from zmqim.client.hosts import RoomCalls
 from zmqim.client.messages import (
     Message,
     Payload,
@@ -61,7 +62,7 @@ class Conversation(NamedTuple):
     """The newest messages, in ascending order."""
 
 
-class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls):
+class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls, RoomCalls):
     """The HTTP API of a cluster, for a program with asyncio.
 
         backend = Backend("http://127.0.0.1:5001", api_key)

@@ -16,7 +16,7 @@ from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.groups.authors import decode_fields
 from zmqim.chat.features.groups.heirs import banned_heirs_of, has_heir
-from zmqim.chat.features.groups.model import AUTHOR, INVITED
+from zmqim.chat.features.groups.model import AUTHOR, INVITED, GroupRow
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.joining.model import BARRED, JOIN_REQUEST, SEATS, JoinRequest
 from zmqim.chat.features.joining.rows import entrance_of
@@ -96,6 +96,11 @@ class ChannelStates:
         if self._name[0] == GROUP_TYPE:
             self._write_group()
             self._write_entrance()
+        if head.room is not None:
+            name = (group_of(self._state, self._channel) or GroupRow()).profile.name
+            slow_seconds = controls_of(self._channel).slow_seconds
+            self._write(states.Room(head.room.is_open, head.room.without_token, name, slow_seconds))
+            self._write_mutes()
         for uid, (sequence, _) in head.floors.items():
             if uid == DROPPED:
                 self._write(states.Dropped(self._ids.last_upto(sequence)))
@@ -128,14 +133,17 @@ class ChannelStates:
                 self._write(value, uid)
         for (_, uid), body in self._rows(AUTHOR):
             self._write(states.Author(decode_fields(body)), uid)
-        for uid, until in self._numbers(MUTED):
-            if until > self._now_ms:
-                self._write(states.Mute(until), uid)
+        self._write_mutes()
         for uid, time in self._numbers(LAST_SEND):
             self._write(states.LastSend(time), uid)
         for uid, sequence in self._numbers(HIDDEN):
             if upto := self._ids.last_upto(sequence):
                 self._write(states.Hidden(upto), uid)
+
+    def _write_mutes(self) -> None:
+        for uid, until in self._numbers(MUTED):
+            if until > self._now_ms:
+                self._write(states.Mute(until), uid)
 
     def _write_entrance(self) -> None:
         entrance = entrance_of(self._state, self._channel)

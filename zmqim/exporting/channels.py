@@ -116,7 +116,8 @@ class ChannelExport:
                 self._write_mark(uid)
 
     def _write_group(self) -> None:
-        group = group_of(self._state, self._channel) or GroupRow()
+        is_group = self._type == ChannelType.GROUP  # The line `room` has the name of a room.
+        group = (group_of(self._state, self._channel) if is_group else None) or GroupRow()
         line: Line = {"kind": "group", **self._place()}
         if self._is_whole and self._has_members():
             line["all_members"] = True

@@ -149,8 +149,11 @@ class RecordChecks:
             name = self._named(_PERSON, person_channel_id(uid, record.to))
         else:
             return OF_USERS
-        if Needs.GROUP in needs and name[0] != GROUP_TYPE:
-            raise _Fault(f"Only a channel of type {GROUP_TYPE} has a `{record.kind}`.")
+        kinds = {Needs.GROUP: GROUP_TYPE, Needs.ROOM: int(ChannelType.LIVE)}
+        types = [number for need, number in kinds.items() if need in needs]
+        if types and name[0] not in types:
+            allowed = " or ".join(map(str, types))
+            raise _Fault(f"Only a channel of type {allowed} has a `{record.kind}`.")
         return name
 
     def _chat(self, record: Message | Reaction | Read, uid: str) -> Channel:

@@ -16,6 +16,7 @@ from msgspec import Meta
 from zmqim.chat.features.changes.model import EDITS_MAX
 from zmqim.chat.features.controls.model import SLOW_SECONDS_MAX
 from zmqim.chat.features.joining.model import LINK_ID_CHARACTERS_MAX, LINKS_MAX
+from zmqim.chat.features.profiles.model import TITLE_CHARACTERS_MAX
 from zmqim.chat.features.threads.model import FOLLOWED_THREADS_MAX
 from zmqim.limits import PAYLOAD_BYTES_MAX
 
@@ -36,6 +37,8 @@ class Needs(Flag):
     """`channel`, or `uid` and `to` for a direct chat."""
     GROUP = auto()
     """The channel must be a group."""
+    ROOM = auto()
+    """The channel must be a live channel, or with GROUP may be one."""
     MESSAGE = auto()
     """The `id` of a message."""
 
@@ -162,6 +165,16 @@ class Flags(Value):
     allow_stranger: bool = True
 
 
+class Room(Value):
+    """A live channel is a room, whose members are its hosts."""
+
+    kind, needs, rights = "room", Needs.CHANNEL | Needs.ROOM, "flags of live rooms"
+    open: bool = False
+    watch_without_token: bool = False
+    name: Annotated[str, Meta(max_length=TITLE_CHARACTERS_MAX)] = ""
+    slow_seconds: Annotated[int, Meta(ge=0, le=SLOW_SECONDS_MAX)] = 0
+
+
 class Controls(Value):
     """The settings of a group. `for_admins` has the rights that plain members lack."""
 
@@ -247,7 +260,7 @@ class Allowed(Value):
 class Mute(Value):
     """The user cannot write until this time."""
 
-    kind, needs, rights = "mute", _IN_GROUP, "mutes of members"
+    kind, needs, rights = "mute", _IN_GROUP | Needs.ROOM, "mutes of members"
     until: Ms
 
 

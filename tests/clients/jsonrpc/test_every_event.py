@@ -138,6 +138,7 @@ def test_a_cluster_sends_each_declared_event_and_webhook(cluster, application):
         change_messages(api, team, ann)
         stream(api, team, ann)
         api.done("/group/mute", login_uid="ann", **team, uids=["bob"], seconds=60)
+        api.done("/channel", channel_id="launch", channel_type=9, open=1, subscribers=["ann"])
         api.done("/conversations/settings", uid="ann", **team, pinned=True)
         api.done("/user/profile_set", uid="ann", name="Ann")
         api.done("/channel/clear", **team, message_seq=1)

@@ -17,6 +17,7 @@ from zmqim.releases import CURRENT
 
 PERSON, GROUP, VISITOR = 1, 2, 10
 CHANNELS = {"person": PERSON, "group": GROUP, "visitor": VISITOR}
+_TYPES = CHANNELS | {"room": 9}
 LIFE_SECONDS = 60
 _FIRST_TEXTS = {"stream": "", "edited": "draft", "late mention": "draft"}
 SETTINGS = f"""defaults = "0.8"
@@ -61,7 +62,7 @@ class Scene:
     author's messages have a short life. A person channel has no third person."""
 
     def __init__(self, stage, channel, is_expiring=False):
-        self.stage, self.type, self.is_expiring = stage, CHANNELS[channel], is_expiring
+        self.stage, self.type, self.is_expiring = stage, _TYPES[channel], is_expiring
         number = next(stage.numbers)
         self.uids = {role: f"{role}{number}" for role in (VIEWER, AUTHOR, OTHER)}
         self.viewer, self.author, other = self.uids.values()
@@ -75,6 +76,9 @@ class Scene:
             made = stage.done("/group/create", owner=other, name="G", members=[self.author])
             self.name = made["channel_id"]
             self._change_members("/group/add")
+        elif channel == "room":
+            self.name = f"room{number}"
+            stage.done("/channel", **self.channel, open=1, subscribers=[other])
         else:
             self.name = self.viewer
             stage.done("/channel", **self.channel, subscribers=[self.author, other])

@@ -18,6 +18,7 @@ from zmqim.http_api.serving.signature import signature_of
 USER_ROUTES = {one.path: one for one in (*OWN_ROUTES, *(one for one in ROUTES if one.for_users))}
 BACKEND_ROUTES = {one.path: one for one in ROUTES if one.method == "POST"}
 SEND = "SEND"
+ROOM = {"channel_id": "launch", "channel_type": 9}
 SEARCH = "/plugins/wk.plugin.search/usersearch"
 ODD_TEXTS = ("\n", "7\n", "\0", "²", "-1", "9" * 19, "9" * 30, "a@b@", "é" * 500, "00--1-1")
 
@@ -228,6 +229,8 @@ USER_CALLS = {
     "/group/remove": Place(7, "admin", _removal),
     "/group/mute": Place(10, "admin", _mute),
     "/group/update": Place(4, "admin", _rules),
+    "/room/ban": Place(1, "anybody", lambda s: {**ROOM, "uids": [s.target()]}),
+    "/room/unban": Place(1, "anybody", lambda s: {**ROOM, "uids": [s.target()]}),
     "/group/set_role": Place(4, "owner", lambda s: {"role": s.one("owner", "admin", "member")}),
     "/group/leave": Place(6, "member"),
     "/group/disband": Place(1, "owner"),

@@ -16,6 +16,8 @@ RUDE = ("bad1", "bad2", "bad3")
 USERS = (*RUDE, "mod", "owner", "victim")
 BYSTANDERS = tuple(f"passer{number}" for number in range(12))
 """Users who never act, and so stay strangers to everybody."""
+HOSTS = ("owner", "mod", "bad1")
+"""The members of the live room."""
 INVENTED = "invented"
 OPERATOR = "the operator"
 RANKS = {None: 0, "member": 1, "admin": 2, "owner": 3}
@@ -120,4 +122,6 @@ def facts_of(stage, groups):
         }
         for kind, values in lists.items():
             facts |= {Fact(kind, group, about): value for about, value in values.items()}
+    for uid in read(ListQuery(9, "launch", ListName.DENY)).uids:
+        facts[Fact("room_ban", "launch", uid)] = True
     return {fact: value for fact, value in facts.items() if value}

@@ -8,7 +8,7 @@ from collections import defaultdict
 from itertools import product
 
 from helpers.moderation.calls import SEND, USER_ROUTES
-from helpers.moderation.facts import BYSTANDERS, INVENTED, OPERATOR, RANKS, RUDE, USERS
+from helpers.moderation.facts import BYSTANDERS, HOSTS, INVENTED, OPERATOR, RANKS, RUDE, USERS
 from helpers.moderation.stage import DAY, EVIDENCE_DAYS, LIMITS
 from helpers.moderation.threads import faults_in
 from helpers.notifications.meter import Meter
@@ -23,6 +23,7 @@ _ENDED_BY_OPERATOR = {
     "mute": ("/group/mute",),
     "bar": ("/group/add",),
     "blacklist": ("/channel/blacklist_remove_all",),
+    "room_ban": (),
     "closed": (),
     "rules": (),
 }
@@ -121,6 +122,7 @@ class MeasuresLast(Rule):
             "send_ban": place in step.wiping,
             "block": place in step.erasing or (step.actor == place and is_named),
             "bar": step.path == "/group/add" and is_named and is_admin,
+            "room_ban": step.path == "/room/unban" and is_named and step.actor in HOSTS,
             "rules": step.path == "/group/update" and is_admin,
         }.get(kind, False)
 
@@ -278,6 +280,8 @@ class CallsDoWhatTheyName(Rule):
                 self.require(self._is_named(step, fact), f"the call does not name {fact}")
 
     def _is_named(self, step, fact):
+        if fact.kind == "room_ban":
+            return step.path.startswith("/room/") and fact.about in step.fields["uids"]
         if fact.place not in (step.actor, step.group, OPERATOR):
             return False
         if fact.kind == "token":
@@ -302,6 +306,8 @@ class CallsDoWhatTheyName(Rule):
             "/group/add": lambda: each("member", group, True),
             "/group/remove": lambda: each("member", group, False),
             "/group/mute": lambda: each("mute", group, fields["seconds"]),
+            "/room/ban": lambda: each("room_ban", "launch", True),
+            "/room/unban": lambda: each("room_ban", "launch", False),
             "/group/leave": lambda: not step.has("member", group, actor),
             "/group/withdraw": lambda: not step.has("request", group, actor),
             "/group/disband": lambda: step.has("closed", group),

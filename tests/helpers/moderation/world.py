@@ -9,6 +9,7 @@ from helpers.moderation.calls import (
     BACKEND_ROUTES,
     ODD_TEXTS,
     OPERATOR_CALLS,
+    ROOM,
     SEARCH,
     SEND,
     USER_CALLS,
@@ -17,7 +18,7 @@ from helpers.moderation.calls import (
     fields_of,
     request_of,
 )
-from helpers.moderation.facts import BYSTANDERS, OPERATOR, RUDE, USERS, Fact, Step, facts_of
+from helpers.moderation.facts import BYSTANDERS, HOSTS, OPERATOR, RUDE, USERS, Fact, Step, facts_of
 from helpers.moderation.rules import RULES, Broken
 from helpers.moderation.stage import DAY
 
@@ -70,6 +71,7 @@ class World:
         self.stage.partition.apply(CountChanges())
         for uid in (*USERS, *BYSTANDERS):
             self._prepare("/user/token", uid=uid, token="secret")
+        self._prepare("/channel", **ROOM, open=1, subscribers=list(HOSTS))
         for owner, admins, members in _GROUPS:
             name = f"group {len(self.groups)}"
             group = self._prepare("/group/create", owner=owner, name=name, members=admins + members)

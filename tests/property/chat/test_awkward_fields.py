@@ -50,7 +50,7 @@ from zmqim.chat.features.reminders.model import (
     Span,
 )
 from zmqim.chat.features.reports import model as reports
-from zmqim.chat.features.rooms.model import SetRoom
+from zmqim.chat.features.rooms.model import BanViewers, MuteViewers, SetRoom, SetRoomControls
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.features.streams.model import StopStream
 from zmqim.chat.features.threads.model import FollowThread, ReadThread
@@ -134,6 +134,9 @@ OPERATIONS = [
     groups.ChangeGroup(GROUP, FRESH, "ada", "create", ["bob"], PATCH, owner="ada"),
     groups.ChangeGroup(GROUP, "g", "", "set_role", ["ada"], role="owner"),
     SetRoom(9, "g", True, True),
+    SetRoomControls(9, "g", "", slow_seconds=1, send_ban=True),
+    MuteViewers(9, "g", "", ["ada"], 1),
+    BanViewers(9, "g", "", ["ada"], True, True),
     controls.SetControls(GROUP, "g", "", PATCH, {"pin": "admin"}, 1, True),
     controls.MuteMembers(GROUP, "g", "", ["ada"], 1),
     controls.Expel(GROUP, "g", "", ["ada"], True, True),

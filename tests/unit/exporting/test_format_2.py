@@ -34,6 +34,7 @@ from zmqim.topology import parse
 NOW_MS, SOON_MS = int(time.time() * 1_000), int(time.time() * 1_000) + 10**8
 G, ANN, CHAT = {"channel": "g"}, {"uid": "ann"}, {"uid": "bob", "to": "ann"}
 BOB, CY = G | {"uid": "bob"}, G | {"uid": "cy"}
+ROOM = {"channel": "g", "channel_type": 9}
 LINK = {"link_id": "l", "digest": "AAAA", "created_at": 1, "expires_at": 0, "uses_max": 3}
 FILE = {"path": "a.txt", "name": "a.txt"}
 
@@ -53,6 +54,7 @@ HISTORY = [
     message("2", BOB, thread="1"),
     message("3", G | ANN),
     message("1", CHAT),
+    message("1", ROOM | {"uid": "cy"}),
 ]
 STATES = [
     line("account", ANN, send_ban=True),
@@ -67,6 +69,8 @@ STATES = [
     line("made_groups", ANN, times=[5]),
     line("flags", G, disband=True),
     line("controls", G, for_admins=["pin"], slow_seconds=5, hides_history=True),
+    line("room", ROOM, open=True, watch_without_token=True, name="Launch", slow_seconds=5),
+    line("mute", ROOM | {"uid": "cy"}, until=SOON_MS),
     line("life", G, number=2),
     line("ownership", G, has_heir=True, skips_banned=True),
     *[line(kind, CY) for kind in ("banned_heir", "maker", "barred", "erased_member", "denied")],

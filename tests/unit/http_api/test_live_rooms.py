@@ -1,13 +1,21 @@
 """A backend opens a live channel, users watch it and write, and its hosts keep order."""
 
+import base64
+import json
+
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES, MeRig, outcome
+from helpers.clients.public_rig import PublicRig
 
 from zmqim.chat.codes import MessageFlag, Reason
+from zmqim.chat.features.announcements.model import Announce
+from zmqim.chat.features.controls.model import LAST_SEND
 from zmqim.chat.features.messages.model import MessagesQuery, SendMessage, Sent
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.rooms import model
 from zmqim.chat.features.rooms.model import WATCHER, RoomPage, RoomQuery, RoomUsers, RoomUsersQuery
 from zmqim.chat.notices import EventNotice, decode_pushed
+from zmqim.chat.operations import decode_logged
 from zmqim.chat.reading.hearers import watchers_hear
 
 ROOM = {"channel_id": "launch", "channel_type": 9}
@@ -28,6 +36,13 @@ class Room(MeRig):
         send = SendMessage(9, "launch", uid, f"n{self.count}", b"hello", **fields)
         result = self.partition.apply(send)
         return result.sequence if isinstance(result, Sent) else Reason(result.reason).name
+
+    def by(self, uid, path, **fields):
+        """Return the response to a user's call about the room."""
+        return self.call(self.log_in(uid), path, **ROOM | fields)
+
+    def history(self, uid):
+        return self.by(uid, "/channel/messagesync").json()["messages"]
 
     def page(self):
         return self.partition.query(RoomQuery(9, "launch"))
@@ -91,3 +106,155 @@ def test_a_gateway_asks_about_users_only_if_the_lists_are_too_long():
     assert (len(page.banned), page.is_complete) == (model.LISTED_BANS_MAX, False)
     found = room.partition.query(RoomUsersQuery(9, "launch", ["ann", "vic", "wes"]))
     assert found == RoomUsers(["ann"], ["vic"], [])
+
+
+def test_slow_mode_spares_hosts_and_leaves_no_rows():
+    room = Room()
+    assert outcome(room.by("ann", "/group/update", slow_seconds=5)) == 200
+    crowd = [f"u{number}" for number in range(40)]
+    assert [room.write(uid) for uid in [*crowd, "ann", "ann"]] == list(range(1, 43))
+    room.partition.turn()
+    room.partition.seal(1 << 20)
+    assert {room.write(uid) for uid in crowd} == {"NOT_ALLOWED"}
+    room.partition.hlc += 5_000 << 16
+    assert [room.write("u0"), room.write("u0")] == [43, "NOT_ALLOWED"]
+    assert room.partition.state.rows.scan(LAST_SEND, (), None) == []
+    room.partition.turn()
+    assert room.partition.replayed().digest() == room.partition.digest()
+
+
+MEASURES = [
+    ("/group/mute", {"uids": ["vic"], "seconds": 60}, "SEND_BANNED", "mute", "mute"),
+    ("/group/update", {"send_ban": True}, "SEND_BANNED", "ban", "update"),
+    ("/room/ban", {"uids": ["vic"]}, "IN_BLACKLIST", "ban", "ban"),
+]
+
+
+@pytest.mark.parametrize(("path", "fields", "reason", "action", "kind"), MEASURES)
+def test_only_a_host_takes_a_measure_and_all_who_must_know_learn_of_it(
+    path, fields, reason, action, kind
+):
+    room = Room()
+    assert outcome(room.by("wes", path, **fields)) == (403, "channel_not_accessible")
+    before = room.page()
+    room.heard()
+    assert outcome(room.by("ann", path, **fields)) == 200
+    room.port.settle()
+    assert "room.updated" in dict(room.heard())
+    assert room.page() != before
+    assert (room.write("vic"), room.write("abe")) == (reason, 1)
+    (entry,) = room.by("abe", "/audit/list").json()["entries"]
+    assert (entry["action"], entry["login_uid"], entry["channel_type"]) == (action, "ann", 9)
+    logged = [decode_logged(entry[-1]) for entry in room.partition.log]
+    told = [one for one in logged if isinstance(one, Announce) and one.name == "group.updated"]
+    assert (told[-1].channel_type, json.loads(told[-1].body)["kind"]) == (9, kind)
+
+
+@pytest.mark.parametrize("path", ["/group/mute", "/room/ban", "/room/unban"])
+def test_a_measure_needs_a_room_and_a_host_cannot_hit_a_host(path):
+    room, fields = Room(), {"uids": ["abe"], "seconds": 60}
+    assert outcome(room.by("ann", path, **fields)) == (403, "role_too_low")
+    room.done("/channel", channel_id="plain", channel_type=9, subscribers=["ann", "abe"])
+    answer = room.by("ann", path, **fields, channel_id="plain")
+    assert outcome(answer) == (404, "channel_not_found")
+
+
+def test_a_ban_can_delete_messages_and_can_end():
+    room = Room()
+    room.write("vic"), room.write("wes")
+    room.by("ann", "/room/ban", uids=["vic"], recall=True)
+    room.port.settle()
+    assert json.loads(dict(room.heard())["message_updated"])["kind"] == "erase"
+    assert [one.get("is_deleted") for one in room.history("wes")] == [1, None]
+    assert room.by("vic", "/channel/messagesync").status_code == 403
+    assert room.by("ann", "/group/info").json()["banned"] == ["vic"]
+    room.by("ann", "/room/unban", uids=["vic"])
+    assert room.write("vic") == 3
+    room.done("/channel/blacklist_add", **ROOM, uids=[f"u{n}" for n in range(2_000)])
+    assert outcome(room.by("ann", "/room/ban", uids=["vic"])) == (409, "too_many_banned")
+
+
+def test_a_viewer_changes_only_by_recalling_an_own_message():
+    room = Room()
+    room.write("vic"), room.write("wes"), room.write("wes")
+    own, other, third = ({"message_id": one["message_idstr"]} for one in room.history("vic"))
+    edit = {"payload": base64.b64encode(b"x").decode(), "expected_version": "0", "request_id": "r"}
+    for call in ("/message/pin", "/message/react", "/message/update", "/channel/members"):
+        assert room.by("vic", call, **own, **edit, emoji="x").status_code == 403
+    assert outcome(room.by("vic", "/message/recall", **other)) == (403, "not_own_message")
+    assert outcome(room.by("vic", "/message/recall", **own)) == 200
+    assert outcome(room.by("ann", "/message/recall", **other)) == 200
+    assert outcome(room.by("ann", "/message/pin", **third)) == 200
+    assert [one.sequence for one in room.page().pins] == [3]
+    assert room.by("vic", "/channel/messagesync", channel_id="launch____cmd").status_code >= 400
+
+
+def test_a_former_host_watches_on_as_a_viewer():
+    room = Room()
+    room.done("/channel/subscriber_remove", **ROOM, subscribers=["abe"])
+    room.write("abe")
+    assert len(room.history("abe")) == 1
+    assert room.page().hosts == ["ann"]
+    room.done("/channel/info", **ROOM, open=0)
+    assert room.history("abe") == []
+
+
+def test_hosts_review_a_viewers_report_and_the_admins_of_a_namesake_do_not():
+    room, group = Room(), {"channel_id": "launch", "channel_type": 2}
+    room.done("/channel", **group, subscribers=["gus"])
+    room.done("/group/set_role", **group, uids=["gus"], role="owner")
+    room.write("wes")
+    message_id = room.history("vic")[0]["message_idstr"]
+    report = room.by("vic", "/report/create", message_id=message_id, reason="spam").json()
+    assert [one["target_uid"] for one in room.by("ann", "/report/list").json()["reports"]] == [
+        "wes"
+    ]
+    assert room.by("vic", "/report/list").status_code == 403
+    resolve = {**report, "outcome": "dismissed"}
+    assert room.by("gus", "/report/resolve", **group, **resolve).status_code == 404
+    assert outcome(room.by("ann", "/report/resolve", **resolve)) == 200
+
+
+def test_watchers_hear_of_the_erasure_of_a_viewer():
+    room = Room()
+    room.write("vic")
+    room.done("/user/erase", uid="vic")
+    event = json.loads(dict(room.heard())["message_updated"])
+    assert (event["kind"], event["uid"], room.history("wes")[0]["is_deleted"]) == (
+        "erase",
+        "vic",
+        1,
+    )
+
+
+def test_a_new_room_with_the_id_of_a_disbanded_one_begins_closed_and_empty():
+    room = Room('defaults = "0.8"\n')
+    room.write("vic")
+    room.done("/channel/delete", **ROOM)
+    room.done("/channel", **ROOM, subscribers=["ann"])
+    assert room.page() == RoomPage(False)
+    room.done("/channel/info", **ROOM, open=1)
+    assert (room.page().messages, room.page().hosts) == ([], ["ann"])
+
+
+def test_the_leader_turns_viewers_away_from_a_room_that_is_too_busy(monkeypatch):
+    monkeypatch.setattr(model, "ROOM_MESSAGES_PER_SECOND_MAX", 3)
+    room = Room()
+
+    def is_refused(uid, later_ms=0):
+        send, now_ms = SendMessage(9, "launch", uid, "n", b""), room.partition.hlc >> 16
+        return room.partition.state.busy_answer(send, now_ms + later_ms) is not None
+
+    assert [room.write("vic") and is_refused("wes") for _ in range(3)] == [False, False, True]
+    assert not is_refused("ann")
+    assert not is_refused("wes", 1_000)
+
+
+def test_the_table_public_holds_for_viewers():
+    types, room = ["person", "group", "live"], {"channel_type": 9}
+    rig = PublicRig(channel_types=types, messages_per_minute=2, me="chat.friends_only = true")
+    rig.port.partition.apply(RaiseVersion(8))
+    rig.done("/channel", **ROOM, open=1)
+    session = rig.connect("vic")
+    first, second, third = (rig.write(session, "launch", **room) for _ in range(3))
+    assert (first, second, third.limit) == (1, 1, "messages_per_minute")

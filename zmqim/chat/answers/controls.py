@@ -12,6 +12,9 @@ from zmqim.chat.features.controls.rows import controls_of, muted_until, mutes_in
 from zmqim.chat.features.groups.rows import NO_GROUP, NO_MEMBER, is_admin
 from zmqim.chat.features.joining.rows import requests_in
 from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.features.rooms.model import HOST_BANS_MAX
+from zmqim.chat.features.rooms.rows import NO_ROOM
+from zmqim.chat.machine.rows.keys import DENY_TAG
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.roles import GROUP_TYPE
@@ -19,7 +22,10 @@ from zmqim.ids import ms_of
 
 
 def _page(state: Tables, query: ControlsQuery, hlc: int) -> ControlsPage | Decision:
-    channel, uid, now = state.heads.find(GROUP_TYPE, query.channel_id), query.uid, ms_of(hlc)
+    channel = state.heads.find(query.channel_type, query.channel_id)
+    uid, now = query.uid, ms_of(hlc)
+    if query.channel_type != GROUP_TYPE and channel.head.room is None:
+        return NO_ROOM
     if not channel.exists:
         return NO_GROUP
     if uid and not state.sets.is_member(channel, uid):
@@ -28,7 +34,11 @@ def _page(state: Tables, query: ControlsQuery, hlc: int) -> ControlsPage | Decis
         until = muted_until(state.rows, channel, uid, now)
         return ControlsPage(controls_of(channel), {uid: until} if until else {}, 0)
     muted = {one: end for one, end in mutes_in(state.rows, channel).items() if end > now}
-    return ControlsPage(controls_of(channel), muted, len(requests_in(state, channel)))
+    banned: list[str] = []
+    if channel.head.room is not None and channel.head.deny_count:
+        banned = state.sets.page(DENY_TAG, channel, "", HOST_BANS_MAX).uids
+    requests = len(requests_in(state, channel))
+    return ControlsPage(controls_of(channel), muted, requests, tuple(banned))
 
 
 ANSWERS: Final[QueryRules] = {ControlsQuery: _page}

@@ -68,7 +68,7 @@ def _may_read(state: Tables, uid: str, row: FileRow, hlc: int) -> bool:
     elif to.channel_type == ChannelType.TEMPORARY:
         return False  # Users get only the commands of such a channel.
     reader = Reader(state, channel, uid, hlc)
-    return not reader.is_stranger and reader.reaches(row.sequence)
+    return (reader.is_watcher or not reader.is_stranger) and reader.reaches(row.sequence)
 
 
 def _files(state: Tables, query: FilesQuery, hlc: int) -> FilesPage:

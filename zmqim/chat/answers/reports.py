@@ -49,7 +49,7 @@ def _page(state: Tables, query: ReportsQuery, hlc: int) -> ReportsPage:
     ids = newest(state, _list_of(query), _stages_of(query), wanted, query.before)
     for report_id in ids:
         report = listed_report(state, report_id)
-        if is_admin and not is_for_admin(report, query.uid, query.channel_id):
+        if is_admin and not is_for_admin(report, query.uid, query.channel_type, query.channel_id):
             continue
         if len(found) == limit or size > PULL_BYTES_MAX // 2:
             return ReportsPage(found, found[-1][0])

@@ -21,6 +21,7 @@ from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import Done, Operation, Result, encode
 from zmqim.chat.features.access.sending import held_back, note_send
 from zmqim.chat.features.announcements.model import Announce
+from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.features.conversations.rows import first_message_reports
 from zmqim.chat.features.history.rows import next_message_id
 from zmqim.chat.features.long_changes.model import UNDER_WAY
@@ -41,7 +42,7 @@ from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.features.owners.starts import next_owner_reports
 from zmqim.chat.features.partition.model import HASHLESS_VERSION, Derived, OutboxRow, Rejected
-from zmqim.chat.features.rooms.rows import later_update, update_notice
+from zmqim.chat.features.rooms.rows import is_too_busy, last_stamp_of, later_update, update_notice
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import PREFIX_BYTES
@@ -78,6 +79,7 @@ _FRIENDS_ONLY: Final = int(Stranger.FRIENDS_ONLY)
 _SETTING_BYTE: Final = 0xFF
 """Only a reply has a higher `setting`."""
 _STRANGERS: Final = encode(Strangers())
+_ROOM_BUSY: Final = encode(Rejected(Reason.RATE_LIMITED, "too many viewers write in this room"))
 
 
 Outcome = tuple[bytes, bytes | None]
@@ -242,6 +244,8 @@ class ChatState(Tables):
             return
         if send.setting > _SETTING_BYTE:
             checked_reply(self, channel, send)
+        if channel.head.room is not None and controls_of(channel).slow_seconds:
+            last_stamp_of(self, channel, send.from_uid)
         key = self.messages.first_key(channel, send.from_uid, send.client_msg_no)
         try:
             is_new = self.sealed.look_ahead(key[PREFIX_BYTES + 1 :]) is None
@@ -268,6 +272,13 @@ class ChatState(Tables):
         """Return `Strangers` for a message to a new channel, if the message would get this
         answer now. It needs no log entry, because the sender only comes back with more facts."""
         return _STRANGERS if send.stranger == _ASK and self.refusal(send) == _STRANGERS else None
+
+    def busy_answer(self, send: SendMessage, wall_ms: int) -> bytes | None:
+        """Return the refusal of a viewer's message to a room that is too busy. It needs no log
+        entry, because the sender tries again."""
+        channel = self.heads.find(send.channel_type, send.channel_id)
+        is_busy = channel.head.room is not None and is_too_busy(self, channel, send, wall_ms)
+        return _ROOM_BUSY if is_busy else None
 
     def outbox_after(self, number: int, limit: int) -> list[tuple[int, OutboxRow]]:
         keys, view = self.keys, self.view

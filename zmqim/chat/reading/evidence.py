@@ -23,16 +23,19 @@ _NO_MESSAGE: Final = Found(code="message_not_found", text="the channel has no su
 def read_evidence(state: Tables, query: EvidenceQuery, hlc: int) -> Found:
     """Return the reported version, or the reason why the user cannot report it."""
     kind, name = query.channel_type, query.channel_id
-    is_open = kind != ChannelType.TEMPORARY and access_of(state, query.uid, kind, name).has_joined
+    channel, access = state.heads.find(kind, name), access_of(state, query.uid, kind, name)
+    is_open = kind != ChannelType.TEMPORARY and (access.has_joined or access.may_watch)
     if query.uid and not is_open:
         return Found(code="channel_not_accessible", text="the user is not a member of the channel")
     if query.message_id:
         return _message(state, query, hlc)
     if query.target_uid:
-        if access_of(state, query.target_uid, kind, name).has_joined:
+        has_written = channel.head.room is not None and state.senders.last(
+            channel, query.target_uid
+        )
+        if has_written or access_of(state, query.target_uid, kind, name).has_joined:
             return Found()
         return Found(code="not_a_member", text=f"{query.target_uid} was never in the channel")
-    channel = state.heads.find(kind, name)
     if not channel.exists:
         return Found(code="channel_not_found", text="the group does not exist")
     group = group_of(state, channel)

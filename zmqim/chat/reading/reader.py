@@ -103,8 +103,8 @@ class Reader:
 
     @property
     def is_stranger(self) -> bool:
-        """True for a user who never belonged to the channel, and may not watch it."""
-        if self._membership is not None or not self.uid or self.is_watcher:
+        """True for a user who never belonged to the channel, also for a watcher."""
+        if self._membership is not None or not self.uid:
             return False
         head = self.channel.head
         return self.uid not in named_in(head.channel_type, head.channel_id)

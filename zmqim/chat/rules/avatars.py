@@ -27,7 +27,7 @@ def choose_avatar(state: Tables, channel_type: int, channel_id: str, address: st
 def end_avatar(state: Tables, channel: Channel) -> None:
     """End the uploaded avatar of a disbanded group, and take its address out of the profile."""
     group = group_of(state, channel)
-    if group is None:
+    if group is None or channel.head.channel_type != GROUP_TYPE:
         return
     for row in state.files.listed(AVATARS, (GROUP_TYPE, channel.head.channel_id)):
         state.file_endings.end_avatar(row, state.applied.hlc)

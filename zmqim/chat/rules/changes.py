@@ -66,7 +66,9 @@ def _has_right(state: Tables, change: EditMessage | RecallMessage | React | Pin)
     access = access_of(state, change.uid, change.channel_type, change.channel_id)
     needs_friend = change.actor == Actor.FRIEND and change.channel_type == ChannelType.PERSON
     may_send = access.send_reason == Reason.SUCCESS and (access.is_friend or not needs_friend)
-    return access.is_member and (may_send or isinstance(change, RecallMessage))
+    if isinstance(change, RecallMessage):
+        return access.is_member or access.may_watch
+    return access.is_member and may_send
 
 
 def _find(

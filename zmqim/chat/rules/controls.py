@@ -16,12 +16,12 @@ from zmqim.chat.features.controls.model import (
 )
 from zmqim.chat.features.controls.rows import controls_of, mutes_in, put_number
 from zmqim.chat.features.groups.model import ChangeGroup, GroupRow
-from zmqim.chat.features.groups.rows import group_of, record
+from zmqim.chat.features.groups.rows import group_of, record, role_of
 from zmqim.chat.features.profiles.model import ACCEPTED, UNCHANGED, Decision
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
-from zmqim.chat.roles import ADMIN, GROUP_TYPE, MEMBER, OWNER
+from zmqim.chat.roles import ADMIN, MEMBER, OWNER
 from zmqim.chat.rules.expulsion import expel_members
 from zmqim.chat.rules.groups import change_group, refusal_of
 from zmqim.chat.rules.measures import ever_joined
@@ -31,12 +31,15 @@ from zmqim.releases import V0_6
 _RANKS: Final = (MEMBER, ADMIN, OWNER)
 
 
-def _set(state: Tables, wanted: SetControls) -> Change | Decision:
-    change = ChangeGroup(GROUP_TYPE, wanted.channel_id, wanted.uid, "update", patch=wanted.patch)
+def set_controls(state: Tables, wanted: SetControls) -> Change | Decision:
+    """Change the controls and the profile of a group or a room."""
+    change = ChangeGroup(
+        wanted.channel_type, wanted.channel_id, wanted.uid, "update", patch=wanted.patch
+    )
     made = change_group(state, change)
     if isinstance(made, Decision) and made.code:
         return made
-    channel = state.heads.find(GROUP_TYPE, wanted.channel_id)
+    channel = state.heads.find(wanted.channel_type, wanted.channel_id)
     old = controls_of(channel)
     roles = dict.fromkeys(old.for_admins, ADMIN) | wanted.rights
     new = replace(old, for_admins=tuple([one for one in RIGHTS if roles.get(one) == ADMIN]))
@@ -54,12 +57,13 @@ def _set(state: Tables, wanted: SetControls) -> Change | Decision:
     return Change(None, [record(state, channel, group, change)], ACCEPTED)
 
 
-def _mute(state: Tables, mute: MuteMembers) -> Change | Decision:
-    channel = state.heads.find(GROUP_TYPE, mute.channel_id)
+def mute_users(state: Tables, mute: MuteMembers) -> Change | Decision:
+    """Begin or end mutes in a group or a room."""
+    channel = state.heads.find(mute.channel_type, mute.channel_id)
     group = group_of(state, channel) or GroupRow()
-    change = ChangeGroup(GROUP_TYPE, mute.channel_id, mute.uid, "mute", mute.uids)
-    refusal = refusal_of(state, channel, group, change) or _out_of_reach(
-        state, channel, group, mute
+    change = ChangeGroup(mute.channel_type, mute.channel_id, mute.uid, "mute", mute.uids)
+    refusal = refusal_of(state, channel, group, change) or out_of_reach(
+        state, channel, group, change
     )
     if refusal is not None:
         return refusal
@@ -82,18 +86,19 @@ def _mute(state: Tables, mute: MuteMembers) -> Change | Decision:
     return Change(None, [record(state, channel, group, change, until)], ACCEPTED)
 
 
-def _out_of_reach(
-    state: Tables, channel: Channel, group: GroupRow, mute: MuteMembers
+def out_of_reach(
+    state: Tables, channel: Channel, group: GroupRow, change: ChangeGroup
 ) -> Decision | None:
-    own = _RANKS.index(group.roles.get(mute.uid, MEMBER))
-    for uid in mute.uids:
-        if not ever_joined(state, channel, uid):
+    """Return why a measure cannot hit one of its users, or None. A room knows no viewers."""
+    own = _RANKS.index(role_of(state, channel, group, change.uid))
+    for uid in change.uids:
+        if channel.head.room is None and not ever_joined(state, channel, uid):
             return Decision("not_a_member", f"{uid} never was a member of the group")
-        if mute.uid and _RANKS.index(group.roles.get(uid, MEMBER)) >= own:
+        if change.uid and _RANKS.index(role_of(state, channel, group, uid)) >= own:
             return Decision("role_too_low", f"only a higher role than that of {uid} may do this")
     return None
 
 
 RULES: Final[Rules] = Rules(
-    operations={SetControls: _set, MuteMembers: _mute, Expel: expel_members}
+    operations={SetControls: set_controls, MuteMembers: mute_users, Expel: expel_members}
 )

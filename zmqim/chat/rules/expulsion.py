@@ -41,7 +41,7 @@ def expel_members(state: Tables, expel: Expel) -> Change | Decision:
         if not all(is_barred(state, channel, uid) for uid in known):
             made = Change(made.notice, made.derived, ACCEPTED)
         bar(state, channel, known)
-    return _recall(state, channel, replace(change, uids=uids), made) if expel.recall else made
+    return recall_all(state, channel, replace(change, uids=uids), made) if expel.recall else made
 
 
 def _is_known(state: Tables, channel: Channel, uid: str) -> bool:
@@ -49,7 +49,8 @@ def _is_known(state: Tables, channel: Channel, uid: str) -> bool:
     return has_used_link or ever_joined(state, channel, uid)
 
 
-def _recall(state: Tables, channel: Channel, change: ChangeGroup, removal: Change) -> Change:
+def recall_all(state: Tables, channel: Channel, change: ChangeGroup, removal: Change) -> Change:
+    """Delete the messages and reactions of the users, and add the events to `removal`."""
     events: dict[str, Derived] = {}
     room = RECALLED_REACTIONS_MAX
     for uid in change.uids:
@@ -90,4 +91,4 @@ def _delete_messages(state: Tables, channel: Channel, uid: str) -> bool:
 def _event(state: Tables, channel: Channel, uid: str) -> Derived:
     """Return the event for the last change. Devices treat it as the erasure of a sender."""
     body = Updated("erase", "0", "0", "0", state.changes.counter(channel.chan16).change, uid)
-    return announcement(GROUP_TYPE, channel.head.channel_id, "", UPDATED_KIND, body)
+    return announcement(channel.head.channel_type, channel.head.channel_id, "", UPDATED_KIND, body)

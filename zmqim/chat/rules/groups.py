@@ -56,7 +56,7 @@ _decode_reservations: Final = msgspec.msgpack.Decoder(list[Reservation]).decode
 
 def change_group(state: Tables, change: ChangeGroup) -> Change | Decision:
     """Make a change if its user has the right."""
-    channel = state.heads.find(GROUP_TYPE, change.channel_id)
+    channel = state.heads.find(change.channel_type, change.channel_id)
     if change.kind == "create":
         return _create(state, channel, change)
     group = group_of(state, channel) or GroupRow()
@@ -181,7 +181,8 @@ def _update(
         return ACCEPTED
     note_author(state, channel, change.uid, group.profile, profile)
     group.profile = profile
-    choose_avatar(state, GROUP_TYPE, change.channel_id, profile.avatar)
+    if channel.head.room is None:
+        choose_avatar(state, GROUP_TYPE, change.channel_id, profile.avatar)
     return Change(None, [record(state, channel, group, change)], ACCEPTED)
 
 

@@ -90,7 +90,8 @@ def _payload(evidence: Evidence) -> bytes:
 def _resolve(state: Tables, resolve: ResolveReport) -> Change | Decision:
     report = report_at(state, resolve.report_id)
     if report is None or (
-        resolve.uid and not is_for_admin(report, resolve.uid, resolve.channel_id)
+        resolve.uid
+        and not is_for_admin(report, resolve.uid, resolve.channel_type, resolve.channel_id)
     ):
         return Decision("report_not_found", f"there is no report {resolve.report_id}")
     is_operator = not resolve.uid and state.version.number >= V0_6.log_version

@@ -40,7 +40,8 @@ def _count_end(state: Tables, channel_type: int, name: str, wanted: bool) -> Non
         state.rows.put(kind, (owner,), (present.version // 2 + 1).to_bytes(8, "big"))
 
 
-def _set(state: Tables, operation: SetSendBan) -> Change | SendBan | Rejected:
+def set_send_ban(state: Tables, operation: SetSendBan) -> Change | SendBan | Rejected:
+    """Set or end a send ban, and count the change."""
     channel_type, name, wanted = operation.channel_type, operation.channel_id, operation.send_ban
     if not state.serves(channel_type) or not can_be_banned(state, channel_type, name):
         return NOT_FOUND
@@ -73,5 +74,6 @@ def before_channel(state: Tables, operation: UpsertChannel) -> None:
 
 
 RULES: Final[Rules] = Rules(
-    operations={SetSendBan: _set}, before={SetUser: _before_user, UpsertChannel: before_channel}
+    operations={SetSendBan: set_send_ban},
+    before={SetUser: _before_user, UpsertChannel: before_channel},
 )

@@ -82,6 +82,7 @@ DECISIONS: Final = {
     "not_a_member": (409, "first add the user with /group/add"),
     "group_full": (409, ""),
     "muted": (403, "/group/info shows when the mute ends"),
+    "too_many_banned": (409, "first lift a ban, or let the backend use /channel/blacklist_add"),
     "too_many_muted": (409, "first end a mute, or leave the right `send` to admins"),
     "link_not_found": (404, "ask an admin of the group for a new link"),
     "cannot_join": (403, "an admin of the group can add the user with /group/add"),

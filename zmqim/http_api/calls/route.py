@@ -71,6 +71,8 @@ class Route:
     apply."""
     for_users: Right | None = None
     """The right that a user needs for this call under /me/. None: only backends have the call."""
+    for_viewers: bool = False
+    """True if a user who may watch a live room has this right there too."""
     channels: ChannelFields = NO_CHANNEL
     """The fields that name the channels in which a user needs this right."""
     feature: UserFeature | None = None

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from msgspec import UNSET
+
 from zmqim.chat.queries import ChannelQuery, MembersQuery, UserQuery
 from zmqim.http_api.calls.example import Example
 from zmqim.http_api.calls.route import post
@@ -74,4 +76,6 @@ async def channel_state(data: MembersRequest, caller: GivenCaller) -> ChannelSta
         page.count,
         page.uids,
         int(page.more),
+        UNSET if row.room is None else int(row.room.is_open),
+        UNSET if row.room is None else int(row.room.without_token),
     )

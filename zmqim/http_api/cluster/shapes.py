@@ -6,7 +6,7 @@ from __future__ import annotations
 from typing import Annotated
 
 import msgspec
-from msgspec import Meta, Struct
+from msgspec import UNSET, Meta, Struct, UnsetType
 
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.plugin import PushState
@@ -263,6 +263,10 @@ class ChannelState(Struct):
     members_total: Annotated[int, about("Number of all members.")]
     members: Annotated[list[str], about("A page of the members, in alphabetical order.")]
     more: int
+    open: Annotated[int, about("Only for a live room: 1 if it is open.")] | UnsetType = UNSET
+    watch_without_token: (
+        Annotated[int, about("Only for a live room: 1 if a viewer needs no token.")] | UnsetType
+    ) = UNSET
 
 
 class LettersRequest(JsonObject):

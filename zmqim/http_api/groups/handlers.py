@@ -36,6 +36,7 @@ from zmqim.chat.features.profiles.model import (
     NAMED_UIDS_MAX,
     ConsentQuery,
 )
+from zmqim.chat.features.rooms.model import ROOM_TYPE, MuteViewers, SetRoomControls
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.partitions.bans import banned_heirs
@@ -52,6 +53,7 @@ from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.groups.shapes import (
     CreateGroupRequest,
     GroupInfo,
+    GroupOrRoomRequest,
     GroupRequest,
     GroupUsersRequest,
     MutedUser,
@@ -174,24 +176,33 @@ async def remove_from_group(data: RemoveMembersRequest, caller: GivenCaller) -> 
 )
 async def mute_in_group(data: MuteRequest, caller: GivenCaller) -> Ok:
     """Stop the messages, edits, reactions and pins of users with a lower role, as an owner or an
-    admin. The mute ends by itself, and leaving the group does not end it."""
+    admin. The mute ends by itself, and leaving the group does not end it. In a live room, a host
+    mutes any viewer."""
     check_uids(data.uids)
     await admit(caller, "/group/mute", data)
-    group = GROUP_TYPE, data.channel_id
-    mute = MuteMembers(*group, data.login_uid, data.uids, data.seconds, request_id())
+    group = data.channel_type, data.channel_id
+    kind = MuteMembers
+    if data.channel_type == ROOM_TYPE:  # A room does not know its viewers.
+        kind = MuteViewers
+        await check_known(caller, data.uids if data.seconds else [])
+    mute = kind(*group, data.login_uid, data.uids, data.seconds, request_id())
     await caller.write(mute)
     return Ok()
 
 
 @group_call(
     "/group/update",
+    audit=Audit("ban", lambda data: data.channel_type == ROOM_TYPE and data.send_ban is not None),
     task="Rename a group, or set its rules | avatar rights slow mode history",
     example=Example({**_TEAM, "name": "Team"}, DONE, "It is stored."),
 )
 async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
     """Change the profile or the rules of a group, as an owner or an admin. A field that the request
     lacks stays as it is. Users need the feature `joining` for `hide_history` and for all `rights`
-    but `pin`, and `reports` for `slow_seconds`."""
+    but `pin`, and `reports` for `slow_seconds`. A host of a live room sets `name`, and with
+    `reports` also `slow_seconds` and `send_ban`."""
+    if data.channel_type == ROOM_TYPE:
+        return await _update_room(data, caller)
     patch = patch_of(data.name, data.avatar, data.extra)
     change = replace(_change_of(data, "update"), patch=patch)
     rights = {str(right): str(role) for right, role in (data.rights or {}).items()}
@@ -205,6 +216,25 @@ async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
     group = GROUP_TYPE, data.channel_id, data.login_uid
     controls = SetControls(*group, patch, rights, data.slow_seconds, hides, request_id())
     return await _make(caller, change, data, controls)
+
+
+async def _update_room(data: UpdateGroupRequest, caller: Caller) -> Ok:
+    if any(one is not None for one in (data.avatar, data.extra, data.rights, data.hide_history)):
+        raise bad_request("a live room has only name, slow_seconds and send_ban")
+    if data.slow_seconds or data.send_ban:
+        check_feature(caller, UserFeature.REPORTS)
+    await admit(caller, "/group/update", data, reaches_others=True)
+    change = SetRoomControls(
+        ROOM_TYPE,
+        data.channel_id,
+        data.login_uid,
+        patch_of(data.name, None, None),
+        slow_seconds=data.slow_seconds,
+        request_id=request_id(),
+        send_ban=None if data.send_ban is None else bool(data.send_ban),
+    )
+    await caller.write(change)
+    return Ok()
 
 
 @group_call(
@@ -226,10 +256,11 @@ async def update_group(data: UpdateGroupRequest, caller: GivenCaller) -> Ok:
         "The rules.",
     ),
 )
-async def group_info(data: GroupRequest, caller: GivenCaller) -> GroupInfo:
-    """Return the rights, the slow mode and the mutes of a group. `login_uid` must be a member."""
+async def group_info(data: GroupOrRoomRequest, caller: GivenCaller) -> GroupInfo:
+    """Return the rights, the slow mode and the mutes of a group or a live room. `login_uid` must
+    be a member."""
     check_group(GROUP_TYPE, data.channel_id)
-    query = ControlsQuery(GROUP_TYPE, data.channel_id, data.login_uid)
+    query = ControlsQuery(data.channel_type, data.channel_id, data.login_uid)
     page = await caller.read(query)
     controls = page.controls
     return GroupInfo(
@@ -239,6 +270,7 @@ async def group_info(data: GroupRequest, caller: GivenCaller) -> GroupInfo:
         page.muted.get(data.login_uid, 0),
         [MutedUser(uid, until) for uid, until in page.muted.items()],
         page.request_count,
+        list(page.banned) if data.channel_type == ROOM_TYPE else msgspec.UNSET,
     )
 
 
@@ -294,7 +326,7 @@ async def admit(
     check_group(GROUP_TYPE, data.channel_id)
     if data.login_uid:
         check_uid(data.login_uid)
-        await ask_application(caller, (GROUP_TYPE, data.channel_id), path, data)
+        await ask_application(caller, (data.channel_type, data.channel_id), path, data)
         await check_bans(caller, data.login_uid, reaches_others=reaches_others)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Annotated, Literal
 
 import msgspec
-from msgspec import Meta, Struct
+from msgspec import UNSET, Meta, Struct, UnsetType
 
 from zmqim.chat.features.controls.model import MUTE_SECONDS_MAX, SLOW_SECONDS_MAX
 from zmqim.chat.features.profiles.model import TITLE_CHARACTERS_MAX
@@ -61,6 +61,12 @@ class GroupRequest(JsonObject, kw_only=True):
     login_uid: ActingUid = ""
 
 
+class GroupOrRoomRequest(GroupRequest, kw_only=True):
+    """Body of /group/info."""
+
+    channel_type: Annotated[Literal[2, 9], about("2, or 9 for a live room.")] = 2
+
+
 class GroupUsersRequest(GroupRequest, kw_only=True):
     """Body of /group/add."""
 
@@ -76,9 +82,10 @@ class RemoveMembersRequest(GroupUsersRequest, kw_only=True):
     )
 
 
-class MuteRequest(GroupUsersRequest, kw_only=True):
+class MuteRequest(GroupOrRoomRequest, kw_only=True):
     """Body of /group/mute."""
 
+    uids: NamedUids
     seconds: Annotated[
         int, Meta(ge=0, le=MUTE_SECONDS_MAX, description="Length of the mute. 0 ends a mute.")
     ]
@@ -90,7 +97,7 @@ class RoleRequest(GroupUsersRequest, kw_only=True):
     role: Role
 
 
-class UpdateGroupRequest(GroupRequest, kw_only=True):
+class UpdateGroupRequest(GroupOrRoomRequest, kw_only=True):
     """Body of /group/update."""
 
     name: NewName = None
@@ -104,6 +111,7 @@ class UpdateGroupRequest(GroupRequest, kw_only=True):
         Annotated[int, Meta(ge=0, le=SLOW_SECONDS_MAX)] | None,
         about("The wait between two messages of a plain member. 0 ends slow mode."),
     ] = None
+    send_ban: Annotated[Flag | None, about("For a live room: true if only hosts may write.")] = None
 
 
 class MutedUser(Struct):
@@ -122,6 +130,10 @@ class GroupInfo(Struct):
     muted_until: Annotated[int, about("The end of the user's mute in milliseconds, or 0.")]
     muted: Annotated[list[MutedUser], about("The muted users. A plain member sees no others.")]
     request_count: Annotated[int, about("Number of requests to join. 0 for a plain member.")]
+    banned: (
+        Annotated[list[str], about("Only for a live room: the first 2,000 banned users.")]
+        | UnsetType
+    ) = UNSET
 
 
 class ChannelMembersRequest(JsonObject):

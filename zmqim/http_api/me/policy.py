@@ -116,13 +116,13 @@ async def check_rights(caller: UserCaller, route: Route, fields: Fields, wall_ms
         # A user whom the id names is always a member, so only the other channels need a read.
         channels = [one for one in channels if caller.uid not in named_in(*one)]
         if len(channels) == 1:
-            caller.require(channels[0], partial(_refusal_of, right, channels[0]))
+            caller.require(channels[0], partial(_refusal_of, route, channels[0]))
             return
     if not channels:
         return
     found = await access_of(caller, channels)
     for channel, access in found.items():
-        if refusal := _refusal_of(right, channel, access):
+        if refusal := _refusal_of(route, channel, access):
             raise refusal
         if right in (Right.WRITE, Right.SEND, Right.STREAM, Right.EDIT):
             _check_sending(caller, channel, access)
@@ -138,7 +138,9 @@ async def check_rights(caller: UserCaller, route: Route, fields: Fields, wall_ms
 
 async def _moderates(caller: Caller, channel: ChannelName) -> bool:
     """Return True if the user may recall any message. The rule checks the role again."""
-    if channel[0] != ChannelType.GROUP or not caller.has(UserFeature.GROUPS):
+    if channel[0] not in (ChannelType.GROUP, ChannelType.LIVE) or not caller.has(
+        UserFeature.GROUPS
+    ):
         return False
     query = RolesQuery(*channel, caller.uid)
     found = await caller.read(query)
@@ -181,16 +183,16 @@ async def _check_author(
         raise Problem(403, "too_late", f"users can {right} a message for {seconds} seconds")
 
 
-def _refusal_of(right: Right, channel: ChannelName, access: Access) -> Problem | None:
+def _refusal_of(route: Route, channel: ChannelName, access: Access) -> Problem | None:
     if channel[0] == ChannelType.TEMPORARY:
         return Problem(403, "channel_not_accessible", "only a backend reads a temporary channel")
-    if not _belongs(right, access):
+    if not (_belongs(route.for_users, access) or (route.for_viewers and access.may_watch)):
         msg = f"the user is not a member of {channel[1][:64]!r}"
         return Problem(403, "channel_not_accessible", msg)
     return None
 
 
-def _belongs(right: Right, access: Access) -> bool:
+def _belongs(right: Right | None, access: Access) -> bool:
     if right in (Right.OWN, Right.HISTORY):
         return access.has_joined
     return access.is_member or (right is Right.SEND and access.send_reason == Reason.SUCCESS)

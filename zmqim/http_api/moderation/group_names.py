@@ -7,6 +7,7 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from zmqim.chat.features.reports.model import EvidenceQuery, Found
+from zmqim.chat.features.rooms.model import ROOM_TYPE
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.http_api.moderation.shapes import AuditEntry, ShownReport
 from zmqim.http_api.partitions.caller import Caller
@@ -16,11 +17,12 @@ _Row = TypeVar("_Row", ShownReport, AuditEntry)
 
 async def with_group_names(caller: Caller, rows: list[_Row]) -> list[_Row]:
     """Return the rows with `channel_name`. It stays empty if the group's partition is down."""
-    ids = sorted({one.channel_id for one in rows if one.channel_type == GROUP_TYPE} - {""})
-    answers = await caller.read_each([EvidenceQuery(GROUP_TYPE, one, "") for one in ids])
+    named = [one for one in rows if one.channel_id and one.channel_type in (GROUP_TYPE, ROOM_TYPE)]
+    channels = sorted({(one.channel_type, one.channel_id) for one in named})
+    answers = await caller.read_each([EvidenceQuery(*one, "") for one in channels])
     names: dict[tuple[int, str], str] = {
-        (GROUP_TYPE, channel_id): found.evidence.profile.name
-        for channel_id, found in zip(ids, answers, strict=True)
+        channel: found.evidence.profile.name
+        for channel, found in zip(channels, answers, strict=True)
         if isinstance(found, Found) and found.evidence.profile is not None
     }
     return [

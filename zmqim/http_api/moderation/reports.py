@@ -93,6 +93,7 @@ _report_call: Final = partial(
 
 @_report_call(
     "/report/create",
+    for_viewers=True,
     scope=Scope.SEND,
     cost=Cost.BYTES,
     may_lack=True,
@@ -182,11 +183,17 @@ async def report_context(
 async def resolve_report(data: ResolveReportRequest, caller: GivenCaller) -> Ok:
     """Close a report with an outcome, which the reporter can read. The call deletes and bans
     nothing. Without `login_uid`, the call also overrules the outcome of a group's admin."""
-    (_, channel_id), _, begun_hlc = await moderated_channel(caller, data)
+    (kind, channel_id), _, begun_hlc = await moderated_channel(caller, data)
     if begun_hlc and int(data.report_id) <= begun_hlc:
         raise problem_of("report_not_found", f"there is no report {data.report_id}")
     resolve = ResolveReport(
-        int(data.report_id), data.outcome, data.note, data.login_uid, channel_id, caller.key_name
+        int(data.report_id),
+        data.outcome,
+        data.note,
+        data.login_uid,
+        channel_id,
+        caller.key_name,
+        kind,
     )
     await caller.write(resolve)
     return Ok()

@@ -31,7 +31,7 @@ from zmqim.chat.features.joining.model import (
     Link,
 )
 from zmqim.chat.features.joining.rows import entrance_of, put_entrance
-from zmqim.chat.features.members.model import ChangeList, Life
+from zmqim.chat.features.members.model import ChangeList, Life, RoomFlags
 from zmqim.chat.features.members.rows import Membership
 from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.overview.model import SETTINGS, Settings
@@ -48,6 +48,7 @@ from zmqim.chat.features.threads.model import Following, root_in
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.roles import GROUP_TYPE
+from zmqim.chat.rules.rooms import set_flags
 from zmqim.importing import notes, states
 from zmqim.importing.records import Message, State
 from zmqim.importing.writing.channel_import import ChannelImport
@@ -130,6 +131,12 @@ class StateWriter:
             case states.Flags():
                 head.large, head.ban, head.disband, *others = astuple(value)
                 head.send_ban, head.allow_stranger = others
+            case states.Room():
+                set_flags(tables, channel, RoomFlags(value.open, value.watch_without_token))
+                head.controls = replace(controls_of(channel), slow_seconds=value.slow_seconds)
+                group = group_of(tables, channel) or GroupRow()
+                group.profile = replace(group.profile, name=value.name)
+                put_group(tables, channel, group)
             case states.Hidden() if self._work.name[0] == GROUP_TYPE:
                 upto, controls = self._upto(value.upto), controls_of(channel)
                 set_hidden_upto(tables.rows, channel, uid, upto, tables.version.number)

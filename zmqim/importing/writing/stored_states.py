@@ -19,7 +19,7 @@ from zmqim.chat.features.controls.model import HIDDEN, LAST_SEND, MUTED
 from zmqim.chat.features.controls.rows import controls_of, number_of
 from zmqim.chat.features.erasure_jobs.model import MAKER
 from zmqim.chat.features.groups.heirs import banned_heirs_of, has_heir
-from zmqim.chat.features.groups.model import AUTHOR, INVITED, RESERVATIONS, Reservation
+from zmqim.chat.features.groups.model import AUTHOR, INVITED, RESERVATIONS, GroupRow, Reservation
 from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.joining.model import BARRED, JOIN_REQUEST, SEATS, JoinRequest, Link
@@ -92,6 +92,9 @@ def channel_has(work: ChannelImport, record: State) -> bool:
         case states.Flags():
             flags = head.large, head.ban, head.disband, head.send_ban, head.allow_stranger
             return astuple(value) == flags
+        case states.Room() if head.room is not None:
+            name = (group_of(tables, channel) or GroupRow()).profile.name
+            return astuple(value) == (*astuple(head.room), name, controls_of(channel).slow_seconds)
         case states.Dropped():
             return DROPPED in head.floors and _is_at(work, value.upto, head.floors[DROPPED][0])
         case states.Pin():

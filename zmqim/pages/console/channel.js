@@ -86,7 +86,7 @@ function stateOf(channel, state, again) {
     add(page.members);
     more.hidden = !page.more;
   }
-  const flags = ["ban", "disband", "send_ban", "large"].filter((name) => state[name]);
+  const flags = ["open", "watch_without_token", "ban", "disband", "send_ban", "large"].filter((name) => state[name]);
   return [
     element(
       "section",
@@ -94,6 +94,7 @@ function stateOf(channel, state, again) {
       facts([
         ["members", number(state.members_total)],
         ["lastSequence", number(state.last_message_seq)],
+        ...(state.open === undefined ? [] : [["liveRoom", say(state.open && !state.ban && !state.disband ? "roomOpen" : "roomClosed")]]),
         ["flags", flags.join(", ") || "–"],
       ]),
     ),

@@ -51,6 +51,7 @@ deleted_to_seq
 as_client event_id event_type headers occurred_at visibility
 comment note outcome reason report_id status target_uid
 accept code for_good hide_history link_id needs_approval recall rights seconds slow_seconds uses_max
+send_ban
 app auth device_flag device_id is_fid language p256dh sandbox service text threads token
 """
 SHOW_HISTORY = {
@@ -153,8 +154,8 @@ def test_each_call_as_each_kind_of_user(rig, kind, name):
     for route in CALLS:
         if route.tag == "moderation":
             continue  # See test_report_rights.py.
-        if route.path.startswith("/group/"):
-            continue  # These calls need roles: see test_group_rights.py.
+        if route.path.startswith(("/group/", "/room/")):
+            continue  # These calls need roles: see test_group_rights.py and test_live_rooms.py.
         if route.path == "/message/stop":
             assert outcome(call(stranger, route)) == NO_MEMBER
             assert call(removed, route).status_code in (403, 404)

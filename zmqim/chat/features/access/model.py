@@ -38,6 +38,8 @@ class Access(msgspec.Struct, array_like=True, frozen=True):
     """True if the other user of a person channel has this user on the allow list."""
     is_stranger: bool = False
     """True if the other user's `allow_stranger` decides about a message of this user."""
+    may_watch: bool = False
+    """True if the channel is an open room that has not banned the user."""
 
 
 class RightChanges(msgspec.Struct, array_like=True, frozen=True):

@@ -30,7 +30,8 @@ def access_of(state: Tables, uid: str, channel_type: int, channel_id: str, hlc: 
         is_first = are_strangers(channel.head, send)
         return Access(True, True, reason, has_written, is_allowed, is_first)
     membership = state.membership(uid, channel_type, channel_id)
+    may_watch = state.may_watch(uid, channel)
     if membership is None or not is_of_this_life(channel, membership):
         is_first = reason == Reason.SUCCESS and is_stranger(state, channel, uid)
-        return Access(False, False, reason, is_stranger=is_first)
-    return Access(True, membership.present, reason)
+        return Access(False, False, reason, is_stranger=is_first, may_watch=may_watch)
+    return Access(True, membership.present, reason, may_watch=may_watch)

@@ -12,6 +12,7 @@ from zmqim.chat.features.groups.rows import is_admin, lacks_right
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.overview.mentions import MENTION_MARK, mention_in
 from zmqim.chat.features.partition.model import Rejected
+from zmqim.chat.features.rooms.rows import last_stamp_of
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
@@ -50,7 +51,7 @@ def held_back(state: Tables, channel: Channel, send: SendMessage, hlc: int) -> R
         if mention is not None and mention.all and not is_admin(state, channel, uid):
             return Rejected(Reason.NOT_ALLOWED, "only owners and admins mention all in this group")
     if controls.slow_seconds and not send.flags & _NOT_IN_HISTORY:
-        passed = ms_of(hlc) - number_of(state.rows, LAST_SEND, channel, uid)
+        passed = ms_of(hlc) - _last_send_ms(state, channel, uid)
         wait = controls.slow_seconds * 1_000 - passed
         # A clock that went back ends the wait.
         if passed >= 0 and wait > 0 and not is_admin(state, channel, uid):
@@ -59,9 +60,16 @@ def held_back(state: Tables, channel: Channel, send: SendMessage, hlc: int) -> R
     return None
 
 
+def _last_send_ms(state: Tables, channel: Channel, uid: str) -> int:
+    if channel.head.room is not None:
+        return ms_of(last_stamp_of(state, channel, uid))
+    return number_of(state.rows, LAST_SEND, channel, uid)
+
+
 def note_send(state: Tables, channel: Channel, uid: str, hlc: int) -> None:
     """Begin the wait of slow mode for the sender of the group's last message."""
-    put_number(state.rows, LAST_SEND, channel, uid, ms_of(hlc))
+    if channel.head.room is None:
+        put_number(state.rows, LAST_SEND, channel, uid, ms_of(hlc))
 
 
 def _seconds(ms: int) -> int:

@@ -11,7 +11,7 @@ class GroupEvent(TypedDict):
     """A group has changed."""
 
     kind: Annotated[
-        str, Meta(description="Such as create, add, join, remove, leave, set_role or mute.")
+        str, Meta(description="Such as create, add, join, remove, leave, set_role, mute or ban.")
     ]
     operator: Annotated[str, Meta(description="The user who acted. Empty for a backend.")]
     uids: Annotated[list[str], Meta(description="The users whom the change concerns.")]

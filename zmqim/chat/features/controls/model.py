@@ -15,6 +15,7 @@ from zmqim.chat.features.profiles.model import (
     check_patch,
 )
 from zmqim.chat.roles import ADMIN, MEMBER, check_group_type
+from zmqim.chat.schema.checks import no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
 from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.errors import WireError
@@ -141,7 +142,7 @@ class Expel(Operation[Decision], tag=182, frozen=True):
 
 
 class ControlsQuery(Query["ControlsPage"], tag=180, frozen=True):
-    """Read a group's controls as `uid`, or as a backend."""
+    """Read the controls of a group or a live room as `uid`, or as a backend."""
 
     channel_type: int
     channel_id: str
@@ -154,10 +155,17 @@ class ControlsPage(Result, tag=180, frozen=True):
     controls: Controls
     muted: dict[str, int]
     request_count: int
+    banned: tuple[str, ...] = ()
+    """For the hosts of a live room: the beginning of its deny list."""
 
 
 def _check_set(change: SetControls) -> None:
     check_group_type(change)
+    check_controls(change)
+
+
+def check_controls(change: SetControls) -> None:
+    """Raise `WireError` if a field is out of bounds."""
     check_patch(change.patch)
     for right, role in change.rights.items():
         if right not in RIGHTS or role not in (ADMIN, MEMBER):
@@ -166,13 +174,19 @@ def _check_set(change: SetControls) -> None:
         raise WireError(f"slow_seconds is not between 0 and {SLOW_SECONDS_MAX}")
 
 
-def _check_users(change: MuteMembers | Expel) -> None:
+def _check_users(change: Expel) -> None:
     check_group_type(change)
     check_named(change.uids)
 
 
 def _check_mute(mute: MuteMembers) -> None:
-    _check_users(mute)
+    check_group_type(mute)
+    check_mute(mute)
+
+
+def check_mute(mute: MuteMembers) -> None:
+    """Raise `WireError` if a field is out of bounds."""
+    check_named(mute.uids)
     if not 0 <= mute.seconds <= MUTE_SECONDS_MAX:
         raise WireError(f"seconds is not between 0 and {MUTE_SECONDS_MAX}")
 
@@ -190,6 +204,6 @@ FEATURE: Final = Feature(
             Expel, Sender.GATEWAY, Route.CHANNEL, Content.DELETES, _check_users, log_version=5
         ),
     ],
-    queries=[QueryKind(ControlsQuery, Route.CHANNEL, check_group_type)],
+    queries=[QueryKind(ControlsQuery, Route.CHANNEL, no_check)],
     results=[ControlsPage],
 )

@@ -21,7 +21,7 @@ def is_abandoned(state: Tables, channel: Channel) -> bool:
     head = channel.head
     if head.member_count or not head.member_version or state.version.number < V0_5.log_version:
         return False
-    if (group := group_of(state, channel)) is None:
+    if head.room is not None or (group := group_of(state, channel)) is None:
         return False
     if head.disband:
         return group.profile != NO_PROFILE

@@ -22,6 +22,7 @@ from zmqim.chat.features.members.model import AddMembers, ChangeList, RemoveMemb
 from zmqim.chat.features.owners.model import BeginErasure, ForgetUser, LeaveAllowList, LeaveDenyList
 from zmqim.chat.features.partition.model import Rejected
 from zmqim.chat.features.profiles.model import Block
+from zmqim.chat.features.rooms.model import BanViewers, SetRoom, SetRoomControls
 from zmqim.chat.features.send_bans.model import SetSendBan
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -137,6 +138,9 @@ Waiting = (
     | SetSendBan
     | ChangeGroup
     | Expel
+    | SetRoom
+    | SetRoomControls
+    | BanViewers
     | UseLink
     | DecideRequests
     | Block

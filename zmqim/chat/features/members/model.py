@@ -21,7 +21,7 @@ HEAD: Final = RowKind(
     Backup.CONVERTED,
     with_message=Fate.KEPT,
     with_user=Fate.KEPT,
-    export=Lines("group", "flags", "controls", "life", "hidden", "dropped"),
+    export=Lines("group", "flags", "room", "controls", "life", "hidden", "dropped"),
 )
 """The head of a channel, or of a person's lists."""
 MEMBER: Final = RowKind(

@@ -154,6 +154,8 @@ class ResolveReport(Operation[Decision], tag=201, frozen=True):
     uid: str = ""
     channel_id: str = ""
     key: str = ""
+    channel_type: int = 2
+    """The type of the admin's channel. The host of a live room acts as an admin."""
 
 
 class DropOldRecords(Operation["OldRecords"], tag=202, frozen=True):

@@ -7,7 +7,6 @@ from typing import Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode, encode_extended
 from zmqim.chat.features.reports.model import (
     EVIDENCE,
@@ -197,7 +196,7 @@ def _count(state: Tables, step: int) -> None:
     state.rows.put(REPORT_COUNT, (MODERATION,), (report_count(state) + step).to_bytes(4, "big"))
 
 
-def is_for_admin(report: Report, admin: str, group_id: str) -> bool:
-    """Return True if an admin of this group may see the report."""
-    is_there = report.channel_type == ChannelType.GROUP and report.channel_id == group_id
+def is_for_admin(report: Report, admin: str, channel_type: int, channel_id: str) -> bool:
+    """Return True if an admin of this group or room may see the report."""
+    is_there = (report.channel_type, report.channel_id) == (channel_type, channel_id)
     return is_there and report.kind != GROUP and report.target_uid != admin

@@ -8,8 +8,9 @@ import msgspec
 
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import Operation, Query, Result
+from zmqim.chat.features.controls.model import MuteMembers, SetControls, check_controls, check_mute
 from zmqim.chat.features.messages.model import MessageRow, StreamView
-from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.features.profiles.model import Decision, check_named
 from zmqim.chat.schema.checks import check_count, no_check
 from zmqim.chat.schema.event_kinds import EventKind
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -30,6 +31,11 @@ enter."""
 ROOM_USERS_MAX: Final = 1_000
 """Maximum number of entering users about whom one query asks. When reached: the gateway sends
 several."""
+HOST_BANS_MAX: Final = 2_000
+"""Maximum length to which hosts can fill the blacklist of a room. When reached: status 409."""
+ROOM_MESSAGES_PER_SECOND_MAX = 200
+"""Maximum rate at which viewers write into one room, so that a crowd does not hold up the other
+chats of the partition. When reached: a viewer's message gets reason 22, and no log entry."""
 
 
 class SetRoom(Operation[Decision], tag=400, frozen=True):
@@ -39,6 +45,29 @@ class SetRoom(Operation[Decision], tag=400, frozen=True):
     channel_id: str
     is_open: bool | None = None
     without_token: bool | None = None
+    request_id: bytes = b""
+
+
+class SetRoomControls(SetControls, tag=402, frozen=True):
+    """Change the name, the slow mode or the send ban of a room, as a host or a backend."""
+
+    send_ban: bool | None = None
+
+
+class MuteViewers(MuteMembers, tag=403, frozen=True):
+    """Mute any users in a room. A host cannot mute a host."""
+
+
+class BanViewers(Operation[Decision], tag=404, frozen=True):
+    """Put `uids` on a room's deny list, or without `on` take them off it. `recall` deletes their
+    messages. A host cannot do this to a host."""
+
+    channel_type: int
+    channel_id: str
+    uid: str
+    uids: list[str]
+    on: bool
+    recall: bool = False
     request_id: bytes = b""
 
 
@@ -112,9 +141,26 @@ ROOM_KIND: Final = EventKind(
 )
 
 
-def _check_set(change: SetRoom) -> None:
+def _check_type(change: SetRoom | SetRoomControls | MuteViewers | BanViewers) -> None:
     if change.channel_type != ROOM_TYPE:
         raise WireError(f"a live room has the channel_type {ROOM_TYPE}")
+
+
+def _check_controls(change: SetRoomControls) -> None:
+    _check_type(change)
+    if change.rights or change.hides_history is not None or change.patch.avatar is not None:
+        raise WireError("a live room has no rights, hidden history or avatar")
+    check_controls(change)
+
+
+def _check_mute(mute: MuteViewers) -> None:
+    _check_type(mute)
+    check_mute(mute)
+
+
+def _check_ban(ban: BanViewers) -> None:
+    _check_type(ban)
+    check_named(ban.uids)
 
 
 def _check_users(query: RoomUsersQuery) -> None:
@@ -125,8 +171,22 @@ FEATURE: Final = Feature(
     rows=[],
     operations=[
         OperationKind(
-            SetRoom, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_set, log_version=8
-        )
+            SetRoom, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_type, log_version=8
+        ),
+        OperationKind(
+            SetRoomControls,
+            Sender.GATEWAY,
+            Route.CHANNEL,
+            Content.CARRIES,
+            _check_controls,
+            log_version=8,
+        ),
+        OperationKind(
+            MuteViewers, Sender.GATEWAY, Route.CHANNEL, Content.NONE, _check_mute, log_version=8
+        ),
+        OperationKind(
+            BanViewers, Sender.GATEWAY, Route.CHANNEL, Content.DELETES, _check_ban, log_version=8
+        ),
     ],
     queries=[
         QueryKind(RoomQuery, Route.CHANNEL, no_check),

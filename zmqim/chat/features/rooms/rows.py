@@ -1,13 +1,44 @@
-"""Tells the gateways of a room's watchers that they must read the room again."""
+"""The event that makes gateways read a room again, and the pace of its writers."""
 
 from __future__ import annotations
 
+from typing import Final
+
 from zmqim.chat.features.announcements.model import announcement
+from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.partition.model import Derived
+from zmqim.chat.features.profiles.model import Decision
+from zmqim.chat.features.rooms import model
 from zmqim.chat.features.rooms.model import ROOM_KIND, RoomUpdate
 from zmqim.chat.machine.rows.heads import Channel, Head
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import EventNotice
+from zmqim.errors import SegmentDamaged
+from zmqim.ids import ms_of
+
+NO_ROOM: Final = Decision("channel_not_found", "no backend has opened this live channel as a room")
+
+
+def last_stamp_of(state: Tables, room: Channel, uid: str) -> int:
+    """Return the stamp of the user's last message, or 0. Slow mode needs no row of its own in a
+    room, where thousands write once."""
+    return _stamp_at(state, room, state.senders.last(room, uid))
+
+
+def is_too_busy(state: Tables, room: Channel, send: SendMessage, wall_ms: int) -> bool:
+    """Return True if a viewer's message must wait. Only the leader asks, before it logs one."""
+    if send.backend or send.privileged or state.sets.is_member(room, send.from_uid):
+        return False
+    earlier = room.head.last_sequence - model.ROOM_MESSAGES_PER_SECOND_MAX + 1
+    try:
+        return 0 <= wall_ms - ms_of(_stamp_at(state, room, earlier)) < 1_000
+    except SegmentDamaged:
+        return False
+
+
+def _stamp_at(state: Tables, room: Channel, sequence: int) -> int:
+    messages = state.messages
+    return messages.get(room, sequence).hlc if sequence >= messages.first_kept(room) else 0
 
 
 def update_notice(state: Tables, room: Channel) -> EventNotice:

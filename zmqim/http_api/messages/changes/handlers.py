@@ -132,6 +132,7 @@ async def pin(data: PinRequest, caller: GivenCaller) -> ChangeAnswer:
     scope=Scope.MANAGE,
     audit=Audit("delete"),
     for_users=Right.RECALL,
+    for_viewers=True,
     channels=ONE_CHANNEL,
     may_lack=True,
     tag="changes",

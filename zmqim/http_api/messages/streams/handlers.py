@@ -197,6 +197,7 @@ def _operation_of(data: EventRequest, sender: str, system_uids: frozenset[str]) 
     "/message/eventsync",
     scope=Scope.READ,
     for_users=Right.HISTORY,
+    for_viewers=True,
     channels=ONE_CHANNEL,
     of_wukongim=True,
     tag="messages",

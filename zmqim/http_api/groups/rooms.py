@@ -1,0 +1,94 @@
+"""Calls with which hosts ban the viewers of a live room. They change the room's blacklist."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from typing import Annotated, Final
+
+from msgspec import Meta
+from msgspec.structs import replace
+
+from zmqim.chat.features.controls.model import REACTIONS_LEFT
+from zmqim.chat.features.rooms.model import ROOM_TYPE, BanViewers
+from zmqim.formats.json_reader import JsonObject
+from zmqim.gateway.partitions.asker import request_id
+from zmqim.gateway.partitions.refusals import Decided
+from zmqim.http_api.calls.audit import Audit
+from zmqim.http_api.calls.example import DONE, Example
+from zmqim.http_api.calls.shapes import Flag, Ok, Text, about
+from zmqim.http_api.groups.handlers import group_call
+from zmqim.http_api.groups.shapes import ActingUid
+from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.decisions import ask_application, check_bans
+from zmqim.http_api.partitions.known_uids import check_known
+from zmqim.http_api.partitions.names import check_group, check_uid, check_uids
+from zmqim.http_api.serving.dependencies import GivenCaller
+from zmqim.http_api.users.profile_fields import NamedUids
+from zmqim.topology.user_settings import UserFeature
+
+_CAROL: Final = {"channel_id": "demo-launch", "uids": ["demo-carol"]}
+
+
+class ViewersRequest(JsonObject, kw_only=True):
+    """Body of /room/unban."""
+
+    channel_id: Annotated[Text, about("The room's id.")]
+    channel_type: Annotated[int, Meta(ge=9, le=9, description="Always 9.")] = ROOM_TYPE
+    login_uid: ActingUid = ""
+    uids: NamedUids
+
+
+class BanViewersRequest(ViewersRequest, kw_only=True):
+    """Body of /room/ban."""
+
+    recall: Annotated[Flag, about("True also deletes their messages in the room.")] = False
+
+
+@group_call(
+    "/room/ban",
+    audit=Audit("ban"),
+    for_moderators=True,
+    feature=UserFeature.REPORTS,
+    tag="lists",
+    task="Ban viewers of a live room | stream host",
+    example=Example(_CAROL, DONE, "The users are banned from the room."),
+)
+async def ban_viewers(data: BanViewersRequest, caller: GivenCaller) -> Ok:
+    """Put users on the blacklist of a live room, as a host. They can no longer watch it with their
+    login, or write in it. A host cannot ban a host."""
+    await _admit(caller, "/room/ban", data)
+    await check_known(caller, data.uids)
+    room = ROOM_TYPE, data.channel_id, data.login_uid
+    ban = BanViewers(*room, data.uids, True, bool(data.recall), request_id())
+    result = await caller.write(ban)
+    with suppress(Decided):  # The ban stands, even if the user stops being a host meanwhile.
+        while result == REACTIONS_LEFT:
+            result = await caller.write(replace(ban, request_id=request_id()))
+            caller.changed_nothing = False
+    return Ok()
+
+
+@group_call(
+    "/room/unban",
+    audit=Audit("ban"),
+    for_moderators=True,
+    feature=UserFeature.REPORTS,
+    tag="lists",
+    task="Lift bans in a live room | stream host",
+    example=Example(_CAROL, DONE, "The users may watch and write again."),
+)
+async def unban_viewers(data: ViewersRequest, caller: GivenCaller) -> Ok:
+    """Take users off the blacklist of a live room, as a host."""
+    await _admit(caller, "/room/unban", data)
+    room = ROOM_TYPE, data.channel_id, data.login_uid
+    await caller.write(BanViewers(*room, data.uids, False, False, request_id()))
+    return Ok()
+
+
+async def _admit(caller: Caller, path: str, data: ViewersRequest) -> None:
+    check_group(ROOM_TYPE, data.channel_id)
+    check_uids(data.uids)
+    if data.login_uid:
+        check_uid(data.login_uid)
+        await ask_application(caller, (ROOM_TYPE, data.channel_id), path, data)
+        await check_bans(caller, data.login_uid, reaches_others=False)
