@@ -100,7 +100,7 @@ class ChannelStates:
             name = (group_of(self._state, self._channel) or GroupRow()).profile.name
             slow_seconds = controls_of(self._channel).slow_seconds
             self._write(states.Room(head.room.is_open, head.room.without_token, name, slow_seconds))
-            self._write_mutes()
+            self._write_authors_and_mutes()
         for uid, (sequence, _) in head.floors.items():
             if uid == DROPPED:
                 self._write(states.Dropped(self._ids.last_upto(sequence)))
@@ -131,16 +131,16 @@ class ChannelStates:
         for kind, value in _MARKS.items():
             for (_, uid), _ in self._rows(kind):
                 self._write(value, uid)
-        for (_, uid), body in self._rows(AUTHOR):
-            self._write(states.Author(decode_fields(body)), uid)
-        self._write_mutes()
+        self._write_authors_and_mutes()
         for uid, time in self._numbers(LAST_SEND):
             self._write(states.LastSend(time), uid)
         for uid, sequence in self._numbers(HIDDEN):
             if upto := self._ids.last_upto(sequence):
                 self._write(states.Hidden(upto), uid)
 
-    def _write_mutes(self) -> None:
+    def _write_authors_and_mutes(self) -> None:
+        for (_, uid), body in self._rows(AUTHOR):
+            self._write(states.Author(decode_fields(body)), uid)
         for uid, until in self._numbers(MUTED):
             if until > self._now_ms:
                 self._write(states.Mute(until), uid)

@@ -229,7 +229,7 @@ class Invited(Value):
 class Author(Value):
     """The user gave the group these fields of its profile. They go with the user's erasure."""
 
-    kind, needs = "author", _IN_GROUP
+    kind, needs = "author", _IN_GROUP | Needs.ROOM
     fields: list[Literal["name", "avatar", "extra"]]
 
 

@@ -227,6 +227,15 @@ def test_watchers_hear_of_the_erasure_of_a_viewer():
     )
 
 
+def test_a_room_loses_the_name_that_an_erased_host_gave_it():
+    room = Room('defaults = "0.8"\n')
+    room.heard()
+    room.by("ann", "/group/update", name="Ann's")
+    assert (room.page().name, room.heard()[0][0]) == ("Ann's", "room.updated")
+    room.done("/user/erase", uid="ann")
+    assert room.page().name == ""
+
+
 def test_a_new_room_with_the_id_of_a_disbanded_one_begins_closed_and_empty():
     room = Room('defaults = "0.8"\n')
     room.write("vic")

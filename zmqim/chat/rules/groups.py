@@ -183,17 +183,20 @@ def _update(
     group.profile = profile
     if channel.head.room is None:
         choose_avatar(state, GROUP_TYPE, change.channel_id, profile.avatar)
+    else:
+        state.heads.changed(channel)  # Watchers learn of a new name by the head.
     return Change(None, [record(state, channel, group, change)], ACCEPTED)
 
 
 def end_authorship(state: Tables, channel: Channel, uid: str, empties: bool) -> list[Derived]:
     """Forget what an erased user gave a group's profile. With `empties`, remove that too."""
-    if channel.head.channel_type != GROUP_TYPE or not channel.exists:
+    head = channel.head
+    if (head.channel_type != GROUP_TYPE and head.room is None) or not channel.exists:
         return []
     patch, group = forget_author(state, channel, uid), group_of(state, channel)
     if patch is None or group is None or not empties:
         return []
-    change = ChangeGroup(GROUP_TYPE, channel.head.channel_id, "", "update", patch=patch)
+    change = ChangeGroup(head.channel_type, head.channel_id, "", "update", patch=patch)
     made = _update(state, channel, group, change)
     return list(made.derived) if isinstance(made, Change) else []
 

@@ -63,10 +63,7 @@ def _set_controls(state: Tables, wanted: SetRoomControls) -> Change | Decision:
     if isinstance(made, Decision) and made.code:
         return made
     if send_ban is None or send_ban == room.head.send_ban:
-        if isinstance(made, Decision):
-            return UNCHANGED
-        state.heads.changed(room)  # Watchers learn of a new name by the head.
-        return made
+        return UNCHANGED if isinstance(made, Decision) else made
     set_send_ban(state, SetSendBan(wanted.channel_type, wanted.channel_id, send_ban))
     if isinstance(made, Change):
         return made
