@@ -31,6 +31,8 @@ from zmqim.client.me import Me
 from zmqim.client.messages import Button, Message, Reaction, Sent, ThreadSummary, text_payload
 from zmqim.client.presence import Presence
 from zmqim.client.reports import AuditEntry, Report
+from zmqim.client.room import Room
+from zmqim.client.room_states import RoomState
 from zmqim.client.threads import FollowedThread
 from zmqim.errors import DeadlinePassed, NotRunning, RefusedByServer, UsageError, ZmqimError
 
@@ -71,7 +73,9 @@ __all__ = [
     "Receipts",
     "RefusedByServer",
     "Report",
+    "Room",
     "RoomMeasures",
+    "RoomState",
     "Sent",
     "StoredFile",
     "ThreadSummary",

@@ -26,6 +26,7 @@ from types import TracebackType
 from typing import Any, NamedTuple, Self
 from urllib.parse import urlsplit
 
+from zmqim.chat.channels import fault_of_name
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.features.streams.model import SILENCE_FIELD
 from zmqim.client import http
@@ -39,10 +40,12 @@ from zmqim.client.core import (
     Notify,
     Online,
     Resolve,
+    ShowInRoom,
     State,
     Stop,
     TokenRefused,
     Transmit,
+    WatchRefused,
 )
 from zmqim.client.events import Event, EventQueue
 from zmqim.client.exchanges import NOT_SENT, Exchanges
@@ -64,6 +67,8 @@ from zmqim.client.messages import (
 )
 from zmqim.client.open_streams import OpenStreams
 from zmqim.client.presence import Presence
+from zmqim.client.room import Room, RoomCalls
+from zmqim.client.room_states import ROOM_TYPE
 from zmqim.client.serving import ANSWER_SECONDS_MAX, ANSWERS_MAX, Answerer, Conversations
 from zmqim.client.single_answers import Send, answer_once, new_number
 from zmqim.client.stream_writer import (
@@ -198,6 +203,7 @@ class Client:
             renews_token=self._tokens is not None,
         )
         self._events = EventQueue()
+        self._watched: dict[str, Room] = {}
         self._room = asyncio.Semaphore(CLIENT_OUTBOX_MAX)
         self._answers: dict[int, asyncio.Future[Sent]] = {}
         self._messages: asyncio.Queue[Message | None] = asyncio.Queue()
@@ -623,6 +629,51 @@ class Client:
         """Return who is online in a watched channel, or None while the client does not know."""
         return self._core.watch.rows.get((channel_type, channel_id))
 
+    async def watch(self, channel_id: str, deadline_seconds: float = 10.0) -> Room:
+        """Enter a live room, and return it with its newest messages. The client enters again after
+        each reconnect. Meanwhile the room's messages come only through the `Room`.
+
+        Raise `RefusedByServer` if the room is not open for this user, and `DeadlinePassed` if the
+        entry takes too long.
+        """
+        check_types(str, channel_id=channel_id)
+        if fault := fault_of_name(ROOM_TYPE, channel_id):
+            raise UsageError(fault)
+        if self._error is not None:
+            raise self._error
+        if channel_id in self._watched:
+            raise UsageError(f"This client already watches {channel_id}.")
+        calls = RoomCalls(
+            lambda payload: self.send(channel_id, payload, ROOM_TYPE),
+            partial(self._react_in_room, channel_id),
+            partial(self._leave_room, channel_id),
+        )
+        room = Room(channel_id, self._core.watch_room(channel_id), calls)
+        self._watched[channel_id] = room
+        self._perform_effects()
+        try:
+            async with asyncio.timeout(deadline_seconds):
+                if not await room.entered():
+                    raise self._error or ClientClosed(f"the watch of {channel_id} has ended")
+        except TimeoutError:
+            room.leave()
+            why = "no answer" if self.is_online else self._fault or "the client is not connected"
+            what = f"no entry into {channel_id} within {deadline_seconds:g} s: {why}"
+            raise DeadlinePassed(what) from None
+        except asyncio.CancelledError:
+            room.leave()
+            raise
+        return room
+
+    def _react_in_room(self, channel_id: str, emoji: str, count: int) -> None:
+        self._core.react_in_room(channel_id, emoji, count)
+        self._perform_effects()
+
+    def _leave_room(self, channel_id: str) -> None:
+        del self._watched[channel_id]
+        self._core.leave_room(channel_id)
+        self._perform_effects()
+
     async def history(
         self,
         channel_id: str,
@@ -750,6 +801,14 @@ class Client:
                     self._messages.put_nowait(message.answered_by(self.send))
                 case Notify(event):
                     self._events.put(event)
+                case ShowInRoom(channel_id, news):
+                    room = self._watched[channel_id]
+                    room.put(news.answered_by(self.send) if isinstance(news, Message) else news)
+                    if room.is_over:
+                        del self._watched[channel_id]
+                case WatchRefused(channel_id, error):
+                    reason = "banned" if error.reason == Reason.IN_BLACKLIST else "closed"
+                    self._watched.pop(channel_id).refuse(error, reason)
                 case Online():
                     self._note_login()
                 case TokenRefused(error):
@@ -794,6 +853,8 @@ class Client:
         for client_seq in list(self._answers):
             self._resolve(client_seq, error)
         self._events.close()
+        while self._watched:
+            self._watched.popitem()[1].end(None if isinstance(error, ClientClosed) else error)
         self._messages.put_nowait(None)
         self._online.set()
 

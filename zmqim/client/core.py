@@ -21,11 +21,13 @@ from lru import LRU
 
 from zmqim.backoff import growing_pause
 from zmqim.chat.channels import SYSTEM_UID
-from zmqim.chat.codes import Reason
+from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.features.allowances.refusal import REFUSED_EVENT, Refusal, refusal_in
 from zmqim.client import events
 from zmqim.client.messages import Message, Sent, check_types, thread_of_push
 from zmqim.client.presence import Watch
+from zmqim.client.room_states import ENDED, WATCH_EVENTS, RoomState, RoomStates, reaction_packet
+from zmqim.client.tokens import is_guest
 from zmqim.errors import RefusedByServer, UsageError, ZmqimError
 from zmqim.limits import (
     CLIENT_CONNACK_MS_MAX,
@@ -50,6 +52,7 @@ from zmqim.wkproto.packets import (
     Send,
     Sendack,
     Setting,
+    Suback,
 )
 
 CLIENT_RETRY_MS_MIN = 250
@@ -105,6 +108,20 @@ class Notify(NamedTuple):
     event: events.Event
 
 
+class ShowInRoom(NamedTuple):
+    """Effect: queue this message or event for the reader of a room."""
+
+    channel_id: str
+    news: Message | events.Event
+
+
+class WatchRefused(NamedTuple):
+    """Effect: end the watch of this room."""
+
+    channel_id: str
+    error: RefusedByServer
+
+
 class Online(NamedTuple):
     """Effect: the server accepted the CONNECT."""
 
@@ -131,7 +148,10 @@ class Stop(NamedTuple):
     error: ZmqimError
 
 
-Effect = Transmit | Resolve | Deliver | Notify | Online | HangUp | TokenRefused | Stop
+Effect = (
+    Transmit | Resolve | Deliver | Notify | ShowInRoom | WatchRefused | Online | HangUp
+    | TokenRefused | Stop
+)  # fmt: skip
 
 
 @dataclass(slots=True)
@@ -180,6 +200,7 @@ class ClientCore:
         self.retry_at = 0
         """Earliest time at which the client connects again, while OFFLINE."""
         self.watch = Watch(uid)
+        self._rooms = RoomStates()
         self.wants_events = wants_events or wants_details
         self._enable = events.ENABLE_DETAILS if wants_details else events.ENABLE
         self._uid = uid
@@ -264,6 +285,8 @@ class ClientCore:
     def received(self, now: int, packet: FromServer) -> None:
         """Handle a packet from the server."""
         match packet:
+            case Recv() if self._is_of_a_room(packet):
+                self._room_message(packet)
             case Recv():
                 self._message(packet)
             case Sendack():
@@ -272,6 +295,10 @@ class ClientCore:
                 self._connack(now, packet)
             case Event() if packet.event_type == REFUSED_EVENT:
                 self._refusal = refusal_in(packet.data)
+            case Suback():
+                self._suback(now, packet)
+            case Event() if packet.event_type in WATCH_EVENTS:
+                self._room_event(events.event_of(packet))
             case Event() if self.wants_events and packet.event_type != events.BOUND:
                 event = events.event_of(packet)
                 self.watch.take(event)
@@ -297,6 +324,8 @@ class ClientCore:
                 self._packets.append(Ping())
                 self._pong_due = now + CLIENT_PONG_MS_MAX
                 self._ping_at = now + CLIENT_PING_MS
+            elif self._rooms.retry_at is not None and now >= self._rooms.retry_at:
+                self._packets += self._rooms.retries()
 
     def next_wake(self) -> int | None:
         """Return the time at which `wake` must be called next, or None if the client has no
@@ -304,7 +333,8 @@ class ClientCore:
         if self.state is State.CONNECTING:
             return self._connack_due
         if self.state is State.ONLINE:
-            return min(self._ping_at, self._pong_due or self._ping_at, self._sendack_due())
+            others = self._pong_due, self._sendack_due(), self._rooms.retry_at
+            return min([self._ping_at, *filter(None, others)])
         return None
 
     def watch_presence(self, people: Iterable[str], groups: Iterable[str]) -> None:
@@ -318,6 +348,7 @@ class ClientCore:
         if self.state is not State.STOPPED:
             self.state = State.STOPPED
             self._outbox.clear()
+            self._rooms.watched.clear()
             self._effects.append(Stop(error))
 
     def _connack(self, now: int, packet: Connack) -> None:
@@ -335,6 +366,7 @@ class ClientCore:
             self._packets.append(self._enable)
         if self.watch.channels:
             self._packets.append(self.watch.packet())
+        self._packets += self._rooms.after_login()
         for outgoing in self._outbox.values():
             outgoing.sent_at = now
             self._packets.append(outgoing.packet)
@@ -433,6 +465,48 @@ class ClientCore:
             return max(outgoing.sent_at, self._heard_at) + CLIENT_SENDACK_MS_MAX
         return self._ping_at + CLIENT_PING_MS  # Nothing is due before the next PING.
 
+    # ---- live rooms ------------------------------------------------------------------------------
+
+    def watch_room(self, channel_id: str) -> RoomState:
+        """Subscribe to a room on this connection and on each later one."""
+        state = self._rooms.watched[channel_id] = RoomState()
+        if self.state is State.ONLINE:
+            self._packets.append(self._rooms.request(channel_id))
+        return state
+
+    def leave_room(self, channel_id: str) -> None:
+        """End the watch of a room."""
+        if self._rooms.watched.pop(channel_id, None) and self.state is State.ONLINE:
+            self._packets.append(self._rooms.request(channel_id))
+
+    def react_in_room(self, channel_id: str, emoji: str, count: int) -> None:
+        """Send a reaction to the stream, if the client is online."""
+        if self.state is State.ONLINE:
+            self._packets.append(reaction_packet(channel_id, emoji, count))
+
+    def _suback(self, now: int, packet: Suback) -> None:
+        if self._rooms.is_refusal(now, packet, is_guest=is_guest(self._uid, self.token)):
+            error = refusal(f"the server refused the watch of {packet.channel_id}", packet.reason)
+            self._effects.append(WatchRefused(packet.channel_id, error))
+
+    def _is_of_a_room(self, packet: Recv) -> bool:
+        is_command = packet.flags & MessageFlag.SYNC_ONCE
+        return self._rooms.owns(packet.channel_id, packet.channel_type) and not is_command
+
+    def _room_message(self, packet: Recv) -> None:
+        state, message = self._rooms.current(packet.channel_id), _message_of(packet)
+        if state is None or state.is_host:  # A host may have got it as a member.
+            self._acknowledge(packet.message_id, packet.message_seq, packet.flags)
+        if state is not None and state.add(message):
+            self._effects.append(ShowInRoom(packet.channel_id, message))
+
+    def _room_event(self, event: events.Event) -> None:
+        if state := self._rooms.current(event.channel_id):
+            state.take(event)
+            if event.name == ENDED:
+                del self._rooms.watched[event.channel_id]
+            self._effects.append(ShowInRoom(event.channel_id, event))
+
     # ---- receiving -------------------------------------------------------------------------------
 
     def take(self, message: Message) -> None:
@@ -452,23 +526,26 @@ class ClientCore:
             return
         self._waiting += 1
         self._recent[packet.message_id] = False
-        message = Message(
-            packet.message_id,
-            packet.message_seq,
-            packet.from_uid or SYSTEM_UID,
-            packet.channel_id or SYSTEM_UID,
-            packet.channel_type,
-            packet.payload,
-            packet.timestamp,
-            packet.client_msg_no,
-            packet.flags,
-            packet.setting,
-            packet.topic,
-            packet.expire,
-            is_streaming=bool(packet.setting & Setting.STREAM and packet.message_seq),
-            thread_seq=thread_of_push(packet.payload, packet.setting),
-        )
-        self._effects.append(Deliver(message))
+        self._effects.append(Deliver(_message_of(packet)))
 
     def _acknowledge(self, message_id: int, message_seq: int, flags: int) -> None:
         self._packets.append(Recvack(message_id, message_seq, flags))
+
+
+def _message_of(packet: Recv) -> Message:
+    return Message(
+        packet.message_id,
+        packet.message_seq,
+        packet.from_uid or SYSTEM_UID,
+        packet.channel_id or SYSTEM_UID,
+        packet.channel_type,
+        packet.payload,
+        packet.timestamp,
+        packet.client_msg_no,
+        packet.flags,
+        packet.setting,
+        packet.topic,
+        packet.expire,
+        is_streaming=bool(packet.setting & Setting.STREAM and packet.message_seq),
+        thread_seq=thread_of_push(packet.payload, packet.setting),
+    )

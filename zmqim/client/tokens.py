@@ -105,6 +105,14 @@ def checked_token(token: object) -> str | TokenSource:
     return TokenSource(token)
 
 
+def is_guest(uid: str, token: str) -> bool:
+    """Return True if this login can only watch live rooms."""
+    try:
+        return not uid or jwt.decode(token, options={"verify_signature": False})["guest"] is True
+    except (jwt.PyJWTError, LookupError):
+        return False
+
+
 def _expiry_of(token: str) -> float:
     """Return the `exp` of a JWT. Any other token never expires."""
     try:
