@@ -27,7 +27,7 @@ up bench chaos soak: private export PYTHONPATH := $(CURDIR)/.compiled$(if $(PYTH
 NEEDED := .compiled/.installed
 endif
 
-.PHONY: help docs setup compiled wheel test-compiled test-plain test-pure test-released test-deploy generated test-generated up format lint lint-client test test-all sim processes check coverage bench apps compare side-by-side scale growth soak chaos pins clean
+.PHONY: help docs setup compiled wheel test-compiled test-plain test-pure test-released test-deploy generated test-generated up format lint lint-client test test-all sim processes check coverage bench apps rooms compare side-by-side scale growth soak chaos pins clean
 
 help:
 	@sed -n 's/^\([a-z-]*\):.*## /\1\t/p' Makefile | expand -t 15
@@ -162,6 +162,9 @@ bench: $(SERVER) $(NEEDED)  ## Measure a fresh cluster. BENCH=idle picks one loa
 
 apps: .compiled/.installed  ## Find the users of apps that a cluster holds: APPS=--help.
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.apps $(APPS)
+
+rooms: .compiled/.installed  ## Measure a live room beside its peers: ROOMS=--help.
+	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.rooms $(ROOMS)
 
 compare: .compiled/.installed  ## Measure a day: COMPARE="--wukongim PATH --before FOLDER".
 	@PYTHONPATH=$(CURDIR)/.compiled:$(CURDIR) $(BIN)/python -P -m tools.bench.compare $(COMPARE)

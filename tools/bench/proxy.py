@@ -19,10 +19,7 @@ from __future__ import annotations
 import asyncio
 import base64
 import json
-import re
 import ssl
-from pathlib import Path
-from tempfile import TemporaryDirectory
 from time import time
 from typing import Any
 
@@ -30,17 +27,13 @@ import jwt
 from websockets.asyncio.client import ClientConnection, connect
 
 from tools.bench.parts.builds import THIS_BUILD, output_of
+from tools.bench.parts.caddy import DOMAIN, running_behind_caddy
 from tools.bench.parts.command_line import Arguments, run_tool, whole
-from tools.bench.parts.servers import log_of, memory_mb, running_zmqim, started, wait_until
+from tools.bench.parts.servers import memory_mb
 from zmqim.errors import ZmqimError
 from zmqim.limits import KB
-from zmqim.render.caddy import CADDYFILE, FOLDER, SITE_FILES, caddyfile
-from zmqim.sizing.machine import Machine
-from zmqim.sizing.topology_text import NewCluster, topology_text
 from zmqim.system.process_limits import raise_soft_limits
-from zmqim.topology import Topology
 
-DOMAIN = "chat.localhost"
 PAYLOAD_BYTES = (100, 30_000)
 AT_ONCE = 20
 
@@ -48,26 +41,9 @@ AT_ONCE = 20
 def main(arguments: Arguments) -> None:
     count = whole(arguments, "--sockets", least=2) // 2 * 2
     raise_soft_limits()
-    text = topology_text(NewCluster(Machine(2, 4 << 30), [], DOMAIN), "bench")
-    text = re.sub(r"(?ms)^\[(public|backup|search)\].*?\n\n", "", text)
-    with running_zmqim(text) as cluster, TemporaryDirectory(prefix="zmqim-bench-") as name:
-        folder = Path(name)
+    with running_behind_caddy() as (cluster, caddy_pid, tls):
         secret = output_of(THIS_BUILD, "keys", "jwt", "--data", str(cluster.data)).strip()
-        write_caddy_files(folder, cluster.topology())
-        homes = {"XDG_DATA_HOME": name, "XDG_CONFIG_HOME": name}
-        with started(["caddy", "run", "--config", CADDYFILE], folder, "caddy", homes) as caddy:
-            done = "certificate obtained successfully"
-            wait_until(lambda: done in log_of(folder, "caddy"), folder, {"caddy": caddy})
-            tls = ssl.create_default_context(cafile=folder / "caddy/pki/authorities/local/root.crt")
-            asyncio.run(measure(caddy.pid, count, tls, secret))
-
-
-def write_caddy_files(folder: Path, topology: Topology) -> None:
-    files = SITE_FILES | {CADDYFILE: caddyfile(topology, can_reload=False)}
-    files[f"{FOLDER}/options.caddy"] += "local_certs\nskip_install_trust\n"
-    (folder / FOLDER).mkdir()
-    for name, text in files.items():
-        (folder / name).write_text(text)
+        asyncio.run(measure(caddy_pid, count, tls, secret))
 
 
 async def measure(pid: int, count: int, tls: ssl.SSLContext, secret: str) -> None:

@@ -3,6 +3,7 @@
 Usage:
   zmqim bench day [--users N] [--kinds LIST] [--lasting S] [options]
   zmqim bench apps [--users N] [--hold S] [options]
+  zmqim bench room [--viewers N] [--wkproto] [--address URL] [options]
   zmqim bench [person|group|crowd|idle] [options]
 
 Shapes:
@@ -11,6 +12,9 @@ Shapes:
   apps    A day of users without a backend, each with 100 conversations. Their apps make the calls
           of the JavaScript client, and each user acts every 30 s. The command prints what a user
           costs. It can also find the number of users that the cluster holds.
+  room    A live room. Its host sends --rate messages a second, by default 20, and guests watch. The
+          command checks that each viewer gets each message once and in order. It prints the delay
+          in a sample of 200 viewers, and the processor time and memory of the servers.
   person  Connections form pairs, and each writes to its partner (default). This is the peak.
   group   Groups whose members are all online. Some members write.
   crowd   One group of --group-size members, of whom --connections are online. One of them writes.
@@ -38,6 +42,11 @@ Options:
   --kinds LIST      Kinds of a day to measure one by one, with commas, or `all` [default: mix].
                     Each day begins with `login` and `first`, which take as long as they need.
   --lasting S       Keep a day at full load for S seconds, and then measure its mix again.
+  --viewers N       Viewers of a room [default: 1000].
+  --wkproto         Let the viewers speak WKProto instead of JSON over WebSocket.
+  --address URL     Let the viewers connect to this ws://, wss:// or wkproto:// address, such as a
+                    proxy's, instead of the gateways of this host. A proxy's costs do not count.
+                    The variable SSL_CERT_FILE names a private CA.
   --connections N   Client connections [default: 100].
   --in-flight N     Unanswered messages per sending connection [default: 4].
   --payload BYTES   Plain payload of a message [default: 100].
@@ -61,6 +70,8 @@ process as `ended`. The report then has no figures for this process, and no reco
 A day ends with an error in this case. A day takes only the options that name it, --data and --json.
 Apps take --users, --hold, --seconds, --data and --json. Plan with the result of
 `zmqim bench apps --hold 120 --users 500`. Its exit code is also 1 if the cluster held no level.
+A room takes its three options, --rate, --payload, --seconds, --warmup, --data and --json. Its exit
+code is also 1 if a viewer misses a message and is not told so.
 
 The users and messages of a run stay in the cluster. So use a cluster without real users.
 """
@@ -75,6 +86,7 @@ from pathlib import Path
 from typing import Any
 
 import msgspec
+import uvloop
 from docopt import docopt
 
 from zmqim.bench.apps.levels import Search
@@ -85,6 +97,10 @@ from zmqim.bench.day.run import measure_day
 from zmqim.bench.peak.plan import Plan, Shape
 from zmqim.bench.peak.report import FAULTS, show
 from zmqim.bench.peak.run import measure
+from zmqim.bench.room import run as rooms
+from zmqim.bench.room.dialects import JsonRpc, WkProto
+from zmqim.bench.room.link import Address, address_of
+from zmqim.bench.room.tally import PAYLOAD_BYTES_MIN
 from zmqim.bench.target import Target
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.output.tables import console_of, stdout_console
@@ -92,10 +108,11 @@ from zmqim.errors import EXIT_FAILED, EXIT_OK, NotRunning, UsageError
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.topology import Gateway, Topology
 
-_NOT_FOR_A_DAY = (
-    "--connections", "--in-flight", "--payload", "--warmup", "--groups", "--group-size",
-    "--senders", "--workers",
+ROOM_RATE = 20
+_NOT_FOR_A_ROOM = (
+    "--connections", "--in-flight", "--groups", "--group-size", "--senders", "--workers",
 )  # fmt: skip
+_NOT_FOR_A_DAY = (*_NOT_FOR_A_ROOM, "--payload", "--warmup")
 
 
 def run(arguments: dict[str, Any]) -> int:
@@ -104,16 +121,16 @@ def run(arguments: dict[str, Any]) -> int:
         return _run_day(arguments)
     if arguments["apps"]:
         return _run_apps(arguments)
+    if arguments["room"]:
+        return _run_room(arguments)
     plan = plan_of(arguments)
     workers = _whole(arguments, "--workers", 1, 16)
     cluster = running_cluster(Path(arguments["--data"]))
     target = target_of(cluster)
     if plan.shape != Shape.IDLE:
         check_unlimited(cluster.topology(), arguments)
-    processes = cluster.topology().processes(cluster.host)
-    gateways = [one.name for one in processes if isinstance(one, Gateway)]
     syncs = partial(journal_syncs, cluster)
-    report = asyncio.run(measure(plan, target, workers, syncs, _tell, gateways))
+    report = asyncio.run(measure(plan, target, workers, syncs, _tell, gateways_of(cluster)))
     report = {"compiled": is_compiled(cluster), **report}
     if arguments["--json"]:
         print_json(report)
@@ -163,6 +180,49 @@ def _run_apps(arguments: dict[str, Any]) -> int:
         for line in str(report).splitlines():  # The console escapes a line break in a text.
             stdout_console().print(line, markup=False)
     return EXIT_FAILED if report.has_failed else EXIT_OK
+
+
+def _run_room(arguments: dict[str, Any]) -> int:
+    _refuse_options(arguments, "room", _NOT_FOR_A_ROOM)
+    plan = rooms.Plan(
+        _whole(arguments, "--viewers", 1, 100_000),
+        _whole(arguments, "--rate", 1, 10_000) if arguments["--rate"] else ROOM_RATE,
+        _whole(arguments, "--payload", PAYLOAD_BYTES_MIN, 32_767),
+        _whole(arguments, "--seconds", 1, 86_400),
+        _whole(arguments, "--warmup", 0, 3_600),
+    )
+    is_wkproto, url = arguments["--wkproto"], arguments["--address"]
+    given = [] if url is None else [address_of(url)]
+    if given and not (is_wkproto or given[0].path):
+        raise UsageError(f"{url} has no WebSocket for JSON. Add --wkproto.")
+    cluster = running_cluster(Path(arguments["--data"]))
+    check_unlimited(cluster.topology(), arguments)
+    target = target_of(cluster)
+    addresses = given or viewer_addresses(cluster, is_wkproto=is_wkproto)
+    prepare = partial(rooms.open_room, target, addresses, WkProto if is_wkproto else JsonRpc)
+    report = uvloop.run(rooms.measure_room(plan, target, gateways_of(cluster), prepare, _tell))
+    if arguments["--json"]:
+        head = {"shape": "room", "protocol": "wkproto" if is_wkproto else "json"}
+        print_json({"compiled": is_compiled(cluster), **head, **msgspec.to_builtins(report)})
+    else:
+        for line in report.lines():
+            stdout_console().print(line, markup=False)
+    return EXIT_FAILED if report.has_failed else EXIT_OK
+
+
+def viewer_addresses(cluster: Running, *, is_wkproto: bool) -> list[Address]:
+    """Return a listener of each gateway of this host. Raise NotRunning if there is none."""
+    if is_wkproto:
+        return [Address(*one) for one in target_of(cluster).tcp]
+    if addresses := [address_of(one["ws"]) for one in cluster.gateways if one["ws"]]:
+        return addresses
+    raise NotRunning("No gateway of this host has a ws:// listener. Add one, or use --wkproto.")
+
+
+def gateways_of(cluster: Running) -> list[str]:
+    """Return the names of the processes of this host that hold clients."""
+    processes = cluster.topology().processes(cluster.host)
+    return [one.name for one in processes if isinstance(one, Gateway)]
 
 
 def _refuse_options(arguments: dict[str, Any], shape: str, options: tuple[str, ...]) -> None:

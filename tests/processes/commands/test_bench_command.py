@@ -11,7 +11,7 @@ import sys
 from typing import Any
 
 import pytest
-from helpers.real.running_cluster import ClusterMaker, topology_text
+from helpers.real.running_cluster import ClusterMaker, topology_text, zmqim
 
 from zmqim.node.folders import DataFolder
 
@@ -105,3 +105,19 @@ def test_the_report_names_a_process_that_was_down_from_the_start(new_cluster: Cl
     finally:
         os.kill(supervisor, signal.SIGCONT)
     assert report["ended"] == ["router-2"]
+
+
+@pytest.mark.parametrize("protocol", [(), ("--wkproto",)])
+def test_each_viewer_of_a_room_gets_each_message(cluster: Any, protocol: tuple[str, ...]) -> None:
+    report = bench(cluster, "room", "--viewers=230", "--seconds=1", "--warmup=0", *protocol)
+    assert (report["delivered"], report["skipped"], report["missing"]) == (230 * 20, 0, 0)
+    assert (report["faults"], report["sample"]) == ({}, 200)
+    assert 0 < report["p50_ms"] <= report["p99_ms"]
+    assert report["processes"]["gateway-1"]["cores"] > 0
+
+
+def test_a_room_says_why_its_viewers_cannot_enter(cluster: Any) -> None:
+    address = cluster.http.replace("http", "ws")
+    done = zmqim("bench", "room", "--address", address, "--data", str(cluster.data))
+    assert done.returncode == 1
+    assert "The room could not be filled: no WebSocket: HTTP/1.1" in done.stderr
