@@ -47,7 +47,7 @@ def test_the_client_of_tus_resumes_and_cancels_from_another_origin(rig, chromium
         page = chromium.open(origin)
         page.run("import('/tus.js').then(() => true)")
         site.shutdown()
-    api = rig.listen(me="yes", cors_origins=origin).base_url
+    api = rig.upgraded().listen(me="yes", cors_origins=origin).base_url
     began_at, size, status = page.run(f"""(async () => {{
       const headers = {rig.login_of("ann")};
       const send = (options) => new Promise((resolve, onError) => {{

@@ -47,6 +47,11 @@ def format_of(head: bytes) -> str:
     return str(found.lastgroup) if found else ""
 
 
+def is_tiff(head: bytes) -> bool:
+    """Return True for the first bytes of a TIFF file, or of a raw photo with its layout."""
+    return head.startswith((b"II*\0", b"MM\0*", b"IIRO\x08\0", b"IIRS\x08\0", b"IIU\0"))
+
+
 def is_movie(head: bytes) -> bool:
     """Return True for the first bytes of an MP4, QuickTime or 3GP file, also of pure sound."""
     return bool(_MOVIE.match(head)) and not format_of(head)

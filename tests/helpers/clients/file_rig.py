@@ -13,10 +13,12 @@ from helpers.cores.http_rig import KEY
 from msgspec.json import decode
 from PIL import Image
 
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.files.location.remover import LocationRemover
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails
 from zmqim.http_api.listener import HttpListener
+from zmqim.releases import CURRENT
 
 TEAM = {"channel_id": "team", "channel_type": 2}
 BACKEND = ""
@@ -47,6 +49,11 @@ class FileRig(MeRig):
         self.tokens |= {uid: self.log_in(uid) for uid in ("ann", "bob", "eve")}
         self.done("/channel", **TEAM, subscribers=["ann", "bob"])
         self.done("/group/set_role", **TEAM, uids=["ann"], role="owner")
+        return self
+
+    def upgraded(self):
+        """Give the partition today's log version, which resumable uploads need."""
+        self.run(self.port.partition.apply, RaiseVersion(CURRENT.log_version))
         return self
 
     def listen(self, tls=False, **settings):

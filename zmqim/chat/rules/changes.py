@@ -151,6 +151,10 @@ def _edit(state: Tables, edit: EditMessage) -> Change | Changed:
         events = move_mentions(state, channel, message, old, edit.payload)
     if edit.frees_files and state.version.number >= V0_7.log_version:
         _free_files(state, chan16, message, edit.payload)
+    if edit.removed_files and state.version.number >= V0_8.log_version:
+        for file in state.files.listed(BY_MESSAGE, (chan16, sequence)):
+            if file.file_id in edit.removed_files:
+                state.file_endings.end_unless_held(file, state.applied.hlc)
     audience = state.heads.find(*members_channel(edit.channel_type, edit.channel_id))
     # Only a member who was removed since the last edit still needs its payload.
     if audience.head.member_version < row.edit_index:

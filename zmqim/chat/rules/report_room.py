@@ -37,6 +37,7 @@ def make_room(state: Tables, report: Report) -> str:
     for name in _full_lists(state, report):
         oldest = oldest_resolved(state, name)
         if oldest:
+            # The deleted report no longer counts towards the daily limit of its reporter.
             delete_report(state, oldest)
             break
         if not _has_own_place(state, report, name):

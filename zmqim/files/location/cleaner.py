@@ -12,17 +12,18 @@ from zmqim.files.location.formats.heif import clean_heif
 from zmqim.files.location.formats.jpeg import clean_jpeg
 from zmqim.files.location.formats.movie import clean_movie
 from zmqim.files.location.formats.png import clean_png
+from zmqim.files.location.formats.tiff import clean_tiff
 from zmqim.files.location.formats.webp import clean_webp
 from zmqim.files.location.work import Budget, Uncleanable
-from zmqim.files.picture import Cleaned, format_of, is_movie
+from zmqim.files.picture import Cleaned, format_of, is_movie, is_tiff
 from zmqim.files.serving import serve
 from zmqim.limits import KB, MB
 
 CLEANED_BYTES_MAX: Final = 200 * MB
 """Maximum size of a picture under `remove_location`. When reached: status 400."""
 CLEANED_VIDEO_BYTES_MAX: Final = 2_048 * MB
-"""Maximum size of a video under `remove_location`. When reached: the video stays as it is, or gets
-status 400 with `strict_videos`."""
+"""Maximum size of a video or a TIFF file under `remove_location`. When reached: status 400, but
+without `strict_videos` a video stays as it is."""
 
 _BLOCK_BYTES: Final = 64 * KB
 _CLEANERS: Final = {
@@ -46,21 +47,25 @@ def without_location(content: bytearray) -> memoryview:
 def _clean(file: BinaryIO) -> Cleaned:
     fd = file.fileno()
     size = os.fstat(fd).st_size
-    is_video = is_movie(os.pread(fd, 12, 0))
-    bytes_max = CLEANED_VIDEO_BYTES_MAX if is_video else CLEANED_BYTES_MAX
+    head = os.pread(fd, 12, 0)
+    keeps_size = is_movie(head) or is_tiff(head)
+    bytes_max = CLEANED_VIDEO_BYTES_MAX if keeps_size else CLEANED_BYTES_MAX
     if size > bytes_max:
         return Cleaned(0, b"", f"it is larger than {bytes_max} bytes")
     try:
-        return _clean_video(fd, size) if is_video else _clean_picture(file)
+        return _clean_on_disk(fd, head, size) if keeps_size else _clean_picture(file)
     except Uncleanable as error:
         return Cleaned(0, b"", str(error))
 
 
-def _clean_video(fd: int, size: int) -> Cleaned:
-    with open(fd, "r+b", closefd=False) as video:
-        clean_movie(video, Budget())
-        video.seek(0)
-        return Cleaned(size, hashlib.file_digest(video, "sha256").digest())
+def _clean_on_disk(fd: int, head: bytes, size: int) -> Cleaned:
+    with open(fd, "r+b", closefd=False) as file:
+        if is_tiff(head):
+            clean_tiff(fd, Budget())
+        else:
+            clean_movie(file, Budget())
+        file.seek(0)
+        return Cleaned(size, hashlib.file_digest(file, "sha256").digest())
 
 
 def _clean_picture(file: BinaryIO) -> Cleaned:

@@ -5,7 +5,7 @@ from __future__ import annotations
 import msgspec
 
 from zmqim.files.child import Child
-from zmqim.files.picture import Cleaned, format_of, is_movie
+from zmqim.files.picture import Cleaned, format_of, is_movie, is_tiff
 from zmqim.files.spool import Spool
 
 
@@ -18,7 +18,8 @@ class LocationRemover(Child[Cleaned]):
     async def clean(self, spool: Spool, uid: str) -> Cleaned | None:
         """Clean a finished spool. After None or a `fault`, the spool may still have a location."""
         # A BMP has no field for a location.
-        if format_of(spool.head) in ("", "bmp") and not is_movie(spool.head):
+        head = spool.head
+        if format_of(head) in ("", "bmp") and not is_movie(head) and not is_tiff(head):
             return Cleaned(spool.size, spool.sha256)
         cleaned = await self.answer_for(spool.file, uid)
         if cleaned is not None and not cleaned.fault:

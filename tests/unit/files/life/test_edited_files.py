@@ -6,6 +6,7 @@ import pytest
 from helpers.clients.file_rig import TEAM, FileRig
 from helpers.clients.me_rig import ALL_FEATURES
 from helpers.cores.file_partition import GROUP, FilePartition, rows_of_files
+from helpers.real.file_stores import FilePlace
 
 from zmqim.chat.features.changes.model import EditMessage
 from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, HoldFiles, SweepFiles
@@ -13,7 +14,7 @@ from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.reading.states import states_from
 from zmqim.ids import ms_of
-from zmqim.releases import V0_6, V0_7
+from zmqim.releases import V0_6, V0_7, V0_8
 
 
 class Album(FilePartition):
@@ -120,3 +121,19 @@ def test_only_the_defaults_free_a_file_and_a_forward_and_the_evidence_stay(file_
         assert removals == ([files[0]["file_id"]] if defaults else [])
         (evidence,) = rig.done("/report/context", **report)["files"]
         assert content(copy) == rig.client.get(evidence["url"]).content == b"bytes"
+
+
+def test_an_edit_of_an_encrypted_payload_ends_only_the_named_files_of_its_message(tmp_path):
+    with FileRig(FilePlace(tmp_path), 'defaults = "0.7"\n' + ALL_FEATURES) as rig:
+        rig.port.partition.apply(RaiseVersion(V0_8.log_version))
+        files = [rig.stored(b"bytes", client_msg_no=number) for number in "112"]
+        edit = {
+            "message_id": rig.sent("ann", "team", "cipher", "1")["message_idstr"],
+            "expected_version": "0",
+            "request_id": "e",
+            "payload": base64.b64encode(b"other cipher").decode(),
+            "removed_file_ids": [one["file_id"] for one in files[1:]],
+        }
+        assert rig.call(rig.tokens["ann"], "/message/update", **TEAM, **edit).status_code == 200
+        answers = [rig.client.get(one["url"], headers=rig.login_of("ann")) for one in files]
+        assert [one.status_code for one in answers] == [200, 404, 200]

@@ -9,6 +9,7 @@ from zmqim.backup.rows_file import read_rows
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.features.deletions.model import DeleteMessages, Expire
 from zmqim.chat.features.files import model as files
+from zmqim.chat.features.files.endings import LATE_WRITE_MS
 from zmqim.chat.features.files.ids import make_file_id, partition_of_file
 from zmqim.chat.features.files.saved import stored_files
 from zmqim.chat.features.messages.model import SendMessage
@@ -55,3 +56,22 @@ def test_live_files_keep_their_ids_and_ended_files_stay_ended(tmp_path, count):
             home.apply(DeleteMessages(GROUP, name, [1]))
         assert not home.query(files.FileQuery(file_id)).rows
         assert file_id in [one.file_id for one in home.apply(files.SweepFiles([])).removals]
+
+
+def test_an_unfinished_upload_is_no_file_of_a_backup_and_its_parts_end_after_a_restore(tmp_path):
+    old, key = OldCluster(), route_key_of_channel(GROUP, "sent")
+    file_id, part_id = IDS["sent"], make_file_id(bytes(16), GROUP, "sent")
+    old.do(key, files.ReserveFile(GROUP, "sent", "ann", "1", file_id, 9, WAIT_MS, backend=True))
+    old.do(key, files.OpenUpload(file_id, "name", "", ""))
+    old.do(key, files.ReservePart(file_id, part_id, 0))
+    old.do(key, files.AddPart(file_id, part_id, 4, 0))
+    saved = old.save(tmp_path, *ALL)
+    write_backup(tmp_path, saved)
+    rows = [row for one in saved for page in read_rows(tmp_path, one.rows) for row in page]
+    assert not list(stored_files(rows))
+
+    home = Partition.copy_of(restored(tmp_path, partitions=1).states[0])
+    assert home.query(files.ResumableQuery(file_id)).rows is None
+    home.hlc = old.clock
+    removals = home.apply(files.SweepFiles([]), ms=WAIT_MS + LATE_WRITE_MS + 1_000).removals
+    assert {one.file_id for one in removals} == {file_id, part_id}

@@ -14,7 +14,7 @@ from helpers.machine.certificates import Authority
 from helpers.real.running_cluster import wait_for
 
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.files.downloads import places
+from zmqim.http_api.files.downloads import places, server
 from zmqim.http_api.wire import connection
 from zmqim.limits import MB
 
@@ -76,6 +76,16 @@ def test_a_recall_also_ends_the_copy_in_a_cache(rig):
     assert rig.client.get(stored["url"], headers=again).status_code == 304
     recall()
     assert outcome(rig.client.get(stored["url"], headers=again)) == (404, "file_not_found")
+
+
+def test_a_recall_cuts_a_running_download(rig, monkeypatch):
+    monkeypatch.setattr(server, "LOOK_SECONDS", 0)
+    stored, recall = rig.sent_file(LARGE)
+    assert rig.client.get(stored["url"]).content == LARGE
+    with rig.client.stream("GET", stored["url"]) as download:
+        recall()
+        with pytest.raises(httpx.RemoteProtocolError):
+            download.read()
 
 
 @pytest.mark.parametrize(

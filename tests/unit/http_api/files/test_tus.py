@@ -13,9 +13,12 @@ from helpers.clients.me_rig import outcome
 from helpers.real.file_stores import FilePlace
 from helpers.real.running_cluster import wait_for
 
-from zmqim.chat.features.files.model import CleanUpQuery, ResumableQuery, SweepFiles
+from zmqim.chat.features.files.model import AbandonFile, CleanUpQuery, ResumableQuery, SweepFiles
+from zmqim.client import BlockingBackend
+from zmqim.client.files import calls
 from zmqim.files.errors import StoreDown
 from zmqim.http_api.files.uploads import resumable
+from zmqim.releases import PREVIOUS
 
 CONTENT = Random(2).randbytes(700_000)
 TUS = {"tus-resumable": "1.0.0"}
@@ -31,7 +34,7 @@ def _small_parts(monkeypatch):
 @pytest.fixture(scope="module")
 def rig(file_place):
     with FileRig(file_place) as found:
-        yield found
+        yield found.upgraded()
 
 
 @pytest.fixture(scope="module")
@@ -40,7 +43,7 @@ def tight(tmp_path_factory):
     with FileRig(
         place, file_bytes_max=100_000, user_bytes_max=150_000, remove_location=True
     ) as found:
-        yield found
+        yield found.upgraded()
 
 
 class Upload:
@@ -194,6 +197,16 @@ def test_an_empty_file_is_whole_at_once_and_stays_with_its_message(rig):
     rig.sent("ann", "team", url, upload.number)
     assert upload.ask("POST", {"x-http-method-override": "DELETE"}).status_code == 204
     assert rig.client.get(url).status_code == 200
+
+
+def test_during_an_upgrade_the_sdk_sends_one_request(tight, monkeypatch):
+    monkeypatch.setattr(tight.port.partition.state.version, "number", PREVIOUS.log_version)
+    monkeypatch.setattr(calls, "RESUMABLE_BYTES_MIN", 1)
+    assert outcome(Upload(tight, 4).created) == (404, "resuming_off")
+    backend = BlockingBackend(str(tight.client.base_url), tight.tokens[BACKEND])
+    stored = backend.upload("cy", "dan", b"whole", client_msg_no="1")
+    assert backend.read_file(stored.url) == b"whole"
+    tight.run(tight.port.partition.apply, AbandonFile(stored.file_id))
 
 
 def test_bad_requests_change_nothing(tight):

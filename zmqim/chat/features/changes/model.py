@@ -146,6 +146,9 @@ EPOCH: Final = RowKind(
 )
 """The content epoch, which a restore writes into all partitions. Without this row it is 0."""
 
+_REMOVED_CHARACTERS: Final = 4_096
+"""Room for the ids of all files of a message."""
+
 
 class CounterRow(Value, frozen=True):
     """Row `cc`: the number and the stamp of a channel's newest change."""
@@ -225,6 +228,8 @@ class EditMessage(MessageChange, tag=90, frozen=True):
     """From log version 7 on: end the message's files that only earlier payloads name."""
     moves_mentions: bool = False
     """From log version 8 on: the marks of mentions follow the new payload."""
+    removed_files: tuple[str, ...] = ()
+    """From log version 8 on: end these files of the message, whatever the payloads say."""
 
 
 class RecallMessage(MessageChange, tag=91, frozen=True):
@@ -382,6 +387,8 @@ def _check_edit(edit: EditMessage) -> None:
     check_name(edit.edit_id, EDIT_ID_BYTES_MAX, "request_id")
     if not 0 < len(edit.payload) <= PAYLOAD_BYTES_MAX:
         raise WireError(f"payload has 1 to {PAYLOAD_BYTES_MAX} bytes")
+    if sum(map(len, edit.removed_files)) + len(edit.removed_files) > _REMOVED_CHARACTERS:
+        raise WireError("the edit removes more files than a message can have")
 
 
 def _check_react(react: React) -> None:

@@ -18,7 +18,7 @@ JpegCleaner = Callable[[memoryview, Budget], None]
 _HEADER: Final = b"Exif\0\0"
 _BYTE_ORDERS: Final = {b"II": "<", b"MM": ">"}
 _ENTRY_BYTES: Final = 12
-_BYTES_OF_TYPE: Final = dict(enumerate((1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8, 4), 1)) | {129: 1}
+BYTES_OF_TYPE: Final = dict(enumerate((1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8, 4), 1)) | {129: 1}
 _DIRECTORIES: Final = (0x8769, 0xA005)
 """The pointers to the camera's settings, and to the interoperability data."""
 _REMOVED: Final = (0x8825, 0x02BC, 0x83BB, 0x8649, 0x014A, 0xC634, 0xCD41)
@@ -82,11 +82,11 @@ class _Copier:
     def _copy_value(self, entry: int) -> bool:
         """Return True if the entry stays."""
         tag, kind, count, offset = self._read("HHII", entry)
-        if tag in _REMOVED or kind not in _BYTES_OF_TYPE:
+        if tag in _REMOVED or kind not in BYTES_OF_TYPE:
             return False
         if tag in _DIRECTORIES:
             return self._copy_directory(offset)
-        size = count * _BYTES_OF_TYPE[kind]
+        size = count * BYTES_OF_TYPE[kind]
         if size <= 4:
             return True
         if offset + size > len(self._source):
@@ -96,7 +96,7 @@ class _Copier:
         if tag == _MAKER_NOTE:
             if not value.startswith(_APPLE):
                 return False
-        elif _BYTES_OF_TYPE[kind] == 1 and tag not in _NAMES and names_a_place(value):
+        elif BYTES_OF_TYPE[kind] == 1 and tag not in _NAMES and names_a_place(value):
             return False
         self._keep(offset, size)
         return True

@@ -4,14 +4,16 @@ from __future__ import annotations
 
 import asyncio
 from collections.abc import AsyncGenerator, AsyncIterator
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, suppress
+from time import monotonic
 from typing import Final, NamedTuple, cast
 from urllib.parse import parse_qsl
 
 from zmqim.chat.features.files.ids import is_file_id
 from zmqim.chat.features.files.model import FileRow
+from zmqim.errors import DeadlinePassed
 from zmqim.files.errors import StoreDown, StoreError
-from zmqim.files.objects import Reading, thumbnail_key
+from zmqim.files.objects import Reading, file_id_of, thumbnail_key
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.admission.rates import network_of
 from zmqim.http_api.calls.problems import Problem, stopped_reading
@@ -31,6 +33,8 @@ from zmqim.system.process_limits import file_shares
 
 SHORT_BYTES_MAX: Final = 128 * KB
 """Maximum size of a download that the gateway reads at once. When reached: it streams the file."""
+LOOK_SECONDS: Final = 5
+"""Interval at which a running download reads the row of its file again."""
 
 
 class _Object(NamedTuple):
@@ -40,6 +44,7 @@ class _Object(NamedTuple):
     size: int
     name: str
     media_type: str
+    is_for_moderator: bool = False
 
 
 class WithDownloads:
@@ -85,6 +90,7 @@ class WithDownloads:
             if refused is not None:
                 return refused
         found = _object_of(row, is_thumbnail=request.path.endswith(THUMBNAIL))
+        found = found._replace(is_for_moderator=is_moderator)
         return await self._answer(request, found, is_saved=query.get("download", "0") != "0")
 
     async def _answer(self, request: Request, found: _Object, *, is_saved: bool) -> Response:
@@ -113,7 +119,8 @@ class WithDownloads:
                 if reading.size != found.size:
                     raise StoreDown(f"The object {found.key} has another size than its row says.")
                 if len(offsets) > SHORT_BYTES_MAX:
-                    response = head._replace(stream=self._stream(request, reading, offsets, stack))
+                    stream = self._stream(request, found, reading, offsets, stack)
+                    response = head._replace(stream=stream)
                 else:
                     response = head._replace(body=b"".join([one async for one in reading.chunks]))
                     self._port.count("file_download_bytes", len(offsets))
@@ -121,7 +128,12 @@ class WithDownloads:
         return response
 
     def _stream(
-        self, request: Request, reading: Reading, offsets: range, stack: AsyncExitStack
+        self,
+        request: Request,
+        found: _Object,
+        reading: Reading,
+        offsets: range,
+        stack: AsyncExitStack,
     ) -> Stream:
         """Return a long download, which takes over all that is open in `stack`."""
         call = asyncio.current_task()
@@ -131,18 +143,30 @@ class WithDownloads:
         if reading.fd is not None and request.origin.scheme == "http":
             source = slices = slices_of(self._port.files.readers, reading.fd, offsets)
             stack.push_async_callback(slices.aclose)
-        parts = self._counted(source)
+        parts = self._counted(found, source)
         stack.push_async_callback(parts.aclose)
         return Stream(len(offsets), parts, stack.pop_all().aclose)
+
+    async def _has_ended(self, found: _Object) -> bool:
+        """Return False also if the partition does not answer, so that a failover cuts nothing."""
+        with suppress(Problem, DeadlinePassed):
+            rows, file_id = file_rows(self._caller), file_id_of(found.key)
+            return await rows.look_up(file_id, with_held=found.is_for_moderator) is None
+        return False
 
     def _client_of(self, request: Request) -> str:
         return network_of(client_of(self._port, request))
 
     async def _counted(
-        self, parts: AsyncIterator[bytes | FileSlice]
+        self, found: _Object, parts: AsyncIterator[bytes | FileSlice]
     ) -> AsyncGenerator[bytes | FileSlice]:
+        looked_at = monotonic()
         try:
             async for part in parts:
+                if monotonic() - looked_at >= LOOK_SECONDS:
+                    if await self._has_ended(found):
+                        return  # The client sees a cut connection.
+                    looked_at = monotonic()
                 size = part.size if isinstance(part, FileSlice) else len(part)
                 self._port.count("file_download_bytes", size)
                 yield part

@@ -144,7 +144,7 @@ class ResumableReceiver(Receiver):
         """Count after the write, so that of two uploads at once at least one sees the other."""
         try:
             await self._caller.write(request)
-        except StorageTooOld:
+        except StorageTooOld:  # Fallback for 0.7: its processes know no parts.
             msg = "the cluster cannot resume uploads until its upgrade has finished"
             raise Problem(404, "resuming_off", msg, hint="use /file/upload") from None
         if not self._caller.uid:

@@ -76,6 +76,7 @@ async def update_message(data: EditRequest, caller: GivenCaller) -> ChangeAnswer
     0.7, a file of the message ends if its address is no longer in the payload. With those of
     0.8, the message mentions those whom the new payload mentions."""
     payload, epoch = payload_of(data.payload), data.expected_content_epoch
+    frees_files = caller.topology.behaviours.edits_free_files
     edit = EditMessage(
         *_target(data),
         payload,
@@ -83,8 +84,9 @@ async def update_message(data: EditRequest, caller: GivenCaller) -> ChangeAnswer
         data.request_id,
         xxh3_64_intdigest(payload),
         ANY_EPOCH if epoch is None else int(epoch),
-        frees_files=caller.topology.behaviours.edits_free_files,
+        frees_files=frees_files,
         moves_mentions=caller.topology.behaviours.edits_move_mentions,
+        removed_files=tuple(data.removed_file_ids) if frees_files else (),
     )
     return await _change(caller, await approved_edit(caller, edit))
 

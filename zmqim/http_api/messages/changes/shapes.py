@@ -5,9 +5,10 @@ from __future__ import annotations
 
 from typing import Annotated
 
-from msgspec import Meta, Struct
+from msgspec import Meta, Struct, field
 
 from zmqim.chat.features.changes.model import EDIT_ID_BYTES_MAX, EMOJI_BYTES_MAX, UPDATES_MAX
+from zmqim.chat.features.files.model import FILES_PER_MESSAGE_MAX
 from zmqim.formats.json_reader import AMOUNT, BASE64, JsonObject
 from zmqim.gateway.stored_message import EditCount, StoredMessage
 from zmqim.http_api.calls.shapes import Flag, MessageId, OptionalText, Text, TypeNumber, about
@@ -41,6 +42,11 @@ class EditRequest(ChangeRequest):
     expected_content_epoch: Annotated[
         Decimal | None, about("The header X-WK-Content-Epoch of the answer that had the message.")
     ] = None
+    removed_file_ids: Annotated[
+        list[Annotated[str, Meta(max_length=64)]],
+        Meta(max_length=FILES_PER_MESSAGE_MAX),
+        about("The files that end with this edit. Only an encrypted payload needs this."),
+    ] = field(default_factory=list)
 
 
 class ReactRequest(ChangeRequest):
