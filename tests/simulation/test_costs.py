@@ -4,7 +4,7 @@ If a cost has changed on purpose, write the new one here, and say why in the com
 """
 
 import pytest
-from helpers.cores.work_costs import Cost, Scene, counting_scene
+from helpers.cores.work_costs import REPLICAS, ROOM, Cost, Scene, counting_scene
 
 from zmqim.http_api.conversations import marking
 
@@ -43,6 +43,16 @@ def test_each_kind_of_work_has_its_pinned_cost():
     with counting_scene() as scene:
         found = {work: changes(scene.cost_of(work), pinned) for work, pinned in COSTS.items()}
     assert {work: changed for work, changed in found.items() if changed} == {}
+
+
+def test_a_join_is_free_and_a_message_costs_frames_for_gateways_but_not_for_viewers():
+    with counting_scene() as scene:
+        scene.done("/channel", **ROOM, open=1, watch_without_token=1)
+        for gateways, frames in (([0], 1), ([0] * 200, 1), ([1], 2)):
+            scene.add_viewers(gateways)
+            found = scene.details_of(scene.write_into_room)
+            assert (found["Deliver"], found["entries"] / REPLICAS) == (frames, 2)
+        assert changes(scene.cost_of_action(scene.join_and_leave_room), Cost(0, 0, 0, 0)) == {}
 
 
 def test_one_more_read_for_a_mark_is_found(monkeypatch):

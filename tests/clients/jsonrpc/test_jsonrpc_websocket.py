@@ -21,7 +21,7 @@ from websockets.sync.client import connect
 
 from zmqim.gateway.listeners.client_protocols import CLOSE_GRACE_SECONDS
 from zmqim.wkproto.codec import ClientCodec
-from zmqim.wkproto.packets import Connect
+from zmqim.wkproto.packets import Connect, Event, Recv, Sub
 
 CONTINUED, TEXT = 0, 1
 CLOSE_1000 = b"\x88\x02\x03\xe8"
@@ -53,6 +53,31 @@ def user(cluster: Any, api: Api) -> Iterator[OpenUser]:
 def send_of(channel: str, words: str = "hello", request_id: str = "s") -> str:
     params = {"channelId": channel, "channelType": 1, "payload": {"type": 1, "content": words}}
     return json.dumps({"id": request_id, "method": "send", "params": params})
+
+
+def test_a_viewer_who_reads_nothing_holds_up_nobody_and_still_gets_private_messages(
+    cluster: Any, api: Api, user: OpenUser
+) -> None:
+    name, uid, quick = fresh("room"), fresh("slow"), user(fresh("quick"))
+    room = {"channel_id": name, "channel_type": 9}
+    api.done("/channel", **room, open=1, subscribers=["host"])
+    quick.put("subscribe", "s", channelId=name, channelType=9)
+    assert quick.told("event")["type"] == "room.entered"
+    with RawClient.login(cluster, api, uid) as slow:
+        slow.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 65_536)
+        slow.put(Sub("1", name, 9, 0))
+        assert slow.expect(Event).event_type == "room.entered"
+        for sequence in range(1, 13):
+            api.sent("host", text="x" * 60_000, **room)
+            assert quick.told("recv")["messageSeq"] == sequence
+        api.sent("host", text="private", channel_id=uid, channel_type=1)
+        before = 0
+        while slow.expect(Recv).payload != b"private":
+            before += 1
+        assert before < 10
+        while (event := slow.expect(Event)).event_type != "room.entered":
+            pass
+        assert json.loads(event.data)["messages"][-1]["message_seq"] == 12
 
 
 def test_requests_may_come_as_text_as_binary_and_in_fragments(user: OpenUser) -> None:

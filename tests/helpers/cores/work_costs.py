@@ -23,12 +23,13 @@ from zmqim.bus.frames.codes import MESSAGE_CODES
 from zmqim.bus.frames.envelope import TYPE_OFFSET
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.gaps import positions
+from zmqim.gateway.rooms import rooms
 from zmqim.limits import HAND_HOME_MS, PARTITIONS_DEFAULT
 from zmqim.raft.groups import MultiRaft
 from zmqim.replicated.view import RowView
 from zmqim.sim.cluster.nodes import Cores, Node
 from zmqim.topology.user_settings import UserFeature
-from zmqim.wkproto.packets import Connack, Connect, Event, Recv, Recvack, Send, Sendack
+from zmqim.wkproto.packets import Connack, Connect, Event, Recv, Recvack, Send, Sendack, Sub
 
 ROUNDS = 4
 CALM_MS = 4_000
@@ -37,6 +38,7 @@ REPLICAS = 3
 UIDS = [f"user-{number}" for number in range(20)]
 ANN, CONTACTS = UIDS[0], UIDS[1:11]
 GROUP = {"channel_id": "team", "channel_type": 2}
+ROOM = {"channel_id": "launch", "channel_type": 9}
 _WISHES = dict.fromkeys(("enabled", "receipts", "details", "marks", "track"), True)
 _NAMES = {code: kind.__name__ for kind, code in MESSAGE_CODES.items()}
 _OF_THE_CLOCK = (
@@ -105,6 +107,7 @@ class Scene(ServedCluster):
         super().__init__(Cores(gateway=_Gateway), PARTITIONS_DEFAULT, skew_ms=0)
         self.counts = counts
         self._numbers = count(1)
+        self._viewers: list[Device] = []
         context = self.port.context
         me = replace(context.topology.me, features=tuple(UserFeature))
         context.topology = replace(context.topology, me=me)
@@ -126,14 +129,17 @@ class Scene(ServedCluster):
 
     def cost_of(self, work: str) -> Cost:
         """Return the cost of the method `do_` + `work`."""
-        found = self.details_of(work)
+        return self.cost_of_action(getattr(self, f"do_{work}"))
+
+    def cost_of_action(self, action: Callable[[], None]) -> Cost:
+        """Return the cost of any action."""
+        found = self.details_of(action)
         frames = sum(number for name, number in found.items() if name[0].isupper())
         written, entries = found["written"] / REPLICAS, found["entries"] / REPLICAS
         return Cost(*(round(one, 1) for one in (frames, entries, found["read"], written)))
 
-    def details_of(self, work: str) -> Counter[str]:
+    def details_of(self, action: Callable[[], None]) -> Counter[str]:
         """Return the mean counts of an action. The frames stand under the names of messages."""
-        action = getattr(self, f"do_{work}")
         action()  # The first one fills the caches.
         self.wait(CALM_MS)
         found = self._count(action)
@@ -184,6 +190,29 @@ class Scene(ServedCluster):
 
     def do_overview(self) -> None:
         assert len(self.done("/me/conversation/overview")["conversations"]) >= 11
+
+    def add_viewers(self, gateways: list[int]) -> None:
+        """Let a guest watch the room at each of these gateways. Their rest counts as idle."""
+        self._viewers += [Device(self.simulation.gateways[number]) for number in gateways]
+        for one in self._viewers[-len(gateways) :]:
+            one.gateway.packets(one.session, [Connect(5, 0, "", "", "guest", 0, "")])
+            self.until(lambda one=one: one.got(Connack))
+            one.gateway.packets(one.session, [Sub("", "launch", 9, 0)])
+        self.wait(CALM_MS)
+        self._idle = self._count(lambda: None)
+
+    def write_into_room(self) -> None:
+        for one in self._viewers:
+            one.packets.clear()
+        self._send(ANN, "launch", 9)
+        self.until(lambda: all(one.got(Recv) for one in self._viewers))
+
+    def join_and_leave_room(self) -> None:
+        app = self.apps[ANN]
+        app.packets.clear()
+        app.put(Sub("", "launch", 9, 0))
+        self.until(lambda: any(one.event_type == "room.entered" for one in app.got(Event)))
+        app.put(Sub("", "launch", 9, 1))
 
     def _send(self, uid: str, channel_id: str, channel_type: int) -> None:
         app, number = self.apps[uid], next(self._numbers)
@@ -237,10 +266,11 @@ def counting_scene() -> Iterator[Scene]:
         return patch.object(owner, name, counted)
 
     with ExitStack() as stack:
-        # Probes, and the questions about quiet partitions, would come at random times between the
-        # actions.
+        # Probes, and the questions about quiet partitions and rooms, would come at random times
+        # between the actions.
         stack.enter_context(patch.object(Node, "_begin_to_probe", lambda _: None))
         stack.enter_context(patch.object(positions, "POSITION_STILL_MS", HOUR_MS))
+        stack.enter_context(patch.object(rooms, "LOOKS_PER_SECOND", 0))
         for counter in (
             counting(RowView, "get", "read", lambda _: 1),
             counting(RowView, "scan", "read", lambda rows: max(1, len(rows))),

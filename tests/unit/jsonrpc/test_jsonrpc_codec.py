@@ -401,6 +401,17 @@ def test_subscribe_and_unsubscribe_are_refused_with_the_reason(method: str) -> N
     assert sentence.startswith(f"{method} is not needed")
 
 
+def test_each_subscribe_to_a_room_gets_its_own_answer() -> None:
+    codec, room = connected(), {"subNo": "same", "channelId": "launch", "channelType": 9}
+    first = packet_of(codec.take(message("subscribe", "a", **room)))
+    second = packet_of(codec.take(message("unsubscribe", "b", **room)))
+    assert (first.action, second.action, codec.requests_open) == (0, 1, 2)
+    done = json.loads(codec.text_of(Suback(second.sub_no, "launch", 9, 1, 1)))
+    assert (done["id"], done["result"]["subNo"], done["result"]["action"]) == ("b", "same", 1)
+    failed = json.loads(codec.text_of(Suback(first.sub_no, "launch", 9, 0, 4)))
+    assert (failed["id"], failed["error"]["code"], codec.requests_open) == ("a", 4, 0)
+
+
 def test_the_error_names_an_unknown_method() -> None:
     request_id, code, sentence = refused(connected().take(message("x" * 1_000, "u")))
     assert (request_id, code) == ("u", -32601)

@@ -6,8 +6,11 @@ from contextlib import closing
 import pytest
 from helpers.cores.room_stage import ROOM, RoomStage, Screen
 
+from zmqim.chat.features.deletions.model import Expire
+from zmqim.gateway.effects import ToViewers
 from zmqim.gateway.rooms import feed, rooms
 from zmqim.router.rooms import WatchedRooms
+from zmqim.storage.segments.planner import Planner
 from zmqim.wkproto.packets import Recv, Recvack, Sub, Suback
 
 pytestmark = pytest.mark.promise("P37")
@@ -104,6 +107,40 @@ def test_each_change_reaches_the_screen_and_the_page(stage, monkeypatch, is_lost
     assert shown() == {62: "more"}
 
 
+def test_retention_removes_messages_from_the_screen_and_the_page(stage, monkeypatch):
+    screen = stage.watch()
+    stage.done("/message/pin", **stage.say("bob", "old", "pinned"))
+    stage.wait(1_000)
+    bound = stage.simulation.gateways[0].wall() << 16
+    stage.wait(1_000)
+    stage.say("bob", "new")
+
+    def expire_once(_, replica, *__):
+        return None if replica.state.retention.expiry.highest else Expire(((9, bound),))
+
+    monkeypatch.setattr(Planner, "_retention", expire_once)
+    stage.until(lambda: 1 not in screen.texts)
+    assert screen.texts == stage.watch().texts == {3: "new"}
+    assert screen.events("changed")[-1] == {**ROOM, "pins": [], "deleted": [1, 2]}
+
+
+def test_a_streamed_answer_grows_on_the_screen(stage):
+    screen = stage.watch()
+    stage.say("ann", "{}", client_msg_no="a", is_stream=True)
+    event = {"event_id": "1", "event_type": "stream.delta", "from_uid": "ann", "client_msg_no": "a"}
+    stage.done("/message/event", **ROOM, **event, payload={"kind": "text", "delta": "Hi"})
+    stage.wait(1_500)
+    (message,) = screen.events("changed")[-1]["messages"]
+    assert message["event_meta"]["events"][0]["snapshot"]["text"] == "Hi"
+
+
+def test_a_ban_of_the_account_ends_the_watch(stage):
+    vic = stage.watch("vic")
+    stage.done("/channel/info", channel_id="vic", channel_type=1, ban=1)
+    stage.wait(300)
+    assert (vic.is_closed, vic.gateway.core.gauges()["room_viewers"]) == (True, 0)
+
+
 def test_a_ban_ends_the_watch_and_keeps_the_user_out(stage):
     vic, other = stage.watch("vic"), stage.watch("other")
     stage.done("/channel/blacklist_add", **ROOM, uids=["vic"])
@@ -189,6 +226,31 @@ def test_a_slow_viewer_skips_and_gets_the_room_again_for_a_deletion(stage):
     slow.gateway.writable(slow.session, True)
     stage.wait(2_000)
     assert (len(slow.events("entered")), max(slow.texts), slow.is_closed) == (2, 79, False)
+
+
+def test_viewers_share_one_write_and_one_who_refuses_it_catches_up(stage):
+    screens = {one.session: one for one in (stage.watch(), stage.watch(), stage.watch())}
+    core, (slow, *_) = stage.simulation.gateways[1].core, screens
+    turn, writes, refusing = core.turn, [], {slow}
+    for session in screens:
+        core.rooms.around.sessions.by_number[session].shares_bytes = True
+
+    def turn_with_listener(now):
+        effects = turn(now)
+        for write in [one for one in effects if isinstance(one, ToViewers)]:
+            writes.append(write.sessions)
+            core.rooms.spreader.refused(write.token, list(refusing.intersection(write.sessions)))
+            for session in set(write.sessions) - refusing:
+                screens[session].received(write.shared.packets)
+        return effects
+
+    core.turn = turn_with_listener
+    stage.say("bob", "1", "2")
+    stage.wait(1_500)
+    assert (writes[0], core.gauges()["room_viewers_slow"]) == (list(screens), 1)
+    refusing.clear()
+    stage.wait(2_000)
+    assert [(list(one.texts), one.skipped) for one in screens.values()] == [([1, 2], 0)] * 3
 
 
 def test_a_fast_room_leaves_out_messages_but_none_of_a_host(stage):
