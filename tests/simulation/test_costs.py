@@ -4,7 +4,7 @@ If a cost has changed on purpose, write the new one here, and say why in the com
 """
 
 import pytest
-from helpers.cores.work_costs import REPLICAS, ROOM, Cost, Scene, counting_scene
+from helpers.cores.work_costs import REPLICAS, ROOM, ROUNDS, Cost, Scene, counting_scene
 
 from zmqim.http_api.conversations import marking
 
@@ -48,10 +48,14 @@ def test_each_kind_of_work_has_its_pinned_cost():
 def test_a_join_is_free_and_a_message_costs_frames_for_gateways_but_not_for_viewers():
     with counting_scene() as scene:
         scene.done("/channel", **ROOM, open=1, watch_without_token=1)
-        for gateways, frames in (([0], 1), ([0] * 200, 1), ([1], 2)):
+        router = scene.simulation.routers[0].core.fanout.rooms
+        for gateways, deliveries in (([1], 1), ([1] * 200, 1), ([0], 2)):
             scene.add_viewers(gateways)
+            before = router.deliveries
             found = scene.details_of(scene.write_into_room)
-            assert (found["Deliver"], found["entries"] / REPLICAS) == (frames, 2)
+            # The sender's gateway gets its delivery in the frame of the answer.
+            assert (found["Deliver"], found["entries"] / REPLICAS) == (1, 2)
+            assert router.deliveries - before == deliveries * (ROUNDS + 1)
         assert changes(scene.cost_of_action(scene.join_and_leave_room), Cost(0, 0, 0, 0)) == {}
 
 

@@ -205,6 +205,7 @@ class GatewayCore:
             self._trail,
             self.rooms.is_watching,
         )
+        self.rooms.around.on_watch_ended = self._pusher.watch_ended
         self.tracker = Tracker(self._sessions, self._wheel, self.counters)
         self._fan_out = FanOut(
             self._sessions,

@@ -110,6 +110,7 @@ def watch_room(cluster, api, ann):
         ann.put("event", type="room.react", data={**room, "emoji": "❤️", "count": 3})
         api.done("/message/recall", login_uid="bob", **room, message_id=str(first["message_id"]))
         ann.hear("room.people", "room.skipped", "room.reactions", "room.changed", "room.viewers")
+        assert api.done("/cluster/channel", **room)["viewers"] == 3
         api.done("/channel/info", **room, open=0)
         ann.hear("room.ended", "room.updated")
         assert old.expect(Suback).action == 1

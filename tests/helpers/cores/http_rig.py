@@ -147,6 +147,10 @@ class HttpPort:
     def ask_as(self, uid: str, *request: Any) -> Any:
         return self.ask(*request)
 
+    async def viewers(self, room: str) -> int | None:
+        """Return None, because this gateway has no router."""
+        return None
+
     def announce_mark(self, mark: ReadMark) -> None:
         self._gateway.core.announce_mark(self._gateway.now, mark)
 

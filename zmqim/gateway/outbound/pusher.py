@@ -265,6 +265,21 @@ class Pusher:
         kind, name, is_command = message.key
         return kind == _LIVE and not is_command and self._is_watching(session, name)
 
+    def watch_ended(self, session: Session, room: str, sequence: int) -> None:
+        """Push the messages after `sequence` that a host was to get as a viewer."""
+        outbound, key = session.outbound, (_LIVE, room, False)
+        last = outbound.cursors.get(key, 0)
+        if sequence < last and key not in outbound.behind:
+            outbound.cursors[key] = max(sequence, outbound.starts[key], last - _WINDOW_MAX)
+            self._wheel.add(0, self._push_unwatched, (session, key, last))
+
+    def _push_unwatched(self, now: int, missed: tuple[Session, ChannelKey, int]) -> None:
+        session, key, last = missed
+        cursor = session.outbound.cursors.get(key, last)
+        if session.phase is not Phase.CLOSED and cursor < last:
+            version = session.outbound.member_versions.get(key, 0)
+            self._fall_behind(now, session, key, cursor + 1, last, version)
+
     def _is_over(self, now: int, expires_at: int) -> bool:
         if not expires_at or now + self.wall_offset_ms < expires_at:
             return False

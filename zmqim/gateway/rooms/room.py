@@ -108,6 +108,7 @@ class Room:
         del self.applicants[session.number]
         self._unchecked.pop(session.number, None)
         viewer.place = self._place_of(viewer)
+        viewer.pushed_upto = session.outbound.cursors.get((ROOM_TYPE, self.name, False), 0)
         self.viewers.add(viewer)
         session.watches += 1
         self._around.viewers += 1
@@ -125,7 +126,10 @@ class Room:
         """Forget a viewer or an applicant without a word."""
         self._unchecked.pop(number, None)
         if self.applicants.pop(number, None) is None:
-            self.viewers.all[number].session.watches -= 1
+            viewer = self.viewers.all[number]
+            viewer.session.watches -= 1
+            got = max(viewer.pushed_upto, self.viewers.sequence_of(viewer))
+            self._around.on_watch_ended(viewer.session, self.name, got)
             self.viewers.remove(number)
             self._around.viewers -= 1
         self._on_leave(self, number)
@@ -218,7 +222,9 @@ class Room:
     def _checked(self, now: int, viewers: list[Viewer], found: RoomUsers | Problem) -> None:
         self._is_checking = False
         if isinstance(found, Problem):
-            # The next round of reads tries again, and judges the applicants.
+            for viewer in list(self.applicants.values()):
+                self._answer(viewer, Reason.SYSTEM_ERROR)
+            # The next round of reads tries again.
             admitted = [one for one in viewers if self.viewers.all.get(one.session.number) is one]
             self._unchecked |= {one.session.number: one for one in admitted}
             return

@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Callable
+
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.rooms.people import People
-from zmqim.gateway.sessions.sessions import Sessions
+from zmqim.gateway.sessions.sessions import Session, Sessions
 from zmqim.gateway.wheel import Wheel
 
 
@@ -25,6 +27,8 @@ class Surroundings:
         self.wheel = wheel
         self.counters = counters
         self.people = people
+        self.on_watch_ended: Callable[[Session, str, int], None] = lambda *_: None
+        """Gets the session, the room, and the sequence up to which the session has the room."""
         self.wall_offset_ms = 0
         """Wall clock minus `now`, in milliseconds. The core updates it."""
         self.viewers = 0

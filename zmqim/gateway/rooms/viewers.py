@@ -49,6 +49,7 @@ class Viewer:
         "is_unlisted",
         "place",
         "position",
+        "pushed_upto",
         "session",
         "sub_no",
         "told_place",
@@ -64,6 +65,8 @@ class Viewer:
         self.is_host = False
         self.is_unlisted = False
         """`is_host` and `is_unlisted` are the leader's answer, if the room's lists are too long."""
+        self.pushed_upto = 0
+        """The sequence up to which a host has got the messages as a member."""
         self.hearts: TokenBucket | None = None
 
     @property
@@ -118,6 +121,8 @@ class Viewers:
         self._moved: dict[int, Viewer] = {}
         """The viewers whose place has changed."""
         self._offer_at = 0
+        self._before = NOWHERE
+        """The position before the last round."""
 
     @property
     def slow_count(self) -> int:
@@ -133,6 +138,12 @@ class Viewers:
         self.all.pop(number).is_in_step = False
         for some in (self._in_step, self._entering, self._slow, self._moved):
             some.pop(number, None)
+
+    def sequence_of(self, viewer: Viewer) -> int:
+        """Return a sequence up to which a viewer has got the room."""
+        if not viewer.is_in_step:
+            return viewer.position.sequence
+        return (self._before if self.open_writes else self._feed.position).sequence
 
     def move(self, viewer: Viewer, place: Place) -> None:
         """Give a viewer its place."""
@@ -156,6 +167,7 @@ class Viewers:
     def round(self, now: int) -> list[Write]:
         """Seal the feed's batch, and return the writes of a round."""
         feed, before = self._feed, self._feed.position
+        self._before = before
         if feed.is_restarted:
             for viewer in self._in_step.values():
                 viewer.is_in_step, viewer.position = False, before

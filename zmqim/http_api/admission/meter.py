@@ -46,6 +46,9 @@ class PortWithUsers(GatewayPort, Protocol):
     def announce_mark(self, mark: ReadMark) -> None:
         """Have the events of a user's stored read mark pushed."""
 
+    async def viewers(self, room: str) -> int | None:
+        """Return the number of an open room's viewers, or None if no router answers."""
+
 
 @dataclass(slots=True)
 class Bill:

@@ -65,6 +65,8 @@ async def channel_state(data: MembersRequest, caller: GivenCaller) -> ChannelSta
     row = await caller.read(ChannelQuery(data.channel_type, data.channel_id))
     query = MembersQuery(data.channel_type, data.channel_id, data.after_uid, data.limit)
     page = await caller.members(query)
+    is_open = row.room is not None and row.room.is_open
+    viewers = await caller.viewers(data.channel_id) if is_open else None
     return ChannelState(
         int(row.exists),
         int(row.large),
@@ -78,4 +80,5 @@ async def channel_state(data: MembersRequest, caller: GivenCaller) -> ChannelSta
         int(page.more),
         UNSET if row.room is None else int(row.room.is_open),
         UNSET if row.room is None else int(row.room.without_token),
+        UNSET if viewers is None else viewers,
     )

@@ -267,6 +267,10 @@ class ChannelState(Struct):
     watch_without_token: (
         Annotated[int, about("Only for a live room: 1 if a viewer needs no token.")] | UnsetType
     ) = UNSET
+    viewers: (
+        Annotated[int, about("Only for an open room, if a router answers: sessions that watch it.")]
+        | UnsetType
+    ) = UNSET
 
 
 class LettersRequest(JsonObject):

@@ -152,6 +152,10 @@ class Caller(Asker):
             port.budgets.charge(self.uid, REQUEST_WORK)
         port.announce_mark(mark)
 
+    async def viewers(self, room: str) -> int | None:
+        """Return the number of an open room's viewers, or None if no router answers."""
+        return await cast(PortWithUsers, self.shared.port).viewers(room)
+
     def timeout(self, ms: int) -> asyncio.Timeout:
         """Return the time limit for many reads. For a user, the meter bounds each wait instead."""
         return asyncio.timeout(None if self._meter else ms / 1_000)

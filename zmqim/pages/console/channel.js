@@ -95,6 +95,7 @@ function stateOf(channel, state, again) {
         ["members", number(state.members_total)],
         ["lastSequence", number(state.last_message_seq)],
         ...(state.open === undefined ? [] : [["liveRoom", say(state.open && !state.ban && !state.disband ? "roomOpen" : "roomClosed")]]),
+        ...(state.viewers === undefined ? [] : [["viewers", number(state.viewers)]]),
         ["flags", flags.join(", ") || "–"],
       ]),
     ),

@@ -151,6 +151,7 @@ export const say = textsOf({
   lastSequence: ["Messages", "消息数"],
   flags: ["Flags", "标志"],
   liveRoom: ["Live room", "直播间"],
+  viewers: ["Viewers", "观众"],
   roomOpen: ["open to all users", "对所有用户开放"],
   roomClosed: ["closed", "已关闭"],
   messages: ["Newest messages", "最新消息"],

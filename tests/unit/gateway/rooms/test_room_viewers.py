@@ -6,7 +6,10 @@ from contextlib import closing
 import pytest
 from helpers.cores.room_stage import ROOM, RoomStage, Screen
 
-from zmqim.chat.features.deletions.model import Expire
+from zmqim.bus.messages import ItemKind
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.deletions.model import EraseUser, Expire
 from zmqim.gateway.effects import ToViewers
 from zmqim.gateway.rooms import feed, rooms
 from zmqim.router.rooms import WatchedRooms
@@ -124,6 +127,17 @@ def test_retention_removes_messages_from_the_screen_and_the_page(stage, monkeypa
     assert screen.events("changed")[-1] == {**ROOM, "pins": [], "deleted": [1, 2]}
 
 
+def test_an_erasure_takes_the_messages_and_the_name_from_the_screen(stage):
+    stage.say("gone", "mine")
+    stage.say("bob", "stays")
+    screen, key = stage.watch(), route_key_of_channel(9, "launch")
+    erasure = encode(EraseUser("gone", b"1"))
+    stage.simulation.gateways[0].ask(ItemKind.WRITE, key, erasure, 5_000, lambda *_: None)
+    stage.wait(1_500)
+    assert screen.texts == {2: "stays"}
+    assert [one["uid"] for one in stage.watch().events("entered")[0]["people"]] == ["bob"]
+
+
 def test_a_streamed_answer_grows_on_the_screen(stage):
     screen = stage.watch()
     stage.say("ann", "{}", client_msg_no="a", is_stream=True)
@@ -148,6 +162,31 @@ def test_a_ban_ends_the_watch_and_keeps_the_user_out(stage):
     stage.wait(300)
     assert (vic.events("ended"), vic.texts) == ([{**ROOM, "reason": "banned"}], {})
     assert (stage.subscribe(vic), other.texts) == (4, {1: "later"})
+
+
+def test_a_mute_ends_by_itself_and_a_ban_can_take_the_messages_along(stage):
+    vic, other = stage.watch("vic"), stage.watch("other")
+    stage.say("vic", "spam")
+    stage.say("bob", "fine")
+    stage.done("/group/mute", **ROOM, uids=["vic"], seconds=2)
+    stage.wait(4_000)
+    assert [(one["can_write"], one["muted_until"] > 0) for one in vic.events("you")] == [
+        (False, True),
+        (True, False),
+    ]
+    stage.done("/room/ban", **ROOM, uids=["vic"], recall=True)
+    stage.wait(600)
+    assert other.texts == stage.watch().texts == {2: "fine"}
+
+
+def test_a_host_misses_no_message_when_the_watch_ends(stage):
+    host = stage.watch("ann")
+    stage.say("bob", "1")
+    stage.say("bob", "2")
+    stage.done("/channel/info", **ROOM, open=0)
+    stage.say("ann", "3")
+    stage.wait(1_000)
+    assert (len(host.events("ended")), list(host.texts)) == (1, [1, 2, 3])
 
 
 def test_a_whitelist_and_many_bans_are_asked_about(stage):
@@ -180,6 +219,8 @@ def test_settings_and_hosts_reach_the_viewers_and_their_places(stage):
 @pytest.mark.parametrize("flags", [{"open": 0}, {"watch_without_token": 0}, {"disband": 1}])
 def test_no_message_after_the_closing_reaches_a_guest(stage, flags):
     guest = stage.watch()
+    reads = stage.counted("room_reads")
+    stage.until(lambda: stage.counted("room_reads") > reads)  # So the next read must wait.
     stage.done("/channel/info", **ROOM, **flags)
     if "disband" not in flags:
         stage.say("ann", "secret")
