@@ -43,6 +43,9 @@ gateway closes a connection of the user with the most bytes."""
 BACKLOG_BYTES_MAX = 128 * MB
 """Maximum size of the answers that backends have not taken yet, per listener. When reached: their
 large calls wait. At twice this size, the oldest answer's connection is closed."""
+KEPT_PLACES_MAX: Final = 1_000
+"""Maximum number of users who keep their place in the line for the large slot without a waiting
+call. When reached: the first of them loses the place."""
 
 
 class Holding:
@@ -86,7 +89,9 @@ class AnswerMemory:
         """By uid, without the call in the large slot."""
         self.large: Holding | None = None
         self._waiting: dict[str, list[Holding]] = {}
-        """By uid, in the order in which the users get the large slot."""
+        self._line: dict[str, None] = {}
+        """The uids in the order in which they get the large slot. A user whose call has waited in
+        vain stays here, so that a retry does not begin at the end."""
         self._unsent: Counter[str] = Counter()
         self._connections: dict[Callable[[], None], tuple[str, int]] = {}
         """By the function that closes a connection: its user, and the size of its answer."""
@@ -101,6 +106,9 @@ class AnswerMemory:
             return True
         holding.may_go_on.clear()
         waiting = self._waiting.setdefault(holding.uid, [])
+        self._line.setdefault(holding.uid)
+        if len(self._line) > len(self._waiting) + KEPT_PLACES_MAX:
+            del self._line[next(uid for uid in self._line if uid not in self._waiting)]
         if holding not in waiting:
             waiting.append(holding)
         return False
@@ -117,8 +125,10 @@ class AnswerMemory:
         holding.may_go_on.set()
         if holding is self.large:
             self.large = None
-            self._waiting[uid] = self._waiting.pop(uid, [])
-            for name in list(self._waiting):
+            self._line.pop(uid, None)
+            if uid in self._waiting:
+                self._line[uid] = None
+            for name in list(self._line):
                 self._wake(name)
         else:
             _add(self.held, uid, -holding.size)
@@ -163,12 +173,16 @@ class AnswerMemory:
             return
         # A user's call with the most data frees the most memory. Backends keep their order.
         waiting = sorted(self._waiting[uid], key=lambda one: -one.size if uid else 0)
+        is_served = False
         for holding in waiting:
             if not holding.may_go_on.is_set() and self._make_room(holding):
                 holding.may_go_on.set()
+                is_served = True
         self._waiting[uid] = [one for one in waiting if not one.may_go_on.is_set()]
         if not self._waiting[uid]:
             del self._waiting[uid]
+            if is_served:
+                del self._line[uid]
 
 
 def _add(sizes: Counter[str], uid: str, size: int) -> None:

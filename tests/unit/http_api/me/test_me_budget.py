@@ -259,6 +259,27 @@ def test_users_take_turns_in_the_large_slot():
     assert [one.may_go_on.is_set() for one in calls[1:]] == [False, True]
 
 
+def test_a_user_who_has_waited_too_long_keeps_the_place_in_the_line():
+    room = memory.AnswerMemory()
+
+    def large_call(uid):
+        call = memory.Holding(room, uid)
+        room.add(call, memory.HELD_BYTES_MAX)
+        room.reserve(call)
+        return call
+
+    first, refused, other = large_call("ann"), large_call("bob"), large_call("cid")
+    room.release(refused)
+    retry = large_call("bob")
+    room.release(first)
+    assert room.large is retry
+    following = large_call("bob")
+    room.release(retry)
+    assert room.large is other
+    room.release(other)
+    assert room.large is following
+
+
 def test_too_many_unsent_bytes_close_a_connection_of_the_user_with_the_most():
     room, closed = memory.AnswerMemory(), []
     for uid, size in [("bob", 1), ("ann", memory.UNSENT_BYTES_MAX - 1), ("cid", 1)]:
