@@ -65,6 +65,11 @@ def is_topic(channel_type: int, channel_id: str) -> bool:
     return channel_type == _TOPIC and "@" in channel_id
 
 
+def lacks_reports(channel_type: int, channel_id: str) -> bool:
+    """Return True if joins and removals do not reach the members' rows for this conversation."""
+    return channel_type in TYPES_WITHOUT_CONVERSATION or is_topic(channel_type, channel_id)
+
+
 def named_in(channel_type: int, channel_id: str) -> tuple[str, ...]:
     """Return the uids that a canonical id names, for example both users of a person channel.
 

@@ -64,13 +64,16 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
     heads: list[HeadView] = []
     room, rules = PULL_BYTES_MAX, Counting(query.counts_all, query.only_openable)
     for wanted in query.channels:
-        if wanted.since and _is_unchanged(state, wanted):
+        joined_hlc = state.joined_hlc(query.uid, wanted.channel_type, wanted.channel_id)
+        if wanted.since and _is_unchanged(state, wanted, joined_hlc):
             heads.append(EMPTY_HEAD)
             continue
         channel = state.heads.find(wanted.channel_type, wanted.channel_id)
         reader = Reader(state, channel, query.uid, hlc, query.past_removal, query.blocked)
         unread = UnreadMessages(reader, rules, wanted.floor, wanted.above, wanted.joined)
         view, size = _head(reader, unread, wanted, rules.only_openable)
+        if joined_hlc > view.change_hlc and view.last_sequence:
+            view = replace(view, change_hlc=joined_hlc)
         if 0 < query.bytes_each < size:
             view, size = replace(view, messages=[], streams=[], omits_messages=True), 0
         if query.with_cards:
@@ -85,13 +88,13 @@ def _heads(state: Tables, query: HeadsQuery, hlc: int) -> HeadsPage:
     return HeadsPage(heads, state.applied.hlc)
 
 
-def _is_unchanged(state: Tables, wanted: HeadWanted) -> bool:
+def _is_unchanged(state: Tables, wanted: HeadWanted, joined_hlc: int) -> bool:
     """Return True if all stamps in the channel's `HeadView` are surely below `wanted.since`."""
     channel, since = state.heads.find(wanted.channel_type, wanted.channel_id), wanted.since
     newest = state.messages.newest(channel)
     if newest is None or newest.hlc >= since or newest.announces_stream:
         return False
-    if state.changes.counter(channel.chan16).hlc >= since:
+    if state.changes.counter(channel.chan16).hlc >= since or joined_hlc >= since:
         return False
     last = newest.sequence
     if last == 1 or wanted.messages <= 1:

@@ -39,7 +39,8 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
         channel = state.heads.find(kind, name)
         readers = [Reader(state, channel, uid, hlc) for uid in query.uids]
         floors = [UnreadMessages(reader, Counting()).floor for reader in readers]
-        return Positions([], floors, [reader.hidden_upto for reader in readers])
+        joined = [state.joined_hlc(uid, kind, name) for uid in query.uids]
+        return Positions([], floors, [reader.hidden_upto for reader in readers], joined=joined)
     rows = [state.conversations.get(uid, kind, name) for uid in query.uids]
     floors = [max(row.read, row.deleted, row.joined) for row in rows]
     return Positions([row.read for row in rows], floors)

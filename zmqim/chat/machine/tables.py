@@ -10,6 +10,7 @@ from zmqim.chat.channels import (
     CHANNEL_TYPE_MAX,
     NAMED_TYPE_MAX,
     is_topic,
+    lacks_reports,
     members_channel,
     named_in,
 )
@@ -75,6 +76,8 @@ class Tables:
     ) -> None:
         self.partition = partition
         self.partitions = partitions
+        self.is_import = False
+        """True if the operations come from an import, so their stamps are not their times."""
         self.view = view
         self.keys = Keys(partition, install)
         self.applied = read_applied(self.keys.applied, view)
@@ -147,6 +150,13 @@ class Tables:
         if not uid or uid in named_in(channel_type, channel_id):
             return None
         return self.sets.of_member(self.heads.find(*members_channel(channel_type, channel_id)), uid)
+
+    def joined_hlc(self, uid: str, channel_type: int, channel_id: str) -> int:
+        """Return the stamp of a member's join if the member's own row cannot know it, or 0."""
+        if not lacks_reports(channel_type, channel_id):
+            return 0
+        membership = self.membership(uid, channel_type, channel_id)
+        return 0 if membership is None else membership.joined_hlc
 
     def may_watch(self, uid: str, channel: Channel) -> bool:
         """Return True if the channel is an open room that has not banned `uid`."""

@@ -16,6 +16,7 @@ from typing import Final
 
 from zmqim.chat.channels import (
     SYSTEM_UIDS,
+    TYPES_WITHOUT_CONVERSATION,
     is_topic,
     person_channel_id,
     route_key_of_channel,
@@ -45,6 +46,7 @@ from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import MembersNotice
 from zmqim.chat.rules.avatars import end_avatar
+from zmqim.releases import V0_8
 
 
 def upsert_channel(state: Tables, operation: UpsertChannel) -> Rejected | Change:
@@ -90,7 +92,7 @@ def add_members(
         stays = frozenset(operation.uids)
         leaving = [uid for uid in sets.everyone(MEMBER_TAG, channel) if uid not in stays]
         removed = sets.remove(MEMBER_TAG, channel, leaving, _tombstone(heads, channel, index))
-    added = sets.add(MEMBER_TAG, channel, operation.uids, index)
+    added = sets.add(MEMBER_TAG, channel, operation.uids, index, _join_stamp(state, channel))
     if not added and not removed:
         return Change()
     reported = list(dict.fromkeys(operation.uids)) if operation.reset else added
@@ -228,6 +230,14 @@ def _members_changed(
         head.member_count,
         previous,
     )
+
+
+def _join_stamp(state: Tables, channel: Channel) -> int:
+    """Return the `joined_hlc` of new members. An import does not know when they joined."""
+    kind = channel.head.channel_type
+    is_needed = kind in TYPES_WITHOUT_CONVERSATION or kind == ChannelType.COMMUNITY
+    is_known = state.version.number >= V0_8.log_version and not state.is_import
+    return state.applied.hlc if is_needed and is_known else 0
 
 
 def _tombstone(heads: Heads, channel: Channel, index: int) -> Membership:

@@ -12,7 +12,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim import limits
-from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, is_topic, named_in
+from zmqim.chat.channels import lacks_reports, named_in
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.conversations.model import ConversationRow
 from zmqim.chat.features.overview.model import SettingsQuery
@@ -214,9 +214,8 @@ async def _wait_for_reports(caller: Caller, uid: str, row: ConversationRow) -> b
     """Wait until the user's last join or removal has reached the conversation. Return True if
     `row` is outdated."""
     channel = row.channel_type, row.channel_id
-    lacks_reports = row.channel_type in TYPES_WITHOUT_CONVERSATION or is_topic(*channel)
     if (
-        lacks_reports
+        lacks_reports(*channel)
         or (await caller.read(MembershipQuery(*channel, uid))).log_index <= row.version
     ):
         return False

@@ -12,6 +12,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim import limits
+from zmqim.chat.channels import members_channel
 from zmqim.chat.features.conversations.model import LIST_TYPE, ActivityQuery, ConversationRow
 from zmqim.chat.queries import (
     ConversationsQuery,
@@ -104,7 +105,9 @@ async def maybe_changed(caller: Caller, found: ConversationsPage, since: int) ->
         row
         async for some in caller.shared.slices.of(found.rows, limits.CONVERSATIONS_PAGE_MAX)
         for row in some
-        if row.hlc >= since or (row.channel_type, row.channel_id) in active
+        if row.hlc >= since
+        or (row.channel_type, row.channel_id) in active
+        or members_channel(row.channel_type, row.channel_id) in active
     ]
     return replace(found, rows=rows, promise=watermark)
 

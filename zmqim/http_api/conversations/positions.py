@@ -36,6 +36,8 @@ class Position(NamedTuple):
 
     read: int
     is_unread: bool
+    joined_hlc: int = 0
+    """In a live channel or a topic, no message from before this stamp is unread either."""
 
 
 async def positions_of_members(
@@ -99,6 +101,9 @@ async def _read(
         for uid, floor, hidden in zip(portion, answer.floors, answer.hidden, strict=False):
             read = found[uid].read if hidden < sequence else 0
             found[uid] = Position(read, found[uid].is_unread and floor < sequence)
+        for uid, joined_hlc in zip(portion, answer.joined, strict=False):
+            if joined_hlc:
+                found[uid] = found[uid]._replace(joined_hlc=joined_hlc)
     return found
 
 

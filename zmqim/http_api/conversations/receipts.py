@@ -6,6 +6,7 @@ from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 
+from zmqim.chat.features.history.rows import is_id_before
 from zmqim.formats.json_reader import JsonObject
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
@@ -86,7 +87,10 @@ async def message_receipts(data: ReceiptsRequest, caller: GivenCaller) -> Receip
     return Receipts(
         message_seq=sequence,
         read_count=len(readers),
-        unread_count=sum(one.is_unread for one in positions.values()),
+        unread_count=sum(
+            one.is_unread and not is_id_before(data.message_id, one.joined_hlc)
+            for one in positions.values()
+        ),
         read_seq=max([one.read for one in positions.values()], default=0),
         readers=page,
         next_cursor=page[-1] if more else "",

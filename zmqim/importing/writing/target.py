@@ -115,6 +115,7 @@ class Target:
         """Apply an operation. The caller hands on the operations that follow from it."""
         self.index += 1
         tables.applied.index, tables.applied.hlc = self.index, self.hlc
+        tables.is_import = True
         made = RULE_OF[type(operation)](tables, operation)
         self.wrote()
         return Change(result=made) if made is None or isinstance(made, Result) else made

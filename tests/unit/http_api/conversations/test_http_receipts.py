@@ -1,6 +1,7 @@
 """/message/receipts counts the members whose position clearUnread has moved."""
 
 import pytest
+from helpers.clients.group_rig import GroupRig
 from helpers.cores.http_rig import HttpRig
 
 from zmqim.chat.features.receipts.model import AnnounceRead
@@ -100,3 +101,18 @@ def test_the_next_owner_of_a_uid_has_not_read_the_messages_to_the_first_owner(ri
     rig.done("/conversations/clearUnread", channel_id="ann", channel_type=1, uid="bob")
     found = [receipts(rig, one, **to_bob, login_uid="ann") for one in (old, new)]
     assert [(one["readers"], one["unread_count"]) for one in found] == [([], 0), (["bob"], 0)]
+
+
+@pytest.mark.parametrize(
+    ("kind", "name", "kind_of_members"), [(9, "c", 9), (5, "c@topic", 4), (4, "c", 4)]
+)
+def test_a_message_is_not_unread_for_who_joined_after_it(kind, name, kind_of_members):
+    with GroupRig() as rig:
+        channel = {"channel_id": name, "channel_type": kind}
+        members = {"channel_id": "c", "channel_type": kind_of_members}
+        rig.done("/channel", **members, subscribers=["ann", "bob"])
+        early = rig.sent("ann", name, "early", channel_type=kind)
+        rig.wait(1)
+        rig.done("/channel/subscriber_add", **members, subscribers=["bob", "cy"])
+        late = rig.sent("ann", name, "late", channel_type=kind)
+        assert [receipts(rig, one, **channel)["unread_count"] for one in (early, late)] == [1, 2]

@@ -270,6 +270,7 @@ class HeadView(Value, frozen=True):
     change: int = 0
     """The channel's change counter."""
     change_hlc: int = 0
+    """Stamp of the last change, or of a later join that the person's row cannot know."""
     is_last_updated: bool = False
     """True if the newest message was edited or recalled."""
     is_removed: bool = False

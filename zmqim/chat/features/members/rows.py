@@ -25,12 +25,18 @@ class Membership(NamedTuple):
     """Body of a row `U`, `B` or `W`. `version` is the log index of the row's last change.
 
     The sequences are those of the channel and of its command channel when a member was removed.
+    A present member has none, and keeps `joined_hlc` in the place of `last_command`.
     """
 
     present: bool
     version: int
     last_sequence: int = 0
     last_command: int = 0
+
+    @property
+    def joined_hlc(self) -> int:
+        """The stamp at which a present member joined a live channel or a community, or 0."""
+        return self.last_command if self.present else 0
 
 
 FORGOTTEN: Final = Membership(False, 0)
@@ -85,9 +91,11 @@ class MemberSets:
         found = self.get(tag, channel, uid)
         return found is not None and found.present
 
-    def add(self, tag: bytes, channel: Channel, uids: Iterable[str], version: int) -> list[str]:
+    def add(
+        self, tag: bytes, channel: Channel, uids: Iterable[str], version: int, joined_hlc: int = 0
+    ) -> list[str]:
         """Add `uids`, and return those that were not in the set before."""
-        return self._change(tag, channel, uids, Membership(True, version))
+        return self._change(tag, channel, uids, Membership(True, version, 0, joined_hlc))
 
     def remove(
         self, tag: bytes, channel: Channel, uids: Iterable[str], tombstone: Membership

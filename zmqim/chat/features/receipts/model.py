@@ -138,6 +138,8 @@ class Positions(Result, tag=100, frozen=True):
     """With `in_channel`, for each uid: the last sequence that was for an erased owner."""
     ends_upto: list[int] = msgspec.field(default_factory=list)
     """For each mark of a `ReadableQuery`: as in `ConversationRow`."""
+    joined: list[int] = msgspec.field(default_factory=list)
+    """With `in_channel`, for each uid: the stamp of a join that the user's row lacks, or 0."""
 
 
 class ChannelReads(Value, frozen=True):
