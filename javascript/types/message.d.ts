@@ -46,6 +46,9 @@ export const PERSON: 1;
 export const GROUP: 2;
 /** The account that sends the messages of a backend that have no sender. */
 export const SYSTEM_UID: "____system";
+/** A message id counts the milliseconds since 2024 in its upper bits. */
+export const ID_EPOCH_MS: 1704067200000;
+export const IDS_PER_MS: number;
 export const TEXT: 1;
 export class Message {
     /** The sender's name for the message (client_msg_no). */

@@ -404,7 +404,7 @@ export class Conversation {
     const message = newMessage({
       number,
       sender,
-      time: Date.now(),
+      time: this.#session.connection.now,
       payload,
       threadRoot,
     });

@@ -25,6 +25,9 @@ export const PERSON = 1;
 export const GROUP = 2;
 /** The account that sends the messages of a backend that have no sender. */
 export const SYSTEM_UID = "____system";
+/** A message id counts the milliseconds since 2024 in its upper bits. */
+export const ID_EPOCH_MS = 1_704_067_200_000;
+export const IDS_PER_MS = 2 ** 22;
 export const TEXT = 1;
 const STREAM_SETTING = 2;
 /** Maximum number of buttons of a message. When reached: the others are left out. */

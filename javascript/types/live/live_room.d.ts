@@ -91,8 +91,15 @@ export class LiveRoom {
      * @param {number} seconds 0 ends a mute.
      */
     mute(uids: string[], seconds: number): Promise<void>;
-    /** @param {string[]} uids A banned user can neither watch nor write. */
-    ban(uids: string[], on?: boolean): Promise<void>;
+    /**
+     * @param {string[]} uids A banned user can neither watch nor write.
+     * @param {{recall?: boolean}} [options] `recall` deletes their messages.
+     */
+    ban(uids: string[], { recall }?: {
+        recall?: boolean;
+    }): Promise<void>;
+    /** @param {string[]} uids */
+    unban(uids: string[]): Promise<void>;
     /** @returns {Promise<{muted: {uid: string, until: number}[], banned: string[]}>} */
     measures(): Promise<{
         muted: {

@@ -3,7 +3,7 @@
 
 import { asChatError, ChatError, isLongLimit, storageFailed } from "../errors.js";
 import { fileIdIn } from "../files/shapes.js";
-import { newMessage } from "../message.js";
+import { ID_EPOCH_MS, IDS_PER_MS, newMessage } from "../message.js";
 import { inTurns, sleep, within } from "../tasks.js";
 
 /** @typedef {import("../message.js").Message} Message */
@@ -191,9 +191,11 @@ export class Outbox {
     const checked = new Set();
     for (let entry; (entry = await this.next(false)) && connection.state === "online";) {
       const { room, message, life } = entry;
+      // A message from before the first login has the time of the device, which can be ahead.
+      const age = Math.abs(connection.now - message.time);
       try {
         if (life !== undefined) {
-          if (Date.now() - message.time > LIFE_TRUSTED_MS && !checked.has(room)) {
+          if (age > LIFE_TRUSTED_MS && !checked.has(room)) {
             checked.add(room);
             await rooms.read(room).catch(() => null);
             continue;
@@ -204,8 +206,7 @@ export class Outbox {
             });
           }
         }
-        if (Date.now() - message.time > FILE_TRUSTED_MS && !(await this.#checkFile(message)))
-          return;
+        if (age > FILE_TRUSTED_MS && !(await this.#checkFile(message))) return;
         const { messageId: id, messageSeq: sequence } = await connection.request("send", {
           channelId: room.channel.id,
           channelType: room.channel.type,
@@ -213,7 +214,8 @@ export class Outbox {
           payload: message.payload,
           header: { redDot: true },
         });
-        const stored = newMessage({ ...message, state: "sent", id, sequence });
+        const time = Math.floor(id / IDS_PER_MS) + ID_EPOCH_MS;
+        const stored = newMessage({ ...message, state: "sent", id, sequence, time });
         // After a reload, the push of the first attempt can come before this answer.
         if (!room.take(stored, false)) room.timeline.put(stored);
         this.#session.emit("sent", {

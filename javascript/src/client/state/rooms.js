@@ -1,15 +1,12 @@
 // All conversations of the user, and the reads of /conversation/overview that keep them true.
 
-import { channelIn, fieldsOf, PERSON } from "../message.js";
+import { channelIn, fieldsOf, ID_EPOCH_MS, IDS_PER_MS, PERSON } from "../message.js";
 import { inTurns, sleep } from "../tasks.js";
 import { Room } from "./room.js";
 
 const CHANNELS_PER_CALL = 200;
 const GATHER_MS = 300;
 const RETRY_MS = 1_000;
-/** A message id counts the milliseconds since 2024 in its upper bits. */
-const ID_EPOCH_MS = 1_704_067_200_000;
-const IDS_PER_MS = 2 ** 22;
 
 export class Rooms {
   /** How often the server has sent the whole list, or all changes of it. */

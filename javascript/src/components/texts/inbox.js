@@ -25,7 +25,7 @@ export const INBOX_TEXTS = {
   chooseAvatar: ["Choose a picture", "选择头像"],
   removeAvatar: ["Remove", "移除"],
   avatarRefused: ["Not changed: {problem}", "未更改：{problem}"],
-  search: ["Search chats and messages", "搜索会话和消息"],
+  search: ["Search", "搜索"],
   hits: ["{count} found", "找到 {count} 条"],
   noHits: ["No message has these words.", "没有找到相关消息。"],
   moreHits: ["Show more", "显示更多"],

@@ -247,3 +247,21 @@ const CASES = {
 };
 
 await runCases(CASES, { together: true });
+
+// This case changes the clock of the process, so it runs alone.
+async function wrong_clock(uid) {
+  const [token, trueNow] = [await jwtOf(uid), Date.now];
+  Date.now = () => trueNow() + 3_600_000;
+  const chat = await online(uid, { token: () => token });
+  const own = chat.person("other").send("first");
+  const isNow = () => Math.abs(own.time - trueNow()) < 600_000;
+  assert.ok(isNow(), "while it waits");
+  await becomes(() => own.state, "sent");
+  assert.ok(isNow(), "when it is stored");
+  await receive(uid, "second");
+  await becomes(() => chat.conversations.map((one) => one.id), ["pal", "other"]);
+  chat.close();
+  Date.now = trueNow;
+}
+
+if (process.argv.length === 2) await wrong_clock("wrong_clock");

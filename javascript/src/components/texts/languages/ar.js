@@ -239,7 +239,7 @@ export default {
   chooseAvatar: "اختيار صورة",
   removeAvatar: "إزالة",
   avatarRefused: "لم تتغير: {problem}",
-  search: "البحث في الدردشات والرسائل",
+  search: "بحث",
   hits: "النتائج: {count}",
   noHits: "لا رسالة تحتوي على هذه الكلمات.",
   incomplete: "قد تكون بعض الرسائل ناقصة.",

@@ -240,7 +240,7 @@ export default {
   chooseAvatar: "Bild wählen",
   removeAvatar: "Entfernen",
   avatarRefused: "Nicht geändert: {problem}",
-  search: "Chats und Nachrichten suchen",
+  search: "Suchen",
   hits: "{count} gefunden",
   noHits: "Keine Nachricht enthält diese Wörter.",
   incomplete: "Einige Nachrichten fehlen vielleicht.",

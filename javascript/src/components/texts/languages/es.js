@@ -240,7 +240,7 @@ export default {
   chooseAvatar: "Elegir una imagen",
   removeAvatar: "Quitar",
   avatarRefused: "No se cambió: {problem}",
-  search: "Buscar chats y mensajes",
+  search: "Buscar",
   hits: "Resultados: {count}",
   noHits: "Ningún mensaje contiene estas palabras.",
   incomplete: "Puede que falten mensajes.",

@@ -240,7 +240,7 @@ export default {
   chooseAvatar: "Choisir une image",
   removeAvatar: "Retirer",
   avatarRefused: "Non modifié : {problem}",
-  search: "Chercher partout",
+  search: "Rechercher",
   hits: "Résultats : {count}",
   noHits: "Aucun message ne contient ces mots.",
   incomplete: "Il manque peut-être des messages.",

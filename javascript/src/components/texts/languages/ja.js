@@ -239,7 +239,7 @@ export default {
   chooseAvatar: "画像を選択",
   removeAvatar: "削除",
   avatarRefused: "変更できません：{problem}",
-  search: "チャットとメッセージを検索",
+  search: "検索",
   hits: "{count}件見つかりました",
   noHits: "該当するメッセージはありません。",
   incomplete: "一部のメッセージが含まれていない可能性があります。",

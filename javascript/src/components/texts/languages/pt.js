@@ -240,7 +240,7 @@ export default {
   chooseAvatar: "Escolher uma imagem",
   removeAvatar: "Remover",
   avatarRefused: "Não alterada: {problem}",
-  search: "Buscar conversas e mensagens",
+  search: "Buscar",
   hits: "Resultados: {count}",
   noHits: "Nenhuma mensagem tem essas palavras.",
   incomplete: "Algumas mensagens podem estar faltando.",

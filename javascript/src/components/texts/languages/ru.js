@@ -240,7 +240,7 @@ export default {
   chooseAvatar: "Выбрать изображение",
   removeAvatar: "Удалить",
   avatarRefused: "Не изменено: {problem}",
-  search: "Поиск чатов и сообщений",
+  search: "Поиск",
   hits: "Найдено: {count}",
   noHits: "Сообщений с этими словами нет.",
   incomplete: "Некоторых сообщений может не быть.",
