@@ -4,8 +4,10 @@ import asyncio
 import re
 
 import pytest
+from helpers.clients.json_user import JsonUser
 from helpers.clients.me_rig import ALL_FEATURES
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for
+from websockets.sync.client import connect
 
 from zmqim.client import BlockingBackend, Client, Me, Member, RefusedByServer
 
@@ -116,4 +118,37 @@ def test_users_join_by_a_link_and_admins_stop_a_troll(cluster):
             await ann.revoke_link(group, link.link_id)
             assert await ann.links(group) == []
 
+            with connect(cluster.ws) as socket:
+                await keep_order_in_a_room(backend.backend, ann, ben, JsonUser(socket))
+
     asyncio.run(play())
+
+
+async def keep_order_in_a_room(backend, ann, ben, guest):
+    async def refusal_of_ben():
+        with pytest.raises(RefusedByServer) as refusal:
+            await ben.send("launch", b"more", channel_type=9)
+        return refusal.value.reason
+
+    await backend.open_room("launch", ["ann"], watch_without_token=True)
+    guest.login("", "guest", "page")
+    guest.put("subscribe", "s", subNo="1", channelId="launch", channelType=9)
+    assert guest.told("event")["type"] == "room.entered"
+    await ben.send("launch", b"hello", channel_type=9)
+    assert guest.told("recv")["fromUid"] == "ben"
+    guest.put("send", "m", channelId="launch", channelType=9, payload="e30=")
+    assert guest.answer("m")["error"]["code"] == 11
+    await ann.update_room("launch", slow_seconds=600)
+    assert await refusal_of_ben() == 11
+    await ann.mute_in_room("launch", ["ben"], 600)
+    assert await refusal_of_ben() == 25
+    await ann.ban_from_room("launch", ["ben"], recall=True)
+    assert await refusal_of_ben() == 4
+    slow_seconds, muted, banned = await ann.room_measures("launch")
+    assert (slow_seconds, list(muted), banned) == (600, ["ben"], ["ben"])
+    await ann.unban_from_room("launch", ["ben"])
+    assert [one.is_deleted for one in await ben.me.history("launch", 9)] == [True]
+    await backend.close_room("launch")
+    while guest.told("event")["type"] != "room.ended":
+        pass
+    assert await refusal_of_ben() == 3
