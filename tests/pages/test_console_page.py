@@ -225,6 +225,17 @@ def test_an_operator_bans_a_channel_and_lifts_the_ban(
     page.wait("!document.querySelector('.facts').innerText.includes('ban')")
 
 
+def test_a_live_room_shows_that_it_is_open_and_its_viewers(two_gateways, page):
+    post(two_gateways, "/channel", channel_id="launch", channel_type=9, open=1)
+    show(page, "channel", "9", "launch")
+    page.wait_text("open to all users", ".facts")
+    page.wait_text("Viewers", ".facts")
+    confirm(page, "Ban the channel")
+    page.wait_text("closed", ".facts")
+    confirm(page, "Lift the ban")
+    page.wait_text("open to all users", ".facts")
+
+
 def test_a_channel_shows_its_threads(two_gateways: RunningCluster, page: Page) -> None:
     for fields in ({}, {"thread": 1}):
         payload = base64.b64encode(json.dumps({"content": "hi", **fields}).encode()).decode()

@@ -48,6 +48,14 @@ export const TWICE = {
     await scene("/group/disband", own, both);
   },
 
+  async rooms({ ann, ben, start, scene }) {
+    const room = { channel_id: `launch-${ann}`, channel_type: 9 };
+    await backend("/channel", { ...room, open: 1, subscribers: [ann] });
+    await start();
+    await scene("/room/ban", { ...room, login_uid: ann, uids: [ben] }, []);
+    await scene("/room/unban", { ...room, login_uid: ann, uids: [ben] }, []);
+  },
+
   async links({ ann, ben, cat, both, start, scene }) {
     await start();
     const { channel_id } = await scene("/group/create", { login_uid: ann, name: "Club", members: [ben], request_id: "club" }, both);
