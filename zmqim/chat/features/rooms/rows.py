@@ -16,7 +16,9 @@ from zmqim.chat.notices import EventNotice
 from zmqim.errors import SegmentDamaged
 from zmqim.ids import ms_of
 
-NO_ROOM: Final[Decision] = Decision("channel_not_found", "no backend has opened this live channel as a room")
+NO_ROOM: Final[Decision] = Decision(
+    "channel_not_found", "no backend has opened this live channel as a room"
+)
 
 
 def last_stamp_of(state: Tables, room: Channel, uid: str) -> int:
