@@ -40,6 +40,15 @@ class ResumableUpload:
 
     async def run(self, transfers: Transfers) -> Any:
         """Return the JSON of the stored file, or None if the server cannot resume uploads."""
+        try:
+            return await self._run(transfers)
+        except RefusedByServer as error:
+            if error.code != "upload_not_found":
+                raise
+        self._place, self._offset = "", 0  # The upload has expired, or the cluster was restored.
+        return await self._run(transfers)
+
+    async def _run(self, transfers: Transfers) -> Any:
         if not self._place:
             self._place = await transfers.with_retries(partial(self._create, transfers))
         if not self._place:

@@ -139,7 +139,9 @@ def tus_calls(prefix: str, *security: dict[str, Any]) -> dict[str, Any]:
     }
     body = {"application/offset+octet-stream": {"schema": _BYTES}}
     calls["patch"]["requestBody"] = {"description": "The bytes.", "required": True, "content": body}
-    calls["get"]["description"] = "Get the answer of /file/upload. Status 409 if bytes are missing."
+    calls["get"]["description"] = (
+        "Get the file of a finished upload. This is the answer of /file/upload, or else status 409."
+    )
     stored = {"schema": {"$ref": "#/components/schemas/StoredFile"}}
     calls["get"]["responses"]["200"]["content"] = {"application/json": stored}
     for call in (create, *calls.values()):

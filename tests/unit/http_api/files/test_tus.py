@@ -209,6 +209,22 @@ def test_during_an_upgrade_the_sdk_sends_one_request(tight, monkeypatch):
     tight.run(tight.port.partition.apply, AbandonFile(stored.file_id))
 
 
+def test_the_sdk_begins_again_if_its_upload_has_ended(rig, monkeypatch):
+    monkeypatch.setattr(calls, "RESUMABLE_BYTES_MIN", 1)
+    real, lost = rig.port.files.put, []
+
+    async def lose_first_part(key, spool):
+        await real(key, spool)
+        if not lost:
+            lost.append(key)
+            await rig.port.files.delete(key)
+
+    monkeypatch.setattr(rig.port.files, "put", lose_first_part)
+    backend = BlockingBackend(str(rig.client.base_url), rig.tokens[BACKEND])
+    stored = backend.upload("cy", "dan", 2 * CONTENT, client_msg_no="1")
+    assert (backend.read_file(stored.url), len(lost)) == (2 * CONTENT, 1)
+
+
 def test_bad_requests_change_nothing(tight):
     for headers in (
         {"upload-length": "-1"},
