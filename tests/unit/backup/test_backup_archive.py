@@ -6,17 +6,21 @@ import errno
 import os
 from pathlib import Path
 
+import msgspec
 import pytest
 from helpers.disks.old_cluster import ALL, OldCluster, write_backup
 from msgspec.structs import replace
 
-from zmqim.backup.folder import manifests, write_manifest
+from zmqim.backup.folder import ROWS, manifests, write_manifest
+from zmqim.backup.forks import Fork
 from zmqim.backup.log import archive as archive_module
 from zmqim.backup.log.archive import Archive, Period
 from zmqim.backup.log.log_file import LogFile, LogWriter
 from zmqim.backup.remove import remove_backups
 from zmqim.backup.verify import check_log
 from zmqim.errors import DamagedData, UsageError
+from zmqim.raft.entry import decode_entry
+from zmqim.store.folder.names import FORKS_NAME
 
 
 def talk(old: OldCluster) -> int:
@@ -89,6 +93,36 @@ def test_moments_in_a_gap_are_refused_until_the_next_backup(tmp_path: Path) -> N
     assert all(str(period) in caught.value.hint for period in archive.periods)
     assert {one.source.manifest.name for one in archive.bases_at(before)} == {"a"}
     assert {one.source.manifest.name for one in archive.bases_at(end)} == {"b"}
+
+
+@pytest.mark.parametrize("rounds", [0, 1, 5])
+def test_the_log_of_an_adopted_copy_does_not_mix_with_the_log_that_it_lacks(
+    tmp_path: Path, rounds: int
+) -> None:
+    old, copy = OldCluster(), OldCluster()
+    talk(old), talk(copy)
+    fork = Fork("adopted", {number: len(copy.logs[number]) for number in ALL})
+    saved(old, tmp_path, "a")
+    before = [talk(old) for _ in range(3)][-1]
+    old.archive(tmp_path, "1")
+    copy.clock = old.clock + (5_000 << 16)
+    talk(copy)
+    saved(copy, tmp_path, "b")
+    (tmp_path / ROWS / "b" / FORKS_NAME).write_bytes(msgspec.json.encode([fork]))
+    if not rounds:
+        assert Archive([tmp_path]).latest() == []
+        return
+    copy.archive(tmp_path, "2", lost=10**6)
+    after = [talk(copy) for _ in range(rounds)][-1]
+    copy.archive(tmp_path, "3")
+    archive = Archive([tmp_path])
+    found = [(old, archive.bases_at(before)), (copy, archive.bases_at(after))]
+    for cluster, bases in [*found, (copy, archive.latest())]:
+        for number, (source, run) in enumerate(bases):
+            applied = source.partition.applied
+            assert [*run.entries(applied)] == [*map(decode_entry, cluster.logs[number][applied:])]
+    with pytest.raises(UsageError):
+        archive.bases_at(before + 1_000)
 
 
 def test_the_archives_of_two_hosts_complete_each_other(tmp_path: Path) -> None:

@@ -6,7 +6,8 @@ backup up to entry 500 and a run from entry 400 to 900. Then every moment betwee
 and 900 can be restored.
 
 A cluster that was restored or recovered begins new logs with another birth, which do not mix
-with the older logs.
+with the older logs. A cluster that went on with an older copy of its data keeps its birth, and uses
+log indexes twice (`zmqim.backup.forks`). Only the entries themselves tell such logs apart.
 """
 
 from __future__ import annotations
@@ -14,6 +15,7 @@ from __future__ import annotations
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 from typing import Final, NamedTuple
@@ -24,13 +26,16 @@ from zmqim.backup.folder import (
     LOG,
     NAME,
     PLAIN_NAME,
+    ROWS,
     TIME_LENGTH,
     Manifest,
     Source,
+    StoredPartition,
     all_manifests,
     latest_times_first,
     own_files,
 )
+from zmqim.backup.forks import read_forks
 from zmqim.backup.log.log_file import MAGIC, SUFFIX, UNTIL, LogFile, LogRange
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.rows_file import damaged_file
@@ -132,6 +137,29 @@ class Run:
         self.until_ms = max(self.until_ms, stretch.until_ms)
         return True
 
+    def agrees_with(self, stretch: Stretch) -> bool:
+        """Return False if the last entry that both have is not the same."""
+        if stretch.last <= self.last:
+            entry = self._entry(stretch.last)
+            return entry is None or stretch.chain in (0, entry.chain)
+        other = Run(self.partition, stretch.first)
+        other.add(stretch)
+        entry = other._entry(self.last)
+        return entry is None or self.chain in (0, entry.chain)
+
+    def continues(self, partition: StoredPartition) -> bool:
+        """Return False if the entries show that a backup is of another log."""
+        if (last := self._entry(partition.applied)) is not None:
+            return last.hlc == partition.clock
+        following = self._entry(partition.applied + 1)
+        return following is None or following.hlc >= partition.clock
+
+    def _entry(self, index: int) -> Entry | None:
+        with suppress(DamagedData):  # A restore that needs the entry reports the damage.
+            if self.first <= index <= self.last:
+                return next(self.entries(index - 1), None)
+        return None
+
     def has_next_of(self, index: int) -> bool:
         """Return True if a backup up to the entry `index` can go on with this run."""
         return self.first - 1 <= index <= self.last
@@ -178,8 +206,12 @@ class Base(NamedTuple):
 class History:
     """Everything that is archived about a cluster since its birth."""
 
-    def __init__(self, birth: str, partition_count: int) -> None:
+    def __init__(
+        self, birth: str, partition_count: int, forks: frozenset[str] = frozenset()
+    ) -> None:
+        """`forks` has the ids of the forks before the newest backup."""
         self.birth = birth
+        self.forks = forks
         self.partition_count = partition_count
         self.runs: dict[int, list[Run]] = defaultdict(list)
         self.bases: dict[int, list[Base]] = defaultdict(list)
@@ -188,7 +220,8 @@ class History:
         """Put the entries of all hosts together. Each stretch comes with its partition."""
         for partition, stretch in sorted(stretches, key=lambda one: (one[1].first, one[1].last)):
             runs = self.runs[partition]
-            if not runs or not runs[-1].add(stretch):
+            fitting = (one for one in runs if one.agrees_with(stretch)) if self.forks else runs[-1:]
+            if not any(one.add(stretch) for one in fitting):
                 runs.append(Run(partition, stretch.first))
                 runs[-1].add(stretch)
 
@@ -196,7 +229,9 @@ class History:
         """Note the partitions of a backup. Call this after `add_log`."""
         for partition in manifest.partitions:
             for run in self.runs[partition.id] if partition.state else ():
-                if run.has_next_of(partition.applied):
+                if run.has_next_of(partition.applied) and (
+                    not self.forks or run.continues(partition)
+                ):
                     source = Source(folder, manifest, partition)
                     self.bases[partition.id].append(Base(source, run))
 
@@ -217,7 +252,7 @@ class History:
                 for one in self.bases[number]
                 if one.period.start_ms <= at_ms <= one.period.end_ms
             ]
-            found.append(max(fitting, key=lambda one: one.source.partition.applied))
+            found.append(max(fitting, key=_age_order))
         return found
 
 
@@ -276,7 +311,9 @@ class Archive:
         for folder, manifest in found:
             history = histories.get(manifest.birth)
             if history is None:
-                history = History(manifest.birth, manifest.partition_count)
+                history = History(
+                    manifest.birth, manifest.partition_count, _forks_of(folder, manifest)
+                )
                 history.add_log(self.log.stretches[manifest.birth])
                 histories[manifest.birth] = history
                 self.histories.append(history)
@@ -309,6 +346,10 @@ class Archive:
             return []
         history = self.histories[0]
         bases = [history.bases[number] for number in range(history.partition_count)]
+        if history.forks:  # The log after an earlier backup can be one that the cluster has left.
+            bases = [
+                [one for one in own if _forks_of(*one.source[:2]) >= history.forks] for own in bases
+            ]
         return [max(own, key=_age_order) for own in bases] if all(bases) else []
 
     def bases_at(self, at_ms: int) -> list[Base]:
@@ -360,6 +401,10 @@ def unless_removed(path: Path) -> LogFile | None:
         if path.exists():
             raise
         return None
+
+
+def _forks_of(folder: Path, manifest: Manifest) -> frozenset[str]:
+    return frozenset(one.id for one in read_forks([folder / ROWS / manifest.name]))
 
 
 def _age_order(base: Base) -> tuple[int, datetime, int]:

@@ -95,7 +95,7 @@ class _Search:
             for history in Archive(folders).histories:
                 place = self._place / f"archive-{history.birth}"
                 for bases in filter(None, history.bases.values()):
-                    base = max(bases, key=lambda one: (one.run.last, one.source.partition.applied))
+                    base = max(bases, key=lambda one: (one.source.partition.clock, one.run.last))
                     if not self._takes(base.source.manifest):
                         continue
                     read = partial(partition_at_end, base, history.partition_count, place, progress)
@@ -160,7 +160,7 @@ class _Search:
         rows = opened.enter_context(bare_rows(folder, record.partitions))
         self._counts[birth] = record.partitions
         for number, end in rows.ends.items():
-            read = partial(self._written_bare, rows, number, self._place / birth)
+            read = partial(self._written_bare, rows, folder, number, self._place / birth)
             self._candidates[birth, number].append(_Candidate(end.index, ms_of(end.hlc), read))
 
     def _takes(self, backup: Manifest) -> bool:
@@ -213,8 +213,8 @@ class _Search:
         partition = storage.write_partition(number, place, storage.newest)
         return Source(storage.folder, self._main, partition)
 
-    def _written_bare(self, rows: BareRows, number: int, place: Path) -> Source:
-        return Source(place, self._main, rows.write_partition(number, place))
+    def _written_bare(self, rows: BareRows, folder: Path, number: int, place: Path) -> Source:
+        return Source(folder, self._main, rows.write_partition(number, place))
 
     @contextmanager
     def _noting_faults(self) -> Iterator[None]:
