@@ -109,7 +109,7 @@ class _Parser(argparse.ArgumentParser):
 
 
 def _restore_task(parser: _Parser, words: list[str], environment: dict[str, str]) -> Task:
-    flags = ("--as-it-was", "--reapply", "--reuse-files")
+    flags = ("--as-it-was", "--reapply", "--bring-back-removed", "--reuse-files")
     for flag in flags:
         parser.add_argument(flag, action="append_const", const=flag, dest="flags", default=[])
     parser.add_argument("--force", action="store_true")
@@ -124,8 +124,9 @@ def _restore_task(parser: _Parser, words: list[str], environment: dict[str, str]
         parser.error("name only one backup")
     if given.source and not given.repository:
         parser.error("--from needs --repository")
-    if "--as-it-was" in given.flags and (given.bring_back or "--reapply" in given.flags):
-        raise Failure("--as-it-was excludes --bring-back and --reapply.")
+    applies = given.bring_back or {"--reapply", "--bring-back-removed"}.intersection(given.flags)
+    if "--as-it-was" in given.flags and applies:
+        raise Failure("--as-it-was excludes --bring-back, --bring-back-removed and --reapply.")
     options = [*dict.fromkeys(given.flags), *(f"--bring-back={uid}" for uid in given.bring_back)]
     choice = Choice("".join(names), given.birth or "", given.force, options, given.source or "")
     wishes = Wishes(given.repository or "", environment=environment)

@@ -9,8 +9,9 @@ Usage:
   zmqim backup list DIR [--also DIR]... [--json]
   zmqim backup verify DIR [--name NAME] [--birth ID] [--also DIR]... [--json]
   zmqim backup restore DIR [TOPOLOGY] --data FOLDER [--name NAME | --at TIME] [--also DIR]...
-                       [--as-it-was | [--reapply] [--bring-back UID]...] [--old-data OLD]...
-                       [--try-old-data OLD]... [--birth ID] [--force] [--reuse-files] [--json]
+                       [--as-it-was | [--reapply] [--bring-back UID]... [--bring-back-removed]]
+                       [--old-data OLD]... [--try-old-data OLD]... [--birth ID] [--force]
+                       [--reuse-files] [--json]
   zmqim backup remove DIR (--keep N | NAME...) [--json]
   zmqim backup adopt --data FOLDER [--force]
 
@@ -50,7 +51,9 @@ Options:
                  Treat this folder like FOLDER.old: go on if it is empty, damaged or of another
                  cluster. For scripts. It does not imply --reapply.
   --bring-back UID
-                 Leave out the erasure, ban and logouts of this user, because they were a mistake.
+                 Leave out the erasure, ban, logouts and removals of this user, as mistakes.
+  --bring-back-removed
+                 Leave out the removals of members and messages, because they were a mistake.
   --as-it-was    Apply none of them again, and only say what comes back.
   --json         For programs. create: {"name", "time", "partitions", "missing", "failed",
                  "segments_copied", "segments_shared", "bytes_copied"}; follow: a line {"until",
@@ -74,7 +77,9 @@ Options:
                  missing.
                  restore also has "reapplied" and "brought_back", each {"erased": [uid], "banned":
                  [uid], "logins": [uid], "links": [{"channel_id", "link_id"}], "devices", "keys":
-                 [name]}, and "read_until", the time up to which it could read these changes.
+                 [name], "removed": [{"channel_type", "channel_id", "members": [uid], "messages":
+                 [sequence], "cleared", "senders": [uid]}]}, and "read_until", the time up to which
+                 it could read these changes.
                  run: {"ok", "name", "steps": [{"step", "state", "text"}]}, where "state" is done,
                  failed or skipped; fetch: {"snapshot", "source", "time", "backups": [name]};
                  unpack: {"name", "site_files": [path], "variables": [name]}.

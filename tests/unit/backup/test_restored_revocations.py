@@ -28,7 +28,8 @@ from msgspec.structs import replace
 from zmqim.background.erasure.eraser import Eraser
 from zmqim.background.erasure.run import JobRun, RunTools
 from zmqim.backup.births import Origin
-from zmqim.backup.folder import ORIGINS, SUFFIX, read_manifest, write_manifest
+from zmqim.backup.folder import ORIGINS, ROWS, SUFFIX, read_manifest, write_manifest
+from zmqim.backup.forks import Fork
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.restoring.stopped import stopped_storage
 from zmqim.backup.secrets.old_data import with_later_keys
@@ -37,14 +38,17 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ListAction, ListName
 from zmqim.chat.encoding import Query, encode
-from zmqim.chat.features.changes.model import EPOCH
-from zmqim.chat.features.controls.model import MuteMembers
+from zmqim.chat.features.changes.model import EPOCH, RecallMessage
+from zmqim.chat.features.controls.model import Expel, MuteMembers
 from zmqim.chat.features.controls.rows import muted_until
+from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.devices.model import ClaimsQuery, ClaimToken, ReleaseToken
 from zmqim.chat.features.erasure_jobs.model import ErasureJobQuery, StartErasureJob
 from zmqim.chat.features.groups.model import ChangeGroup
+from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.joining.model import CreateLink, LinksQuery, RevokeLink
+from zmqim.chat.features.joining.rows import is_barred
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, TakeStep, UploadPart
 from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.partition.model import RaiseVersion
@@ -65,13 +69,14 @@ from zmqim.ring.partitions import partition_of
 from zmqim.storage.sizes import Sizes
 from zmqim.storage.stores import open_stores
 from zmqim.store.folder.files import FileLock
-from zmqim.store.folder.names import JOURNAL_NAME, LOCK_NAME
+from zmqim.store.folder.names import FORKS_NAME, JOURNAL_NAME, LOCK_NAME
 from zmqim.store.interface import END_OF_KEYS
 from zmqim.topology import load
 
 NEW_PARTITIONS = 2
 KEY = route_key_of_channel(GROUP, "g")
 NOTHING = {"erased": [], "banned": [], "logins": [], "links": [], "devices": 0, "keys": []}
+NOTHING["removed"] = []
 
 
 class Site(OldCluster):
@@ -237,6 +242,82 @@ def test_a_wrong_erasure_is_undone_while_the_others_hold(site: Site) -> None:
     assert (new.deleted(), new.links(), new.has_member("cy")) == ([False, False], ["kept"], False)
     bob = new.read(UserQuery("bob", 0))
     assert (bob.token_hash, bob.logout_ms) == (b"first", 0)
+
+
+def remove_cy_and_two_messages(site: Site) -> dict[str, object]:
+    """Make the backup `a`, and then remove things. Return them as --json has them."""
+    site.send("ann", "deleted before")
+    site.send("cy", "recalled")
+    site.write(DeleteMessages(GROUP, "g", [3]))
+    site.back_up("a")
+    site.send("ann", "later")
+    fourth = asyncio.run(site.asker.read(MessagesQuery(GROUP, "g", ""))).messages[3]
+    site.write(
+        RecallMessage(GROUP, "g", fourth.message_id, "cy"),
+        DeleteMessages(GROUP, "g", [2, 5]),
+        Expel(GROUP, "g", "ann", ["cy"], for_good=True),
+        ChangeGroup(GROUP, "g", "ann", "remove", ["bob"]),
+        ChangeGroup(GROUP, "g", "ann", "add", ["bob"]),
+    )
+    lost = {"members": ["cy"], "messages": [2, 4], "cleared": 0, "senders": []}
+    return {**NOTHING, "removed": [{"channel_type": GROUP, "channel_id": "g", **lost}]}
+
+
+@pytest.mark.parametrize("source", ["backup", "archive", "later birth"])
+def test_removed_members_and_deleted_messages_stay_away(site: Site, source: str) -> None:
+    removed = remove_cy_and_two_messages(site)
+    site.note_origin("child", "a")
+    if source == "archive":
+        site.archive(site.backups, "1")
+    else:
+        site.back_up("b", birth="child" if source == "later birth" else "")
+    new = site.restore("--name", "a")
+    assert (new.facts["reapplied"], new.facts["brought_back"]) == (removed, NOTHING)
+    assert new.deleted() == [False, True, True, True]
+    assert (new.has_member("bob"), new.has_member("cy")) == (True, False)
+    assert not new.conversation("cy").present
+    state = new.at(KEY)
+    channel = state.heads.find(GROUP, "g")
+    assert is_barred(state, channel, "cy")
+    assert state.changes.state(channel.chan16, 4).revoker == "cy"
+
+
+def test_wrong_removals_are_undone_while_a_ban_holds(site: Site) -> None:
+    removed = remove_cy_and_two_messages(site)
+    site.write(SetUser("bob", True, False))
+    site.back_up("b")
+    new = site.restore("--name", "a", "--bring-back-removed")
+    assert (new.facts["reapplied"]["banned"], new.facts["brought_back"]) == (["bob"], removed)
+    assert "takes back the removal of 1 member and the deletion of 2 messages." in new.warnings
+    assert (new.deleted(), new.has_member("cy")) == ([False, False, True, False], True)
+
+
+def test_no_sequence_counts_after_the_cluster_went_on_with_an_older_copy(site: Site) -> None:
+    remove_cy_and_two_messages(site)
+    site.back_up("b")
+    forks = msgspec.json.encode([Fork("adopted", dict.fromkeys(ALL, 1))])
+    (site.backups / ROWS / "b" / FORKS_NAME).write_bytes(forks)
+    assert site.restore("--name", "a").deleted() == [False, False, True, False]
+
+
+@pytest.mark.parametrize("joins_again", [False, True])
+def test_a_clearing_a_recall_of_a_sender_and_a_new_owner_hold(
+    site: Site, joins_again: bool
+) -> None:
+    site.send("cy", "stays")
+    site.back_up("a")
+    site.write(
+        DeleteMessages(GROUP, "g", [], upto=1),
+        Expel(GROUP, "g", "ann", ["bob"], recall=True),
+        ChangeGroup(GROUP, "g", "ann", "add", ["bob"] * joins_again),
+        ChangeGroup(GROUP, "g", "ann", "set_role", ["cy"], role="owner"),
+        ChangeGroup(GROUP, "g", "ann", "leave"),
+    )
+    site.back_up("b")
+    new = site.restore("--name", "a")
+    assert (new.deleted(), new.has_member("bob")) == ([True, True, False], joins_again)
+    state = new.at(KEY)
+    assert group_of(state, state.heads.find(GROUP, "g")).roles == {"cy": "owner"}
 
 
 def test_logins_bans_and_devices_stay_ended(site: Site) -> None:

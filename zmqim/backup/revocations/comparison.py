@@ -16,6 +16,13 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.backup.folder import Source
+from zmqim.backup.revocations.removals import (
+    REMOVAL_KINDS,
+    Name,
+    Removal,
+    is_continued,
+    removals_between,
+)
 from zmqim.backup.rows_file import Row, read_rows
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
@@ -49,7 +56,7 @@ _COMPARED: Final = (
 _ERASURES: Final = (OWNER, OPEN_JOB, LAST_PURGE)
 _TRACES: Final = (HEAD, MEMBER, ALLOWED, DENIED, FORMER_MEMBER, REPORT)
 """The rows that show how a user was erased. The heads come first in a file."""
-READ_KINDS: Final = (*dict.fromkeys((*_COMPARED, *_TRACES, EPOCH)),)
+READ_KINDS: Final = (*dict.fromkeys((*_COMPARED, *_TRACES, *REMOVAL_KINDS, EPOCH)),)
 """All kinds of rows that this module reads, with the heads first."""
 _decode_claim: Final = msgspec.msgpack.Decoder(Claim).decode
 _decode_entrance: Final = msgspec.msgpack.Decoder(Entrance).decode
@@ -98,9 +105,10 @@ class Revocations:
     logins: dict[str, list[LoginRow]] = field(default_factory=dict)
     links: list[RevokeLink] = field(default_factory=list)
     devices: list[ReleaseToken] = field(default_factory=list)
+    removals: dict[Name, Removal] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
-        return any((self.erasures, self.bans, self.logins, self.links, self.devices))
+        return any((self.erasures, self.bans, self.logins, self.links, self.devices, self.removals))
 
     def add(self, later: Revocations) -> None:
         """Add the findings in a later birth. Where both have a row, the later one wins."""
@@ -113,6 +121,14 @@ class Revocations:
         self.bans = [*dict.fromkeys(self.bans + later.bans)]
         self.links = [*{encode(one): one for one in self.links + later.links}.values()]
         self.devices = [*{one.key: one for one in self.devices + later.devices}.values()]
+        for name, removal in later.removals.items():
+            self.removals[name] = self.removals.get(name, Removal()).joined(removal)
+
+    def drop_members(self, uids: Collection[str]) -> None:
+        """Leave the memberships of these users to their erasures."""
+        for one in self.removals.values():
+            one.members.difference_update(uids)
+        self.removals = {name: one for name, one in self.removals.items() if one}
 
     def split(self, uids: Collection[str]) -> tuple[Revocations, Revocations]:
         """Return all except the erasures, bans and ended logins of these users, and then those."""
@@ -123,6 +139,10 @@ class Revocations:
             (theirs if uid in uids else others).bans.append(uid)
         for uid, rows in self.logins.items():
             (theirs if uid in uids else others).logins[uid] = rows
+        for name, removal in self.removals.items():
+            for side, part in zip((others, theirs), removal.split(name, uids), strict=True):
+                if part:
+                    side.removals[name] = part
         return others, theirs
 
 
@@ -141,6 +161,8 @@ def revocations_between(
             old = new = _read([before], (USER, OWNER, LAST_PURGE))
         else:
             old, new = _read([before], _COMPARED), _read([after], _COMPARED)
+            if is_continued(before, after):
+                found.removals |= removals_between([before], [after])
         _compare(found, old, new, clocks, now_ms)
         progress(0)
     for before, after in zip(restored, later, strict=True) if found.erasures else ():
@@ -161,6 +183,7 @@ def revocations_in(
     for before, after in pairs:
         if birth.is_comparable:
             _compare(found, _read(before, _COMPARED), _read(after, _COMPARED), (), now_ms)
+            found.removals |= removals_between(before, after)
         else:
             found.erasures |= _sure_erasures(
                 _read(before, _ERASURES), _read(after, (*_ERASURES, EPOCH))

@@ -65,11 +65,14 @@ class OfflinePartitions:
                 self._apply(state, Notified(self.position.applied))
         return result
 
-    async def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
-        state = self.at(key)
-        # In a running cluster, the leader takes these steps, and an erasure waits for them.
+    def end_long_changes(self, state: ChatState) -> None:
+        """Take the steps that the leader of a running cluster takes, while other changes wait."""
         while under_way := state.long_changes.under_way:
             self.write(state, TakeStep(next(iter(under_way))))
+
+    async def ask(self, kind: int, key: bytes, body: bytes, deadline_ms: int) -> Answer:
+        state = self.at(key)
+        self.end_long_changes(state)
         self._progress(0)
         if kind != ItemKind.READ:
             return Answer(OutcomeCode.DONE, self.write(state, decode_operation(body)))

@@ -14,6 +14,7 @@ from zmqim.background.erasure.run import JobRun, RunTools
 from zmqim.backup.restoring.new_storages import NewStorages, Position
 from zmqim.backup.revocations.comparison import Erasure, LoginRow, Revocations
 from zmqim.backup.revocations.offline_partitions import OfflinePartitions
+from zmqim.backup.revocations.removing import ChannelRemover
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.features.erasure_jobs.model import RUNNER_BYTES, StartErasureJob
 from zmqim.chat.features.users.model import LOGOUT, ClearToken, SetUser, UserQuery
@@ -49,7 +50,12 @@ def reapply(
         for row in rows:
             _put_login_row(partitions.at(route_key_of_user(uid)), row, now_ms)
         new.flush_after(len(rows))
-    asyncio.run(_erase_and_ban(Asker(partitions, len(new.partitions)), found, topology))
+    asker = Asker(partitions, len(new.partitions))
+    # The erasures come first, because only an erasure tells a group that its member was erased.
+    asyncio.run(_erase_and_ban(asker, found, topology))
+    for name, removal in found.removals.items():
+        ChannelRemover(partitions, name, removal).run()
+        progress(0)
     return partitions.position
 
 

@@ -30,10 +30,12 @@ from zmqim.topology.secrets import Secret
 
 UIDS_SHOWN_MAX: Final = 10
 """Maximum number of erased users that a sentence names. When reached: only --json has them all."""
+_ASKING: Final = ("--reapply", "--old-data", "--bring-back", "--bring-back-removed")
 ONLY_WARN: Final = {
     "--as-it-was": True,
     "--reapply": False,
     "--bring-back": [],
+    "--bring-back-removed": False,
     "--old-data": [],
     "--try-old-data": [],
 }
@@ -54,7 +56,8 @@ class RestoredRevocations:
         """Raise `UsageError` if --old-data names a folder that cannot be used."""
         self._spared: list[str] = arguments["--bring-back"]
         self._is_refused: bool = arguments["--as-it-was"]
-        is_asked = arguments["--reapply"] or arguments["--old-data"] or self._spared
+        self._undoes_removals: bool = arguments["--bring-back-removed"]
+        is_asked = any(map(arguments.get, _ASKING))
         self.reapplies = not self._is_refused and bool(
             is_asked or topology.behaviours.restore_keeps_revocations
         )
@@ -95,11 +98,14 @@ class RestoredRevocations:
         found = revocations_between(restored, later.sources, now_ms, progress)
         for birth in later.births:
             found.add(revocations_in(birth, restored, now_ms, progress))
+        found.drop_members(found.erasures)
         rmtree(place, ignore_errors=True)  # The new storages may need this room.
         if not self.reapplies:
             self._back = found
             return None
         self._applied, self._back = found.split(self._spared)
+        if self._undoes_removals:
+            self._applied.removals, self._back.removals = {}, found.removals
         for uid in self._spared:
             if uid not in {*self._back.erasures, *self._back.bans, *self._back.logins}:
                 raise UsageError(
@@ -135,13 +141,16 @@ class RestoredRevocations:
         """Print what was applied again, and what can come back unseen."""
         if words := _words_for(self._applied, self._keys_applied):
             print(f"Applied again: {words}.")
+        if self._applied.removals:
+            print("If the removals were the mistake, restore again with --bring-back-removed.")
         hint = " If you still have the old data folder, add --old-data."
         moment = self._until if self.reapplies else "the restored moment"
         print(
-            f"If users were erased, or links or logins were revoked after {moment}, they are"
-            f" back.{hint if self.reapplies and not self._old.has_looked else ''}"
+            "If users, members or messages were removed, or links or logins were revoked after"
+            f" {moment}, they are back."
+            + (hint if self.reapplies and not self._old.has_looked else "")
         )
-        print("All else that was removed after the restored moment is back too, such as members.")
+        print("All other changes after the restored moment are undone, such as mutes and blocks.")
 
 
 def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
@@ -152,6 +161,17 @@ def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
         "links": [{"channel_id": one.channel_id, "link_id": one.link_id} for one in found.links],
         "devices": len(found.devices),
         "keys": [one.name for one in keys],
+        "removed": [
+            {
+                "channel_type": channel_type,
+                "channel_id": channel_id,
+                "members": sorted(one.members),
+                "messages": sorted(one.messages),
+                "cleared": one.cleared,
+                "senders": sorted(one.senders),
+            }
+            for (channel_type, channel_id), one in sorted(found.removals.items())
+        ],
     }
 
 
@@ -160,12 +180,21 @@ def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
     shown = ", ".join(map(repr, uids[:UIDS_SHOWN_MAX]))
     more = ", ..." if uids[UIDS_SHOWN_MAX:] else ""
     logins, links, devices = len(_logged_out(found)), len(found.links), len(found.devices)
+    removals = found.removals.values()
+    members = sum(len(one.members) for one in removals)
+    messages = sum(len(one.messages) for one in removals)
+    cleared = sum(bool(one.cleared) for one in removals)
+    senders = sum(len(one.senders) for one in removals)
     parts = [
         (len(uids), f"the erasure of {amount(len(uids), 'user')} ({shown}{more})"),
         (len(found.bans), amount(len(found.bans), "ban")),
         (logins, f"the logout or new token of {amount(logins, 'user')}"),
         (links, f"the end of {amount(links, 'invite link')}"),
         (devices, f"the end of notifications on {amount(devices, 'device')}"),
+        (members, f"the removal of {amount(members, 'member')}"),
+        (messages, f"the deletion of {amount(messages, 'message')}"),
+        (cleared, f"the clearing of {amount(cleared, 'channel')}"),
+        (senders, f"the recall of all messages of {amount(senders, 'member')}"),
     ]
     parts += [(1, f"the change of the {title}") for title in sorted({k.kind.title for k in keys})]
     named = [words for count, words in parts if count]

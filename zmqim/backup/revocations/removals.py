@@ -1,0 +1,173 @@
+"""Finds the members and messages that the old cluster has removed after the restored moment.
+
+Only a row that records a removal counts: a member's tombstone, a message's state, or a channel's
+counter. These rows name messages by their sequences. So the later rows must continue the restored
+ones, or else a sequence can belong to another message. The memory holds the removals in the later
+rows.
+"""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Sequence
+from dataclasses import dataclass, field
+from typing import Any, Final
+
+from msgspec.msgpack import Decoder
+
+from zmqim.backup.folder import ROWS, Source
+from zmqim.backup.forks import Fork, read_forks
+from zmqim.backup.rows_file import read_rows
+from zmqim.chat.channels import named_in
+from zmqim.chat.features.changes.model import COUNTER, STATE, CounterRow, StateRow
+from zmqim.chat.features.controls.model import RECALLED_UPTO
+from zmqim.chat.features.groups.model import GROUP, GroupRow
+from zmqim.chat.features.joining.model import BARRED
+from zmqim.chat.features.members.model import HEAD, MEMBER, HeadRow, decode_head_row
+from zmqim.chat.features.members.rows import FORGOTTEN, decode_membership
+from zmqim.chat.roles import OWNER
+from zmqim.chat.schema.catalog import kind_of_row
+from zmqim.chat.schema.row_kinds import RowKind
+
+REMOVAL_KINDS: Final = (HEAD, MEMBER, STATE, COUNTER, RECALLED_UPTO, BARRED, GROUP)
+"""The kinds of rows that this module reads. The heads come first in a file."""
+_TAGS: Final = tuple(one.tag for one in REMOVAL_KINDS)
+_decode_counter: Final = Decoder(CounterRow).decode
+_decode_group: Final = Decoder(GroupRow).decode
+_decode_state: Final = Decoder(StateRow).decode
+
+Name = tuple[int, str]
+"""The type and the id of a channel."""
+
+
+@dataclass
+class Removal:
+    """All that one channel has lost."""
+
+    members: set[str] = field(default_factory=set)
+    messages: dict[int, str | None] = field(default_factory=dict)
+    """By sequence: the user who has recalled the message, or None after a deletion."""
+    cleared: int = 0
+    """The sequence up to which the channel was cleared."""
+    senders: set[str] = field(default_factory=set)
+    """The users whose messages were all recalled."""
+    barred: set[str] = field(default_factory=set)
+    owners: set[str] = field(default_factory=set)
+    """The later owners of the group, one of whom can replace a removed owner."""
+    leavers: set[str] = field(default_factory=set)
+    """The members who are gone, also those who were erased."""
+
+    def __bool__(self) -> bool:
+        return any((self.members, self.messages, self.cleared, self.senders))
+
+    def joined(self, later: Removal) -> Removal:
+        """Return these removals together with those in a later birth."""
+        return Removal(
+            self.members | later.members,
+            self.messages | later.messages,
+            max(self.cleared, later.cleared),
+            self.senders | later.senders,
+            self.barred | later.barred,
+            later.owners,
+            self.leavers | later.leavers,
+        )
+
+    def split(self, name: Name, uids: Collection[str]) -> tuple[Removal, Removal]:
+        """Return the removals that no erasure of these users can have caused, and the others."""
+        theirs = Removal(self.members.intersection(uids))
+        # The erasure of a channel's last reader clears the channel.
+        if not self.leavers.union(named_in(*name)).isdisjoint(uids):
+            theirs.cleared = self.cleared
+        others = Removal(
+            self.members - theirs.members,
+            self.messages,
+            self.cleared - theirs.cleared,
+            self.senders,
+            self.barred,
+            self.owners,
+        )
+        return others, theirs
+
+
+def removals_between(restored: Sequence[Source], later: Sequence[Source]) -> dict[Name, Removal]:
+    """Return what the `later` rows have removed, and the `restored` rows still have."""
+    ended: dict[Name, Removal] = defaultdict(Removal)
+    recalled: dict[tuple[Name, str], bytes] = {}
+    for kind, head, key, body in _rows(later):
+        name = head.channel_type, head.channel_id
+        if kind is RECALLED_UPTO:
+            recalled[name, key[1]] = body
+        else:
+            _note(ended, name, kind, key, body)
+    found: dict[Name, Removal] = defaultdict(Removal)
+    last: dict[Name, int] = {}
+    for kind, head, key, body in _rows(restored):
+        name = head.channel_type, head.channel_id
+        if kind is HEAD:
+            last[name] = head.last_sequence
+        elif kind is RECALLED_UPTO and recalled.get((name, key[1])) == body:
+            del recalled[name, key[1]]
+        elif (one := ended.get(name)) is None:
+            continue
+        elif kind is MEMBER and key[1] in one.leavers and decode_membership(body).present:
+            found[name].leavers.add(key[1])
+        elif kind is STATE and _decode_state(body).is_deleted:
+            one.messages.pop(key[1], None)
+        elif kind is COUNTER and _decode_counter(body).cleared >= min(one.cleared, last[name]):
+            one.cleared = 0
+    for name, uid in recalled:
+        if last.get(name):
+            found[name].senders.add(uid)
+    for name in ended.keys() & last.keys():
+        new, one = found[name], ended[name]
+        new.members, new.barred, new.owners = new.leavers & one.members, one.barred, one.owners
+        new.messages = {number: uid for number, uid in one.messages.items() if number <= last[name]}
+        new.cleared = min(one.cleared, last[name])
+    return {name: one for name, one in found.items() if one}
+
+
+def is_continued(restored: Source, later: Source) -> bool:
+    """Return False if the cluster went on with an older copy of a restored partition."""
+    own, partition = _forks_of(restored), restored.partition
+    return all(
+        one in own or partition.applied <= one.ends.get(partition.id, -1)
+        for one in _forks_of(later)
+    )
+
+
+def _forks_of(source: Source) -> list[Fork]:
+    # The folder of a source has backups, or is that of a storage.
+    return read_forks([source.folder / ROWS / source.manifest.name, source.folder])
+
+
+def _note(
+    ended: dict[Name, Removal], name: Name, kind: RowKind, key: Sequence[Any], body: bytes
+) -> None:
+    if kind is MEMBER and not (member := decode_membership(body)).present:
+        ended[name].leavers.add(key[1])
+        if member != FORGOTTEN:
+            ended[name].members.add(key[1])
+    elif kind is STATE and (state := _decode_state(body)).is_deleted:
+        ended[name].messages[key[1]] = state.revoker
+    elif kind is COUNTER and (cleared := _decode_counter(body).cleared):
+        ended[name].cleared = cleared
+    elif kind is BARRED:
+        ended[name].barred.add(key[1])
+    elif kind is GROUP:
+        roles = _decode_group(body).roles
+        ended[name].owners = {uid for uid, role in roles.items() if role == OWNER}
+
+
+def _rows(sources: Sequence[Source]) -> Iterator[tuple[RowKind, HeadRow, Sequence[Any], bytes]]:
+    """Yield each row with the head of its channel, and the parts of its key."""
+    for source in sources:
+        heads: dict[bytes, HeadRow] = {}
+        for rows in read_rows(source.folder, source.partition.rows):
+            for key, body in rows:
+                if not key.startswith(_TAGS) or (kind := kind_of_row(key)) is None:
+                    continue
+                parts: Sequence[Any] = kind.values_of(key)
+                if kind is HEAD:
+                    heads[parts[0]] = decode_head_row(body)
+                if (head := heads.get(parts[0])) is not None and not head.command:
+                    yield kind, head, parts, body

@@ -1,0 +1,97 @@
+"""Removes members and messages from the restored partitions, with the operations of a backend."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from typing import Final, TypeVar
+
+from zmqim.backup.revocations.offline_partitions import OfflinePartitions
+from zmqim.backup.revocations.removals import Name, Removal
+from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.encoding import Operation, encode
+from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.controls.model import REACTIONS_LEFT, Expel
+from zmqim.chat.features.deletions.model import DeleteMessages
+from zmqim.chat.features.groups.model import ChangeGroup
+from zmqim.chat.features.groups.rows import group_of
+from zmqim.chat.features.members.model import RemoveMembers
+from zmqim.chat.features.messages.model import decode_send
+from zmqim.chat.roles import OWNER
+from zmqim.limits import MEMBERS_PER_ENTRY_MAX
+
+_REACTIONS_LEFT: Final = encode(REACTIONS_LEFT)
+_T = TypeVar("_T")
+
+
+class ChannelRemover:
+    """Applies the `Removal` of one channel."""
+
+    def __init__(self, partitions: OfflinePartitions, name: Name, removal: Removal) -> None:
+        self._partitions = partitions
+        self._state = partitions.at(route_key_of_channel(*name))
+        self._name = name
+        self._removal = removal
+
+    def run(self) -> None:
+        name, removal = self._name, self._removal
+        self._partitions.end_long_changes(self._state)
+        self._pass_on_group()
+        for uids in _parts(sorted(removal.members)):
+            self._write(RemoveMembers(*name, uids))
+        for uid in sorted(removal.senders | (removal.members & removal.barred)):
+            self._expel(uid)
+        for sequence, revoker in sorted(removal.messages.items()):
+            if revoker is not None:
+                self._recall(sequence, revoker)
+        # This also deletes each message whose recall the rules have refused.
+        for sequences in _parts(sorted(removal.messages.keys() | self._sequences_of_senders())):
+            self._write(DeleteMessages(*name, sequences))
+        if removal.cleared:
+            self._write(DeleteMessages(*name, [], removal.cleared))
+
+    def _pass_on_group(self) -> None:
+        """If all owners go, give the group to its later owners, and not to an heir."""
+        state, removal = self._state, self._removal
+        channel = state.heads.find(*self._name)
+        group = group_of(state, channel)
+        owners = {uid for uid, role in group.roles.items() if role == OWNER} if group else set()
+        later = [uid for uid in sorted(removal.owners) if state.sets.is_member(channel, uid)]
+        if owners and owners <= removal.members and later:
+            self._write(ChangeGroup(*self._name, "", "set_role", later, role=OWNER))
+
+    def _expel(self, uid: str) -> None:
+        if self._state.sets.is_member(self._state.heads.find(*self._name), uid):
+            return  # The user has joined again.
+        removal = self._removal
+        expel = Expel(*self._name, "", [uid], uid in removal.barred, uid in removal.senders)
+        while self._write(expel) == _REACTIONS_LEFT:
+            pass
+
+    def _recall(self, sequence: int, revoker: str) -> None:
+        messages, channel = self._state.messages, self._state.heads.find(*self._name)
+        if sequence >= messages.first_kept(channel):
+            message_id = messages.get(channel, sequence).message_id
+            self._write(RecallMessage(*self._name, message_id, revoker))
+
+    def _sequences_of_senders(self) -> set[int]:
+        """Return the messages of the senders whom no `Expel` has reached."""
+        state, channel = self._state, self._state.heads.find(*self._name)
+        senders = {
+            uid
+            for uid in self._removal.senders
+            if channel.head.disband or state.sets.is_member(channel, uid)
+        }
+        last = max((state.senders.last(channel, uid) for uid in senders), default=0)
+        return {
+            sequence
+            for sequence in range(state.messages.first_kept(channel), last + 1)
+            if decode_send(state.messages.get(channel, sequence).operation).from_uid in senders
+        }
+
+    def _write(self, operation: Operation) -> bytes:
+        return self._partitions.write(self._state, operation)
+
+
+def _parts(items: Sequence[_T]) -> Iterator[list[_T]]:
+    for start in range(0, len(items), MEMBERS_PER_ENTRY_MAX):
+        yield list(items[start : start + MEMBERS_PER_ENTRY_MAX])
