@@ -36,11 +36,9 @@ from __future__ import annotations
 
 import time
 from collections.abc import Mapping
-from pathlib import Path
 from typing import Any, Final
 
 from zmqim.background.notifications.services.libraries import missing_library
-from zmqim.backup.destination import is_on_disk_of, missing_mounts
 from zmqim.bus.messages import Role
 from zmqim.commands.output.json_output import print_json
 from zmqim.commands.parts.alert_checks import check_alerts, send_test, values_of
@@ -48,12 +46,16 @@ from zmqim.commands.parts.file_checks import check_file_store, check_pictures
 from zmqim.commands.parts.notification_checks import check_service_key, contact_fault, services_of
 from zmqim.commands.parts.public.checks import check_address
 from zmqim.commands.parts.secret_checks import secrets_before_start, secrets_of_running
-from zmqim.errors import EXIT_FAILED, EXIT_OK, DeadlinePassed, DiskError, UsageError
+from zmqim.errors import EXIT_FAILED, EXIT_OK, DeadlinePassed, UsageError
 from zmqim.node.alerts.receivers import read_values
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check, check_machine
-from zmqim.node.nightly.readiness import check_backups, in_time
+from zmqim.node.nightly.readiness import (
+    check_backup_disk,
+    check_backups,
+    check_restic_disk,
+)
 from zmqim.node.nightly.runner import QUESTION as BACKUP_QUESTION
 from zmqim.node.public_address import PublicAddress, check_name, read_address
 from zmqim.node.status.summary import reservation, version_notes
@@ -92,7 +94,8 @@ def run(arguments: Mapping[str, Any]) -> int:
             *check_public(topology),
             *check_evidence(topology),
             *check_backups(topology.backup, is_service=False),
-            *_backup_disk(topology, data),
+            *check_backup_disk(topology, data),
+            *check_restic_disk(topology, data),
             *check_alerts(topology, None),
             *[_service(one, reads_key=True) for one in services_of(topology, here)],
         ]
@@ -156,7 +159,7 @@ def _check_running(cluster: Running, topology: Topology) -> list[Check]:
         *check_evidence(topology),
         *[_service(one, reads_key=False) for one in services_of(topology, here)],
         *_backups_of_running(cluster),
-        *_backup_disk(topology, cluster.folder),
+        *check_backup_disk(topology, cluster.folder),
         *check_alerts(topology, values_of(cluster), cluster.supervisor().get("alert_faults", ())),
         _versions(found["processes"], build_text()),
         *_hosts(cluster, topology),
@@ -174,29 +177,6 @@ def _backups_of_running(cluster: Running) -> list[Check]:
     except (DeadlinePassed, UsageError):
         return []  # It is of an earlier release, or the check of the cluster names its silence.
     return [Check(*one) for one in answer.get("checks", ())]
-
-
-def _backup_disk(topology: Topology, data: DataFolder) -> list[Check]:
-    """Check that the disk for the folder of [backup] is mounted."""
-    if topology.backup is None:
-        return []
-    folder, is_strict = Path(topology.backup.folder), topology.behaviours.backups_need_mounts
-
-    def look() -> tuple[str, str]:
-        try:
-            missing = missing_mounts(folder, data, is_strict=is_strict)
-            is_same = is_on_disk_of(folder, data)
-        except DiskError as error:
-            return "cannot be read", error.what
-        for point, why in missing.items():
-            return f"{point} is not mounted", (
-                f"No backup goes to {folder}: nothing is mounted at {point}, but {why}. Mount the"
-                " disk. To use the folder without it, run `zmqim backup run --force` once."
-            )
-        # One disk is the operator's choice, and the alert `backup_on_data_disk` tells of it.
-        return "the same as that of the data" if is_same else "another than that of the data", ""
-
-    return [in_time("backup disk", look)]
 
 
 def check_public(topology: Topology) -> list[Check]:

@@ -3,16 +3,21 @@
 import os
 import subprocess
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+import structlog
+from helpers.real.running_cluster import wait_for
 
-from zmqim.backup import destination
-from zmqim.backup.destination import check_mount, is_on_disk_of
 from zmqim.cli import main
 from zmqim.errors import UsageError
 from zmqim.node.folders import DataFolder
+from zmqim.node.nightly import destination
+from zmqim.node.nightly.destination import check_mount, is_on_disk_of
+from zmqim.node.nightly.runner import BackupRunner
 from zmqim.system.mounts import mounts_in, points_in, unit_points
 from zmqim.system.paths import check_local
+from zmqim.topology.backup_settings import BackupSettings
 
 
 @pytest.fixture
@@ -140,3 +145,20 @@ def test_a_mount_that_held_earlier_backups_must_be_there(data, tmp_path):
         check_mount(disk / "tuesday", data)
     finally:
         subprocess.run(["umount", disk], check=True)
+
+
+@pytest.mark.needs_root
+def test_the_first_backup_needs_the_disk_that_zmqim_up_has_seen(data, tmp_path):
+    disk = tmp_path / "disk"
+    disk.mkdir()
+    topology = SimpleNamespace(backup=BackupSettings(f"{disk}/zmqim"), processes=lambda host: [])
+    subprocess.run(["mount", "-t", "tmpfs", "tmpfs", disk], check=True)
+    try:
+        runner = BackupRunner(data, "", print, structlog.get_logger())
+        runner.look(topology, is_calm=False, is_stopping=False)
+        wait_for((data.run / "backup_mounts.json").exists, 30, "the mount is not noted")
+    finally:
+        subprocess.run(["umount", disk], check=True)
+    destination.expect_mount(disk / "zmqim", data)  # The next start must not forget the disk.
+    with pytest.raises(UsageError, match="disk is not mounted"):
+        check_mount(disk / "zmqim", data)

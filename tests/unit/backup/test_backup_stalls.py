@@ -87,3 +87,16 @@ def test_slow_bytes_and_a_child_that_only_looks_around_are_progress(
             for _ in range(2):
                 run.order(order)
             assert run.faults_after(100) == {}
+
+
+def test_a_run_that_only_loops_is_told_after_90_minutes_and_then_stopped(tmp_path, monkeypatch):
+    with closing(Run(tmp_path, monkeypatch, WORKER)) as run:
+        faults = []
+        for _ in range(9):
+            run.order(b"p")
+            faults.append(run.faults_after(800).get(Step.MAKE, ""))
+            if run.child.kill_at:
+                break
+        assert faults[:7] == [""] * 7
+        assert "no progress" in faults[7]
+        assert "was stopped" in run.faults_after(1_800)[Step.MAKE]

@@ -7,9 +7,8 @@ from threading import Event
 import pytest
 from helpers.real.running_cluster import topology_text
 
-from zmqim.backup import destination
 from zmqim.cli import main
-from zmqim.node.nightly import readiness
+from zmqim.node.nightly import destination, readiness
 from zmqim.topology.backup_settings import BackupSettings
 
 
@@ -62,3 +61,13 @@ def test_a_folder_that_refuses_or_hangs_needs_a_change(tmp_path, monkeypatch):
     mounted.set()
     monkeypatch.setattr(readiness, "LOOK_SECONDS_MAX", 30)
     assert "render again" in readiness.check_backups(settings, is_service=True)[0].change
+
+
+def test_it_names_the_unmounted_disk_of_a_repository(tmp_path, monkeypatch, capsys):
+    monkeypatch.setattr(destination, "fstab_points", lambda: [tmp_path / "usb"])
+    monkeypatch.setenv("RESTIC_REPOSITORY", f"local:{tmp_path}/usb/restic")
+    monkeypatch.setenv("RESTIC_PASSWORD", "secret")
+    table = f'[backup]\nfolder = "{tmp_path}/b"\nrestic = true'
+    (tmp_path / "site.toml").write_text(f"{topology_text()}\n{table}")
+    assert main(["doctor", f"{tmp_path}/site.toml", "--data", f"{tmp_path}/data"]) == 1
+    assert f"nothing is mounted at {tmp_path}/usb" in capsys.readouterr().out

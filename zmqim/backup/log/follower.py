@@ -33,7 +33,6 @@ from zmqim.backup.create import (
     sentence_of_missing,
     storages_of,
 )
-from zmqim.backup.destination import device_of
 from zmqim.backup.files.archiver import FileArchiver
 from zmqim.backup.folder import LOG, manifests
 from zmqim.backup.locks import lock_logs, lock_of_follower
@@ -62,6 +61,7 @@ from zmqim.errors import (
 )
 from zmqim.node.cluster import Running
 from zmqim.node.control import ask
+from zmqim.node.nightly.destination import device_of
 from zmqim.raft.entry import CHAIN, follows
 from zmqim.ring.partitions import ranges
 from zmqim.storage.snapshots.log_source import (

@@ -20,7 +20,6 @@ from typing import Final
 
 from zmqim.backup import site_files
 from zmqim.backup.create import check_place
-from zmqim.backup.destination import check_mount, is_on_disk_of
 from zmqim.backup.folder import ROWS, manifest_paths, secrets_paths
 from zmqim.backup.locks import lock_for_reading
 from zmqim.backup.nightly.drill import drill, restored_bytes
@@ -46,6 +45,7 @@ from zmqim.limits import MB
 from zmqim.node.backup_marks import mark_backup, mark_disk, mark_sent
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.host_secrets import HostSecret
+from zmqim.node.nightly.destination import check_mount, is_on_disk_of
 from zmqim.node.nightly.readiness import WRITE_HINT
 from zmqim.node.nightly.record import Job, Outcome, Step, repository_digest
 from zmqim.store.folder.files import create_folder, disk_errors, write_file

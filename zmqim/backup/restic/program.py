@@ -19,7 +19,7 @@ from typing import Final, NamedTuple
 from urllib.parse import quote, unquote
 
 from zmqim.errors import ZmqimError
-from zmqim.node.nightly.restic_variables import INSTALL_HINT, checked_address
+from zmqim.node.nightly.restic_variables import INSTALL_HINT, checked_address, folder_in
 
 ANSWER_SECONDS_MAX: Final = 90
 """Maximum time for restic to open a repository. restic itself would retry for 15 minutes. When
@@ -60,10 +60,9 @@ class Restic:
         for name in filter(environment.get, _PATHS):  # restic may run in another folder.
             environment[name] = os.path.abspath(environment[name])
         address = checked_address(environment)
-        self.folder: Path | None = None
+        self.folder = folder_in(address)
         """The repository, if it is a folder of this machine."""
-        if address.startswith(("local:", "/")) or ":" not in address:
-            self.folder = Path(os.path.abspath(address.removeprefix("local:")))
+        if self.folder:
             address = str(self.folder)
         environment.pop("RESTIC_REPOSITORY_FILE", None)
         environment["RESTIC_REPOSITORY"] = address

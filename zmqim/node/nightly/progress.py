@@ -3,7 +3,8 @@
 No step must report for itself, and the signs also hold inside restic. A run makes progress if its
 processes move bytes or compute, or if the child's main thread wakes up. That thread wakes for each
 answer of a slow share, and for each look at another command's lock. It sleeps while it waits for
-restic or for a dead mount.
+restic or for a dead mount. An endless loop also computes or wakes up, so these two signs count only
+for a while after the last moved bytes.
 """
 
 from __future__ import annotations
@@ -14,6 +15,9 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Final, NamedTuple
 
+BUSY_SECONDS_MAX: Final = 5_400
+"""Maximum time for which a backup that moves no data counts as working, because it computes or
+waits for a lock. When reached: it makes no progress."""
 _BYTES_MIN: Final = 32_000
 """The pings of an idle connection and the renewal of a lock move fewer bytes."""
 _PROCESSOR_SECONDS_MIN: Final = 1.0
@@ -34,25 +38,27 @@ class Progress:
     def __init__(self, leader: int, now: float) -> None:
         self._leader = leader
         self._work: _Work | None = None
-        self._worked_at = self._looked_at = now
+        self._worked_at = self._looked_at = self._moved_at = now
+        self._bytes = 0
+        """The count of moved bytes at `_moved_at`."""
         self._idle_seconds = 0.0
 
     def idle_seconds(self, now: float) -> float:
         """Return the time without progress, as of the last look at the counters."""
         if now >= self._looked_at + _LOOK_SECONDS:
             work, last = _work_of(self._leader), self._work
-            if work is None or last is None or _has_moved(last, work):
+            if work is None or abs(work.bytes - self._bytes) >= _BYTES_MIN:
+                self._bytes, self._moved_at = work.bytes if work else 0, now
+                last = None
+            may_be_busy = now < self._moved_at + BUSY_SECONDS_MAX
+            if work is None or last is None or (may_be_busy and _is_busy(last, work)):
                 self._work, self._worked_at = work, now
             self._looked_at, self._idle_seconds = now, now - self._worked_at
         return self._idle_seconds
 
 
-def _has_moved(last: _Work, work: _Work) -> bool:
-    return (
-        work.wakes != last.wakes
-        or abs(work.bytes - last.bytes) >= _BYTES_MIN
-        or abs(work.seconds - last.seconds) >= _PROCESSOR_SECONDS_MIN
-    )
+def _is_busy(last: _Work, work: _Work) -> bool:
+    return work.wakes != last.wakes or abs(work.seconds - last.seconds) >= _PROCESSOR_SECONDS_MIN
 
 
 def _work_of(leader: int) -> _Work | None:

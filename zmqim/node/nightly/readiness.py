@@ -9,13 +9,17 @@ from __future__ import annotations
 import os
 import shutil
 from collections.abc import Callable
+from contextlib import suppress
 from pathlib import Path
 from threading import Thread
 from typing import Final
 
-from zmqim.errors import UsageError
+from zmqim.errors import DiskError, UsageError
+from zmqim.node.folders import DataFolder
 from zmqim.node.machine_checks import Check
-from zmqim.node.nightly.restic_variables import INSTALL_HINT, checked_address
+from zmqim.node.nightly.destination import is_on_disk_of, missing_mounts
+from zmqim.node.nightly.restic_variables import INSTALL_HINT, checked_address, folder_in
+from zmqim.topology import Topology
 from zmqim.topology.backup_settings import BackupSettings
 
 LOOK_SECONDS_MAX = 0.5
@@ -38,6 +42,28 @@ def check_backups(settings: BackupSettings | None, *, is_service: bool) -> list[
     return checks
 
 
+def check_backup_disk(topology: Topology, data: DataFolder) -> list[Check]:
+    """Check that the disk for the folder of [backup] is mounted."""
+    if topology.backup is None:
+        return []
+    folder = Path(topology.backup.folder)
+    return [in_time("backup disk", lambda: _disk(folder, topology, data))]
+
+
+def check_restic_disk(topology: Topology, data: DataFolder) -> list[Check]:
+    """Check that the disk of restic's repository is mounted, if the repository is a folder."""
+    folder = restic_folder(topology.backup)
+    return [in_time("restic disk", lambda: _disk(folder, topology, data))] if folder else []
+
+
+def restic_folder(settings: BackupSettings | None) -> Path | None:
+    """Return the folder that the variables of this process name as the repository, if any."""
+    with suppress(UsageError):  # The check of restic names a missing variable.
+        if settings is not None and settings.restic:
+            return folder_in(checked_address(os.environ))
+    return None
+
+
 def in_time(name: str, look: Callable[[], tuple[str, str]]) -> Check:
     """Return the check that `look` makes, or a failed check if a disk holds it up."""
     found: list[tuple[str, str]] = []
@@ -58,6 +84,21 @@ def _folder(folder: Path) -> tuple[str, str]:
     if not os.access(place, os.W_OK | os.X_OK):
         return f"{folder} is not writable", f"No backup can be made in {folder}. {WRITE_HINT}"
     return f"{folder} is writable", ""
+
+
+def _disk(folder: Path, topology: Topology, data: DataFolder) -> tuple[str, str]:
+    try:
+        missing = missing_mounts(folder, data, is_strict=topology.behaviours.backups_need_mounts)
+        is_same = is_on_disk_of(folder, data)
+    except DiskError as error:
+        return "cannot be read", error.what
+    for point, why in missing.items():
+        return f"{point} is not mounted", (
+            f"No backup goes to {folder}: nothing is mounted at {point}, but {why}. Mount the"
+            " disk. To use the folder without it, run `zmqim backup run --force` once."
+        )
+    # One disk is the operator's choice, and the alert `backup_on_data_disk` tells of it.
+    return "the same as that of the data" if is_same else "another than that of the data", ""
 
 
 def _restic(*, is_service: bool) -> tuple[str, str]:

@@ -31,6 +31,13 @@ def checked_address(environment: Mapping[str, str]) -> str:
     return address
 
 
+def folder_in(address: str) -> Path | None:
+    """Return the repository at this address, if it is a folder of this machine."""
+    if address.startswith(("local:", "/")) or ":" not in address:
+        return Path(os.path.abspath(address.removeprefix("local:")))
+    return None
+
+
 def _read(environment: Mapping[str, str], name: str) -> str:
     file = environment.get(name)
     try:

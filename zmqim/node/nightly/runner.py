@@ -14,6 +14,8 @@ import time
 from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field
+from pathlib import Path
+from threading import Thread
 from typing import TYPE_CHECKING, Final
 
 import msgspec
@@ -21,8 +23,9 @@ import msgspec
 from zmqim.errors import ZmqimError
 from zmqim.node.backup_marks import backup_ages, unmark_sent
 from zmqim.node.folders import DataFolder
+from zmqim.node.nightly.destination import expect_mount
 from zmqim.node.nightly.progress import Progress
-from zmqim.node.nightly.readiness import check_backups
+from zmqim.node.nightly.readiness import check_backups, check_restic_disk, restic_folder
 from zmqim.node.nightly.record import (
     UNSAVED,
     Job,
@@ -146,6 +149,7 @@ class BackupRunner:
         self._say = say
         self._logger = logger
         self._settings: BackupSettings | None = None
+        self._topology: Topology | None = None
         self._schedule: Schedule | None = None
         self._saved = b""
         self._knows_birth = False
@@ -173,7 +177,10 @@ class BackupRunner:
         has_news = has_ended or (settings, is_calm) != (self._settings, self._was_calm)
         if now.steady < self._look_at and not has_news:
             return
-        self._settings, self._was_calm = settings, is_calm
+        if settings is not None and settings != self._settings:
+            # A dead mount must not hold the supervisor.
+            Thread(target=_expect_mounts, args=(settings, self._data), daemon=True).start()
+        self._topology, self._settings, self._was_calm = topology, settings, is_calm
         if self._child is not None:
             self._follow(now, self._child)
         if self._child is None and settings is not None:
@@ -195,7 +202,9 @@ class BackupRunner:
         """Answer `QUESTION`."""
         verb, *rest = words.split(" ")
         if verb == "check":
-            return {"checks": [list(one) for one in check_backups(self._settings, is_service=True)]}
+            checks = check_backups(self._settings, is_service=True)
+            checks += check_restic_disk(self._topology, self._data) if self._topology else []
+            return {"checks": [list(one) for one in checks]}
         if verb == "run":
             return self._ask(drills="drill" in rest, is_forced="force" in rest)
         if (asked := self._asked.get("".join(rest))) is None:
@@ -352,6 +361,11 @@ class BackupRunner:
         if self._schedule is None:
             return b""
         return msgspec.json.encode(self._schedule.record, order="deterministic")
+
+
+def _expect_mounts(settings: BackupSettings, data: DataFolder) -> None:
+    for folder in filter(None, (Path(settings.folder), restic_folder(settings))):
+        expect_mount(folder, data)
 
 
 def _targets(settings: BackupSettings | None) -> tuple[str, bool] | None:

@@ -14,7 +14,6 @@ from types import FrameType
 from typing import Any
 
 from zmqim.backup.create import create_backup, save_only_secrets, sentence_of_missing
-from zmqim.backup.destination import check_mount, is_on_disk_of, is_short_lived
 from zmqim.backup.log.archive import log_paths
 from zmqim.backup.log.follower import Follower, Progress
 from zmqim.backup.log.moment import text_of
@@ -30,6 +29,7 @@ from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.formats.words import amount
 from zmqim.node.backup_marks import mark_backup, mark_disk
 from zmqim.node.cluster import Running, running_cluster
+from zmqim.node.nightly.destination import check_mount, is_on_disk_of, is_short_lived
 from zmqim.system.paths import absolute_path
 from zmqim.topology import Storage
 

@@ -3,8 +3,8 @@
 If a disk or a share is not mounted, its mount point is a plain folder. A backup into it would
 succeed, and be lost together with the data. So a folder is refused if it is below a mount point
 that is not mounted. /etc/fstab and systemd's units name such points, and ``run/backup_mounts.json``
-has the points that held earlier backups. For a disk that somebody mounts by hand, the only sign
-before the first backup is a place in /mnt or /media.
+has the points that held earlier backups, or that `zmqim up` has seen before its first backup. For a
+disk that zmqim has never seen, the only sign is a place in /mnt or /media.
 """
 
 from __future__ import annotations
@@ -61,9 +61,16 @@ def check_mount(
     if not real_path(data.path).is_relative_to(point):
         notes[str(point)] = _Seen.SAME_DISK if is_on_disk_of(folder, data) else _Seen.OTHER_DISK
     if notes != before:
-        with suppress(ZmqimError):  # A backup must also work with a full or read-only data folder.
-            newest = dict(list(notes.items())[-MOUNTS_MAX:])
-            write_whole(data.run / _NOTES, msgspec.json.encode(newest))
+        _write_notes(data, notes)
+
+
+def expect_mount(folder: Path, data: DataFolder) -> None:
+    """If the folder is on another disk than the data now, let its first backup need that disk."""
+    with suppress(ZmqimError):  # The backup reports a folder that cannot be read.
+        if not is_on_disk_of(folder, data) and (mounts := own_mounts()):
+            notes, point = _read_notes(data), mount_of(folder, mounts).point
+            if str(point) not in notes and not real_path(data.path).is_relative_to(point):
+                _write_notes(data, notes | {str(point): _Seen.OTHER_DISK})
 
 
 def missing_mounts(folder: Path, data: DataFolder, *, is_strict: bool) -> dict[Path, str]:
@@ -75,7 +82,7 @@ def missing_mounts(folder: Path, data: DataFolder, *, is_strict: bool) -> dict[P
     notes, mounted = _read_notes(data), mount_of(folder, mounts).point
     expected = dict.fromkeys(unit_points(), "a mount unit of systemd names it")
     expected |= dict.fromkeys(fstab_points(), "/etc/fstab names it")
-    expected |= dict.fromkeys(map(Path, notes), "earlier backups went there")
+    expected |= dict.fromkeys(map(Path, notes), "earlier backups went there, or were to go there")
     missing = {
         point: why
         for point, why in expected.items()
@@ -110,6 +117,12 @@ def device_of(folder: Path) -> int:
     real = real_path(folder)
     with disk_errors(folder):
         return next(one for one in (real, *real.parents) if os.path.exists(one)).stat().st_dev
+
+
+def _write_notes(data: DataFolder, notes: dict[str, _Seen]) -> None:
+    with suppress(ZmqimError):  # A backup must also work with a full or read-only data folder.
+        newest = dict(list(notes.items())[-MOUNTS_MAX:])
+        write_whole(data.run / _NOTES, msgspec.json.encode(newest))
 
 
 def _read_notes(data: DataFolder) -> dict[str, _Seen]:
