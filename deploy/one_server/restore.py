@@ -19,7 +19,7 @@ from one_server.server import Done, Server, manifests_in
 from one_server.settings import Wishes, write_settings
 from one_server.site_files import put_back_site
 from one_server.system import Failure, Words, move_content, text_of
-from one_server.toml_text import tables_of
+from one_server.toml_text import table_of, tables_of
 from one_server.way_back import remove_old_programs
 
 _MANIFEST: Final = ".backup.json"
@@ -91,6 +91,12 @@ def restore(server: Server, choice: Choice, wishes: Wishes) -> None:
         print(f"The backups are now in {server.backups}, which the topology names.")
     server.start()
     print(f"\nThe chat runs at https://{server.domain}.")
+    sends = table_of(text_of(server.topology), "backup").get("restic")
+    if sends and not any(name.startswith("RESTIC_PASSWORD") for name in server.variables()):
+        print(
+            "No backup has restic's password, so no new backup leaves this server. Set"
+            " RESTIC_PASSWORD, and run `one-server upgrade --repository env`."
+        )
 
 
 def needs_force(facts: dict[str, Any], choice: Choice) -> bool:

@@ -8,10 +8,13 @@ backup of a later release.
 from __future__ import annotations
 
 import json
+import os
 import shutil
 import subprocess
 import tempfile
+from contextlib import suppress
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any, Final
 
@@ -147,8 +150,10 @@ def go_back(server: Server, *, restores: bool) -> None:
     has_backup = bool(manifests_in(way.backup))
     if restores and not has_backup:
         raise Failure("The last upgrade has made no backup. Nothing was changed.")
+    parent = None
     if restores:
         _verify(server, way)
+        parent = json.loads(manifests_in(way.backup)[-1].read_bytes())
         way.take(restores=True)
         print("Erasures and revocations since the upgrade are undone too. Repeat them.")
     elif way.release == server.release():
@@ -162,8 +167,11 @@ def go_back(server: Server, *, restores: bool) -> None:
             + (f"{way_on} --restore." if has_backup else "The upgrade has made no backup.")
         )
     print(f"The chat runs zmqim {way.release}, as before the upgrade.")
-    if not manifests_in(server.backups):
+    before = manifests_in(server.backups)
+    if parent or not before:
         server.back_up(server.backups)
+    for made in set(manifests_in(server.backups)).difference(before) if parent else ():
+        _note_origin(server, made, parent or {})
 
 
 def ways_back(server: Server) -> list[WayBack]:
@@ -186,6 +194,26 @@ def _verify(server: Server, way: WayBack) -> None:
     verify = ("zmqim", "backup", "verify", way.backup)
     if server.tool(*verify, as_owner=True, folders=[way.backup], checks=False).returncode:
         raise Failure("The backup from before the upgrade is damaged. Nothing was changed.")
+
+
+def _note_origin(server: Server, manifest: Path, parent: dict[str, Any]) -> None:
+    """Note that the chat in a new backup began with the backup `parent`, as `zmqim.backup.births`
+    does. A restore by 0.7 notes nothing, so later restores would warn of unrelated data."""
+    # Without the note, a restore only warns. The chat's user can put links into this folder.
+    with suppress(OSError, LookupError, ValueError):
+        birth = bytes.fromhex(json.loads(manifest.read_bytes())["birth"]).hex()
+        applied = {one["id"]: one["applied"] for one in parent["partitions"]}
+        origin = {"birth": birth, "parent": parent["birth"], "applied": applied}
+        (place := manifest.with_name("origins")).mkdir(mode=0o700, exist_ok=True)
+        folder = os.open(place, os.O_RDONLY | os.O_DIRECTORY | os.O_NOFOLLOW)
+        try:
+            os.fchown(folder, server.owner()[0], -1)
+            opener = partial(os.open, mode=0o600, dir_fd=folder)
+            with open(f"{birth}.json", "x", encoding="ascii", opener=opener) as file:
+                os.fchown(file.fileno(), server.owner()[0], -1)
+                json.dump(origin, file)
+        finally:
+            os.close(folder)
 
 
 def _change_only_the_program(server: Server, way: WayBack) -> None:

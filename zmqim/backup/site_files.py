@@ -7,6 +7,7 @@ only the bytes of plain files, and no links.
 from __future__ import annotations
 
 import os
+import re
 import stat
 from collections.abc import Iterable, Iterator
 from pathlib import Path, PurePosixPath
@@ -29,6 +30,7 @@ rest, and reports a problem."""
 SITE_DEPTH_MAX: Final = 32
 """Maximum depth of folders below a path of `site_files`. When reached: the backup leaves out the
 deeper ones, and reports a problem."""
+_RESTIC_PASSWORD: Final = re.compile(rb"(?m)^[ \t]*(export[ \t]+)?RESTIC_PASSWORD[ \t]*=.*\n?")
 
 
 class SiteFile(msgspec.Struct, frozen=True):
@@ -51,7 +53,10 @@ class Site(NamedTuple):
 
 
 def read_site(paths: Iterable[str]) -> Site:
-    """Read these files and folders. A link counts as its target."""
+    """Read these files and folders. A link counts as its target.
+
+    A file of variables loses restic's password, so that no backup opens the repository.
+    """
     site, room = Site([], []), SITE_BYTES_MAX
     for count, (path, found) in enumerate(_walk(map(Path, paths), (), site.faults)):
         if count == SITE_ENTRIES_MAX:
@@ -65,6 +70,8 @@ def read_site(paths: Iterable[str]) -> Site:
         if len(content or b"") > room:
             site.faults.append(f"{path}: the site files exceed {SITE_BYTES_MAX // MB} MB")
             continue
+        if content and path.name.endswith(".env"):
+            content = _RESTIC_PASSWORD.sub(b"", content)
         room -= len(content or b"")
         site.files.append(SiteFile(os.fsencode(path), found.st_mode & 0o777, content))
     return site

@@ -94,6 +94,8 @@ class PretendServer:
         folder.mkdir(parents=True, exist_ok=True)
         name = f"backup-{len(os.listdir(folder))}"
         facts = {"zmqim": f"{release}.0", "topology": self.unpacked.get("topology.toml", "")}
+        birth = "bb" if (self.data / "restored").exists() else "aa"
+        facts |= {"birth": birth, "partitions": [{"id": 0, "applied": 7}]}
         (folder / f"{name}.backup.json").write_text(json.dumps(facts))
 
     def ran(self, pattern):

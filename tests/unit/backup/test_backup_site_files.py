@@ -88,3 +88,8 @@ def test_the_drill_restores_a_whole_backup_or_one_share_and_finds_damage(tmp_pat
     (FOLDER / made.partitions[0].rows.file).write_bytes(b"damaged")
     with pytest.raises(DamagedData):
         drill(FOLDER, made, tmp_path / "other", lambda size: None)
+
+
+def test_no_backup_has_the_password_of_restic():
+    Path("secrets.env").write_text("A=1\nRESTIC_PASSWORD='x y'\nRESTIC_REPOSITORY=/r\n")
+    assert read_site(["secrets.env"]).files[0].content == b"A=1\nRESTIC_REPOSITORY=/r\n"

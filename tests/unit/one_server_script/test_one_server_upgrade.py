@@ -10,6 +10,7 @@ from one_server.server import manifests_in, release_of_backup
 from one_server.system import Failure
 from one_server.toml_text import table_of
 from one_server.way_back import ways_back
+from zmqim.backup.births import Births
 from zmqim.layout import Layout, joined
 
 RESTARTS_CADDY = r"restart caddy|stop caddy"
@@ -93,6 +94,7 @@ def test_the_way_back_to_0_7_takes_the_backup_only_on_request(server):
     assert (server.running, server.programs(), after) == ("0.7", ["0.7"], before)
     assert (server.data / "restored").read_text() == "0.7"
     assert releases_in(server.places.backups) == ["0.7"]
+    assert Births([server.places.backups]).descends("bb", "aa")
     (newer,) = server.places.var_backups.glob("zmqim.newer-*")
     assert releases_in(newer) == ["0.7", "0.8"]
     with pytest.raises(Failure, match="no earlier program"):
