@@ -3,6 +3,7 @@
 Each host holds its own lock while it makes a backup. A removal needs the locks of all hosts,
 because a new backup uses files that no manifest names yet. A removal also holds the *gate*, and a
 backup passes the gate before it takes its lock. So no host begins its first backup unnoticed.
+A host also leaves an empty *sign*, which tells its lock from that of another program.
 
 Restores and checks share the *readers' lock*, which a removal needs too. Backups create its file,
 because a reader may run as another user, or on a disk that is read-only.
@@ -24,7 +25,7 @@ from functools import partial
 from pathlib import Path
 from typing import Final
 
-from zmqim.backup.folder import LOCKS, LOG, PLAIN_NAME, READERS_LOCK
+from zmqim.backup.folder import LOCKS, LOG, PLAIN_NAME, READERS_LOCK, manifests, unfinished_backups
 from zmqim.backup.share_lock import share_lock
 from zmqim.errors import AlreadyRunning, DiskError, NotRunning
 from zmqim.node.folders import DataFolder
@@ -47,8 +48,9 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
     Raise `AlreadyRunning` if this host already makes a backup in the folder.
     """
     with _awaited(folder, waiting, lambda: [folder / _GATE]):
-        with disk_errors(folder), suppress(FileExistsError):
-            (folder / READERS_LOCK).touch(0o600, exist_ok=False)
+        for path in (folder / READERS_LOCK, _sign_of(folder, host)):
+            with disk_errors(folder), suppress(FileExistsError):
+                path.touch(0o600, exist_ok=False)
         try:
             return _locked(folder, [folder / f"{host}{LOCKS}"])
         except AlreadyRunning:
@@ -60,7 +62,12 @@ def lock_for_backup(folder: Path, host: str, waiting: Waiting) -> ExitStack:
 
 def lock_files(folder: Path, host: str) -> list[Path]:
     """Return the files that `lock_for_backup` creates."""
-    return [folder / _GATE, folder / READERS_LOCK, folder / f"{host}{LOCKS}"]
+    return [
+        folder / _GATE,
+        folder / READERS_LOCK,
+        folder / f"{host}{LOCKS}",
+        _sign_of(folder, host),
+    ]
 
 
 def lock_storages(data: DataFolder, waiting: Waiting) -> ExitStack:
@@ -88,7 +95,8 @@ def lock_for_removal(folder: Path, waiting: Waiting) -> ExitStack:
         yield from folder.glob(_GATE)
         yield from folder.glob(READERS_LOCK)
         for path in folder.glob(f"*{LOCKS}"):
-            if re.fullmatch(PLAIN_NAME, path.stem) and path.is_file() and not path.stat().st_size:
+            is_lock = re.fullmatch(PLAIN_NAME, path.stem) and path.is_file()
+            if is_lock and not path.stat().st_size and _may_be_host(folder, path.stem):
                 yield path
 
     return _awaited(folder, waiting, paths)
@@ -125,6 +133,17 @@ def lock_logs(data: DataFolder) -> ExitStack:
             " archive, copy the folder of the first one.",
         ) from None
     return held
+
+
+def _sign_of(folder: Path, host: str) -> Path:
+    return folder / f".{host}.host"
+
+
+def _may_be_host(folder: Path, name: str) -> bool:
+    # Earlier releases leave no sign, so only their backups show their hosts.
+    if _sign_of(folder, name).exists() or unfinished_backups(folder):
+        return True
+    return any(name == (one.host or one.cluster) for one in manifests(folder)[0])
 
 
 def _awaited(folder: Path, waiting: Waiting, paths: Callable[[], Iterable[Path]]) -> ExitStack:

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path
 from typing import Final, NamedTuple
 
@@ -19,9 +19,11 @@ from zmqim.backup.log.archive import Run, Stretch, log_paths
 from zmqim.backup.log.log_file import LogFile
 from zmqim.backup.rows_file import damaged_file, read_rows
 from zmqim.backup.segment_file import open_segment
+from zmqim.chat.features.deletions.retention import Expiry, decode_bounds
 from zmqim.chat.features.members.model import decode_head_row
 from zmqim.errors import DamagedData
 from zmqim.files.objects import Expected
+from zmqim.segments.segment import Segment
 
 _HEAD: Final = b"C"
 _MESSAGE: Final = b"M"
@@ -45,6 +47,13 @@ class Checked(NamedTuple):
     damages: list[Damage]
     is_shortened: bool = False
     """True if retention has ended messages."""
+    expired: int = 0
+    """Number of `messages` that retention has ended, and that are still in the files."""
+
+    @property
+    def kept(self) -> int:
+        """Number of messages that a restore brings back."""
+        return self.messages - self.expired
 
 
 class _PartitionCounts:
@@ -54,6 +63,7 @@ class _PartitionCounts:
         """Number of messages that the heads of the channels count."""
         self.is_shortened = False
         """True if retention may have removed some of these messages."""
+        self.expiry = Expiry()
 
 
 def check_backup(found: BackupSet, progress: Callable[[int], None]) -> Checked:
@@ -61,6 +71,7 @@ def check_backup(found: BackupSet, progress: Callable[[int], None]) -> Checked:
     damages: list[Damage] = []
     messages = channels = 0
     is_shortened = False
+    expiry, readable = Expiry(), []
     for source in found.sources:
         counts = _PartitionCounts()
         known = len(damages)
@@ -82,10 +93,14 @@ def check_backup(found: BackupSet, progress: Callable[[int], None]) -> Checked:
         if len(damages) == known and (is_short or counts.messages > counts.sequences):
             what = f"has {counts.messages:,} messages, but its channels count {counts.sequences:,}"
             damages.append(_damage(source, source.partition.rows.file, what))
+        # A restore gives each partition the highest stamps of all.
+        expiry = expiry.raised(counts.expiry.bounds)
         if len(damages) == known:
+            readable.append(source)
             objects = saved_objects(source.folder, [source.partition])
             damages += _check_uploads(source.folder, objects, progress)
-    return Checked(messages, channels, damages, is_shortened)
+    expired = sum(_count_expired(one, expiry, progress) for one in readable if expiry.highest)
+    return Checked(messages, channels, damages, is_shortened, expired)
 
 
 def check_log(folders: Iterable[Path], progress: Callable[[int], None]) -> list[Damage]:
@@ -142,6 +157,7 @@ def _check_rows(source: Source, counts: _PartitionCounts) -> None:
                 counts.messages += 1
             elif key[:1] == _RETENTION:
                 counts.is_shortened = True
+                counts.expiry = Expiry(decode_bounds(body))
 
 
 def _check_segment(source: Source, stored: StoredFile, counts: _PartitionCounts) -> None:
@@ -156,6 +172,32 @@ def _check_segment(source: Source, stored: StoredFile, counts: _PartitionCounts)
         counts.messages += segment.info.count
 
 
+def _count_expired(source: Source, expiry: Expiry, progress: Callable[[int], None]) -> int:
+    """Return how many messages in the files of a partition are too old to exist."""
+    rows = {
+        key[1:]
+        for page in read_rows(source.folder, source.partition.rows)
+        for key, body in page
+        if key[:1] == _MESSAGE and expiry.covers(body)
+    }
+    found = len(rows)
+    for stored in source.partition.segments:
+        with open_segment(source.folder / stored.file) as segment:
+            if segment.info.low < expiry.highest:
+                found += sum(
+                    expiry.covers(body) and place not in rows for place, body in _records(segment)
+                )
+        progress(0)
+    return found
+
+
+def _records(segment: Segment) -> Iterator[tuple[bytes, bytes]]:
+    """Yield the messages of a segment, each after its key without the tag."""
+    for number in range(segment.block_count):
+        for chan16, sequence, body in segment.read_block(number).records():
+            yield chan16 + sequence.to_bytes(8, "big"), body
+
+
 def _count_repeated(source: Source) -> int:
     """Return how many messages have a row although they are in a segment."""
     # There are some if the storage was just writing a segment.
@@ -168,7 +210,5 @@ def _count_repeated(source: Source) -> int:
     found = 0
     for stored in source.partition.segments:
         with open_segment(source.folder / stored.file) as segment:
-            for number in range(segment.block_count):
-                for chan16, sequence, _ in segment.read_block(number).records():
-                    found += chan16 + sequence.to_bytes(8, "big") in rows
+            found += sum(place in rows for place, _ in _records(segment))
     return found

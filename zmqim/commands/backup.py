@@ -97,12 +97,12 @@ site files below site/.
 in DIR share them, so a second backup copies only the new segments. If a backup was interrupted, run
 `create` again. It does not copy again the segments that are already in DIR. On a cluster of several
 hosts, run it on each host that has storages. While this host makes a backup into another folder,
-`create` waits, for an hour at most.
+`create` waits. `remove` waits for the other commands in DIR. After an hour, both end with code 4.
 
 `follow` archives the log all the time, until Ctrl-C. With it you can restore any moment, and not
 only the moments of backups. It continues where it stopped, and makes a backup when one is needed.
 Keep making backups with `create`: the newer the last backup, the faster the restore. On a cluster
-of several hosts, run it on each host that has storages. A second `follow` on a host is refused.
+of several hosts, run it on each host that has storages. A second one on a host ends with code 4.
 
 With --with-secrets, also run `create` on the hosts without storages: they save only their secrets.
 If a secret cannot be read, `create` still makes the backup, and ends with exit code 1.

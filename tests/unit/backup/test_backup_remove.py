@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from contextlib import ExitStack
 from pathlib import Path
 
 import pytest
@@ -276,6 +277,28 @@ def test_a_waiting_backup_writes_nothing_into_a_data_folder_that_was_emptied(
     with lock_storages(data, must_not_wait), pytest.raises(NotRunning, match="is gone"):
         lock_storages(data, data.run.rmdir)
     assert list(tmp_path.iterdir()) == []
+
+
+def test_a_removal_waits_for_each_host_and_for_no_other_program(folder: Path) -> None:
+    with closing_lock(folder / "rsync.lock"):
+        lock_for_removal(folder, must_not_wait).close()
+    # The host `a` runs an earlier release, and the host `new` makes its first backup.
+    for lock in (
+        lambda: closing_lock(folder / "a.lock"),
+        lambda: lock_for_backup(folder, "new", print),
+    ):
+        with lock() as held:
+            waits = []
+            lock_for_removal(
+                folder, lambda held=held, waits=waits: waits.append(held.close())
+            ).close()
+            assert waits
+
+
+def closing_lock(path: Path) -> ExitStack:
+    held = ExitStack()
+    held.callback(FileLock(path, path.parent).release)
+    return held
 
 
 def test_a_removal_creates_no_lock(folder: Path) -> None:

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 
 import pytest
@@ -240,6 +241,25 @@ def cluster_without_first_message() -> OldCluster:
     state = old.states[partition_of(route_key, OLD_PARTITIONS)]
     state.view.delete(state.keys.messages(state.heads.find(PERSON, pair).chan16, 1, 1)[0])
     return old
+
+
+@pytest.mark.parametrize("where", [ROWS, SEGMENTS])
+def test_verify_and_restore_count_no_expired_message(where: str, tmp_path: Path, capsys) -> None:
+    old = OldCluster()
+    for number in range(8):
+        old.add("ann", group=f"g{number}")
+        old.send("ann", "old", f"g{number}")
+    old.do(route_key_of_channel(GROUP, "g0"), Expire(((GROUP, old.clock),)))
+    old.send("ann", "new", "g0")
+    old.deliver()
+    write_backup(tmp_path / "b", old.save(tmp_path / "b", *range(OLD_PARTITIONS), where=where))
+    new_topology(tmp_path, 2, 1)
+    for verb, *more in (
+        ["verify"],
+        ["restore", f"{tmp_path}/topology.toml", f"--data={tmp_path}/d"],
+    ):
+        assert main(["backup", verb, f"{tmp_path}/b", *more, "--json"]) == 0
+        assert json.loads(capsys.readouterr().out)["messages"] == 1
 
 
 @pytest.mark.parametrize("where", [ROWS, SEGMENTS])

@@ -48,7 +48,7 @@ def make_backup(running: Running, folder: Path, secrets: Collected, keep: int) -
     faults += [f"{one.what} Run `zmqim backup verify {folder}`." for one in damages[:1]]
     if all(one.partition is None for one in damages):
         note_quality(folder, manifest.name, Quality.INCOMPLETE if faults else Quality.WHOLE)
-    text = f"Backup {manifest.name} has {amount(checked.messages, 'message')}, and is verified."
+    text = f"Backup {manifest.name} has {amount(checked.kept, 'message')}, and is verified."
     if gone := before - {one.name for one in own_backups(folder, running.host)}:
         text += f" The disk was full, so {amount(len(gone), 'old backup')} made room."
     return Made(manifest.name, text, faults)

@@ -125,7 +125,7 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
         facts = {
             "name": found.main.name,
             "time": found.main.time,
-            "messages": checked.messages,
+            "messages": checked.kept,
             "channels": checked.channels,
             "missing": found.missing,
             "outdated": found.outdated(),
@@ -156,7 +156,7 @@ def run_verify(arguments: Mapping[str, Any]) -> int:
             " elsewhere, or run `zmqim backup create --with-secrets` on each host."
         )
     print(
-        f"Backup {found.main.name}: {amount(checked.messages, 'message')} in"
+        f"Backup {found.main.name}: {amount(checked.kept, 'message')} in"
         f" {amount(checked.channels, 'channel')},"
         f" {'whole' if is_whole else 'NOT whole'}."
     )
