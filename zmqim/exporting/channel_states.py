@@ -31,6 +31,7 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.chat.schema.row_kinds import RowKind
+from zmqim.chat.views.conversation_list import activated_life
 from zmqim.exporting.message_ids import MessageIds
 from zmqim.exporting.output import Output, place_of
 from zmqim.exporting.people import People
@@ -174,17 +175,21 @@ class ChannelStates:
     def _write_conversations(self) -> None:
         upto, floors = self._ids.last_upto, self._channel.head.floors
         lacking = {uid for uid in named_in(*self._name) if uid in floors or DROPPED in floors}
+        life = self._people.life_of(*self._name)
         for uid, row in self._people.conversations(*self._name):
             if not self._is_current(uid):
                 continue
             lacking.discard(uid)
-            is_listed, joined = row.present, row.joined
+            # An activation and a binding hold only for the group that had the id at their time.
+            is_listed, joined = row.present and not 0 <= activated_life(row) < life, row.joined
+            is_bound = row.bound and row.bound_life >= life
             member = self._state.membership(uid, *self._name)
             if member is not None and member.version > row.version:  # The report is on its way.
                 is_listed = member.present
             places = upto(joined), upto(row.read), upto(row.deleted)
-            marked = row.marked_count if row.marked_at == row.read else 0
-            self._write(states.Conversation(is_listed, *places, marked, row.bound), uid)
+            is_marked = row.marked_at == row.read and not self._people.has_former_marks(row)
+            marked = row.marked_count if is_marked else 0
+            self._write(states.Conversation(is_listed, *places, marked, is_bound), uid)
         for uid in sorted(lacking):
             self._write(states.NoConversation(), uid)
         for uid, sequence in self._people.postponed(*self._name):

@@ -22,6 +22,7 @@ from zmqim.chat.features.conversations.model import (
     decode_conversation,
 )
 from zmqim.chat.features.erasure_jobs.model import OPEN_JOB
+from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.owners.model import OWNER
 from zmqim.chat.features.owners.rows import decode_owner
 from zmqim.chat.features.postponed.model import POSTPONED, postponed_in
@@ -40,6 +41,7 @@ _SCHEMA: Final = """
     CREATE TABLE postponed (
         type, channel, sequence, uid, PRIMARY KEY (type, channel, sequence, uid)
     ) WITHOUT ROWID;
+    CREATE TABLE lives (type, channel, number, PRIMARY KEY (type, channel)) WITHOUT ROWID;
     CREATE TABLE erasures (uid, stamp, PRIMARY KEY (uid, stamp)) WITHOUT ROWID;
 """
 _decode_profile: Final = msgspec.msgpack.Decoder(ProfileRow).decode
@@ -74,6 +76,11 @@ class People:
                         channel = canonical_channel_id(one.channel_type, one.channel_id, uid)
                         place = one.channel_type, channel, one.sequence, uid
                         execute("INSERT OR IGNORE INTO postponed VALUES (?, ?, ?, ?)", place)
+                elif kind is HEAD:
+                    head = decode_head_row(body)
+                    if head.life is not None and not head.command:
+                        life = head.channel_type, head.channel_id, head.life.number
+                        execute("INSERT INTO lives VALUES (?, ?, ?)", life)
                 elif kind is REPORT:
                     self.report_count += 1
                 elif kind is PROFILE:
@@ -101,6 +108,18 @@ class People:
         query = "SELECT uid, body FROM positions WHERE type = ? AND channel = ? ORDER BY uid"
         for uid, body in self._scratch.execute(query, (channel_type, name)):
             yield uid, decode_conversation(body)
+
+    def life_of(self, channel_type: int, name: str) -> int:
+        """Return how many former groups have had the id of a channel."""
+        query = "SELECT number FROM lives WHERE type = ? AND channel = ?"
+        row = self._scratch.execute(query, (channel_type, name)).fetchone()
+        return 0 if row is None else int(row[0])
+
+    def has_former_marks(self, row: ConversationRow) -> bool:
+        """Return True if the settings and the unread mark of a non-member are for a former group
+        with the same id. The end of a group reaches only its members."""
+        is_member = row.present and row.version
+        return not is_member and row.marks_life < self.life_of(row.channel_type, row.channel_id)
 
     def postponed(self, channel_type: int, name: str) -> Iterator[tuple[str, int]]:
         """Return the uid and the sequence of each postponed message in a channel."""

@@ -55,6 +55,8 @@ def write_users(state: Tables, people: People, output: Output) -> None:
         seen = decode(body, type=LastSeen)
         write(states.LastSeen(seen.seconds, seen.is_hidden), {"uid": uid})
     for (uid, channel_type, channel_id), body in current(SETTINGS):
+        if people.has_former_marks(state.conversations.get(uid, channel_type, channel_id)):
+            continue
         settings: Any = decode(body, type=Settings)
         place = place_of(channel_type, channel_id, uid) | {"uid": uid}
         write(states.Settings(settings.notify, settings.pinned), place)

@@ -9,11 +9,18 @@ import pytest
 from helpers.causes.moving import export_of, moved, seen_by, written
 from helpers.causes.scene import Stage, encoded
 from helpers.clients.file_rig import TEAM, photo
+from helpers.disks.old_cluster import ALL, OLD_PARTITIONS, OldCluster, write_backup
 from helpers.disks.round_trip import TOPOLOGY_TEXT, exported, imported
 from helpers.repository import TESTS
+from msgspec import convert
 
 from zmqim.backup.folder import backup_set
-from zmqim.chat.channels import person_channel_id
+from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.conversations.model import ConversationRow
+from zmqim.chat.features.members.model import Life
+from zmqim.chat.features.overview.model import SETTINGS, Settings
+from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.profiles.blocks import packed_blocks
 from zmqim.chat.reading.blocked import is_added_by_blocked
 from zmqim.chat.schema.catalog import ROW_KINDS
@@ -29,6 +36,8 @@ from zmqim.importing.report import FaultyInput, Report
 from zmqim.importing.states import VALUES, value_of
 from zmqim.importing.writer import import_history
 from zmqim.node.folders import DataFolder
+from zmqim.releases import CURRENT
+from zmqim.ring.partitions import partition_of
 from zmqim.topology import parse
 
 NOW_MS, SOON_MS = int(time.time() * 1_000), int(time.time() * 1_000) + 10**8
@@ -176,6 +185,48 @@ def test_only_the_rights_that_differ_from_the_stored_ones_get_a_note(tmp_path):
         report, options = Report(), Options(True, Onto(backup_set([backup])))
         run_import(folder, saved(folder, HISTORY + lines), report, options)
         assert report.note_counts == Counter({notes.STORED_STATE: noted})
+
+
+def test_an_avatar_that_is_imported_again_is_known(tmp_path):
+    avatars = [line("avatar", one, address="/a") | {"files": [FILE]} for one in (ANN, G)]
+    path = saved(tmp_path, [line("account", ANN), *HISTORY, *avatars])
+    onto = Onto(backup_set([imported(path, tmp_path)[0]]))
+    for face, noted in (("a face", 0), ("another face", 2)):
+        (folder := tmp_path / face).mkdir()
+        (tmp_path / "a.txt").write_text(face)
+        run_import(folder, path, report := Report(), Options(True, onto))
+        assert report.note_counts == Counter({notes.STORED_STATE: noted})
+
+
+def test_marks_for_a_former_group_do_not_reach_the_present_one(tmp_path):
+    old, key = OldCluster(), route_key_of_channel(2, "g")
+    for number in ALL:
+        old.apply(number, RaiseVersion(CURRENT.log_version))
+    old.add("ann")
+    old.send("ann", "a")
+    for uid, life in (("cy", 0), ("di", 1)):
+        home = old.states[partition_of(route_key_of_user(uid), OLD_PARTITIONS)]
+        lives = {"bound_life": life, "listed_life": life, "marks_life": life}
+        home.conversations.put(
+            uid, ConversationRow(2, "g", True, marked_count=2, bound=True, **lives)
+        )
+        home.rows.put(SETTINGS, (uid, 2, "g"), encode(Settings(pinned=True)))
+    state = old.states[partition_of(key, OLD_PARTITIONS)]
+    state.heads.changed(channel := state.heads.find(2, "g"))
+    channel.head.life = Life(1, 0, 0, 0)
+    state.flush()
+    write_backup(backup := tmp_path / "b", old.save(backup, *ALL))
+    for name in ("first", "second"):
+        path = exported(backup, tmp_path / name, NOW_MS, 2)
+        marks = [one for one in lines_of(path) if one.get("uid") in ("cy", "di")]
+        shown = {
+            (one["uid"], one["kind"]): convert(one["value"], VALUES[one["kind"]]) for one in marks
+        }
+        stale, present = shown.pop(("cy", "conversation")), shown.pop(("di", "conversation"))
+        assert (stale.is_listed, stale.gets_commands, stale.marked_unread) == (False, False, 0)
+        assert (present.is_listed, present.gets_commands, present.marked_unread) == (True, True, 2)
+        assert list(shown) == [("di", "settings")]
+        backup, _ = imported(path, tmp_path / name)
 
 
 def test_an_export_onto_its_own_backup_passes_a_strict_import(tmp_path):

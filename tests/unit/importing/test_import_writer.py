@@ -29,6 +29,7 @@ from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_k
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.access.rights import access_of
 from zmqim.chat.features.changes.model import Actor, EditMessage, React, RecallMessage
+from zmqim.chat.features.conversations.model import MoveCursor
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.files.model import BY_MESSAGE
 from zmqim.chat.features.followers.model import Follow
@@ -578,6 +579,13 @@ def onto(old, folder, where=ROWS):
 
 def known(name, **more):
     return structs.replace(message(0, payload=b"content " + name.encode(), **more), id=name)
+
+
+def test_onto_keeps_a_chat_marked_as_unread(run, tmp_path):
+    old = old_cluster()
+    old.do(route_key_of_user("cy"), MoveCursor("cy", GROUP, "g", marked_count=1))
+    row = run(*MEMBERS[1:], message(1, since=LATER), onto=onto(old, tmp_path)).conversation("cy")
+    assert (row.read, row.marked_at, row.marked_count) == (3, 3, 1)
 
 
 @pytest.mark.parametrize("where", [ROWS, SEGMENTS])

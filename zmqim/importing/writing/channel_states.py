@@ -79,7 +79,9 @@ class StateWriter:
             reason = work.obstacle(record.uid) or (None if work.is_new else notes.STORED_STATE)
             if reason is not None:
                 self._files.drop_avatar(self._target, record)
-                if reason is notes.STORED_STATE and channel_has(work, record):
+                if reason is notes.STORED_STATE and (
+                    channel_has(work, record) or self._files.has_avatar(self._target, record)
+                ):
                     report.took(record)
                     report.known[states.COUNTED_AS] += 1
                 else:
@@ -267,6 +269,8 @@ class StateWriter:
             marked_at=read if value.marked_unread else 0,
             hlc=self._target.hlc,
             bound=value.gets_commands,
+            bound_life=self._life(),
+            listed_life=self._life(),
             marks_life=self._life(),
         )
         conversations.put(uid, row)

@@ -106,7 +106,9 @@ class ConversationWriter:
         ):
             read = work.log.last_sequence
         if read is not None and read > old.read:
-            row = replace(row, read=read)
+            # A mark as unread holds only at its read position, and only its user may end it.
+            is_marked = old.marked_count and old.marked_at == old.read
+            row = replace(row, read=read, marked_at=read if is_marked else row.marked_at)
             if work.tables.threads.may_have_replies(work.log.channel):
                 target.apply(work.tables, ReadThread(*work.name, uid, 0, read))
         if row is not old or (old.present and work.log.last_sequence > work.old_last):

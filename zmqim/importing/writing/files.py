@@ -21,6 +21,7 @@ import msgspec
 from zmqim.backup.files.restorer import FileRestorer
 from zmqim.chat.features.files.ids import RANDOM_BYTES, is_file_id, make_file_id, route_of
 from zmqim.chat.features.files.model import (
+    AVATARS,
     STORED,
     Attachment,
     FileInfo,
@@ -29,7 +30,9 @@ from zmqim.chat.features.files.model import (
     user_avatar,
 )
 from zmqim.chat.features.files.rows import bound_to
+from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.messages.model import SendMessage
+from zmqim.chat.features.profiles.rows import profile_row_of
 from zmqim.client.files.shapes import StoredFile
 from zmqim.errors import ZmqimError
 from zmqim.files.location.remover import LocationRemover
@@ -156,6 +159,21 @@ class ImportedFiles:
         target.of_channel(name).files.put(row)
         self._report.counts["files"] += 1
         return address if file_id == old_id else url_of(self._settings, file_id)
+
+    def has_avatar(self, target: Target, record: State) -> bool:
+        """Return True if the owner's stored avatar has the bytes of the record's file. Its address
+        can differ, because an import gives most files a new id."""
+        if not record.files:
+            return False
+        name = _owner_of(record)
+        tables, digest = target.of_channel(name), self._of(name, _key_of(record))[0][1].sha256
+        if record.channel:
+            group = group_of(tables, tables.heads.find(*name))
+            address = group.profile.avatar if group else ""
+        else:
+            address = profile_row_of(tables, record.uid).profile.avatar
+        rows = tables.files.listed(AVATARS, name)
+        return any(one.file_id in address and one.info.sha256 == digest for one in rows)
 
     def drop_avatar(self, target: Target, record: State) -> None:
         """Leave the file of a record, if it has one, to the new cluster's clean-up."""

@@ -41,7 +41,9 @@ def write_user_states(
             _write(job.target, record, files)
             job.report.took(record)
             job.report.counts[states.COUNTED_AS] += 1
-        elif reason is notes.STORED_STATE and user_has(job.target, record):
+        elif reason is notes.STORED_STATE and (
+            user_has(job.target, record) or files.has_avatar(job.target, record)
+        ):
             files.drop_avatar(job.target, record)
             job.report.took(record)
             job.report.known[states.COUNTED_AS] += 1
