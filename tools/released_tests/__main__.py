@@ -1,8 +1,8 @@
 """Run the last release's own tests against today's source.
 
-These are the tests of HTTP calls, sockets, webhooks, commands, imports and both SDKs. Each test
-that fails needs a reason in tests/released.toml. Exit code 1 says that a reason is missing or
-needless.
+These are the tests of HTTP calls, sockets, webhooks, notifications, commands, backups, imports,
+pages and both SDKs. Each test that fails needs a reason in tests/released.toml. Exit code 1 says
+that a reason is missing or needless.
 """
 
 from __future__ import annotations
@@ -27,11 +27,16 @@ from helpers.real.two_builds import RELEASES
 
 PLACES: Final = (
     "tests/clients",
+    "tests/pages",
+    "tests/processes/backup",
     "tests/processes/commands",
     "tests/processes/files",
     "tests/processes/kinds/test_gateway_plugin.py",
     "tests/processes/kinds/test_websocket_listener.py",
+    "tests/simulation/notifications",
+    "tests/unit/background/notifications",
     "tests/unit/background/webhooks",
+    "tests/unit/backup",
     "tests/unit/client",
     "tests/unit/commands",
     "tests/unit/exporting",
@@ -39,6 +44,7 @@ PLACES: Final = (
     "tests/unit/http_api",
     "tests/unit/importing",
     "tests/unit/jsonrpc",
+    "tests/unit/render",
     "tests/unit/test_topology.py",
 )
 """The tests of what programs see. A release has only some of these places."""

@@ -16,6 +16,10 @@ PRODUCT: Final = ("zmqim", "javascript")
 topologies and pages of the manual are tested too."""
 RIGS: Final = "tests/helpers/cores"
 """The helpers that build the cores of a server without processes. They depend on internals."""
+_MOVED_PATHS: Final = {
+    "tests/clients/markdown/test_markdown.py": {"zmqim/pages": "javascript/src"},
+}
+"""By test file: the folders of source files that it copies, with their present places."""
 _GIT_PACKAGE: Final = "package.json"
 """The part of the product that lets npm install the client from git."""
 _SCHEMAS: Final = "tests/helpers/schemas"
@@ -48,6 +52,10 @@ def prepare(release: Path, source: Path) -> None:
     for name in _INSTALLED:
         (release / name).symlink_to(ROOT / name)
     follow_moves(release / "zmqim", [release / "tests", release / "tools"])
+    for name, moves in _MOVED_PATHS.items():
+        for old, new in moves.items() if (release / name).exists() else ():
+            if (release / new).is_dir():
+                (release / name).write_text((release / name).read_text().replace(old, new))
 
 
 def take_later_rigs(release: Path, source: Path) -> None:
