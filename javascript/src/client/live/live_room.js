@@ -89,12 +89,16 @@ export class LiveRoom {
     return uid ? this.profile(uid).name || plainLine(uid) : this.#session.systemName;
   }
 
-  /** While a room is paused, `messages` gets no new ones. Edits and deletions still apply. */
-  pause(on = true) {
+  /**
+   * While a room is paused, `messages` gets no new ones. Edits and deletions still apply.
+   * @param {Message} [last] The last drawn message. The later ones wait too.
+   */
+  pause(on = true, last) {
     const { feed } = this.#watch;
     if (on === this.isPaused) return;
-    feed.held = on ? [...feed.newest] : null;
-    feed.missed = 0;
+    const end = last?.sequence || Infinity;
+    feed.held = on ? feed.newest.filter((one) => one.sequence <= end) : null;
+    feed.missed = feed.held ? feed.newest.length - feed.held.length : 0;
     this.#session.changed();
   }
 

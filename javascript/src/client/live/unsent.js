@@ -66,7 +66,9 @@ export class Unsent {
   flush = inTurns(async () => {
     const { connection } = this.#session;
     const { channel } = this.#watch;
-    const next = () => this.messages.find((one) => one.state === "sending");
+    // A message waits for the entry, whose page would replace the message.
+    const next = () =>
+      this.#watch.state !== "entering" && this.messages.find((one) => one.state === "sending");
     for (let message; connection.state === "online" && (message = next());) {
       try {
         const { messageId: id, messageSeq: sequence } = await connection.request("send", {

@@ -1,6 +1,6 @@
 // The watch of one live room: it subscribes on each new socket, and applies what the gateway sends.
 
-import { asChatError, hasEnded } from "../errors.js";
+import { asChatError, ChatError, hasEnded } from "../errors.js";
 import { pushedMessage, randomDigits, storedMessage } from "../message.js";
 import { within } from "../tasks.js";
 import { Feed } from "./feed.js";
@@ -90,9 +90,7 @@ export class Watch {
       return this.#stop("ended");
     }
     if (this.state === "watching" || this.state === "ended") this.state = "entering";
-    if (state !== "online") return;
-    this.#session.start(this.#subscribe());
-    this.#session.start(this.unsent.flush());
+    if (state === "online") this.#session.start(this.#subscribe());
   }
 
   /** @param {Json} params Return true if the push is a message of this watch. */
@@ -186,6 +184,7 @@ export class Watch {
     /** @type {Message[]} */
     const stored = messages.map((/** @type {Json} */ row) => storedMessage(row));
     this.feed.replace(stored.map((one) => this.unsent.settle(one)));
+    this.#session.start(this.unsent.flush());
     const { api, connection } = this.#session;
     const own = stored.findLast((one) => one.sender === api.uid);
     // The time of a message has whole seconds.
@@ -200,6 +199,7 @@ export class Watch {
   /** @param {"closed" | "banned"} state */
   #refuse(state) {
     this.#stop(state);
+    this.unsent.failAll(new ChatError(state, "the user cannot enter the room", { status: 403 }));
     this.#isSubscribed = false;
     this.#subscribeAfter(CLOSED_PAUSE_MS);
   }

@@ -9,6 +9,8 @@ import { senderName, wordsIn } from "./rows.js";
 /** @import { Context } from "../context.js" */
 
 const PAUSE_MS = 5_000;
+/** The name of a new sender can come after the message. */
+const NAME_WAIT_MS = 1_000;
 /** With more messages in one pause, the room counts as busy. */
 const QUIET_MESSAGES_MAX = 3;
 const SPOKEN_LENGTH_MAX = 200;
@@ -47,7 +49,9 @@ export class Announcer {
       this.#count += 1;
       if (this.#isOfHost(one) || !this.#isOfHost(this.#next)) this.#next = one;
     }
-    if (!this.#isPausing) this.#speak();
+    if (this.#isPausing || !this.#next) return;
+    this.#isPausing = true;
+    this.#ui.later(() => this.#speak(), NAME_WAIT_MS);
   }
 
   /** @param {Message | null} message */

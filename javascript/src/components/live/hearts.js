@@ -35,7 +35,12 @@ export class Hearts {
     };
     const named = { id: "heart", part: "heart", "aria-label": label, title: label };
     const button = { ...named, type: "button", class: "icon-button", onclick };
-    this.button = element("button", button, HEART, this.#count);
+    this.button = element(
+      "span",
+      { class: "heart" },
+      element("button", button, HEART),
+      this.#count,
+    );
     ui.atEnd(() => this.#stopListening());
   }
 

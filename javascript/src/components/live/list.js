@@ -14,6 +14,7 @@ import { rowOf, senderName, setText } from "./rows.js";
 const BOTTOM_PX = 8;
 /** After a touch, a wheel or a move of the mouse, the list holds still for this time. */
 const POINTED_MS = 1_500;
+const STUCK_MS = 10_000;
 /** @type {Record<string, number | undefined>} */
 const KEY_STEPS = { ArrowUp: -1, ArrowDown: 1 };
 
@@ -25,9 +26,12 @@ export class LiveList {
   #rows = new Map();
   #isScrolledUp = false;
   #isPressed = false;
+  #holds = false;
   #pointedUntil = 0;
   #mouse = "";
   #top = 0;
+  /** @type {HTMLElement | undefined} */
+  #stuck;
   #cancelLook = () => {};
   #list = element("ol", { id: "messages", part: "messages" });
   #empty;
@@ -58,11 +62,12 @@ export class LiveList {
     }
     const resizes = new ResizeObserver(() => this.#isScrolledUp || this.#scrollDown());
     resizes.observe(scroll);
-    ui.atEnd(() => (resizes.disconnect(), this.#room?.pause(false)));
+    ui.atEnd(() => (resizes.disconnect(), this.show(null)));
   }
 
   /** @param {LiveRoom | null} room */
   show(room) {
+    if (this.#holds) this.#room?.pause(false);
     this.#room = room;
     this.#rows.clear();
     this.#isScrolledUp = false;
@@ -107,10 +112,23 @@ export class LiveList {
     if (nodes.length !== children.length || nodes.some((one, at) => one !== children[at])) {
       this.#arrange(nodes);
     }
+    this.#stickHost();
     const count = room?.missed ?? 0;
     this.#newest.hidden = !this.#isScrolledUp && !count;
     setText(this.#newest, count ? ui.say("newMessages", { count }) : ui.say("toNewest"));
     this.#hold();
+  }
+
+  /** A crowd pushes a message out of view at once. So a host's new message stops at the top. */
+  #stickHost() {
+    const [message, row] = [...this.#rows].findLast(([, { look }]) => look.isOfHost) ?? [];
+    const ms = Math.min(STUCK_MS, (message?.time ?? 0) + STUCK_MS - Date.now());
+    const node = ms > 0 && !this.#isScrolledUp ? row?.node : undefined;
+    if (node === this.#stuck) return;
+    this.#stuck?.classList.remove("stuck");
+    node?.classList.add("stuck");
+    this.#stuck = node;
+    if (node) this.#ui.later(this.#ui.redraw, ms);
   }
 
   /** @param {HTMLElement[]} nodes A deletion above the reader's place must not move that place. */
@@ -159,7 +177,11 @@ export class LiveList {
       performance.now() < this.#pointedUntil ||
       this.#hasKeyboard ||
       Boolean(this.#ui.root.querySelector("dialog[open]"));
-    this.#room?.pause(isBusy || this.#isScrolledUp);
+    const holds = isBusy || this.#isScrolledUp;
+    // Another element can show the same room, and hold it.
+    const last = [...this.#rows.keys()].findLast((one) => one.sequence);
+    if (holds || this.#holds) this.#room?.pause(holds, last);
+    this.#holds = holds;
     this.#cancelLook();
     if (isBusy) this.#cancelLook = this.#ui.later(() => this.#hold(), POINTED_MS / 3);
   }

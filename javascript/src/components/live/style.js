@@ -21,6 +21,7 @@ export const LIVE_STYLE = `
 .live-row.own { background: var(--_hover); }
 .live-row.of-host { background: var(--_accent-soft); }
 .live-row.of-host .live-text { white-space: pre-line; }
+.stuck { position: sticky; z-index: 1; top: -4px; }
 .live-row.failed { background: var(--_bad-soft); }
 .live-name { display: inline-block; max-width: 60%; margin-inline-end: 2px; overflow: hidden; color: var(--_muted); font-weight: 600; text-overflow: ellipsis; vertical-align: bottom; white-space: nowrap; }
 .of-host .live-name { color: var(--_accent); }
@@ -37,8 +38,9 @@ export const LIVE_STYLE = `
 .live .send:disabled { opacity: 0.4; cursor: default; }
 .restriction { flex: 1; }
 .restriction:empty { position: absolute; }
-#heart { position: relative; width: 44px; color: #e0245e; font-size: calc(1.25 * var(--_size)); touch-action: manipulation; }
-.heart-count { position: absolute; inset: auto 0 -6px; color: var(--_muted); font-size: calc(0.6875 * var(--_size)); font-weight: 600; }
+.heart { position: relative; display: flex; }
+#heart { width: 44px; color: #e0245e; font-size: calc(1.25 * var(--_size)); touch-action: manipulation; }
+.heart-count { position: absolute; inset: auto 0 -6px; color: var(--_muted); font-size: calc(0.6875 * var(--_size)); font-weight: 600; text-align: center; pointer-events: none; }
 .hearts { position: absolute; z-index: 1; inset-inline-end: 46px; bottom: 84px; pointer-events: none; }
 .hearts span { position: absolute; color: #e0245e; font-size: calc(1.25 * var(--_size)); opacity: 0; }
 .menu > .quote { grid-template-columns: minmax(0, 1fr); }
