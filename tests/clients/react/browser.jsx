@@ -4,7 +4,7 @@ import { flushSync } from "react-dom";
 import { hydrateRoot } from "react-dom/client";
 import { Chat } from "zmqim";
 import { offlineCopy } from "zmqim/offline";
-import { ChatProvider, useThread } from "zmqim/react";
+import { ChatProvider, useLiveRoom, useThread } from "zmqim/react";
 import { threads } from "zmqim/threads";
 import { Page, seen, Status } from "./page.jsx";
 
@@ -33,6 +33,11 @@ class Boundary extends Component {
 function Replies() {
   seen.thread = useThread(toBen, 1, { markRead: true });
   return [seen.thread?.root, ...(seen.thread?.messages ?? [])].map((one) => one?.text).join();
+}
+
+function Stage() {
+  seen.room = useLiveRoom("react-stage");
+  return seen.room?.messages.map((one) => `${one.senderName} ${one.isOfHost} ${one.text}`).join();
 }
 
 window.checkHooks = async (address, tokens) => {
@@ -154,6 +159,15 @@ window.checkHooks = async (address, tokens) => {
   await until(() => seen.thread.isFollowed);
   ben.person(ANN).send({ type: 1, content: "because", thread: 1 });
   await until(() => textOf("#app") === "old 0,why?,because" && seen.thread.root.thread?.count === 2 && !seen.thread.isUnread);
+
+  // A live room shows an own message once, and its watch ends with the component.
+  const watcher = (child) => <StrictMode><ChatProvider key="live" {...loginOf(ANN)} watchOnly>{child}</ChatProvider></StrictMode>;
+  root.render(watcher(<Stage />));
+  await until(() => seen.room?.state === "watching");
+  seen.room.live.send("live");
+  await until(() => textOf("#app") === "Ann true live" && seen.room.messages[0].state === "sent");
+  root.render(watcher(null));
+  await until(() => seen.room.live.state === "ended");
 
   // The provider closes its own chat, but not the chat of the app.
   show({ one: { type: 1, id: ANN } }, { login: { chat: ben } });

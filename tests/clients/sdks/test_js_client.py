@@ -132,6 +132,10 @@ def test_the_packed_file_has_the_elements(project):
     run(project, "node", "--input-type=module", "--eval", 'import "zmqim/components"')
 
 
+def test_a_watch_counts_skips_holds_a_pause_and_returns_spread(project):
+    run(project, *NODE, "live_rules.mjs")
+
+
 def test_the_worker_closes_young_notifications_in_safari(project):
     run(project, *NODE, "safari.mjs")
 
@@ -386,13 +390,16 @@ def test_the_hooks_work_in_strict_mode_after_hydration(react_project, react_site
     bundle("browser.jsx", "--outfile=browser.js")
     (checks / "index.html").write_text(run(checks, *NODE, "server.cjs"))
     tokens = {"react-ann": jwt_of("react-ann", "Ann"), "react-ben": jwt_of("react-ben", "Ben")}
+    api = Api(server.http, server.api_key)
+    api.done(
+        "/channel", channel_id="react-stage", channel_type=9, open=1, subscribers=["react-ann"]
+    )
     page = chromium.open(f"{react_site}/checks/")
     page.run(
         f"void checkHooks({server.http!r}, {json.dumps(tokens)})"
         ".catch((error) => [error.stack]).then((complaints) => window.outcome = { complaints })"
     )
     page.wait("window.wantsAnswer || window.outcome", 120)
-    api = Api(server.http, server.api_key)
     api.sent("react-ben", "react-ann", "{}", client_msg_no="answer", setting=2)
     assert page.wait("window.outcome", 120) == {"complaints": []}
     page.close()

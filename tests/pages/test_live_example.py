@@ -1,0 +1,388 @@
+"""The live room of examples/live in Chromium: the element, and the client below it."""
+
+from __future__ import annotations
+
+import itertools
+import json
+import os
+import re
+import runpy
+import shutil
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager
+from pathlib import Path
+
+import pytest
+from helpers.clients.http_calls import Api
+from helpers.real.axe import serious_faults_of
+from helpers.real.chromium import Chromium, Page
+from helpers.real.running_cluster import RunningCluster
+from helpers.repository import ROOT
+from helpers.signed_jwts import signed_jwt
+from werkzeug.serving import make_server
+
+from tools.ports import free_port, free_ports
+
+pytestmark = [
+    pytest.mark.needs_chromium,
+    # The example signs as an application with any PyJWT 2 can, and it runs in this process.
+    pytest.mark.filterwarnings("ignore:Passing a key that is not a jwt.Key:DeprecationWarning"),
+]
+
+PORTS = ("5200", "5001", "5002", "8000")
+SECRET = "a secret of more than thirty-two bytes"
+CROWD_SECONDS = float(os.environ.get("ZMQIM_LIVE_SECONDS", "2"))
+"""How long the test of the memory watches 50 messages a second."""
+NAMES = ("Mia", "Noah", "Léa", "Ravi", "Ming", "Olga", "Tomás", "Amara")
+SAYINGS = (
+    "Hello from Lisbon!",
+    "wow",
+    "Will there be a recording? I have to leave in ten minutes, and do not want to miss the end.",
+    "Go go go",
+    "The sound is fine here",
+)
+# The page gets these lines, to show its element and the frames that it sends.
+PROBE = """
+window.one = document.querySelector("zmqim-conversation");
+window.sent = [];
+const send = WebSocket.prototype.send;
+WebSocket.prototype.send = function (text) {
+  window.socket = this;
+  sent.push(JSON.parse(text));
+  send.call(this, text);
+};
+window.texts = () => [...one.shadowRoot.querySelectorAll("#messages .live-text")]
+  .map((it) => it.textContent);
+window.calls = () => performance.getEntriesByType("resource").map((it) => new URL(it.name).pathname)
+  .filter((path) => /^\\/me\\/(?!client|components)/.test(path));
+"""
+
+
+class Site:
+    """The running example. Each test opens a room of its own."""
+
+    def __init__(self, cluster: RunningCluster, ports: dict[str, int]) -> None:
+        self.cluster = cluster
+        self.origin = f"http://127.0.0.1:{ports['8000']}"
+        self.address = f"http://127.0.0.1:{ports['5002']}"
+        self.api = Api(f"127.0.0.1:{ports['5001']}", cluster.api_key)
+        self.room = "launch"
+        self._numbers = itertools.count()
+
+    def call(self, path: str, **body: object) -> object:
+        return self.api.done(path, channel_id=self.room, channel_type=9, **body)
+
+    def open_room(self, room: str, **flags: int) -> None:
+        self.room = room
+        self.call("/channel", subscribers=["ada"], **{"open": 1, "watch_without_token": 1} | flags)
+        self.call("/group/update", name="Launch day")
+
+    def say(self, uid: str, text: str, **more: object) -> dict[str, object]:
+        payload = json.dumps({"type": 1, "content": text})
+        return self.api.sent(uid, self.room, payload, channel_type=9, **more)
+
+    def chatter(self) -> None:
+        number = next(self._numbers)
+        self.say(f"fan{number % len(NAMES)}", f"{SAYINGS[number % len(SAYINGS)]} #{number}")
+
+    def visit(self, browser: Chromium, name: str = "", **looks: object) -> Page:
+        page = browser.open(f"{self.origin}/?name={name}", **looks)
+        page.wait("window.one?.chat?.state === 'online'")
+        page.run(f"one.channel = {self.room!r}")
+        page.run("one.chat.watch(one.channel).then((room) => void (window.room = room))")
+        page.wait("room.state !== 'entering'")
+        return page
+
+    @contextmanager
+    def crowd(self) -> Iterator[None]:
+        """Write 50 messages a second."""
+        ending = threading.Event()
+
+        def write() -> None:
+            due = time.monotonic()
+            while not ending.wait((due := due + 0.02) - time.monotonic()):
+                self.chatter()
+
+        writer = threading.Thread(target=write)
+        writer.start()
+        try:
+            yield
+        finally:
+            ending.set()
+            writer.join()
+
+
+@pytest.fixture(scope="module")
+def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
+    folder = tmp_path_factory.mktemp("live")
+    example = shutil.copytree(ROOT / "examples" / "live", folder / "example")
+    ports = dict(zip(PORTS, free_ports(len(PORTS)), strict=True))
+    for name in ("app.py", "topology.toml", "static/index.html"):
+        text = (example / name).read_text()
+        (example / name).write_text(re.sub(r"(?<=:)\d{4}\b", lambda one: str(ports[one[0]]), text))
+    script = example / "static" / "live.js"
+    script.write_text(script.read_text() + PROBE)
+    if not os.environ.get("ZMQIM_SCREENSHOTS"):  # A video costs more than the chat.
+        drawing = example / "static" / "drawn_stream.js"
+        drawing.write_text(drawing.read_text().replace("FRAME_MS = 100", "FRAME_MS = 5_000"))
+    topology = f"bus_port = {free_port()}\n{(example / 'topology.toml').read_text()}"
+    topology += "[limits]\nreserve_file_bytes = 1_048_576\n"
+    app = runpy.run_path(str(example / "app.py"))["app"]
+    with (
+        pytest.MonkeyPatch.context() as patch,
+        closing(RunningCluster(folder, topology)) as cluster,
+        make_server("127.0.0.1", ports["8000"], app, threaded=True) as server,
+    ):
+        patch.setenv("CHAT_JWT_SECRET", SECRET)
+        patch.setenv("CHAT_API_KEY", cluster.up().api_key)
+        opened = app.test_cli_runner().invoke(args=["open"])
+        assert opened.exit_code == 0, opened.exception
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        running = Site(cluster, ports)
+        for number, name in enumerate(NAMES):
+            running.api.done("/user/token", uid=f"fan{number}", token="t", device_flag=1)
+            running.api.done("/user/profile_set", uid=f"fan{number}", name=name)
+        yield running
+        server.shutdown()
+
+
+def write(page: Page, text: str) -> None:
+    page.write("#text", text)
+    page.press("Enter")
+
+
+def wait_texts(texts: list[str], *pages: Page) -> None:
+    for page in pages:
+        page.wait(f"JSON.stringify(texts()) === JSON.stringify({json.dumps(texts)})")
+
+
+def choose(page: Page, text: str, action: str, picture: Path | None = None) -> None:
+    """Choose an entry in the menu of the message with this text."""
+    place = page.wait(f"texts().indexOf({json.dumps(text)}) + 1")
+    page.click(f"#messages li:nth-child({place}) .live-more")
+    if picture:
+        page.screenshot(picture)
+    page.click(f"[data-action={action}]")
+
+
+def test_a_guest_watches_a_viewer_writes_and_a_host_moderates(site, chromium, tmp_path: Path):
+    markup = "<img src=x onerror=alert(1)> https://spam.example"
+    site.say("fan0", markup)
+    guest, bob, ada = (site.visit(chromium, name) for name in ("", "Bob", "Ada"))
+    guest.wait_text("Log in to write.", "#restriction")
+    guest.wait_text("Launch day", "#talk-name")
+    write(bob, "first")
+    wait_texts([markup, "first"], guest, bob, ada)
+    write(ada, "Welcome!")
+    wait_texts([markup, "first", "Welcome!"], guest, bob, ada)
+    for selector, shown in (("#messages", "Mia"), ("#messages", "Bob"), (".of-host", "Host")):
+        guest.wait_text(shown, selector)
+    assert guest.run("deep.querySelectorAll('#messages :is(img, a, button)').length") == 0
+
+    choose(ada, "Welcome!", "pin")
+    guest.wait_text("Welcome!", "#pinned")
+    guest.show(width=390, height=844, dark=True)
+    guest.screenshot(tmp_path / "guest-dark.png")
+    choose(bob, markup, "report")
+    bob.click("dialog .primary")
+    bob.wait_text("A moderator will look at it", ".toasts")
+    choose(bob, markup, "block")
+    wait_texts(["first", "Welcome!"], bob)
+    bob.click("#room-settings")
+    bob.click("text=Undo")
+    bob.click(".close-panel")
+    wait_texts([markup, "first", "Welcome!"], bob)
+    choose(ada, markup, "delete", tmp_path / "host-menu.png")
+    wait_texts(["first", "Welcome!"], guest, bob, ada)
+
+    guest.run("for (let made = 0; made < 6; made++) deep.querySelector('#heart').click()")
+    bob.wait("deep.querySelector('.hearts').childElementCount")
+    hearts = (
+        "sent.filter((it) => it.params?.type === 'room.react').map((it) => it.params.data.count)"
+    )
+    guest.wait(f"{hearts}.join() === '1,5'")
+
+    ada.click("#room-settings")
+    ada.wait("deep.querySelector('#slow-mode')")
+    ada.run("deep.querySelector('#slow-mode').value = 300")
+    ada.run("deep.querySelector('#slow-mode').dispatchEvent(new Event('change'))")
+    bob.wait_text("Slow mode: wait", "#rule")
+    assert bob.run("deep.querySelector('#send').disabled")
+    bob.run("room.send('too soon')")
+    bob.wait_text("Not sent", ".failure")
+    assert serious_faults_of(bob) == []
+    bob.screenshot(tmp_path / "slow-mode.png")
+    bob.click("text=Delete")
+    ada.click("#read-only")
+    bob.wait_text("Only hosts can write now.", "#restriction")
+    ada.click("#read-only")
+    bob.wait("room.restriction === ''")
+    ada.click(".close-panel")
+
+    choose(ada, "first", "mute")
+    ada.click("dialog .primary")
+    bob.wait_text("You are muted until", "#restriction")
+    choose(ada, "first", "ban")
+    ada.click("#recall-all")
+    ada.click("dialog .primary")
+    bob.wait_text("You are banned from this chat.", "#room-state")
+    wait_texts([], bob)
+    wait_texts(["Welcome!"], guest, ada)
+    ada.click("#room-settings")
+    ada.wait_text("Banned from this chat", "dialog")
+    ada.screenshot(tmp_path / "host-settings.png")
+    ada.click("dialog .line:last-child button")
+    ada.wait("room.measures().then(({ banned }) => !banned.length)")
+
+    assert guest.run("calls()") == []
+    assert [one for one in bob.run("calls()") if "conversation" in one or "profiles" in one] == []
+    for page in (guest, bob, ada):
+        assert "recvack" not in page.run("sent.map((it) => it.method)")
+    site.call("/channel/info", open=0)
+    guest.wait_text("This chat is not open.", "#room-state")
+    wait_texts([], guest, ada)
+    assert guest.errors == bob.errors == ada.errors == []
+
+
+def test_a_client_watches_beside_its_chats_and_enters_again(site, chromium):
+    site.open_room("beside", watch_without_token=0)
+    page = site.visit(chromium)
+    assert page.run("room.state") == "closed"
+    now = int(time.time())
+    claims = {"iss": "live", "aud": "chat", "iat": now, "exp": now + 600}
+    guest, cy = (
+        signed_jwt(claims | one, SECRET) for one in ({"sub": "g", "guest": True}, {"sub": "cy"})
+    )
+    site.say("fan0", "brief", expire=3)
+    page.run(f"one.token = () => {guest!r}; 0")
+    page.wait_text("Log in to write.", "#restriction")
+    assert page.run("calls()") == []
+
+    page.run(f"""import("{site.address}/me/client/index.js").then(async ({{ Chat }}) => {{
+        one.remove();
+        window.chat = new Chat({{ address: "{site.address}", token: () => {cy!r} }});
+        window.room = await chat.watch("beside");
+        window.said = () => room.messages.map((it) => it.text).join();
+    }})""")
+    page.wait("room.state === 'watching' && said() === ''")
+    site.api.sent("fan1", "cy", "{}", header={"red_dot": 1})
+    page.wait("chat.unread === 1")
+    gone = site.say("fan1", "gone")
+    page.wait("said() === 'gone'")
+    page.run("chat.on('state', () => window.states = [...window.states ?? [], chat.state]); 0")
+    page.run("socket.close(); window.own = room.send('mine'); 0")
+    site.call("/message/delete", message_seqs=[gone["message_seq"]])
+    page.wait("said() === 'mine' && own.state === 'sent'")
+    assert page.run("room.messages[0] === own")
+    assert page.run("[states, chat.conversations.length]") == [["lost", "online"], 1]
+
+    page.run("room.close()")
+    page.wait("sent.at(-1).method === 'unsubscribe' && room.state === 'ended'")
+    page.run("chat.watch('beside').then((again) => void (room = again))")
+    page.wait("said() === 'mine'")
+    assert page.errors == []
+
+
+def heap_of(page: Page) -> tuple[int, int]:
+    """Return the bytes of the heap and the number of nodes, without garbage."""
+    page.call("HeapProfiler.collectGarbage")
+    return page.call("Runtime.getHeapUsage")["usedSize"], page.call("Memory.getDOMCounters")[
+        "nodes"
+    ]
+
+
+@pytest.mark.timeout(600 + CROWD_SECONDS)
+def test_a_phone_keeps_its_rows_and_memory_and_holds_still_in_a_crowd(site, chromium, tmp_path):
+    site.open_room("crowd")
+    site.call("/message/pin", message_id=str(site.say("ada", "Questions at 6 pm")["message_id"]))
+    page = site.visit(chromium, "Dee", width=390)
+    page.show(width=390, height=844)
+    page.call("Emulation.setTouchEmulationEnabled", enabled=True)
+    scroll = "deep.querySelector('#scroll')"
+    with site.crowd():
+        page.wait("texts().length === 200")
+        site.say("ada", "We start in a minute")
+        page.wait("texts().slice(0, -30).includes('We start in a minute')")
+        top = "deep.querySelector('{}').getBoundingClientRect().top".format
+        assert page.run(f"{top('.stuck')} - {top('#scroll')}") == 0
+        page.screenshot(tmp_path / "phone.png")
+        began, samples = time.monotonic(), [heap_of(page)]
+        while (left := began + CROWD_SECONDS - time.monotonic()) > 0:
+            time.sleep(min(left, 30))
+            samples.append(heap_of(page))
+            print(f"{time.monotonic() - began:.0f} s: bytes and nodes {samples[-1]}")
+        assert max(size for size, _ in samples) < samples[0][0] + 1_000_000
+        assert max(nodes for _, nodes in samples) < samples[0][1] * 1.2
+        assert page.run("texts().length") == 200
+
+        page.run(f"{scroll}.scrollTop -= 1000")
+        page.wait("room.missed > 20")
+        held, top = page.run(f"[texts(), {scroll}.scrollTop]")
+        last = page.run("room.messages.at(-1).sequence")
+        page.wait("room.missed > 210")
+        assert page.run(f"[texts(), {scroll}.scrollTop]") == [held, top]
+        page.screenshot(tmp_path / "phone-held.png")
+        site.call("/message/delete", message_seqs=[last])
+        wait_texts(held[:-1], page)
+        page.click("#newest")
+        page.wait(f"!texts().includes({json.dumps(held[-2])})")
+        page.show(width=390, height=844, dark=True)
+        page.click("#scroll")
+        last = page.wait("deep.querySelector('.menu') && texts().at(-1)")
+        page.wait("room.missed > 30")
+        assert page.run("texts().at(-1)") == last
+        page.screenshot(tmp_path / "phone-dark-menu.png")
+        page.press("Escape")
+    site.say("ada", "The end")
+    page.wait("texts().at(-1) === 'The end'")
+    assert page.run(f"(it => it.scrollHeight - it.scrollTop - it.clientHeight)({scroll})") < 1
+    assert page.errors == []
+
+
+@pytest.mark.full_browser
+def test_a_hidden_tab_draws_nothing_and_a_screen_reader_hears_little(site, chromium):
+    site.open_room("hidden")
+    page = site.visit(chromium)
+    page.wait_text("No messages yet.", "#scroll")
+    site.say("fan0", "calm")
+    page.wait("deep.querySelector('#spoken').textContent === 'Mia: calm'")
+    other = chromium.open("about:blank")
+    other.call("Page.bringToFront")
+    page.wait("document.hidden")
+    for _ in range(10):
+        site.chatter()
+    site.say("ada", "Listen")
+    site.chatter()
+    page.run("room.onReactions(() => (window.hasHeart = true)); room.react()")
+    page.wait("room.messages.length === 13 && window.hasHeart")
+    assert page.run("[texts(), deep.querySelector('.hearts').childElementCount]") == [["calm"], 0]
+
+    calm = {"name": "prefers-reduced-motion", "value": "reduce"}
+    page.call("Emulation.setEmulatedMedia", features=[calm])
+    page.call("Page.bringToFront")
+    page.wait("texts().length === 13")
+    page.wait("deep.querySelector('#spoken').textContent.endsWith(': Listen')")
+    page.click("#heart")
+    page.wait_text("1", "#heart-count")
+    assert page.run("deep.querySelector('.hearts').childElementCount") == 0
+    assert page.errors == []
+
+
+def test_a_guest_sees_a_gap_and_returns_after_the_death_of_its_gateway(site, chromium, tmp_path):
+    site.open_room("gaps")
+    page = site.visit(chromium)
+    page.run("one.lang = 'de'")
+    for _ in range(6):
+        site.say("fan0", "long " * 10_000)
+    site.say("ada", "calm down")
+    page.wait_text("Übersprungene Nachrichten", ".skipped")
+    page.screenshot(tmp_path / "skipped.png")
+    assert max(page.run("texts().map((it) => it.length)")) == 501
+
+    site.cluster.kill("gateway-1")
+    page.wait("room.state === 'entering' && texts().at(-1) === 'calm down'")
+    site.cluster.wait_alive()
+    site.say("fan1", "back")
+    page.wait("texts().at(-1) === 'back'")
