@@ -26,7 +26,7 @@ from msgspec import msgpack, structs
 
 from zmqim.backup.folder import backup_set
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
-from zmqim.chat.codes import Reason
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.features.access.rights import access_of
 from zmqim.chat.features.changes.model import Actor, EditMessage, React, RecallMessage
 from zmqim.chat.features.conversations.model import MoveCursor
@@ -770,3 +770,11 @@ def test_onto_gives_a_webhook_only_the_messages_that_it_lacked(run, tmp_path):
     new = run(message(1, since=LATER), message(2, since=LATER), onto=onto(old, tmp_path))
     assert sorted(extent.last - extent.first for extent in new.extents) == [0, 1]
     assert new.state.followers.positions == {"hook": new.state.applied.index - 2}
+
+
+def test_an_imported_member_has_not_joined_after_the_imported_messages(run):
+    live = ChannelType.LIVE
+    new = run(Member(*AT, "g", "ann", channel_type=live), message(1, channel_type=live))
+    state = new.at(route_key_of_channel(live, "g"))
+    assert state.membership("ann", live, "g").present
+    assert state.joined_hlc("ann", live, "g") == 0
