@@ -25,6 +25,7 @@ from zmqim.chat.features.deletions.model import (
 )
 from zmqim.chat.features.files import model as files
 from zmqim.chat.features.followers.model import Follow
+from zmqim.chat.features.groups.model import AUTHOR
 from zmqim.chat.features.members.model import AddMembers, ChangeList
 from zmqim.chat.features.messages.body import stamp_in
 from zmqim.chat.features.messages.model import DUPLICATE, MESSAGE, SendMessage
@@ -183,7 +184,8 @@ def test_each_kind_meets_its_declared_fate(new, end):
             fate = kind.with_user if end == "erasure" and "ann" in values else Fate.KEPT
             if fate in (Fate.DELETED, Fate.MEASURE) or has_message(kind, values, body, 1):
                 assert values not in after, kind
-            elif kind is not COUNTER:  # It counts the deletion.
+            # A counter counts the deletion, and another step of the erasure ends an authorship.
+            elif kind is not COUNTER and (kind is not AUTHOR or fate is Fate.KEPT):
                 assert (after.get(values) == body) == (fate is Fate.KEPT), kind
     indexed = sum(len(rows_of(states, kind)) for kind in COPIED if kind.needs_user_index)
     assert len(rows_of(states, USER_INDEX)) == indexed
