@@ -2,8 +2,8 @@
 
 A majority is enough for a commit. So a leader of three replicas sends each entry at once only to
 the follower that would lead next. The other one gets it with the next frame of entries to its
-storage, or with the next round of heartbeats. This choice affects only the time of a commit:
-`Lead.commit` alone decides whether an entry is committed.
+storage, or with the next round of heartbeats, or when the commit is late (`answer_times.py`). This
+choice affects only the time of a commit: `Lead.commit` alone decides whether an entry is committed.
 """
 
 from __future__ import annotations
@@ -12,12 +12,11 @@ from collections.abc import Collection, Mapping, Sequence
 from typing import Final
 
 from zmqim.ids import NodeName
+from zmqim.raft.answer_times import wait_ms
 from zmqim.raft.core import RaftCore
-from zmqim.raft.peers import NEVER
+from zmqim.raft.peers import NEVER, Peers
 from zmqim.raft.progress import STREAMING, Progress
 
-COMMIT_WAIT_MS: Final = 10
-"""Time for which an entry waits for the first followers, before the others get it too."""
 SLOW_MS: Final = 2_000
 """Time for which a leader does not rely on a storage that has let an entry wait."""
 BATCHED_ENTRIES_MAX: Final = 32
@@ -38,17 +37,15 @@ class _OpenCommit:
 class AppendBatches:
     """The groups with entries that some followers have not got yet."""
 
-    def __init__(self) -> None:
+    def __init__(self, peers: Peers) -> None:
+        self.due_at = NEVER
+        """The time at which `take_late` must be called."""
+        self._peers = peers
         self._waiting: dict[NodeName, set[int]] = {}
         """By storage: the groups whose entries wait for its next batch."""
         self._open: dict[int, _OpenCommit] = {}
-        """By group. The first one is due first."""
+        """By group."""
         self._slow_until: dict[NodeName, int] = {}
-
-    @property
-    def due_at(self) -> int:
-        """The time at which `take_late` must be called."""
-        return next(iter(self._open.values())).due if self._open else NEVER
 
     def choose(
         self,
@@ -62,6 +59,8 @@ class AppendBatches:
         oldest = self._open.get(partition)
         if oldest is not None and oldest.index <= core.commit:
             del self._open[partition]
+            if oldest.due == self.due_at:
+                self._find_due()
         if lead is None or lead.handing_to or not core.serving or not lead.is_behind:
             return reached
         firsts = self._firsts(now, core, reached, preference)
@@ -77,14 +76,18 @@ class AppendBatches:
             else:
                 chosen.append(replica)
         if len(chosen) < len(reached) and core.commit < core.last and partition not in self._open:
-            self._open[partition] = _OpenCommit(core.last, now + COMMIT_WAIT_MS, firsts)
+            usual_ms = [peer.append_times.usual_ms for peer in self._peers.voters(core)]
+            due = now + wait_ms(usual_ms, len(firsts))
+            self._open[partition] = _OpenCommit(core.last, due, firsts)
+            self.due_at = min(self.due_at, due)
         return chosen
 
     def take_late(self, now: int, cores: Mapping[int, RaftCore]) -> set[int]:
         """Return the groups whose commits have waited too long for their first followers."""
         late: set[int] = set()
-        while now >= self.due_at:
-            partition = next(iter(self._open))
+        if now < self.due_at:
+            return late
+        for partition in [number for number, one in self._open.items() if one.due <= now]:
             oldest, core = self._open.pop(partition), cores.get(partition)
             if core is None or core.lead is None or core.commit >= oldest.index:
                 continue
@@ -93,6 +96,7 @@ class AppendBatches:
                 progress = core.lead.progress.get(replica)
                 if progress is not None and progress.match < oldest.index:
                     self._slow_until[name] = now + SLOW_MS
+        self._find_due()
         return late
 
     def take_waiting(self, names: Collection[NodeName]) -> set[int]:
@@ -101,6 +105,9 @@ class AppendBatches:
         for name in names:
             found.update(self._waiting.pop(name, ()))
         return found
+
+    def _find_due(self) -> None:
+        self.due_at = min([one.due for one in self._open.values()], default=NEVER)
 
     def _firsts(
         self,

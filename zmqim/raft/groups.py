@@ -94,7 +94,7 @@ class MultiRaft:
         self._asking: set[int] = set()
         """Groups with new reads. Enough of their voters get a heartbeat in the next turn."""
         self._read_rounds = ReadRounds(self.peers)
-        self._batches = AppendBatches()
+        self._batches = AppendBatches(self.peers)
         self._reading: set[int] = set()
         """Groups with reads that wait for echoes. The next echo puts them into `touched`."""
         self._next_round = now
@@ -244,6 +244,9 @@ class MultiRaft:
             self.counters["fenced"] += 1
         if is_append and message.source == core.leader:
             peer.pulse_at = now
+        if is_answer and core.lead is not None and message.source in core.lead.progress:
+            match = core.lead.progress[message.source].match
+            peer.append_times.note_answer(now, match, message.partition)
         if is_answer and not core.is_news and core.role is before[2]:
             # The entries were committed before the answer of this follower. Only its next
             # heartbeat changes: it tells the follower how far they are committed.
@@ -308,6 +311,7 @@ class MultiRaft:
         """Take in the answer of another storage to one of our heartbeats."""
         peer = self.peers.make(now, source)
         peer.echo_at = now
+        peer.echo_times.note_answer(now, echo.round)
         peer.has_room = echo.has_room
         peer.log_version = echo.log_version
         peer.clock_ms, peer.clock_at = echo.wall_ms, now
@@ -446,6 +450,7 @@ class MultiRaft:
                 ]
                 if name in asked or not told.may_skip(now, pulses):
                     told.sent_at = now
+                    peer.echo_times.note_question(now, self._round)
                     found.append((name, told.heartbeat(self._round, wall_ms, pulses)))
         return found
 
@@ -495,6 +500,10 @@ class MultiRaft:
                 appends = link.new_appends(now, core, replica)
             if appends:
                 found.setdefault(name, []).extend(appends)
+                last = appends[-1]
+                if last.entries:
+                    times = self.peers.by_name[name].append_times
+                    times.note_question(now, last.prev_index + len(last.entries), last.partition)
 
     def _watch_links(self, now: int) -> None:
         """Begin a round on the links to other hosts. Repeat nothing on a congested link."""

@@ -13,6 +13,7 @@ from typing import Final
 from zmqim.bus.replication import GroupPulse
 from zmqim.ids import NodeName, NodeUuid
 from zmqim.limits import CLOCK_JUMP_MS, LEADER_LOST_MS, LEADER_SILENCE_MS, QUORUM_SILENCE_MS
+from zmqim.raft.answer_times import AnswerTimes
 from zmqim.raft.config import Place
 from zmqim.raft.core import RaftCore
 from zmqim.raft.pulses import HeldPulses, ToldPulses
@@ -52,6 +53,9 @@ class Peer:
         """The wall clock of this storage in its last heartbeat or echo."""
         self.clock_at = -NEVER
         """Time at which `clock_ms` arrived. A jump of our wall clock does not change this time."""
+        self.echo_times = AnswerTimes()
+        self.append_times = AnswerTimes()
+        """Unlike an echo, the answer to an Append always waits for a sync."""
         self.told = ToldPulses()
         self.held = HeldPulses()
         self.link: SharedLink | None = None
@@ -132,6 +136,11 @@ class Peers:
         names = {one: name for one in sorted(others) if (name := self.name_of(core, one))}
         self._reached[partition] = core.places, names
         return names
+
+    def voters(self, core: RaftCore) -> list[Peer]:
+        """Return the storages of the other voters that can be reached."""
+        reached = self.reached(core).items()
+        return [self.by_name[name] for replica, name in reached if core.config.is_voter(replica)]
 
     def forget_reached(self) -> None:
         """Drop the remembered results of `reached`, because a link or a group changed."""

@@ -1,20 +1,29 @@
 """Chooses the storages that a leader asks to confirm its reads.
 
 A majority is enough, so a leader of three replicas first asks only the follower that has answered
-last. It asks the other one if the echo is late. This choice affects only the time of a read:
-`MultiRaft.confirmed` alone decides whether a leader may answer.
+last. It asks the other one if the echo is late (`answer_times.py`). This choice affects only the
+time of a read: `MultiRaft.confirmed` alone decides whether a leader may answer.
 """
 
 from __future__ import annotations
 
-from typing import Final
-
 from zmqim.ids import NodeName
+from zmqim.raft.answer_times import wait_ms
 from zmqim.raft.core import RaftCore
 from zmqim.raft.peers import NEVER, Peers
 
-ECHO_WAIT_MS: Final = 10
-"""Time for which reads wait for the first followers, before the leader asks the others too."""
+
+class _OwedEcho:
+    """The echo that reads expect from one storage."""
+
+    __slots__ = ("round", "since", "wait_ms")
+
+    def __init__(self, round_number: int, since: int, wait: int) -> None:
+        self.round = round_number
+        """The last round that the storage got for a read."""
+        self.since = since
+        """Since when the storage has owed an echo without sending any."""
+        self.wait_ms = wait
 
 
 class ReadRounds:
@@ -24,10 +33,7 @@ class ReadRounds:
         self.due_at = NEVER
         """The time at which the spared storages get a heartbeat."""
         self._peers = peers
-        self._owed: dict[NodeName, int] = {}
-        """By storage: the last round that it got for a read."""
-        self._since: dict[NodeName, int] = {}
-        """By storage: since when it has owed an echo without sending any."""
+        self._owed: dict[NodeName, _OwedEcho] = {}
         self._spared: set[NodeName] = set()
 
     def choose(self, now: int, round_number: int, cores: list[RaftCore]) -> set[NodeName]:
@@ -41,28 +47,35 @@ class ReadRounds:
             asked.update(names[:needed])
             if needed < len(names):
                 self._spared.update(names[needed:])
+                wait = wait_ms(self._usual_ms(core), needed)
                 for name in names[:needed]:
-                    self._owed[name] = round_number
-                    self._since.setdefault(name, now)
-                self.due_at = min(self.due_at, now + ECHO_WAIT_MS)
+                    owed = self._owed.get(name)
+                    if owed is None:
+                        self._owed[name] = _OwedEcho(round_number, now, wait)
+                    else:
+                        owed.round, owed.wait_ms = round_number, wait
+                self.due_at = min(self.due_at, now + wait)
         return asked
 
     def note_echo(self, now: int, source: NodeName, round_number: int) -> None:
         """Note that a storage has just confirmed this round."""
-        if source not in self._owed:
+        owed = self._owed.get(source)
+        if owed is None:
             return
-        if round_number < self._owed[source]:
-            self._since[source] = now
+        if round_number < owed.round:
+            owed.since = now
         else:
             del self._owed[source]
-            del self._since[source]
-        if self._since:
-            self.due_at = min(self._since.values()) + ECHO_WAIT_MS
+        if self._owed:
+            self.due_at = min([one.since + one.wait_ms for one in self._owed.values()])
         else:
             self._forget()
 
     def _forget(self) -> None:
-        self._owed, self._since, self._spared, self.due_at = {}, {}, set(), NEVER
+        self._owed, self._spared, self.due_at = {}, set(), NEVER
+
+    def _usual_ms(self, core: RaftCore) -> list[int]:
+        return [peer.echo_times.usual_ms for peer in self._peers.voters(core)]
 
     def _ranked(self, core: RaftCore) -> tuple[list[NodeName], int]:
         """Return the other voters of a group, the quickest first, and how many of them to ask."""

@@ -84,6 +84,9 @@ class Rig:
         """Links that are up but carry nothing."""
         self.sent: list[tuple[NodeName, NodeName, Any]] = []
         self.drop: Callable[[NodeName, NodeName, Any], bool] = lambda source, target, what: False
+        self.answer_ms: dict[NodeName, int] = {}
+        """By storage: the time after which its messages arrive."""
+        self._delayed: list[tuple[int, NodeName, NodeName, Any]] = []
         for one in self.storages.values():
             self.join(one)
 
@@ -141,15 +144,25 @@ class Rig:
             for one in self.storages.values()
             for target, message in one.turn(self.now)
         ]
+        due = [one[1:] for one in self._delayed if one[0] <= self.now]
+        self._delayed = [one for one in self._delayed if one[0] > self.now]
+        for source, target, message in due:
+            flying += self._arrive(source, target, message)
         while flying:
             source, target, message = flying.pop(0)
             self.sent.append((source, target, message))
             pair = frozenset((source, target))
             if pair in self.cut or pair in self.silent or self.drop(source, target, message):
                 continue
-            storage = self.storages[target]
-            self.deliver(storage, source, message)
-            flying += [(target, other, answer) for other, answer in storage.turn(self.now)]
+            if source in self.answer_ms:
+                self._delayed.append((self.now + self.answer_ms[source], source, target, message))
+            else:
+                flying += self._arrive(source, target, message)
+
+    def _arrive(self, source: NodeName, target: NodeName, message: Any) -> list[Any]:
+        storage = self.storages[target]
+        self.deliver(storage, source, message)
+        return [(target, other, answer) for other, answer in storage.turn(self.now)]
 
     def deliver(self, storage: Storage, source: NodeName, message: Any) -> None:
         """Hand a message to a storage."""

@@ -5,7 +5,8 @@ from helpers.replication.raft_rig import STEP_MS, Rig, name_of
 
 from zmqim.bus.replication import Append
 from zmqim.limits import NODE_HEARTBEAT_MS
-from zmqim.raft.append_batches import BATCHED_ENTRIES_MAX, COMMIT_WAIT_MS, SLOW_MS
+from zmqim.raft.answer_times import WAIT_MS_MIN
+from zmqim.raft.append_batches import BATCHED_ENTRIES_MAX, SLOW_MS
 from zmqim.sim.explorer.replica import PARTITION
 
 
@@ -50,7 +51,7 @@ def test_a_full_batch_leaves_at_once():
 def test_a_silent_follower_delays_only_one_commit_until_it_gets_another_try():
     rig = led()
     rig.silent.add(frozenset((name_of(1), name_of(2))))
-    assert [commit_ms(rig) for _ in range(4)] == [COMMIT_WAIT_MS, 0, 0, 0]
+    assert [commit_ms(rig) for _ in range(4)] == [WAIT_MS_MIN, 0, 0, 0]
     rig.heal()
     rig.run(SLOW_MS)
     rig.until(lambda: rig[1].groups._next_round == rig.now + NODE_HEARTBEAT_MS)

@@ -26,11 +26,11 @@ from zmqim.limits import (
     NODE_HEARTBEAT_MS,
     QUORUM_SILENCE_MS,
 )
+from zmqim.raft.answer_times import WAIT_MS_MIN
 from zmqim.raft.config import CONF_UNKNOWN, GroupConfig, Place, Step, StepKind
 from zmqim.raft.core import RaftCore
 from zmqim.raft.groups import ELECTION_FALLBACK_MS, ELECTION_STAGGER_MS, NEVER, MultiRaft
 from zmqim.raft.pulses import QUIET_MS
-from zmqim.raft.read_rounds import ECHO_WAIT_MS
 from zmqim.raft.state import Role
 from zmqim.sim.explorer.replica import GROUP, PARTITION, birth_of, places
 
@@ -446,7 +446,7 @@ def test_a_read_asks_one_follower_and_the_other_only_if_the_first_is_silent() ->
     rig.drop = lambda source, target, what: source == first
     asked, late_ms = read_at_1(rig)
     assert asked == [first, other]
-    assert late_ms <= quick_ms + 2 * ECHO_WAIT_MS
+    assert late_ms <= quick_ms + 2 * WAIT_MS_MIN
     assert read_at_1(rig) == ([other], quick_ms)
 
 

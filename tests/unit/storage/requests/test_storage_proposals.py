@@ -45,7 +45,7 @@ from zmqim.limits import (
     QUORUM_SILENCE_MS,
     READ_DEADLINE_MS,
 )
-from zmqim.raft.read_rounds import ECHO_WAIT_MS
+from zmqim.raft.answer_times import WAIT_MS_MIN
 from zmqim.storage.effects import WriteJournal
 from zmqim.storage.partition.notices import NOTICE_REPEAT_MS
 from zmqim.storage.requests.repeats import NO_ORIGIN, Repeats
@@ -458,7 +458,7 @@ def test_a_lost_round_is_followed_by_one_that_confirms() -> None:
     read = _probe(trio, ONE)
     trio.turn(ONE)
     trio.cut_wires.clear()
-    trio.run(ECHO_WAIT_MS - 1)
+    trio.run(WAIT_MS_MIN - 1)
     assert trio.outcome(read) is None
     trio.run(3)
     assert trio.answered(read).code == OutcomeCode.DONE
