@@ -344,8 +344,9 @@ def test_a_phone_keeps_its_rows_and_memory_and_holds_still_in_a_crowd(site, chro
 @pytest.mark.full_browser
 def test_a_hidden_tab_draws_nothing_and_a_screen_reader_hears_little(site, chromium):
     site.open_room("hidden")
+    site.say("fan0", "old")
     page = site.visit(chromium)
-    page.wait_text("No messages yet.", "#scroll")
+    wait_texts(["old"], page)
     site.say("fan0", "calm")
     page.wait("deep.querySelector('#spoken').textContent === 'Mia: calm'")
     other = chromium.open("about:blank")
@@ -356,13 +357,14 @@ def test_a_hidden_tab_draws_nothing_and_a_screen_reader_hears_little(site, chrom
     site.say("ada", "Listen")
     site.chatter()
     page.run("room.onReactions(() => (window.hasHeart = true)); room.react()")
-    page.wait("room.messages.length === 13 && window.hasHeart")
-    assert page.run("[texts(), deep.querySelector('.hearts').childElementCount]") == [["calm"], 0]
+    page.wait("room.messages.length === 14 && window.hasHeart")
+    assert page.run("texts()") == ["old", "calm"]
+    assert page.run("deep.querySelector('.hearts').childElementCount") == 0
 
     calm = {"name": "prefers-reduced-motion", "value": "reduce"}
     page.call("Emulation.setEmulatedMedia", features=[calm])
     page.call("Page.bringToFront")
-    page.wait("texts().length === 13")
+    page.wait("texts().length === 14")
     page.wait("deep.querySelector('#spoken').textContent.endsWith(': Listen')")
     page.click("#heart")
     page.wait_text("1", "#heart-count")

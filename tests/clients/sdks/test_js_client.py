@@ -115,7 +115,7 @@ def environment(server):
 
 
 def test_the_package_is_small_and_has_the_version_of_the_server():
-    assert 1_000 < int(run(PACKAGE, "npm", "run", "--silent", "size")) < 24_800
+    assert 1_000 < int(run(PACKAGE, "npm", "run", "--silent", "size")) < 24_500
     assert json.loads((PACKAGE / "package.json").read_text())["version"] == __version__
 
 
