@@ -24,7 +24,7 @@ ARGUMENTS: dict[str, Any] = {
     "person": False, "group": False, "crowd": False, "idle": False, "day": False, "apps": False,
     "--connections": "100", "--in-flight": "4", "--payload": "100", "--rate": None,
     "--seconds": "10", "--warmup": "3", "--groups": "1", "--group-size": "100", "--senders": "4",
-    "--workers": "1",
+    "--workers": "1", "room": False,
 }  # fmt: skip
 
 

@@ -22,7 +22,7 @@ def test_uploads_and_downloads_outlast_status_503(monkeypatch):
     async def both():
         async with RawTestServer(answer) as server:
             transfers = transfer.Transfers(str(server.make_url("")), "", {}, None)
-            assert await transfers.upload("/file/upload", {}, b"photo", None) == "done"
+            assert await transfers.upload("/file/upload", {}, io.BytesIO(b"photo"), None) == "done"
             await transfers.download("/me/files/one", saved, None)
 
     asyncio.run(both())

@@ -23,7 +23,8 @@ async def post(rig, path, body, key=KEY):
 
 def examples_of(rig):
     for path, methods in rig.document["paths"].items():
-        if "post" in methods and not path.startswith("/cluster/"):  # These call other gateways.
+        has_body = "requestBody" in methods.get("post", {})
+        if has_body and not path.startswith("/cluster/"):  # These call other gateways.
             (content,) = methods["post"]["requestBody"]["content"].values()
             yield path, content["schema"]["examples"][0]
 

@@ -262,8 +262,8 @@ def test_each_operation_with_a_text_for_other_users_is_searched():
         if kind.content is Content.CARRIES
         and not {"payload", "patch", "info", "emoji"}.intersection(struct.__struct_fields__)
     }
-    # A report must be able to quote a word, and nobody else sees a device.
-    unsearched -= {"FileReport", "ResolveReport", "PutDevice", "ClaimToken"}
+    # A report must be able to quote a word, and nobody else sees a device or an unfinished upload.
+    unsearched -= {"FileReport", "ResolveReport", "PutDevice", "ClaimToken", "OpenUpload"}
     assert unsearched <= {"DropLeftovers", "ForgetLists"}  # The steps of an erasure have only ids.
 
 

@@ -51,7 +51,7 @@ deleted_to_seq
 as_client event_id event_type headers occurred_at visibility
 comment note outcome reason report_id status target_uid
 accept code for_good hide_history link_id needs_approval recall rights seconds slow_seconds uses_max
-send_ban
+send_ban removed_file_ids
 app auth device_flag device_id is_fid language p256dh sandbox service text threads token
 """
 SHOW_HISTORY = {

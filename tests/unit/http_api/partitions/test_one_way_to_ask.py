@@ -19,7 +19,7 @@ def files_with(pattern, *packages):
     [
         (r"route_key_of|keys_of_partitions|REPORTS_KEY", {CALLER}),
         (r"decode_result|decode_answer", {CALLER}),
-        (r"caller\.(shared\.|_)?port\b", {"http_api/serving/recorder.py"}),
+        (r"caller\.(shared\.|_)?port\b", set()),
         (r"(caller|asker|port)\.ask\(", {"http_api/admission/public_calls.py"}),
     ],
 )
