@@ -244,7 +244,7 @@ class Fanout:
             else:
                 self._online_members.push_by_plan(notice, large, mark)
             if channel_type == _LIVE:
-                self.rooms.push(notice, mark)
+                self.rooms.push(notice, mark, stream.after)
             return True
         if isinstance(notice, MembersNotice):
             self._change_members(notice)  # A repeat changes nothing.

@@ -26,11 +26,13 @@ _LIVE: Final = int(ChannelType.LIVE)
 
 
 class _Watch:
-    __slots__ = ("ends_at", "has_missed", "reactions", "viewers")
+    __slots__ = ("after", "ends_at", "has_missed", "reactions", "viewers")
 
     def __init__(self) -> None:
         self.ends_at = 0
         self.viewers = 0
+        self.after = 0
+        """The argument `after` of the last push."""
         self.has_missed = True
         self.reactions: dict[str, int] = {}
         """The sums that the gateway gets with its next answer."""
@@ -74,12 +76,15 @@ class WatchedRooms:
     def _sum(self, name: str) -> int:
         return sum([watch.viewers for watch in self.by_room.get(name, {}).values()])
 
-    def push(self, notice: MessageNotice | EventNotice, mark: TurnMark | None) -> None:
-        """Send a notice of a live channel to each gateway that watches the channel."""
+    def push(self, notice: MessageNotice | EventNotice, mark: TurnMark | None, after: int) -> None:
+        """Send a notice of a live channel to each gateway that watches the channel. The router has
+        had each notice of the partition after the log index `after`."""
         watches = self.by_room.get(notice.channel_id)
         if watches is not None:
             delivery = delivery_of(notice, [])
             for gateway, watch in watches.items():
+                if watch.after != after:  # A notice that closed the room may have gone elsewhere.
+                    watch.after, watch.has_missed = after, True
                 self._send(gateway, watch, delivery, mark)
 
     def doubt(self, name: str, mark: TurnMark | None) -> None:

@@ -11,7 +11,7 @@ from zmqim.router.rooms import ROOM_SILENCE_MS_MAX
 def push(rig, sequence):
     """Return the sequences that each gateway gets. A doubt has the sequence 0."""
     body = operation(9, "launch", payload=b"x" * 1_000)
-    rig.core.fanout.rooms.push(MessageNotice(9, "launch", sequence, sequence, 0, 0, body), None)
+    rig.core.fanout.rooms.push(MessageNotice(9, "launch", sequence, sequence, 0, 0, body), None, 0)
     sends = rig.turn()
     return [
         [item.sequence for frame in to(sends, gateway, Deliver) for item in frame.items]

@@ -47,7 +47,7 @@ LAGGING_QUIET_MS_MAX = 10_000
 LAGGING_MESSAGES_MAX applies to the next message."""
 LAGGING_UNWRITABLE_MS_MAX = 60_000
 """Maximum time for which the write buffer of a client may stay full. When reached: the session is
-closed without a DISCONNECT."""
+closed without a DISCONNECT, unless it watches a live room and misses no other message."""
 
 PULLS_PER_SESSION_MAX: Final = 4
 """Maximum number of ranges that the gateway reads for one session at a time. When reached: the
@@ -350,7 +350,11 @@ class Pusher:
             and not outbound.writable
             and now - outbound.unwritable_at >= LAGGING_UNWRITABLE_MS_MAX
         ):
-            self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
+            if session.watches and not outbound.lagging:  # Nothing waits for a mere viewer.
+                outbound.unwritable_at = now
+                self._wheel.add(now + LAGGING_UNWRITABLE_MS_MAX, self._still_unwritable, session)
+            else:
+                self._sessions.end(session, CloseReason.TOO_FAR_BEHIND)
 
     # ---- falling behind and catching up ------------------------------------------------------
 

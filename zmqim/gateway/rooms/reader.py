@@ -60,6 +60,8 @@ class RoomReader:
         """True if a streamed answer has grown. The next round reads the page."""
         self.read_at = 0
         """The time at which the last round began."""
+        self.settled_at = 0
+        """The time at which the last successful round began."""
         self._feed = feed
         self._around = around
         self._listener = listener
@@ -223,7 +225,7 @@ class RoomReader:
             query = MessagesQuery(ROOM_TYPE, feed.name, WATCHER, start, end, _GAP_PAGE, _UPWARDS)
             self._ask(now, query, lambda at, page: self._gap_read(at, page, end - 1))
             return
-        self._doubts_settled = self._doubts_asked
+        self._doubts_settled, self.settled_at = self._doubts_asked, self.read_at
         self._release(now)
         self._is_busy = False
         self._listener.round_ended(now, False)

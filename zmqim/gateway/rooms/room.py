@@ -36,6 +36,9 @@ WRITES_PER_MS: Final = 40
 """The time to gather grows so that a crowd costs no more writes than this."""
 NAMES_WAIT_MS: Final = 300
 """Time for which the first entry into a room waits for the names of its senders."""
+RULES_AGE_MS_MAX: Final = 2_000
+"""Maximum age of the rules by which a gateway lets a viewer into a room. When reached: the viewer
+waits for a read."""
 SUBSCRIBE: Final = 0
 UNSUBSCRIBE: Final = 1
 
@@ -83,11 +86,13 @@ class Room:
         """Answer a subscribe now, or after the read that the room waits for."""
         self.applicants[viewer.session.number] = viewer
         if not self.reader.is_doubted:
-            self._judge(viewer)
+            self._judge(now, viewer)
             self._check(now)
 
-    def _judge(self, viewer: Viewer) -> None:
-        if not self.rules.is_complete and viewer.session.uid and not self._refusal_of(viewer):
+    def _judge(self, now: int, viewer: Viewer) -> None:
+        if self.reader.settled_at < viewer.asked_at - RULES_AGE_MS_MAX:
+            self.reader.look(now)
+        elif not self.rules.is_complete and viewer.session.uid and not self._refusal_of(viewer):
             self._unchecked[viewer.session.number] = viewer
         else:
             self._answer(viewer, self._refusal_of(viewer) or Reason.SUCCESS)
@@ -205,7 +210,7 @@ class Room:
             if has_failed:
                 self._answer(viewer, Reason.SYSTEM_ERROR)
             else:
-                self._judge(viewer)
+                self._judge(now, viewer)
         self._check(now)
         self._on_news(self)
 

@@ -147,7 +147,7 @@ class Rooms:
             room = self.by_name[name] = Room(
                 name, self.around, self.spreader, self._left, self._stir
             )
-        viewer, earlier = Viewer(session, sub.sub_no), room.viewers.all.get(session.number)
+        viewer, earlier = Viewer(session, sub.sub_no, now), room.viewers.all.get(session.number)
         if earlier is not None:
             viewer.hearts = earlier.hearts
         self._withdraw(session, name)

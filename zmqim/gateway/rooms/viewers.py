@@ -43,6 +43,7 @@ class Viewer:
     """One watch: a session in a room."""
 
     __slots__ = (
+        "asked_at",
         "hearts",
         "is_host",
         "is_in_step",
@@ -55,7 +56,8 @@ class Viewer:
         "told_place",
     )
 
-    def __init__(self, session: Session, sub_no: str) -> None:
+    def __init__(self, session: Session, sub_no: str, asked_at: int) -> None:
+        self.asked_at = asked_at
         self.session = session
         self.sub_no = sub_no
         self.is_in_step = False

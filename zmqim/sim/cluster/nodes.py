@@ -24,6 +24,7 @@ from zmqim.gateway.effects import (
     OnlineFound,
     SetReading,
     ToClient,
+    ToViewers,
 )
 from zmqim.gateway.plugin import CloseReason, SessionChanged, TransientSent
 from zmqim.gateway.requests.questions import probe_pause_ms
@@ -703,6 +704,7 @@ class GatewayNode(Node[GatewayCore]):
     def __init__(self, cluster: Cluster, name: NodeName) -> None:
         super().__init__(cluster, name, Role.GATEWAY)
         self._ends: dict[int, ClientEnd] = {}
+        self._is_full: dict[int, Callable[[], bool]] = {}
         self._last = 0
         self._asked: dict[int, Callable[[int, bytes], None]] = {}
         self._last_token = 0
@@ -738,14 +740,17 @@ class GatewayNode(Node[GatewayCore]):
         for end in self._ends.values():
             end.stopped()
 
-    def accept(self, end: ClientEnd) -> int | None:
+    def accept(self, end: ClientEnd, is_full: Callable[[], bool] | None = None) -> int | None:
         """Accept a client. Return its session number, or None if the gateway closed the connection
-        at once."""
+        at once. A connection with `is_full` takes the shared packets of live rooms, or refuses
+        them."""
         if not self.is_alive or self.sockets.is_stopped or self.core.room <= 0:
             return None
         self._last += 1
         self._ends[self._last] = end
-        self.core.session_opened(self.now(), self._last, "10.0.0.1:1000")
+        if is_full is not None:
+            self._is_full[self._last] = is_full
+        self.core.session_opened(self.now(), self._last, "10.0.0.1:1000", is_full is not None)
         self.poke()
         return self._last
 
@@ -796,6 +801,8 @@ class GatewayNode(Node[GatewayCore]):
                     again |= not self._send(now, effect)
                 case ToClient(session, packets):
                     self._ends[session].received(packets)
+                case ToViewers():
+                    self._write_to_viewers(effect)
                 case CloseClient(session, reason):
                     self._ends.pop(session).closed(reason)
                 case Answered(token, code, result):
@@ -803,3 +810,10 @@ class GatewayNode(Node[GatewayCore]):
                 case SetReading() | OnlineFound() | SessionChanged() | TransientSent() | AskHook():
                     pass
         self._rest(now, again)
+
+    def _write_to_viewers(self, write: ToViewers) -> None:
+        refused = [one for one in write.sessions if self._is_full[one]()]
+        for session in write.sessions:
+            if session not in refused and session in self._ends:
+                self._ends[session].received(write.shared.packets)
+        self.core.rooms.spreader.refused(write.token, refused)

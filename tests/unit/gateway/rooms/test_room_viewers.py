@@ -2,16 +2,21 @@
 
 from base64 import b64encode
 from contextlib import closing
+from functools import partial
 
 import pytest
 from helpers.cores.room_stage import ROOM, RoomStage, Screen
+from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.deletions.model import EraseUser, Expire
+from zmqim.chat.features.deletions.model import DeleteMessages, EraseUser, Expire
+from zmqim.chat.operations import SendMessage
 from zmqim.gateway.effects import ToViewers
-from zmqim.gateway.rooms import feed, rooms
+from zmqim.gateway.outbound import pusher
+from zmqim.gateway.rooms import feed, reader, rooms
+from zmqim.router.fanout import Fanout
 from zmqim.router.rooms import WatchedRooms
 from zmqim.storage.segments.planner import Planner
 from zmqim.wkproto.packets import Recv, Recvack, Sub, Suback
@@ -275,14 +280,11 @@ def test_viewers_share_one_write_and_one_who_refuses_it_catches_up(stage):
     turn, writes, refusing = core.turn, [], {slow}
     for session in screens:
         core.rooms.around.sessions.by_number[session].shares_bytes = True
+        stage.simulation.gateways[1]._is_full[session] = partial(refusing.__contains__, session)
 
     def turn_with_listener(now):
         effects = turn(now)
-        for write in [one for one in effects if isinstance(one, ToViewers)]:
-            writes.append(write.sessions)
-            core.rooms.spreader.refused(write.token, list(refusing.intersection(write.sessions)))
-            for session in set(write.sessions) - refusing:
-                screens[session].received(write.shared.packets)
+        writes.extend(one.sessions for one in effects if isinstance(one, ToViewers))
         return effects
 
     core.turn = turn_with_listener
@@ -334,3 +336,74 @@ def test_the_rooms_and_the_subscribes_of_a_session_are_bounded(stage):
     assert len(reasons) == 30
     assert reasons.count(22) >= 20
     assert screen.gateway.core.gauges()["room_viewers"] == 8
+
+
+def test_a_gateway_that_cannot_read_lets_nobody_into_a_closed_room(stage, monkeypatch):
+    stage.say("ann", "for those who were here")
+    stage.watch()
+    late, reads = stage.connect("late"), stage.counted("room_reads")
+    stage.until(lambda: stage.counted("room_reads") > reads)
+    stage.wait(50)
+    lose_deliveries(monkeypatch)
+    stage.done("/channel/info", **ROOM, open=0)
+    for storage in stage.simulation.storages:
+        storage.pause(3_500_000)
+    stage.wait(3_000)
+    assert (stage.subscribe(late), late.texts) == (11, {})
+
+
+def test_a_router_that_has_missed_the_closing_passes_on_no_later_message(stage, monkeypatch):
+    """Another router had the notice of the closing, and could not reach the gateway."""
+    guest, notices, missed = stage.watch(), Fanout.notices, [0]
+    stage.say("ann", "public")
+    stage.wait(500)
+
+    def without_the_closing(self, now, source, batch):
+        missed.extend(one.index for one in batch.items if b"room.updated" in one.body)
+        if missed[-1]:
+            later = [one for one in batch.items if one.index > missed[-1]]
+            batch = replace(batch, previous=0, after=missed[-1], items=later)
+        return notices(self, now, source, batch)
+
+    monkeypatch.setattr(Fanout, "notices", without_the_closing)
+    reads = stage.counted("room_reads")
+    stage.until(lambda: stage.counted("room_reads") > reads)
+    stage.wait(50)
+    stage.done("/channel/info", **ROOM, open=0)
+    stage.say("ann", "secret")
+    stage.wait(1_500)
+    assert missed[-1]
+    assert (len(guest.events("ended")), guest.texts) == (1, {1: "public"})
+
+
+def test_a_viewer_whose_connection_stays_full_skips_and_is_not_closed(stage, monkeypatch):
+    monkeypatch.setattr(pusher, "LAGGING_UNWRITABLE_MS_MAX", 1_000)
+    slow, other = stage.watch("slow"), stage.connect("other")
+    for screen in (slow, other):
+        screen.gateway.writable(screen.session, False)
+    stage.say("bob", "1")
+    stage.wait(2_500)
+    slow.gateway.writable(slow.session, True)
+    stage.wait(2_000)
+    assert (slow.texts, slow.is_closed, other.is_closed) == ({1: "1"}, False, True)
+    slow.gateway.writable(slow.session, False)
+    stage.wait(1_500)
+    stage.done("/channel/info", **ROOM, open=0)
+    stage.wait(1_500)
+    assert slow.is_closed
+
+
+def test_many_deletions_cost_few_reads_and_no_entry(stage):
+    stage.say("bob", *["spam"] * 50)
+    screen, key = stage.watch(), route_key_of_channel(9, "launch")
+    pages = stage.counted("room_pages_read")
+    for sequence in range(1, 51):
+        send = SendMessage(9, "launch", "bob", str(sequence), b"hi", backend=True)
+        for change in (DeleteMessages(9, "launch", [sequence]), send):
+            screen.gateway.ask(ItemKind.WRITE, key, encode(change), 5_000, lambda *_: None)
+        stage.wait(20)
+    assert len(screen.texts.keys() - range(51)) > 30
+    stage.wait(500)
+    assert (list(screen.texts), len(screen.events("entered"))) == (list(range(51, 101)), 1)
+    assert stage.counted("room_pages_read") - pages <= 1_000 // reader.READ_PAUSE_MS + 2
+    assert not any("messages" in one for one in screen.events("changed"))
