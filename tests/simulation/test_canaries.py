@@ -56,6 +56,7 @@ from zmqim.sim.checks.linearizable import Call
 from zmqim.sim.checks.promises import CHECKS, check
 from zmqim.sim.checks.read_marks import StoredMark
 from zmqim.sim.checks.reports import Incident
+from zmqim.sim.checks.rooms import EVERYBODY, Bar, RoomRecord, Said, Step, Watch
 from zmqim.sim.checks.threads import Discussion, Post, ThreadsSeen
 from zmqim.sim.world import SECOND
 
@@ -621,6 +622,81 @@ def leave_an_app_behind(history: History) -> None:
     history.stale_facts.append("app1 shows chat-0 as [1], not as [1, 2]")
 
 
+def watch_a_room(history: History) -> Watch:
+    """Add a valid watch. It skips message 2, a host writes 3, and 4 is deleted."""
+    said = {n: Said(n, "host" if n == 3 else "fan", f"r{n}", "text") for n in range(1, 5)}
+    steps = [
+        Step(SECOND, "entered", (said[1],), ()),
+        Step(2 * SECOND, "skipped", skipped=1),
+        Step(3 * SECOND, "message", (said[3],)),
+        Step(4 * SECOND, "message", (said[4],)),
+        Step(5 * SECOND, "changed", deleted=(4,)),
+    ]
+    watch = Watch("vic", "vic", SECOND, steps=steps, compared=9)
+    sent = {one.client_msg_no: n * SECOND - 9 for n, one in said.items()}
+    del said[4]
+    history.room = RoomRecord(frozenset({"host"}), [watch], sent=sent, log=said, newest=1)
+    assert check(history) == []
+    return watch
+
+
+def show_a_viewer_a_message_twice(history: History) -> None:
+    steps = watch_a_room(history).steps
+    steps.insert(2, steps[2])
+
+
+def skip_without_a_word(history: History) -> None:
+    del watch_a_room(history).steps[1]
+
+
+def skip_the_message_of_a_host(history: History) -> None:
+    watch_a_room(history).steps[2] = Step(3 * SECOND, "skipped", skipped=1)
+
+
+def keep_the_last_message_from_a_viewer(history: History) -> None:
+    watch_a_room(history)
+    history.room.log[5] = Said(5, "fan", "r5", "text")
+
+
+def keep_a_deleted_message_on_a_screen(history: History) -> None:
+    watch_a_room(history).steps.pop()
+
+
+def keep_a_pin_from_a_viewer(history: History) -> None:
+    watch_a_room(history)
+    history.room.pins = (history.room.log[1],)
+
+
+def keep_a_mute_from_a_viewer(history: History) -> None:
+    watch_a_room(history)
+    history.room.muted = frozenset({"vic"})
+
+
+def let_a_banned_viewer_stay(history: History) -> None:
+    watch_a_room(history)
+    history.room.bars.append(Bar("vic", 6 * SECOND))
+
+
+def show_a_message_of_a_closed_room(history: History) -> None:
+    watch_a_room(history)
+    history.room.bars.append(Bar(EVERYBODY, 2 * SECOND, 6 * SECOND))
+
+
+def let_a_guest_into_a_room_for_users(history: History) -> None:
+    watch_a_room(history)
+    history.room.bars.append(Bar("", 6 * SECOND, 20 * SECOND))
+    history.room.watches.append(Watch("guest", "", 9 * SECOND, steps=[Step(9 * SECOND, "entered")]))
+
+
+def store_a_watch(history: History) -> None:
+    history.room.traces.append(b"still-room")
+
+
+def write_to_a_full_connection(history: History) -> None:
+    steps = watch_a_room(history).steps
+    steps[2] = steps[2]._replace(is_unread=True)
+
+
 def restore_a_recalled_reply(history: History) -> None:
     before = Discussion(posts={1: Post("tia"), 2: Post("tom", 1)})
     history.discussions += [before, Discussion(SECOND, before.posts, frozenset({2}))]
@@ -814,6 +890,18 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-34", miss_an_edit),
     ("I-75", lose_a_read_mark),
     ("I-80", leave_an_app_behind),
+    ("I-85", show_a_viewer_a_message_twice),
+    ("I-85", skip_without_a_word),
+    ("I-85", skip_the_message_of_a_host),
+    ("I-85", keep_the_last_message_from_a_viewer),
+    ("I-86", keep_a_deleted_message_on_a_screen),
+    ("I-86", keep_a_pin_from_a_viewer),
+    ("I-86", keep_a_mute_from_a_viewer),
+    ("I-87", let_a_banned_viewer_stay),
+    ("I-87", show_a_message_of_a_closed_room),
+    ("I-87", let_a_guest_into_a_room_for_users),
+    ("I-88", store_a_watch),
+    ("I-88", write_to_a_full_connection),
     ("I-81", restore_a_recalled_reply),
     ("I-60", notify_of_a_muted_message),
     ("I-60", miss_a_notification),

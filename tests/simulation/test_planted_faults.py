@@ -14,7 +14,7 @@ from typing import Any
 
 import msgspec
 import pytest
-from helpers.cores.seeds import SMALL_PLAN, seeds
+from helpers.cores.seeds import SMALL_PLAN, TINY_PLAN, first_catch, seeds
 from helpers.mutants import reading_mutants, storage_mutants
 from helpers.mutants.reading_mutants import READING_MUTANTS
 from helpers.mutants.storage_mutants import MUTANTS, Directed, Mutant, Seeds, with_faults
@@ -35,6 +35,8 @@ from zmqim.chat.results import Done
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import Effect as GatewayEffect
 from zmqim.gateway.outbound.pusher import Pusher
+from zmqim.gateway.rooms.feed import Feed
+from zmqim.gateway.rooms.room import Room
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.router.core import RouterCore
 from zmqim.router.proposals import Proposals
@@ -199,3 +201,29 @@ def test_the_product_comes_through_the_schedules_of_the_mutants() -> None:
 def test_the_product_comes_through_the_plans_with_a_member_who_leaves(seed: int) -> None:
     report = run(seed, plan=_removing(draw(Random(seed))))
     assert not report.violations, report
+
+
+def _tells_a_change_once(feed: Feed, now: int, change: Any) -> None:
+    """Does not count the change, so a slow viewer goes on without the entry."""
+    vital = feed._vital
+    _CHANGE(feed, now, change)
+    feed._vital = vital
+
+
+_CHANGE = Feed._change
+ROOM_FAULTS = {
+    "a slow viewer misses a deletion": ("I-86 ", Feed, "_change", _tells_a_change_once),
+    "nobody is told of skipped messages": ("I-85 ", Feed, "catch_up", lambda *_: []),
+    "a closed room keeps its viewers": ("I-87 ", Room, "_end", lambda *_: None),
+}
+
+
+@pytest.mark.slow
+@pytest.mark.plain_source
+@pytest.mark.promise("P37")
+@pytest.mark.parametrize("fault", ROOM_FAULTS)
+def test_a_fault_of_a_live_room_is_found(fault: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    number, *planted = ROOM_FAULTS[fault]
+    monkeypatch.setattr(*planted)
+    monkeypatch.setattr("zmqim.sim.run.WATCHED_US_MAX", 4 * SECOND)
+    assert first_catch(number, dataclasses.replace(TINY_PLAN, live_room=True))

@@ -239,6 +239,12 @@ def _threads(plan: Plan, _: Random) -> Plan:
     return replace(plan, threads=True, sizes=plan.sizes._replace(threads=True))
 
 
+def _rooms(plan: Plan, _: Random) -> Plan:
+    # With chunks of a few rows, a snapshot after a burst would take minutes.
+    sizes = plan.sizes._replace(chunk_bytes=20_000, chunk_rows=500)
+    return replace(plan, live_room=True, sizes=sizes)
+
+
 FEATURES: Final = {
     "large": Feature(0.0, _large),
     "busy": Feature(0.08, _busy),
@@ -291,6 +297,7 @@ FEATURES: Final = {
     "threads": Feature(0.15, _threads),
     "reused_groups": Feature(0.45, _setting(reuses_groups=True), "deletes"),
     "reminders": Feature(0.045, _setting(absentees=5)),
+    "rooms": Feature(0.1, _rooms),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 

@@ -155,6 +155,8 @@ class Plan:
     """Number of groups whose messages change while devices are away."""
     tracked_apps: bool = False
     """True if the apps of one user sleep and resume, and read only when they are told to."""
+    live_room: bool = False
+    """True if viewers come and go in a live room, while a backend moderates it."""
     threads: bool = False
     """True if the members of one group write in threads. This needs `sizes.threads`."""
     narrow_link: tuple[int, int] | None = None

@@ -35,6 +35,7 @@ from zmqim.sim.checks.history import Gauge, History
 from zmqim.sim.checks.notifications import phones_are_notified
 from zmqim.sim.checks.promises import check
 from zmqim.sim.checks.reminders import absent_users_are_reminded
+from zmqim.sim.checks.rooms import messages_come_in_order, screens_show_the_log
 from zmqim.sim.cluster.absences import Absences
 from zmqim.sim.cluster.disk import Disk
 from zmqim.sim.cluster.faults import Nemesis, has_majorities, is_whole
@@ -62,6 +63,7 @@ from zmqim.sim.users.applications.deleting import Deleter
 from zmqim.sim.users.applications.editing import Editor
 from zmqim.sim.users.applications.erasure_asker import ErasureAsker
 from zmqim.sim.users.applications.lists import ListKeeper
+from zmqim.sim.users.applications.live_room import LiveRoom
 from zmqim.sim.users.applications.reporting import Reporters
 from zmqim.sim.users.applications.rival_admins import RivalAdmins
 from zmqim.sim.users.applications.rival_backends import RivalBackends
@@ -102,6 +104,8 @@ WATCHERS_US_MAX = 60 * SECOND
 TOLD_US_MAX = 45 * SECOND
 """P29: maximum time in a healed cluster until each app shows the truth. A resume can wait 30 s for
 a dead gateway."""
+WATCHED_US_MAX = 20 * SECOND
+"""P37: maximum time in a healed cluster until each viewer's screen is right."""
 ELECTED_US_MAX = 2_500 * MS
 """P6: maximum time from the death of a storage until its partitions have other leaders."""
 HOME_US_MAX = 15 * SECOND
@@ -265,6 +269,7 @@ class Simulation:
             self.backups = BackupOperator(self.cluster, self.history, self.storages)
         self.onlookers: Onlookers | None = None
         self.apps: TrackedApps | None = None
+        self.live_room: LiveRoom | None = None
         self.discussers: Discussers | None = None
         self.phone_changers: list[PhoneChanger] = []
         stage = self.world, self.history, self.gateways
@@ -380,6 +385,7 @@ class Simulation:
         self._set_up()
         self._do_harm()
         self._heal()
+        self._end_room()
         self._end_apps()
         self._end_notifications()
         self._end_reminders()
@@ -512,6 +518,7 @@ class Simulation:
         self.history.keep_us = max([ms for _, ms in self.plan.sizes.keep_ms], default=0) * MS
         self._set_up_threads()
         self._set_up_apps()
+        self._set_up_room()
         self._sample()
 
     def _set_up_threads(self) -> None:
@@ -526,6 +533,12 @@ class Simulation:
             self._must("the apps' channels exist", SETUP_US_MAX, lambda: not apps.calls.waiting)
             apps.wake()
             self._must("the apps are tracked", SETUP_US_MAX, lambda: apps.is_settled)
+
+    def _set_up_room(self) -> None:
+        if self.plan.live_room:
+            room = LiveRoom(self.cluster, self.history.room, self.gateways, self.plan)
+            self.live_room = room
+            self._must("the room is open", SETUP_US_MAX, lambda: not room.calls.waiting)
 
     def _add_clients(self, uid: str) -> None:
         devices = [(0, "phone")]
@@ -587,7 +600,7 @@ class Simulation:
             self.absentees = Absentees(self.world, self.history, self.gateways, self.plan)
         actors: list[Actor | None] = [*self.clients[self.plan.listeners :], self.backend]
         actors += [self.deleter, self.sealing, self.backups, self.onlookers, self.phones]
-        actors += [*self.phone_changers, self.apps, self.discussers, self.absentees]
+        actors += [*self.phone_changers, self.apps, self.discussers, self.absentees, self.live_room]
         actors += self.audience.actors if self.audience else []
         self._let_act(actors, 0, self.plan.safety_us)
         self._let_act(self._make_rush(), *self.plan.rush_us or (0, self.plan.safety_us))
@@ -677,6 +690,32 @@ class Simulation:
         topology = max((node.topology for node in present), key=lambda one: one.version)
         holders = {node.name for node in present} & {one.name for one in topology.staying}
         return len(holders) >= topology.replicas and has_majorities(present)
+
+    def _end_room(self) -> None:
+        """Wait until all screens are right. Then close the room, which must end each watch."""
+        if (room := self.live_room) is None:
+            return
+        record = self.history.room
+
+        def is_right() -> bool:
+            if not room.is_settled or not all(self._leaders()):
+                return False
+            room.compare(self._state_of)
+            return not any(messages_come_in_order(record)) and not any(screens_show_the_log(record))
+
+        self._must("the room's calls end", ANSWERS_US_MAX, lambda: not room.calls.waiting)
+        for _ in range(WATCHED_US_MAX // SECOND):
+            self.world.run_until(self.world.now + SECOND)
+            if is_right():
+                break
+        else:
+            self._must("all viewers watch", ANSWERS_US_MAX, lambda: room.is_settled)
+            self._must("the room has a leader", ANSWERS_US_MAX, lambda: all(self._leaders()))
+            is_right()
+        room.close()
+        self._must("the room closes", ANSWERS_US_MAX, lambda: not room.calls.waiting)
+        self._wait(WATCHED_US_MAX, lambda: all(one.has_ended for one in record.watches))
+        room.end()
 
     def _end_apps(self) -> None:
         """Wake the last sleeper, and wait until all apps show the truth."""
@@ -873,6 +912,7 @@ class Simulation:
             (gateway.name, number, session.uid)
             for gateway in self.gateways
             for number, session in gateway.core._sessions.by_number.items()
+            if not session.guest
         ]
         asleep = [
             (gateway.name, number, record.uid)
@@ -1067,6 +1107,8 @@ class Simulation:
                 most = max((len(one.outbound.window) for one in sessions), default=0)
                 bound = limits.UNACKED_PUSHES_MAX
                 gauges.append(Gauge(now, gateway.name, "window", most, bound))
+                if self.live_room is not None:
+                    gauges.append(self.live_room.gauge_of(gateway))
         for storage in self.storages:
             if storage.is_alive:
                 size, bound = storage.core.snapshot_receiver.open, limits.SNAPSHOTS_PER_NODE_MAX

@@ -64,6 +64,7 @@ product, so only a change of the mix calls for other seeds."""
 @pytest.mark.promise("P29")
 @pytest.mark.promise("P30")
 @pytest.mark.promise("P32")
+@pytest.mark.promise("P37")
 @seeds(quick=QUICK_SEEDS, slow=SLOW_SEEDS)
 def test_the_promises_hold_whatever_the_seed_does(seed: int) -> None:
     report = run(seed)

@@ -17,6 +17,7 @@ from zmqim.sim.checks.files import FileRecord
 from zmqim.sim.checks.linearizable import Call
 from zmqim.sim.checks.read_marks import HeardMark, StoredMark
 from zmqim.sim.checks.reports import Incident
+from zmqim.sim.checks.rooms import RoomRecord
 from zmqim.sim.checks.threads import Discussion, ThreadsSeen
 
 ChannelKey = tuple[int, str, bool]
@@ -593,6 +594,7 @@ class History:
     heard_marks: list[HeardMark] = field(default_factory=list)
     stale_facts: list[str] = field(default_factory=list)
     """Sentences about tracked apps that still show an old state after the faults."""
+    room: RoomRecord = field(default_factory=RoomRecord)
     discussions: list[Discussion] = field(default_factory=list)
     wrong_replies: list[str] = field(default_factory=list)
     """Sentences about replies that were stored without a root, or refused despite their root."""

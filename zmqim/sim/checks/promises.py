@@ -51,6 +51,12 @@ from zmqim.sim.checks.reading import (
 )
 from zmqim.sim.checks.reminders import absent_users_are_reminded
 from zmqim.sim.checks.reports import report_complaints
+from zmqim.sim.checks.rooms import (
+    bars_keep_viewers_out,
+    messages_come_in_order,
+    screens_show_the_log,
+    watches_cost_nothing,
+)
 from zmqim.sim.checks.threads import wrong_threads
 from zmqim.sim.checks.webhooks import only_own_channel_waits, webhook_reports_everything
 from zmqim.sim.world import MS, SECOND
@@ -468,6 +474,10 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-70": reports_stay,
     "I-80": apps_hear_of_changes,
     "I-81": threads_are_right,
+    "I-85": lambda history: messages_come_in_order(history.room),
+    "I-86": lambda history: screens_show_the_log(history.room),
+    "I-87": lambda history: bars_keep_viewers_out(history.room),
+    "I-88": lambda history: watches_cost_nothing(history.room),
     "I-92": only_own_channel_waits,
     "I-97": groups_begin_empty,
 }

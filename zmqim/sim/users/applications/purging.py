@@ -53,6 +53,11 @@ async def _log_out(caller: Asker, uid: str) -> int:
     return (await caller.write(ClearToken(uid, EVERY_FLAG))).log_index
 
 
+def run_tools(world: World) -> RunTools:
+    """Return the tools for the run of an erasure job."""
+    return RunTools(lambda: world.now // MS, _sleep, one_by_one, _log_out, LEASE_MS)
+
+
 class Purger:
     """The operator and the runners. It notes what each job has left, for check I-53."""
 
@@ -60,7 +65,7 @@ class Purger:
         self._history = history
         self._random = world.fork()
         self._caller = partition_calls(self._random, partition_count)
-        self._tools = RunTools(lambda: world.now // MS, _sleep, one_by_one, _log_out, LEASE_MS)
+        self._tools = run_tools(world)
         self._turn = 0
 
     def live(self, is_quiet: Callable[[], bool]) -> Steps:
