@@ -53,7 +53,7 @@ const WISHES = {
  * @param {Json} data
  */
 const isAboutRow = (type, { channel_id: id, kind }) =>
-  id && !type.startsWith("report.") && !["asked", "declined", "requests"].includes(kind);
+  id && !/^(report|room)\./.test(type) && !["asked", "declined", "requests"].includes(kind);
 
 export class Session {
   revision = 0;

@@ -34,8 +34,11 @@ export class LiveRoom {
     };
     /** @param {string} uid The uid stands in for a missing name. */
     nameOf(uid: string): string;
-    /** While a room is paused, `messages` gets no new ones. Edits and deletions still apply. */
-    pause(on?: boolean): void;
+    /**
+     * While a room is paused, `messages` gets no new ones. Edits and deletions still apply.
+     * @param {Message} [last] The last drawn message. The later ones wait too.
+     */
+    pause(on?: boolean, last?: Message): void;
     get isPaused(): boolean;
     /** The number of messages since the start of the pause. */
     get missed(): number;

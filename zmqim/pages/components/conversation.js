@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{da as r,i as o}from"../client/parts/chunk-YZH5DFSE.js";import"../client/parts/chunk-HUJZO5VW.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{da as r,i as o}from"../client/parts/chunk-BH7ZO6ZI.js";import"../client/parts/chunk-43H77MLO.js";o("zmqim-conversation",r);export{r as ConversationElement};

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{A as Z,J as ee,K as N,N as te,O as B,P as M,Q as S,T as k,V as oe,W as ae,X as se,Y as ne,Z as re,a as r,aa as ie,b as L,ba as ce,c as U,ca as $,da as le,f as G,h as H,i as _,j as z,l as W,m as J,n as Q,o as X,q as V,r as A,s as Y,t as F,u as b,w as T,y as P,z as K}from"../client/parts/chunk-YZH5DFSE.js";import{h as O,i as q}from"../client/parts/chunk-HUJZO5VW.js";var me=`
+import{A as Z,J as ee,K as N,N as te,O as B,P as M,Q as S,T as k,V as oe,W as ae,X as se,Y as ne,Z as re,a as r,aa as ie,b as L,ba as ce,c as U,ca as $,da as le,f as G,h as H,i as _,j as z,l as W,m as J,n as Q,o as X,q as V,r as A,s as Y,t as F,u as b,w as T,y as P,z as K}from"../client/parts/chunk-BH7ZO6ZI.js";import{h as O,i as q}from"../client/parts/chunk-43H77MLO.js";var me=`
 /* conversations */
 .people {
   display: flex; flex: none; flex-direction: column; width: clamp(240px, 34%, 320px); min-height: 0;
