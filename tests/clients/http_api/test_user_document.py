@@ -29,7 +29,7 @@ def calls_of(document):
 
 
 def test_the_document_has_exactly_the_served_calls(document):
-    calls = MeRig(serves_backends=False).app._app._app._app._guard.calls
+    calls = MeRig(serves_backends=False).app._app._app._app._app._guard.calls
     served = {one for one in calls if one[0] != "STEP"} | {("POST", "/file/uploads")}
     served |= {(one, "/file/uploads/{upload_id}") for one in ("HEAD", "PATCH", "GET", "DELETE")}
     served |= {("GET", "/files/{file_id}"), ("GET", "/files/{file_id}/thumbnail")}

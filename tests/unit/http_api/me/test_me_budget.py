@@ -190,7 +190,7 @@ def check_largest_calls(path):
 
 
 def test_each_served_call_is_declared():
-    served = MeRig(serves_backends=False).app._app._app._app._guard.calls
+    served = MeRig(serves_backends=False).app._app._app._app._app._guard.calls
     assert {f"/me{path}" for method, path in served if method != "STEP"} == set(CALLS)
 
 
