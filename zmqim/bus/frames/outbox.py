@@ -83,10 +83,12 @@ class Outbox:
             self._is_full = True
             return QUEUE_FULL
         if len(frame) + _CHECKSUM_BYTES > _FRAME_BYTES and self._frame_messages:
-            moved = frame[start:]
-            del frame[start:]
+            # The new message can have megabytes. So it stays in place, and the others are copied.
+            self._frame = frame[:start]
             self._seal()
-            self._frame += moved
+            del frame[: start - len(self._header)]
+            frame[: len(self._header)] = self._header
+            self._frame = frame
         self._frame_messages += 1
         self.messages += 1
         self.bytes += size

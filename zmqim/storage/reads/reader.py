@@ -101,9 +101,8 @@ class Reader:
         if replica is not None:
             try:
                 for result in in_slices(query, partial(self._ask, replica), rows):
-                    if result is None:
-                        yield None
-                    else:
+                    yield None  # After a full slice, the next turn encodes the answer.
+                    if result is not None:
                         page = encode(result)
             except _PASSING:
                 raise

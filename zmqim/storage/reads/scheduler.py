@@ -44,6 +44,8 @@ _READ_WORK: Final = 4
 _QUERY_BYTES_PER_WORK: Final = 4
 """A long query lists many things. Each costs time, even if a cache has its rows."""
 _WORK_PER_MS: Final = 200
+_LONG_TURN_BYTES: Final = 512 * limits.KB
+"""Size of the answers that make a turn long, because the shell still has to copy them."""
 _LARGE_BYTES: Final = limits.LARGE_ANSWER_BYTES
 _DONE: Final = OutcomeCode.DONE
 _COUNTED: Final = ("reads_delayed", "reads_large", "reads_expired", "reads_repeated", "reads_shed")
@@ -88,6 +90,10 @@ class ReadScheduler:
         self._large: dict[Asker, FairQueue] = {}
         self._open: _OpenRead | None = None
         self._pause_until = 0
+        self._was_long = False
+        """True if the last turn spent long on large reads. The writes that arrived meanwhile get
+        this turn for themselves, however long ago the last turn began."""
+        self._answered_size = 0
 
     def begin_turn(self, now: int, wall_ms: int) -> None:
         self._now = self._reader.now = now
@@ -122,12 +128,14 @@ class ReadScheduler:
             else:
                 self._push_large(read)
             self._untried.charge(read.user, self.work - before)
-        if self._large and not self._waits_for_commit():
-            before = self.work
+        waits, self._was_long = self._waits_for_commit(), False
+        if self._large and not waits:
+            before, self._answered_size = self.work, 0
             while self.work - before < self._slice_work and self._do_slice():
                 pass
             excess = self.work - before - 2 * self._slice_work
             self._pause_until = self._now + min(excess // _WORK_PER_MS, COMMIT_PAUSE_MS_MAX)
+            self._was_long = excess > 0 or self._answered_size >= _LONG_TURN_BYTES
 
     def next_wake(self) -> int:
         if self._untried.count:
@@ -140,7 +148,7 @@ class ReadScheduler:
 
     def _waits_for_commit(self) -> bool:
         # A commit takes several turns. It must not meet a long slice in each of them.
-        if self._now >= self._pause_until:
+        if self._now >= self._pause_until and not self._was_long:
             return False
         return any(one.uncommitted for one in self._partitions.values())
 
@@ -202,6 +210,7 @@ class ReadScheduler:
         begun.work += work
         self.work += work
         if result is not None:
+            self._answered_size += len(result)
             self._answer(begun.read, result)
             self._close(begun)
         return True

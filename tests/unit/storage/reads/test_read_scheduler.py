@@ -185,3 +185,34 @@ def test_a_read_that_is_too_large_for_one_slice_leaves_no_cycle_with_its_rows():
         assert kept() == before
     finally:
         gc.enable()
+
+
+def write_to(world, name):
+    write = world.item(b"", ItemKind.WRITE, encode(message("ann", "g", name)))
+    world.receive(Propose([write]))
+    return write
+
+
+def test_one_turn_reads_a_page_of_megabytes_and_the_next_one_answers():
+    world = Flooded(count=60, size=60 * KB, slice_work=1_000)
+    world.ask(NEWEST, 2)
+    world.ask(HISTORY)
+    read_rows = world.core.proposals.reader.count
+    assert sum(len(one.result) for one in outcomes_in(world.turn())) < 128 * KB
+    assert world.core.proposals.reader.count == read_rows + 3
+    assert [len(one.result) // MB for one in outcomes_in(world.turn(0))] == [3]
+    assert world.core.proposals.reader.count == read_rows + 3
+
+
+def test_writes_get_the_turn_after_a_large_answer_for_themselves_and_starve_no_read():
+    world = Flooded(count=10, size=60 * KB, slice_work=300)
+    for origin in range(3):
+        world.ask(HISTORY, origin=origin)
+    turns = []
+    for number in range(9):
+        write, before = write_to(world, f"new-{number}"), world.reads.work
+        outcomes = outcomes_in(world.turn(20))
+        assert write.request in [one.request for one in outcomes]
+        is_large = sum(len(one.result) for one in outcomes) > 512 * KB
+        turns.append("answer" if is_large else "read" if world.reads.work > before else "write")
+    assert turns == ["read", "answer", "write"] * 3
