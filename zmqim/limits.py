@@ -209,9 +209,9 @@ RESERVE_FILE_BYTES = 160 * MB
 DURABLE_MARK_MS = 1_000
 """Interval at which a storage syncs the file that notes how far its logs are."""
 BACKGROUND_NICENESS = 5
-"""Added to the niceness of LevelDB's background thread and of `zmqim apply`. On a busy core they
-then get a third of the time that other threads get. More would be dangerous: writes wait if
-LevelDB's thread falls a whole write buffer behind."""
+"""Added to the niceness of LevelDB's background thread, of long searches and of `zmqim apply`. On
+a busy core they then get a third of the time that other threads get. More would be dangerous:
+writes wait if LevelDB's thread falls a whole write buffer behind."""
 WRITE_BUFFER_BYTES = 64 * MB
 """Size of LevelDB's write buffer per store."""
 TEST_WRITE_BUFFER_BYTES = 64 * KB

@@ -2,6 +2,7 @@
 
 SQLite cannot pause a query, but a thread can wait inside of SQLite's progress handler. There the
 threads pass a baton. So all long searches together use one core, and their users take turns.
+They have a lower priority, so that messages go first on a machine with few cores.
 """
 
 from __future__ import annotations
@@ -11,12 +12,13 @@ from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future, ThreadPoolExecutor, wait
 from contextlib import closing
-from threading import Condition, Event
+from threading import Condition, Event, get_native_id
 from typing import Final, NamedTuple
 
 from zmqim.chat.features.search.model import Filters, Hits
 from zmqim.search.index import Index
 from zmqim.search.requests import Search
+from zmqim.system.scheduling import give_way
 
 LONG_SEARCHES_MAX: Final = 16
 """Maximum number of long searches at once per indexer. A user has at most one. When reached: the
@@ -37,7 +39,7 @@ class LongSearches:
     def __init__(self) -> None:
         self.running: dict[int, _Running] = {}
         self._recent: deque[tuple[str, Filters, float]] = deque(maxlen=LONG_SEARCHES_MAX)
-        self._threads = ThreadPoolExecutor(LONG_SEARCHES_MAX)
+        self._threads = ThreadPoolExecutor(LONG_SEARCHES_MAX, initializer=_give_way)
         self._baton = _Baton()
 
     @property
@@ -96,6 +98,10 @@ class LongSearches:
 
     def close(self) -> None:
         self._threads.shutdown()
+
+
+def _give_way() -> None:
+    give_way(get_native_id())
 
 
 class _Baton:

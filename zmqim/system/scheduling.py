@@ -39,7 +39,7 @@ def take_usual_slices() -> None:
 
 
 def give_way(thread: int) -> None:
-    """Give another thread of this process the usual time slices, and a lower priority."""
+    """Give a thread of this process the usual time slices, and a lower priority."""
     _set(thread, _niceness() + BACKGROUND_NICENESS, _USUAL_SLICE)
 
 

@@ -1,5 +1,6 @@
 """A storage, its search service and a real indexer serve several users."""
 
+import os
 from contextlib import closing
 from itertools import count
 from threading import Event
@@ -11,6 +12,7 @@ from helpers.cores.storage_world import GROUP, StorageWorld, message, outcomes_i
 from zmqim.bus.messages import ItemKind, Propose
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.search.model import NOT_SEARCHED, Filters, SearchQuery
+from zmqim.limits import BACKGROUND_NICENESS
 from zmqim.search.index import Index
 from zmqim.search.indexer import Indexer
 from zmqim.storage.requests.repeats import NO_ORIGIN
@@ -93,6 +95,18 @@ def test_a_short_search_passes_long_searches_and_they_still_end(world, monkeypat
     assert world.service.gauges() == {"searches_open": 3, "searches_long": 1}
     released.set()
     assert [world.result(one).total for one in long] == [NOTES] * 3
+
+
+def test_only_a_long_search_has_a_lower_priority(world, monkeypatch):
+    own, found, find = os.nice(0), [], Index.find
+
+    def find_and_look(index, search, must_stop):
+        found.append(os.nice(0))
+        return find(index, search, must_stop) if len(found) > 1 else None
+
+    monkeypatch.setattr(Index, "find", find_and_look)
+    assert world.result(world.search("ann", LONG)).total == NOTES
+    assert found == [own, min(own + BACKGROUND_NICENESS, 19)]
 
 
 @pytest.mark.parametrize("text", [LONG, LONG + "00"], ids=["matching", "not matching"])
