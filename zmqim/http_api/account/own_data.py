@@ -45,9 +45,10 @@ from zmqim.chat.features.users.model import UserQuery
 from zmqim.chat.reading.expiry import has_expired
 from zmqim.gateway.partitions.asker import Read
 from zmqim.gateway.partitions.refusals import StorageTooOld
-from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
+from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.messages.sliced import sliced_messages
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.profile_fields import extra_of
 from zmqim.ids import seconds_of
@@ -302,7 +303,7 @@ class OwnData:
             ]
             if own:
                 await self.check_login()
-            shown = stored_messages(own, page.streams, name, basic=False)
+            shown = await sliced_messages(self._caller, own, page.streams, name)
             yield [
                 self._channel(row) | _content_of(message, decode_send(stored.operation).payload)
                 for message, stored in zip(shown, own, strict=True)

@@ -8,11 +8,17 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Sequence, Sized
 from itertools import islice
 from typing import Final, TypeVar
 
+from zmqim.limits import KB
+
 ItemT = TypeVar("ItemT")
+R = TypeVar("R")
 
 SLICE_ITEMS_MAX: Final = 250
 """Maximum number of conversations or messages that a call converts without a pause, which takes a
 few milliseconds. When reached: other work goes first."""
+SLICE_BYTES_MAX: Final = 256 * KB
+"""Maximum size of the stored messages that a call converts without a pause. When reached: other
+work goes first."""
 SLICE_WORK_MAX: Final = 2_500
 """Maximum work on items of different sizes without a pause, in the units of
 `zmqim.gateway.budgets.prices`. When reached: other work goes first."""
@@ -51,6 +57,23 @@ class Slices:
             await self.pause_for(items)
             yield items[first : first + size]
 
+    async def converted(
+        self, items: Sequence[ItemT], size_of: Callable[[ItemT], int], convert: Callable[[ItemT], R]
+    ) -> list[R]:
+        """Return the converted `items`. Pause whenever a slice has enough items or bytes."""
+        if len(items) <= SLICE_ITEMS_MAX and sum(map(size_of, items)) <= SLICE_BYTES_MAX:
+            return [convert(one) for one in items]
+        found = []
+        count, size = SLICE_ITEMS_MAX, 0
+        for one in items:
+            size += size_of(one)
+            if count == SLICE_ITEMS_MAX or size > SLICE_BYTES_MAX:
+                await self.pause()
+                count, size = 0, size_of(one)
+            count += 1
+            found.append(convert(one))
+        return found
+
     async def sorted(
         self, items: Sequence[ItemT], key: Callable[[ItemT], tuple[int, str]]
     ) -> list[ItemT]:
@@ -67,8 +90,11 @@ class Slices:
 
     async def pause_for(self, items: Sized) -> None:
         """Let other work go first, if the call works on many `items`."""
-        if len(items) <= SLICE_ITEMS_MAX:
-            return
+        if len(items) > SLICE_ITEMS_MAX:
+            await self.pause()
+
+    async def pause(self) -> None:
+        """Let other work go first."""
         async with self._turn:
             for _ in range(_PAUSE_TURNS):
                 await asyncio.sleep(0)

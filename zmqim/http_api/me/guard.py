@@ -15,6 +15,7 @@ import msgspec
 from zmqim.formats.packed_bytes import GZIP_START
 from zmqim.gateway.budgets.slowed import HTTP_LOGINS
 from zmqim.gateway.plugin import GatewayPort
+from zmqim.http_api.admission.bursts import Bursts
 from zmqim.http_api.calls.problems import Problem, bad_request, refuse_if_pending
 from zmqim.http_api.calls.route import BODY, STEP, Route
 from zmqim.http_api.calls.shapes import OptionalText
@@ -67,11 +68,13 @@ class Guard:
             for one in (*OWN_ROUTES, *(one for one in routes if one.for_users))
         }
         self.routes = [one for one in routes if one.method != STEP]
+        self._bursts = Bursts()
         self._gate = Gate(self.users, siblings, monotonic)
         self._failures = FailedLogins(topology.me.failed_logins_per_minute, siblings)
 
     async def serve(self, call: Call, request: Request) -> Response:
         """Serve one of `calls`. Raise `Problem` if the user may not make it now."""
+        await self._bursts.admit()
         if call.route is login:
             return await self._log_in(call, request)
         if call.route is renew:

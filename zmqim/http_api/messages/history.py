@@ -26,6 +26,7 @@ from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import Reply, get, post
 from zmqim.http_api.calls.shapes import ChannelId, LoginUid, TypeOfChannel
+from zmqim.http_api.calls.slices import SLICE_BYTES_MAX
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.paging import ShownPage, read_page
 from zmqim.http_api.messages.shapes import (
@@ -200,7 +201,9 @@ class _BatchReader:
             for item in items:
                 read = reads.popleft()
                 is_left_out = self._room.is_full and read.cancel()
-                body.write(_encode(_left_out(item) if is_left_out else await read))
+                size = body.write(_encode(_left_out(item) if is_left_out else await read))
+                if size > SLICE_BYTES_MAX:
+                    await self._caller.shared.slices.pause()
                 if reads:
                     body.write(b",")
         finally:

@@ -15,7 +15,7 @@ from zmqim.chat.queries import MessagesBy
 from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS, size_of
 from zmqim.chat.results import MessageRow, MessagesFound, StreamView
-from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
+from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -29,6 +29,7 @@ from zmqim.http_api.messages.shapes import (
     MessageSyncAnswer,
     MissingMessage,
 )
+from zmqim.http_api.messages.sliced import sliced_messages
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
@@ -166,7 +167,7 @@ async def find_messages(
         if has_enough or not answer.after_uid:
             ascending = [rows[sequence] for sequence in sorted(rows)]
             name = channel_shown(query.channel_type, query.channel_id, query.login_uid)
-            return stored_messages(ascending, list(streams.values()), name, basic=False), cut
+            return await sliced_messages(caller, ascending, streams.values(), name), cut
         query = next_query(query, answer, deadline)
 
 

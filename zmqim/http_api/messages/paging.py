@@ -99,7 +99,9 @@ async def _shown(
         some = rows[first : first + SLICE_ITEMS_MAX]
         if first:
             await caller.pause(len(some) * SHOWN_MESSAGE_WORK)
-        found += [json_cache.message(bytes(packed), channel_id) for packed in some]
+        found += await caller.shared.slices.converted(
+            some, len, lambda packed: json_cache.message(bytes(packed), channel_id)
+        )
     return found
 
 

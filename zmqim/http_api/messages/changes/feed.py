@@ -29,6 +29,7 @@ from zmqim.http_api.messages.changes.shapes import (
     UpdatesAnswer,
     UpdatesRequest,
 )
+from zmqim.http_api.messages.sliced import sliced_messages
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
@@ -68,7 +69,8 @@ async def message_updates(data: UpdatesRequest, caller: GivenCaller) -> UpdatesA
     if page.cursor is None and not page.is_removed:
         await start_feed(caller, query)
         page = await caller.read(query)
-    return updates_in(query, page)
+    name = channel_shown(query.channel_type, query.channel_id, query.login_uid)
+    return _answer(query, page, await sliced_messages(caller, page.messages, page.streams, name))
 
 
 async def start_feed(caller: Caller, query: ChangesQuery) -> None:
@@ -79,12 +81,15 @@ async def start_feed(caller: Caller, query: ChangesQuery) -> None:
 
 def updates_in(query: ChangesQuery, page: ChangesPage) -> UpdatesAnswer:
     """Return the answer for a page of the feed. Raise `Problem` for a removed member."""
+    name = channel_shown(query.channel_type, query.channel_id, query.login_uid)
+    return _answer(query, page, stored_messages(page.messages, page.streams, name, basic=False))
+
+
+def _answer(query: ChangesQuery, page: ChangesPage, messages: list[StoredMessage]) -> UpdatesAnswer:
     kind, channel_id, uid = query.channel_type, query.channel_id, query.login_uid
     if page.cursor is None:
         text, hint = "the user was removed from the channel", "the earlier history stays readable"
         raise Problem(403, Refusal.NOT_ACCESSIBLE.value, text, hint=hint)
-    name = channel_shown(kind, channel_id, uid)
-    messages = stored_messages(page.messages, page.streams, name, basic=False)
     cursor = ".".join([_owner_of(kind, channel_id, uid), *map(str, astuple(page.cursor))])
     return UpdatesAnswer([_updated(one) for one in messages], cursor, page.more, page.reset)
 
@@ -139,4 +144,4 @@ async def pins(data: PinsRequest, caller: GivenCaller) -> PinsAnswer:
     channel_id = channel_read_by(kind, data.channel_id, uid)
     found = await caller.read(PinsQuery(kind, channel_id, uid))
     name = channel_shown(kind, channel_id, uid)
-    return PinsAnswer(stored_messages(found.messages, found.streams, name, basic=False))
+    return PinsAnswer(await sliced_messages(caller, found.messages, found.streams, name))

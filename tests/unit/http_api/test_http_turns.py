@@ -1,0 +1,122 @@
+"""Large calls and bursts of calls leave turns of the event loop to other work."""
+
+import asyncio
+from collections import Counter
+
+import pytest
+from helpers.cores.http_rig import ORIGIN
+from helpers.cores.sync_rig import SyncRig
+
+from zmqim.chat.operations import SendMessage
+from zmqim.gateway import stored_message
+from zmqim.http_api.admission.bursts import TURN_CALLS_MAX, Bursts
+from zmqim.http_api.calls.slices import SLICE_BYTES_MAX, SLICE_ITEMS_MAX, Slices
+from zmqim.http_api.me.access_tokens import AccessTokens
+from zmqim.http_api.wire.exchange import Body, Request
+from zmqim.limits import KB
+
+GROUP = {"channel_id": "g", "channel_type": 2}
+COUNT, SIZE = 20, 60 * KB
+
+
+class Turns:
+    """Sums up amounts for each turn of the running event loop."""
+
+    def __init__(self):
+        self.sums = Counter()
+        self._number = 0
+        self._is_open = False
+
+    def add(self, amount):
+        if not self._is_open:
+            self._is_open = True
+            asyncio.get_running_loop().call_soon(self._end)
+        self.sums[self._number] += amount
+
+    def _end(self):
+        self._number, self._is_open = self._number + 1, False
+
+
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    ("path", "body", "pages"),
+    [
+        ("/channel/messagesync", {**GROUP, "limit": 100}, 1),
+        ("/channel/messagesyncbatch", {"items": [{**GROUP, "limit": 100}] * 3}, 3),
+        ("/messages", {**GROUP, "message_seqs": list(range(1, COUNT + 1))}, 1),
+    ],
+)
+def test_a_turn_converts_one_slice_of_long_messages(path, body, pages, monkeypatch):
+    turns, shown = Turns(), stored_message._shown
+
+    def counted(row, message, channel_id):
+        turns.add(len(message.payload))
+        return shown(row, message, channel_id)
+
+    with SyncRig() as rig:
+        rig.join("g", 2)
+        for number in range(COUNT):
+            rig.apply(SendMessage(2, "g", "ada", str(number), bytes(SIZE)))
+        monkeypatch.setattr(stored_message, "_shown", counted)
+        rig.done(path, login_uid="ada", **body)
+    assert turns.sums.total() == pages * COUNT * SIZE
+    assert max(turns.sums.values()) <= SLICE_BYTES_MAX
+
+
+@pytest.mark.parametrize(
+    ("sizes", "slices"),
+    [
+        ([KB] * 100, [100]),
+        ([1] * (SLICE_ITEMS_MAX + 1), [SLICE_ITEMS_MAX, 1]),
+        ([100 * KB] * 5, [2, 2, 1]),
+        ([1, SLICE_BYTES_MAX + 1, 1], [1, 1, 1]),
+    ],
+)
+def test_a_slice_is_bounded_by_its_items_and_by_their_bytes(sizes, slices):
+    turns = Turns()
+
+    def convert(size):
+        turns.add(1)
+        return -size
+
+    assert asyncio.run(Slices().converted(sizes, int, convert)) == [-size for size in sizes]
+    assert list(turns.sums.values()) == slices
+
+
+def test_a_burst_begins_in_its_order_over_several_turns_although_a_call_leaves():
+    turns, bursts, begun = Turns(), Bursts(), []
+
+    async def call(number):
+        await bursts.admit()
+        turns.add(1)
+        begun.append(number)
+
+    async def burst():
+        calls = [asyncio.create_task(call(number)) for number in range(100)]
+        await asyncio.sleep(0)
+        calls[50].cancel()
+        await asyncio.gather(*calls, return_exceptions=True)
+        await call(100)
+
+    asyncio.run(burst())
+    assert begun == [number for number in range(101) if number != 50]
+    assert max(turns.sums.values()) == TURN_CALLS_MAX
+
+
+def test_a_turn_checks_the_tokens_of_few_calls(monkeypatch):
+    turns, claims_of = Turns(), AccessTokens.claims_of
+
+    def counted(*arguments):
+        turns.add(1)
+        return claims_of(*arguments)
+
+    async def burst(app):
+        headers = [(b"authorization", b"Bearer outdated")]
+        requests = [
+            Request("POST", "/me/online", b"", headers, Body.of(b"{}"), ORIGIN) for _ in range(40)
+        ]
+        return await asyncio.gather(*map(app, requests))
+
+    monkeypatch.setattr(AccessTokens, "claims_of", counted)
+    assert [one.status for one in asyncio.run(burst(SyncRig().app))] == [401] * 40
+    assert list(turns.sums.values()) == [16, 16, 8]
