@@ -99,6 +99,8 @@ class Scene:
                 rig.done("/channel/subscriber_add", **TEAM, subscribers=["cy"])
                 report = {"login_uid": "bob", "target_uid": "cy", "reason": "spam"}
                 self.report = rig.done("/report/create", **TEAM, **report)
+            room = CALLS["/me/room/ban"][2]["channel_id"]
+            rig.done("/channel", channel_id=room, channel_type=9, open=1, subscribers=[ALICE])
             rig.done("/group/set_role", **TEAM, uids=[ALICE, "bob"], role="owner")
             stream = {"client_msg_no": "stream", "payload": "e30=", "setting": 2}
             rig.done("/message/send", **TEAM, from_uid=ALICE, **stream)
