@@ -7,6 +7,7 @@ full disk never stops a process that logs.
 from __future__ import annotations
 
 import logging
+import os
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
@@ -144,6 +145,9 @@ class _LogFile(RotatingFileHandler):
     warning = error = critical = info
 
     def emit(self, record: logging.LogRecord) -> None:
+        if self._was_moved():
+            with suppress(OSError):
+                self.close()  # The record opens the file under its name again.
         before = self._lost
         super().emit(record)
         if before and self._lost == before:
@@ -156,6 +160,17 @@ class _LogFile(RotatingFileHandler):
                 "time": _now(),
             }
             super().emit(_line(event))
+
+    def _was_moved(self) -> bool:
+        """Return True if somebody, such as logrotate, has renamed or deleted the open file."""
+        if self.stream is None:
+            return False
+        try:
+            return not os.path.samestat(
+                os.fstat(self.stream.fileno()), Path(self.baseFilename).stat()
+            )
+        except OSError:
+            return True
 
     def handleError(self, record: logging.LogRecord) -> None:
         # `emit` calls this method while it handles the exception. The next record opens the file

@@ -93,6 +93,21 @@ def test_a_log_is_bounded(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> No
     assert max(sizes) <= 2_000
 
 
+@pytest.mark.parametrize("how", ["rename", "replace", "delete", "truncate"])
+def test_a_log_goes_on_under_its_name_after_a_foreign_rotation(tmp_path: Path, how: str) -> None:
+    path = tmp_path / "a.log"
+    logger = file_logger(path, "a")
+    logger.info("before")
+    if how == "delete":
+        path.unlink()
+    elif how != "truncate":
+        path.rename(tmp_path / "a.log-old")
+    if how in ("replace", "truncate"):
+        path.write_bytes(b"")
+    logger.info("after")
+    assert [one["event"] for one in lines(path)] == ["after"]
+
+
 def test_an_unwritable_log_is_reported_once_and_lost_records_are_counted(
     tmp_path: Path, capfd: pytest.CaptureFixture[str]
 ) -> None:
