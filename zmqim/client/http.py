@@ -164,7 +164,22 @@ async def json_of(answer: aiohttp.ClientResponse, what: str) -> Any:
     content = await answer.content.read(ANSWER_BYTES_MAX + 1)
     while chunk := await answer.content.read(ANSWER_BYTES_MAX + 1 - len(content)):
         content += chunk
+    if not content.startswith(b"{"):
+        _blame_proxy(what, answer, content)
     return _judge(what, answer.status, content)
+
+
+def _blame_proxy(what: str, answer: aiohttp.ClientResponse, content: bytes) -> None:
+    """Raise the usual refusals of a proxy. They would look like those of a gateway."""
+    if answer.status == 413:
+        text, code = "a proxy refuses a body of this size", "proxy_limit"
+        hint = "Raise the proxy's limit. In nginx, this is client_max_body_size."
+    elif answer.status == 401 and (content or "www-authenticate" in answer.headers):
+        text, code = "another server than zmqim asks for a login (status 401)", "not_zmqim"
+        hint = "Check the address. A proxy must let these calls through without its own login."
+    else:
+        return
+    raise RefusedByServer(f"{what}: {text}", reason=-1, hint=hint, code=code)
 
 
 def _judge(what: str, status: int, content: bytes) -> Any:
