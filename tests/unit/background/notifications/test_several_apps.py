@@ -9,6 +9,7 @@ import structlog
 from helpers.notifications.sender_rig import (
     ANDROID,
     IPHONE,
+    NOTE,
     PROCESSES,
     SenderRig,
     table_of,
@@ -63,6 +64,17 @@ def test_each_app_is_notified_in_its_project_and_has_its_own_status(tmp_path):
         rig.send()
     projects = [one.path.split("/")[3] for one in rig.requests]
     assert projects == ["sellers-1", "chat-1", "sellers-2", "chat-1"]
+
+
+def test_an_app_that_has_lost_its_table_fails_under_its_own_name(tmp_path):
+    with SenderRig(tmp_path, "fcm") as rig:
+        rig.reply = 403, {"error": {"status": "SENDER_ID_MISMATCH"}}, {}
+        for uid in ("ann", "bob", "cy"):
+            answer = rig.send(replace(NOTE, uid=uid), replace(ANDROID, app=SELLERS))
+            assert answer.outcome is Outcome.REFUSED
+        rig.reply = 200, {}, {}
+        assert rig.send().outcome is Outcome.SENT
+        assert list(rig.problems) == [f"service fcm for {SELLERS}"]
 
 
 def test_each_key_for_apns_has_its_own_login_and_connection(tmp_path):

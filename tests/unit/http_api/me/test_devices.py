@@ -80,6 +80,14 @@ def test_a_registration_that_a_logout_has_overtaken_is_rejected(rig):
     assert tokens(rig) == ["phone"]
 
 
+def test_two_apps_share_a_phone_and_a_registration_corrects_its_app(rig):
+    for token, app in (("one", "buyers"), ("two", "buyers"), ("two", "sellers")):
+        device = {"service": "webhook", "token": token, "app": app, "device_id": "phone"}
+        rig.done("/notifications/register", uid="ann", **device)
+    found = devices_of(rig.port.partition.state, "ann")
+    assert [(one.token, one.app) for one in found] == [("one", "buyers"), ("two", "sellers")]
+
+
 def test_the_oldest_registration_makes_room(rig):
     names = [str(number) for number in range(DEVICES_MAX)]
     for name in [*names, "0", "new"]:

@@ -81,9 +81,7 @@ class Sender:
         answer = await self._try(device, what)
         if answer.outcome is not Outcome.SENT:
             answer = replace(answer, said=_for_operators(answer.said, device))
-        # The successes of one key must not hide the faults of another.
-        table = self._settings.table_of(device.service, device.app)
-        lane = f"{device.lane} for {table.label}" if table and table.label else device.lane
+        lane = self._lane_of(device)
         if answer.outcome in (Outcome.RETRY, Outcome.REFUSED):
             self._log(lane, answer)
         self._health.note(lane, what.uid, answer, time.monotonic())
@@ -105,6 +103,16 @@ class Sender:
         """Close all connections."""
         for service in self._services.values():
             await service.close()
+
+    def _lane_of(self, device: Device) -> str:
+        """Return the name under which a fault shows. The successes of one key must not hide the
+        faults of another, and an app that has lost its table must not blame the first key."""
+        table = self._settings.table_of(device.service, device.app)
+        label = table.label if table else ""
+        has_apps = device.service in ("apns", "fcm")
+        if has_apps and device.app not in self._settings.apps_of(device.service):
+            label = device.app  # A registration stores only an app that a table names.
+        return f"{device.lane} for {label}" if label else device.lane
 
     def _log(self, lane: str, answer: Answer) -> None:
         now, key = time.monotonic(), (lane, answer.outcome)
