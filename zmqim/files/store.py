@@ -69,6 +69,14 @@ class FileStore:
             finally:
                 self._writers.release(file)
 
+    async def has_room(self, size: int) -> bool:
+        """Return True if the folder can take `size` more bytes. False is no fault of the store."""
+        try:
+            await self._writers.run(self.folder.check_room, size)
+        except StoreFull:
+            return False
+        return True
+
     async def put(self, key: str, spool: Spool) -> None:
         """Store the bytes of a spool: durably, and all or nothing."""
         with self._watched():

@@ -95,13 +95,15 @@ const CASES = {
   async resuming() {
     const content = randomBytes(5e6);
     const [real, offsets] = [fetch, []];
-    /** Cut each request after 2 MB, and lose the answer to the last one. */
+    /** Cut each request after 2 MB. The login expires, a proxy fails, and the last answer is lost. */
     globalThis.fetch = async (url, options) => {
       if (!options?.headers?.["upload-offset"]) return real(url, options);
       const offset = Number(options.headers["upload-offset"]);
       offsets.push(offset);
       const body = content.subarray(offset, offset + 2e6);
       await real(url, { method: "POST", headers: { ...options.headers, "content-length": String(body.length) }, body });
+      if (offsets.length === 1) return Response.json({ code: "no_access_token" }, { status: 401 });
+      if (offsets.length === 2) return new Response("<html>", { status: 502 });
       throw new Error("the connection broke");
     };
     const sent = toBen.sendFile(new File([content], "a.bin"));

@@ -4,7 +4,7 @@ from base64 import b64encode
 from email.utils import parsedate_to_datetime
 from random import Random
 from time import time
-from urllib.parse import urlsplit
+from urllib.parse import urljoin, urlsplit
 from uuid import uuid4
 
 import pytest
@@ -16,7 +16,7 @@ from helpers.real.running_cluster import wait_for
 from zmqim.chat.features.files.model import AbandonFile, CleanUpQuery, ResumableQuery, SweepFiles
 from zmqim.client import BlockingBackend
 from zmqim.client.files import calls
-from zmqim.files.errors import StoreDown
+from zmqim.files.errors import StoreDown, StoreFull
 from zmqim.http_api.files.uploads import resumable
 from zmqim.releases import PREVIOUS
 
@@ -170,6 +170,26 @@ def test_only_its_user_reaches_an_upload_and_needs_the_right_to_send(rig):
     rig.done("/channel/subscriber_add", **TEAM, subscribers=["bob"])
 
 
+def test_the_address_of_an_upload_stays_below_the_path_of_a_proxy(rig):
+    upload = Upload(rig, 6)
+    public = "https://example.com/chat/me/file/uploads"
+    assert urljoin(public, upload.created.headers["location"]).startswith(f"{public}/{upload.id}?")
+    assert upload.ask("DELETE").status_code == 204
+
+
+def test_a_ban_stops_the_bytes_of_a_running_request(rig):
+    upload, user = Upload(rig, by="bob"), {"channel_id": "bob", "channel_type": 1}
+    with upload.begin(0, CONTENT[:1_000]) as link:
+        wait_for(lambda: upload.parts, 10, "the first part")
+        rig.done("/channel/info", **user, ban=1)
+        link.sendall(CONTENT[1_000:2_000])
+        answer = link.recv(100)
+    rig.done("/channel/info", **user, ban=0)
+    rig.tokens["bob"] = rig.log_in("bob")
+    assert answer.startswith(b"HTTP/1.1 403")
+    assert (upload.offset, upload.ask("DELETE").status_code) == (1_000, 204)
+
+
 def test_a_fault_of_the_store_costs_only_the_last_bytes(rig, monkeypatch):
     async def fail(*_):
         raise StoreDown("down")
@@ -207,6 +227,30 @@ def test_during_an_upgrade_the_sdk_sends_one_request(tight, monkeypatch):
     stored = backend.upload("cy", "dan", b"whole", client_msg_no="1")
     assert backend.read_file(stored.url) == b"whole"
     tight.run(tight.port.partition.apply, AbandonFile(stored.file_id))
+
+
+def test_a_file_that_fits_the_disk_only_once_takes_one_request(tight, monkeypatch):
+    def check_room(size):
+        if size > 50_000:
+            raise StoreFull("full")
+
+    monkeypatch.setattr(tight.port.files.folder, "check_room", check_room)
+    monkeypatch.setattr(calls, "RESUMABLE_BYTES_MIN", 1)
+    assert outcome(Upload(tight, 50_001).created) == (507, "store_full")
+    assert outcome(Upload(tight, 25_001).created) == (404, "resuming_off")
+    backend = BlockingBackend(str(tight.client.base_url), tight.tokens[BACKEND])
+    stored = backend.upload("cy", "dan", CONTENT[:50_000], client_msg_no="2")
+    assert backend.read_file(stored.url) == CONTENT[:50_000]
+    tight.run(tight.port.partition.apply, AbandonFile(stored.file_id))
+
+
+def test_a_long_name_in_any_script_needs_no_type(rig):
+    name = "文" * 250 + ".webm"
+    upload = Upload(rig, 3, filetype="", filename=name)
+    assert upload.created.headers["upload-offset"] == "0"
+    upload.patch(0, b"abc")
+    stored = upload.ask("GET").json()
+    assert (stored["name"], stored["content_type"]) == (name, "video/webm")
 
 
 def test_the_sdk_begins_again_if_its_upload_has_ended(rig, monkeypatch):

@@ -80,8 +80,7 @@ class ResumableReceiver(Receiver):
             self._port.count("file_uploads_failed")
             raise file_too_large(self._settings.file_bytes_max)
         with self._running():
-            async with self._port.files.spool(length):  # Refuses if the store is full or down.
-                pass
+            await self._check_store(length)
             upload = await self._rows.reserve(
                 self._to, length, quota=self._quota, as_client=bool(self._caller.uid)
             )
@@ -140,13 +139,22 @@ class ResumableReceiver(Receiver):
                         upload = await self._add_part(row, upload, spool)
         return self._state_of(row, upload)
 
+    async def _check_store(self, length: int) -> None:
+        """Refuse if the store is full or down. At its end an upload needs room for the file and
+        its parts. A bucket takes all parts but the last."""
+        files = self._port.files
+        async with files.spool(length):
+            parts = min(length, _part_bytes(length)) if files.bucket else length
+            if not await files.has_room(length + parts):
+                raise _resuming_off("the disk has room for the file, but not also for its parts")
+
     async def _open(self, request: OpenUpload) -> None:
         """Count after the write, so that of two uploads at once at least one sees the other."""
         try:
             await self._caller.write(request)
         except StorageTooOld:  # Fallback for 0.7: its processes know no parts.
             msg = "the cluster cannot resume uploads until its upgrade has finished"
-            raise Problem(404, "resuming_off", msg, hint="use /file/upload") from None
+            raise _resuming_off(msg) from None
         if not self._caller.uid:
             return
         queries = map(UnfinishedQuery(self._to.uid).at, self._caller.partitions)
@@ -172,7 +180,7 @@ class ResumableReceiver(Receiver):
 
     async def _gather(self, incoming: IncomingFile, upload: Resumable, spool: Spool) -> bool:
         """Read the bytes of one part. Return False at the end of the body."""
-        missing, full = upload.length - upload.offset, _part_bytes(upload)
+        missing, full = upload.length - upload.offset, _part_bytes(upload.length)
         while spool.size < full or spool.size == missing:
             try:
                 async with asyncio.timeout(PAUSE_SECONDS if spool.size else None):
@@ -189,7 +197,7 @@ class ResumableReceiver(Receiver):
 
     async def _add_part(self, row: FileRow, upload: Resumable, new: Spool) -> Resumable:
         """Store new bytes. Join small parts, so that small requests make no long list."""
-        full = _part_bytes(upload)
+        full = _part_bytes(upload.length)
         small = [one for one in upload.parts if one.size < full]  # They stand at the end.
         if len(small) < _SMALL_PARTS and sum(one.size for one in small) + new.size < full:
             small = []
@@ -254,8 +262,12 @@ class ResumableReceiver(Receiver):
             await self._caller.write(CancelUpload(row.file_id))
 
 
-def _part_bytes(upload: Resumable) -> int:
-    return max(PART_BYTES_MIN, upload.length // _FULL_PARTS + 1)
+def _part_bytes(length: int) -> int:
+    return max(PART_BYTES_MIN, length // _FULL_PARTS + 1)
+
+
+def _resuming_off(msg: str) -> Problem:
+    return Problem(404, "resuming_off", msg, hint="use /file/upload")
 
 
 def _too_long(upload: Resumable) -> Problem:
