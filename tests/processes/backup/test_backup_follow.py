@@ -93,6 +93,8 @@ def test_without_an_archive_only_the_moments_of_backups_can_be_restored(
     assert "Only the moments of backups" in backup(*words, moment(), code=2)
     assert "has no date" in backup(*words, "10:30", code=2)
     assert backup(*words, "latest")["name"] == made["name"]
+    listed = ("restore", folder, "--data", tmp_path / "listed", "--at", made["time"])
+    assert backup(*listed)["name"] == made["name"]
     assert backup("restore", folder, "--data", tmp_path / "plain")["archived_until"] is None
 
 

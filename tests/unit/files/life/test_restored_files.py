@@ -72,6 +72,7 @@ def test_an_unfinished_upload_is_no_file_of_a_backup_and_its_parts_end_after_a_r
 
     home = Partition.copy_of(restored(tmp_path, partitions=1).states[0])
     assert home.query(files.ResumableQuery(file_id)).rows is None
+    assert home.query(files.UsageQuery("ann")).size == 0
     home.hlc = old.clock
     removals = home.apply(files.SweepFiles([]), ms=WAIT_MS + LATE_WRITE_MS + 1_000).removals
     assert {one.file_id for one in removals} == {file_id, part_id}

@@ -70,6 +70,13 @@ def test_a_redirect_without_a_usable_target_is_a_refusal(location):
     assert redirected(307, location) == (Taken.REFUSED, [])
 
 
+def test_a_webhook_ignores_the_proxy_of_the_environment(monkeypatch):
+    for name, value in (("http_proxy", "http://127.0.0.1:9"), ("no_proxy", "")):
+        monkeypatch.setenv(name, value)
+        monkeypatch.setenv(name.upper(), value)
+    assert redirected(307, "/new")[0] is Taken.YES
+
+
 def test_a_loop_of_redirects_ends():
     assert redirected(307, "/old") == (Taken.REFUSED, [("POST", b"[1]", SECRETS)] * 9)
 

@@ -14,6 +14,7 @@ from zmqim.chat.features.files.model import (
     ERASED_UPLOADER,
     EXPELLED_SENDER,
     FILE,
+    UPLOADING,
     FileRow,
     decode_file,
 )
@@ -35,11 +36,12 @@ class SavedFiles:
         self._endings = FileEndings(rows, Files(rows), self._retention)
 
     def take(self, key: bytes, body: bytes, hlc: int = 0) -> FileRow | None:
-        """Take the next row. Return its file, which is ENDED if it has ended at the stamp `hlc`."""
+        """Take the next row. Return its file, which is ENDED if it has ended at the stamp `hlc`.
+        So is an unfinished upload: nobody can finish it, and it must hold no quota."""
         if key.startswith(FILE.tag):
             row = decode_file(body)
             is_unswept = row.stage != ENDED and self._endings.has_ended(row, hlc)
-            return ended(row, row.created) if is_unswept else row
+            return ended(row, row.created) if is_unswept or row.stage == UPLOADING else row
         if key == RETENTION.tag:
             self._retention.expire(decode_bounds(body))
         elif key[:2] in SAVED_TAGS:

@@ -12,6 +12,7 @@ from typing import Any
 from zmqim.backup.files.restorer import FileRestorer
 from zmqim.backup.folder import (
     BackupSet,
+    all_manifests,
 )
 from zmqim.backup.log.archive import Archive, Base
 from zmqim.backup.log.moment import parse_moment, text_of
@@ -185,7 +186,13 @@ def _chosen_moment(
         return found, None, found.main.time
     if wanted.strip().lower() != _LATEST:
         at_ms = parse_moment(wanted)
-        found, replay = backup_at(_archive(arguments), at_ms, line.add, next_times)
+        try:
+            found, replay = backup_at(_archive(arguments), at_ms, line.add, next_times)
+        except UsageError:
+            name = _backup_made_at(arguments, at_ms)
+            if not name:
+                raise
+            return _chosen_moment({**arguments, "--at": None, "--name": name}, line, next_times)
     else:
         bases = _archive(arguments).latest()
         newest = chosen_backup(arguments)
@@ -207,6 +214,12 @@ def _chosen_moment(
         found, replay = backup_at_end(bases, line.add)
     line.total = 2 * size_of(found)
     return found, replay, text_of(at_ms)
+
+
+def _backup_made_at(arguments: Mapping[str, Any], at_ms: int) -> str:
+    """Return the name of the backup for which `list` shows this time, or an empty string."""
+    found, _ = all_manifests(folders_of(arguments), chosen_birth(arguments))
+    return next((one.name for _, one in found if one.at.timestamp() * 1_000 == at_ms), "")
 
 
 def _archive(arguments: Mapping[str, Any]) -> Archive:
