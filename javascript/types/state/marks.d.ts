@@ -1,9 +1,9 @@
 export class Marks {
     /**
      * @param {import("../session.js").Session} session
-     * @param {import("../message.js").Channel} channel
+     * @param {import("./room.js").Room} room
      */
-    constructor(session: import("../session.js").Session, channel: import("../message.js").Channel);
+    constructor(session: import("../session.js").Session, room: import("./room.js").Room);
     /** The last sequence that the app has marked. */
     sequence: number;
     /** True until the server has answered the last mark. */

@@ -1,5 +1,7 @@
 export class Unread {
     get count(): number;
+    /** True if a mark lies among messages of which only some count. `count` may then be too high. */
+    get isUnsure(): boolean;
     get isMentioned(): boolean;
     /** No message before this sequence is unread. 0 if all are read. */
     get first(): number;

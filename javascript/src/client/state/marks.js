@@ -12,6 +12,7 @@ export class Marks {
   /** True until the server has answered the last mark. */
   isDue = false;
   #session;
+  #room;
   #channel;
   /** @type {{sequence: number, resolve: (isStored: boolean) => void} | null} */
   #open = null;
@@ -19,11 +20,12 @@ export class Marks {
 
   /**
    * @param {import("../session.js").Session} session
-   * @param {import("../message.js").Channel} channel
+   * @param {import("./room.js").Room} room
    */
-  constructor(session, channel) {
+  constructor(session, room) {
     this.#session = session;
-    this.#channel = fieldsOf(channel);
+    this.#room = room;
+    this.#channel = fieldsOf(room.channel);
   }
 
   /** Store `sequence`. */
@@ -32,6 +34,7 @@ export class Marks {
     this.isDue = true;
     return this.#store().finally(() => {
       this.isDue = --this.#unsettled > 0 || this.#session.api.hasEnded;
+      if (!this.isDue && this.#room.unread.isUnsure) this.#session.rooms.readSoon(this.#room);
       if (this.#session.copy) this.#session.changed();
     });
   }

@@ -54,7 +54,7 @@ export class Room {
     this.#session = session;
     this.channel = channel;
     this.members = new Members(session, channel);
-    this.marks = new Marks(session, channel);
+    this.marks = new Marks(session, this);
     /** @type {History} */
     this.history = new History(session, this);
     /** @type {Changes} */

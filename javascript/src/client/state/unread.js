@@ -15,6 +15,12 @@ export class Unread {
     );
   }
 
+  /** True if a mark lies among messages of which only some count. `count` may then be too high. */
+  get isUnsure() {
+    const { count, last, read } = this.#counted;
+    return this.#read > 0 && this.#read < last && count > 0 && count < last - read;
+  }
+
   get isMentioned() {
     return this.#counted.mention > this.#read || [...this.#pushed.values()].includes(true);
   }

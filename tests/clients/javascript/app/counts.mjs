@@ -53,6 +53,20 @@ const BADGES = {
     for (const chat of [reader, writer]) chat.close();
   },
 
+  async markAmongMessagesWithoutDot(uid) {
+    const { write } = await groupOf(uid);
+    for (const red_dot of [1, 1, 0, 1, 0, 0]) await write("text", { header: { red_dot } });
+    const chat = await online(uid);
+    const group = chat.group(uid);
+    await group.open();
+    assert.equal(group.unread, 3);
+    for (const [sequence, left] of [[2, 1], [4, 0]]) {
+      group.markRead(group.find(sequence));
+      await becomes(() => chat.unread, left);
+    }
+    chat.close();
+  },
+
   async mentionWithoutDot(uid) {
     const { write } = await groupOf(uid);
     await write("mention", { header: {}, expire: 8 });
