@@ -144,15 +144,16 @@ export class Chat {
     /** Hide from everybody when the user was last online, or show it again. */
     hideLastSeen(on?: boolean): Promise<void>;
     /**
-     * Search the user's text messages, and with `captions` also the captions of files. With
-     * `highlight`, each text and caption is escaped HTML with <mark>.
+     * Search the user's text messages, and with `captions` also the captions of files. `names`
+     * adds the files with a matching name. With `highlight`, each text and caption is escaped HTML with <mark>.
      * @param {string} words
      * @returns {Promise<{hits: PlacedMessage[], total: number, hasMore: boolean, isIncomplete: boolean}>}
      */
-    search(words: string, { page, highlight, captions }?: {
+    search(words: string, { page, highlight, captions, names }?: {
         page?: number | undefined;
         highlight?: boolean | undefined;
         captions?: boolean | undefined;
+        names?: boolean | undefined;
     }): Promise<{
         hits: PlacedMessage[];
         total: number;

@@ -324,6 +324,21 @@ def test_a_voice_note_for_a_fellow_member_is_recorded_offline_and_plays_later(
         backend.edit("demo-fay", first, first.json | {"content": "our song"})
         page.wait_text("our song", ".caption")
         assert page.run("player.isConnected")
+        # One sound plays at a time, and none during a recording. A new message stops neither.
+        page.run("window.players = [...deep.querySelectorAll('audio')]; true")
+        paused = "players.map(one => one.paused)"
+        page.run("players.forEach(one => one.loop = true), player.play()")
+        page.run("players[1].play()")
+        backend.send("demo-fay", "demo-u1", text_payload("listen"))
+        page.wait_text("listen", "#messages")
+        assert page.run(paused) == [True, False]
+        permit("granted")
+        page.click("#record")
+        wait_value(page, paused, [True, True])
+        backend.send("demo-fay", "demo-u1", text_payload("your turn"))
+        page.wait_text("your turn", "#messages")
+        assert page.run("deep.querySelectorAll('#note.live').length") == 1
+        page.click("#drop-note")
         # The own name means the person, so it makes no group with a new user demo-mia wong.
         page.click("#back")
         page.click("#new-chat")

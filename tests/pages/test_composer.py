@@ -1,4 +1,5 @@
-"""The message field of the elements: waiting files, drafts, Enter, its height, and emoji."""
+"""The message field of the elements: waiting files, drafts, Enter, its height, emoji and
+mentions. And what happens to a chat while its user writes."""
 
 import re
 from contextlib import closing
@@ -25,11 +26,19 @@ CSSStyleSheet.prototype.replaceSync = function (text) {
   replace.call(this, text.replaceAll("field-sizing", "unknown"));
 };"""
 
+# The page's clock is `window.ahead` milliseconds ahead.
+MOVABLE_CLOCK = """
+window.ahead = 0;
+window.Date = class extends Date {
+  constructor(...given) { super(...(given.length ? given : [Date.now()])); }
+  static now() { return super.now() + ahead; }
+};"""
+
 
 @pytest.fixture(scope="module")
 def cluster(tmp_path_factory):
     text = re.sub('("http:[^"]*")', r"{ url = \1, me = true }", topology_text(extra=ALL_FEATURES))
-    text += "[files]\nfile_bytes_max = 1_048_576\n"
+    text += "[files]\nfile_bytes_max = 1_048_576\n[search]\n"
     with closing(RunningCluster(tmp_path_factory.mktemp("cluster"), text)) as running:
         yield running.up()
 
@@ -157,4 +166,113 @@ def test_the_field_grows_takes_emoji_and_makes_lines_on_a_phone(cluster, backend
     sent = backend.history("demo-dan", "demo-ben")[-1]
     assert sent.json["content"] == f"hi😁{words}\neggs"
     assert page.errors == []
+    page.close()
+
+
+def texts_of(page, selector):
+    return page.run(f"[...deep.querySelectorAll('{selector}')].map(one => one.textContent)")
+
+
+def test_a_text_mentions_only_the_people_whom_it_names(cluster, backend, chromium):
+    names = {"m1": "Jörg", "m2": "Zo", "m3": "Ян", "m4": "Allie", "m5": "Vera", "m6": " Pad "}
+    names |= {"m7": "小明", "m8": "Otto"}
+    for uid, name in names.items():
+        backend.set_profile(uid, name=name)
+    group = backend.start_group("demo-ben", "Choir", ["demo-eve", *names])
+    backend.send("demo-ben", "demo-eve", text_payload("pizza"))
+    page = visit(chromium, cluster, "demo-eve")
+
+    def open_group():
+        page.click("text=Choir")
+        page.wait_text("Jörg", "#talk-about")
+
+    def mention_after_enter(text):
+        page.press("Enter")
+        page.wait(f"deep.querySelector('.own.sent:last-child')?.message.text === {text!r}")
+        return backend.history("demo-ben", group, 2)[-1].json.get("mention")
+
+    open_group()
+    for text, uids in {
+        "@Jörg, @allie/@Ян!": ["m1", "m4", "m3"],
+        "请@小明看看 https://example.com/a。@Vera好": ["m7", "m5"],
+        "@Zoë @Яна @Allègre chloé@vera.example": None,
+        "https://example.com/@all example.com/?by=@vera http://blog/@ver": None,
+    }.items():
+        page.write("#text", text)
+        assert mention_after_enter(text) == (uids and {"uids": uids})
+
+    # A member who was taken from the list stays mentioned under the former name.
+    for start in ("@Pa", "@Ver"):
+        page.write("#text", start)
+        page.press("Enter")
+    backend.set_profile("m5", name="Nika")
+    page.reload()
+    open_group()
+    page.wait_text("Nika", "#talk-about")
+    page.click("#text")
+    assert mention_after_enter("@ Pad  @Vera") == {"uids": ["m6", "m5"]}
+
+    page.write("#text", "@Ott")
+    page.wait_text("Otto", "#offers")
+    backend.call("/group/remove", {"channel_id": group, "uids": ["m8"]})
+    page.wait("deep.querySelector('#offers').hidden")
+    assert page.errors == []
+    page.close()
+
+
+def test_an_open_chat_follows_recalls_an_erasure_and_the_date(cluster, backend, chromium, tmp_path):
+    def send(sender, text, **fields):
+        receiver = "demo-fay" if sender != "demo-fay" else "demo-ben"
+        backend.send(sender, receiver, {"type": 1, "content": text, **fields})
+        return backend.history(sender, receiver)[-1]
+
+    def search(words, hits):
+        page.run("deep.querySelector('#search').value = ''")
+        page.write("#search", words)
+        wait_for_hits(hits)
+
+    def wait_for_hits(hits):
+        shown = "[...deep.querySelectorAll('.hit-text')].map(one => one.textContent)"
+        page.wait(f"{shown}.join('|') === {'|'.join(hits)!r}")
+
+    send("demo-gus", "see https://a.example/wiki/tawny_owls")
+    (tmp_path / "rent_2031.pdf").write_bytes(b"x")
+    caption = {"content": "<b> &amp; more"}
+    backend.send_file("demo-ben", "demo-fay", tmp_path / "rent_2031.pdf", fields=caption)
+    question = send("demo-ben", "pizza?")
+    backend.pin("demo-ben", question)
+    send("demo-fay", "first")
+    answer = send("demo-fay", "yes", reply={"message_seq": 2})
+    page = visit(chromium, cluster, "demo-fay", MOVABLE_CLOCK)
+    backend.edit("demo-ben", question, text_payload("pasta?"))
+    page.wait_text("pasta?", "#pins")
+    page.wait_text("pasta?", "#messages .quote")
+
+    # Another device recalls the message during its edit.
+    page.click("#text")
+    page.press("ArrowUp")
+    page.call("Input.insertText", text=", please")
+    backend.recall("demo-fay", answer)
+    page.wait_text("recalled", "#messages")
+    assert texts_of(page, "#messages .quote") == []
+    page.press("Enter")
+    page.wait_text("This message is no longer in the history.", ".toasts")
+    assert page.run(f"{FIELD}.value") == "yes, please"
+    page.press("Escape")
+    page.press("ArrowUp")
+    assert page.run(f"{FIELD}.value") == "first"
+    # After a reload, the text of an edit must not go out as a new message.
+    page.reload()
+    page.wait_text("pasta?", "#messages")
+    assert page.run(f"{FIELD}.value") == ""
+
+    [day], times = texts_of(page, ".day")[-1:], texts_of(page, "#conversations time")
+    page.run("ahead = 86_400_000")
+    page.wait(f"[...deep.querySelectorAll('.day')].at(-1).textContent !== {day!r}")
+    assert set(times).isdisjoint(texts_of(page, "#conversations time"))
+
+    search("rent", ["rent_2031.pdf · <b> &amp; more"])
+    search("a.example owls", ["see https://a.example/wiki/tawny_owls"])
+    backend.call("/user/erase", {"uid": "demo-gus"})
+    wait_for_hits([])
     page.close()

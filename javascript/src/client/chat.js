@@ -308,15 +308,16 @@ export class Chat {
   }
 
   /**
-   * Search the user's text messages, and with `captions` also the captions of files. With
-   * `highlight`, each text and caption is escaped HTML with <mark>.
+   * Search the user's text messages, and with `captions` also the captions of files. `names`
+   * adds the files with a matching name. With `highlight`, each text and caption is escaped HTML with <mark>.
    * @param {string} words
    * @returns {Promise<{hits: PlacedMessage[], total: number, hasMore: boolean, isIncomplete: boolean}>}
    */
-  async search(words, { page = 1, highlight = false, captions = false } = {}) {
+  async search(words, { page = 1, highlight = false, captions = false, names = false } = {}) {
     const highlights = highlight ? ["payload.content"] : [];
-    const types = captions ? [TEXT, ...KINDS.keys()] : [TEXT];
-    const body = { payload: { content: words }, payload_types: types, page, highlights };
+    const types = captions || names ? [TEXT, ...KINDS.keys()] : [TEXT];
+    const payload = { content: words, name: names ? words : undefined };
+    const body = { payload, payload_types: types, page, highlights };
     const found = await this.#session.api.call("/plugins/wk.plugin.search/usersearch", body, 0);
     const { rooms } = this.#session;
     const shown = found.messages.filter(

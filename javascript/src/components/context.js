@@ -172,7 +172,8 @@ export class Context {
   tell = (error) => {
     if (error?.code === "ended" || this.signal.aborted) return;
     if (!(error instanceof ChatError)) console.error(error);
-    this.toast(error?.message ?? String(error), "bad");
+    const isGone = error?.code === "message_not_found";
+    this.toast(isGone ? this.say("gone") : (error?.message ?? String(error)), "bad");
     this.emit("error", { error, code: error?.code ?? "", hint: error?.hint ?? "" });
   };
 

@@ -4,6 +4,7 @@
 import { fileIdIn } from "../../client/files/shapes.js";
 import { element, icon } from "../../elements.js";
 import { fileName, lengthText, sizeText } from "../texts/formats.js";
+import { pausePlayers } from "./players.js";
 import { showViewer } from "./viewer.js";
 
 /** @import { Attachment as Described } from "../../client/files/shapes.js" */
@@ -295,6 +296,7 @@ function player(ui, file, fail) {
   for (const name of ["play", "pause"]) {
     media.addEventListener(name, () => (isPlaying = media.error ? isPlaying : !media.paused));
   }
+  media.addEventListener("play", () => media.paused || pausePlayers(ui, media));
   media.addEventListener("error", () =>
     ui.chat.fileAddress(file.url) === media.src ? fail() : renew(),
   );

@@ -98,11 +98,12 @@ function fill(ui, button, conversation, { isOpen, isSeen }) {
   const name = nameOf(ui, conversation);
   const threads = threadBadgeOf(conversation);
   const preview = typingIn(ui, conversation) || previewOf(ui, conversation, ui.chat.uid);
+  const when = time ? shortTime(ui, time) : "";
   const drawn = JSON.stringify([
     name,
     avatarOf(ui, conversation),
     preview,
-    time,
+    when,
     unread,
     isOpen,
     isOnline,
@@ -124,7 +125,7 @@ function fill(ui, button, conversation, { isOpen, isSeen }) {
       notify !== "all" && mark(ui, "mute", "muted"),
       isPinned && mark(ui, "pin", "pinned"),
     ),
-    element("time", { class: "muted", dir: "auto" }, time ? shortTime(ui, time) : ""),
+    element("time", { class: "muted", dir: "auto" }, when),
     element(
       "span",
       { class: `preview truncate muted ${typers.length ? "is-typing" : ""}`, dir: "auto" },

@@ -5,7 +5,7 @@ import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
 import { highlighted } from "../../highlights.js";
 import { face, fits, nameOf } from "../faces.js";
-import { shortTime } from "../texts/formats.js";
+import { fileName, shortTime } from "../texts/formats.js";
 
 /** @import { PlacedMessage } from "../../client/chat.js" */
 /** @import { Conversation } from "../../client/conversation.js" */
@@ -63,7 +63,7 @@ export function connectSearch(ui, field, place, show) {
       element(
         "span",
         { class: "hit-text muted" },
-        file && `${ui.say(file.kind)} · `,
+        file && [fileName(ui, file), file.caption && " · "],
         highlighted(file?.caption ?? text),
       ),
     );
@@ -78,6 +78,7 @@ export function connectSearch(ui, field, place, show) {
       page,
       highlight: true,
       captions: true,
+      names: true,
     });
     const hits = [...earlier, ...found.hits.map(hitOf)];
     const onclick = () => search(page + 1, hits);

@@ -3,6 +3,7 @@
 
 import { element } from "../../elements.js";
 import { isComposing } from "../writing/keys.js";
+import { watchDay } from "./day.js";
 import { watchPresence } from "./presence.js";
 
 /** @import { Context } from "../context.js" */
@@ -56,6 +57,7 @@ export class Frame {
     );
     ui.listen(window, "beforeunload", (event) => ui.chat.hasUnsavedFiles && event.preventDefault());
     watchPresence(ui);
+    watchDay(ui);
   }
 
   /**

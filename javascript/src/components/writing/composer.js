@@ -18,9 +18,10 @@ import { isPicture, Tray } from "./tray.js";
 /** @import { Thread } from "../../client/threads/thread.js" */
 /** @import { Context } from "../context.js" */
 /** @import { Place } from "./drafts.js" */
+/** @import { Member } from "./mentions.js" */
 /** @import { Recorder } from "./recorder.js" */
 
-/** @typedef {{message: Message, text: string, uids: string[]}} Edit */
+/** @typedef {{message: Message, text: string, taken: Member[]}} Edit */
 
 export class Composer {
   #ui;
@@ -34,8 +35,8 @@ export class Composer {
   #edited = null;
   /** @type {WeakMap<Place, Edit>} An unfinished edit waits while another place is open. */
   #edits = new WeakMap();
-  /** @type {string[]} The people whom the edit mentions. */
-  #editUids = [];
+  /** @type {Member[]} The people whom the edit mentions. */
+  #editTaken = [];
   #offers;
   #tray;
   /** @type {Recorder | null} */
@@ -52,9 +53,9 @@ export class Composer {
     this.#field = /** @type {HTMLTextAreaElement} */ (part("text"));
     this.#fit = growing(ui, this.#field, part("composer"));
     this.#drafts = new Drafts(ui.chat);
-    this.#offers = new MemberOffers(ui, this.#field, part("offers"), (uids) => {
-      if (this.#edited) this.#editUids = uids;
-      else if (this.#open) this.#drafts.setMentioned(this.#open.place, uids);
+    this.#offers = new MemberOffers(ui, this.#field, part("offers"), (taken) => {
+      if (this.#edited) this.#editTaken = taken;
+      else if (this.#open) this.#drafts.setMentioned(this.#open.place, taken);
     });
     this.#tray = new Tray(ui, part("tray"), () => this.#focus());
     this.#sent = sent;
@@ -107,7 +108,7 @@ export class Composer {
     const message = this.#edited;
     // An edit that is on its way to the server is finished.
     if (!this.#open || !message || this.#field.readOnly) return;
-    this.#edits.set(this.#open.place, { message, text: this.#field.value, uids: this.#editUids });
+    this.#edits.set(this.#open.place, { message, text: this.#field.value, taken: this.#editTaken });
   }
 
   close() {
@@ -239,8 +240,8 @@ export class Composer {
     if (!this.#open) return;
     const { conversation, place } = this.#open;
     this.#edited = edited;
-    if (edited) this.#editUids = kept?.uids ?? uidsMentionedBy(edited);
-    this.#offers.open(conversation, edited ? this.#editUids : this.#drafts.mentioned(place));
+    if (edited) this.#editTaken = kept?.taken ?? uidsMentionedBy(edited).map((uid) => ({ uid }));
+    this.#offers.open(conversation, edited ? this.#editTaken : this.#drafts.mentioned(place));
     this.#field.value = kept?.text ?? (edited ? wordsOf(edited) : this.#drafts.get(place));
     this.draw();
     this.#fit();

@@ -8,6 +8,7 @@ import { tabStorage } from "../storage.js";
 /** @import { Conversation } from "../../client/conversation.js" */
 /** @import { Message } from "../../client/message.js" */
 /** @import { Thread } from "../../client/threads/thread.js" */
+/** @import { Member } from "./mentions.js" */
 
 /** @typedef {Conversation | Thread} Place What gets the messages. */
 
@@ -38,20 +39,20 @@ export class Drafts {
   }
 
   /**
-   * Return the uids that the person has taken from the list after an at sign.
+   * Return the members that the person has taken from the list after an at sign.
    * @param {Place} place
-   * @returns {string[]}
+   * @returns {Member[]}
    */
   mentioned(place) {
-    return JSON.parse(this.#read(this.#keyOf(place, "@")) || "[]");
+    return JSON.parse(this.#read(this.#keyOf(place, "taken ")) || "[]");
   }
 
   /**
    * @param {Place} place
-   * @param {string[]} uids
+   * @param {Member[]} members
    */
-  setMentioned(place, uids) {
-    this.#write(this.#keyOf(place, "@"), uids.length ? JSON.stringify(uids) : "");
+  setMentioned(place, members) {
+    this.#write(this.#keyOf(place, "taken "), members.length ? JSON.stringify(members) : "");
   }
 
   /**

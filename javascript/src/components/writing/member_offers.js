@@ -10,6 +10,7 @@ import { AT, mentionName } from "./mentions.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
 /** @import { Context } from "../context.js" */
+/** @import { Member } from "./mentions.js" */
 
 const OFFERS_MAX = 8;
 /** The null stands for all members. */
@@ -30,16 +31,16 @@ export class MemberOffers {
   #isComposing = false;
   /** @type {MemberFinder | null} */
   #finder = null;
-  /** @type {string[]} The uids that the person has taken for this draft, loaded members or not. */
+  /** @type {Member[]} Those whom the person has taken for this draft, also if unloaded or renamed. */
   #taken = [];
   #keep;
 
   /**
-   * `keep(uids)` stores the taken uids with the draft.
+   * `keep(taken)` stores the taken members with the draft.
    * @param {Context} ui
    * @param {HTMLTextAreaElement} field
    * @param {HTMLElement} list
-   * @param {(uids: string[]) => void} keep
+   * @param {(taken: Member[]) => void} keep
    */
   constructor(ui, field, list, keep) {
     this.#keep = keep;
@@ -55,7 +56,7 @@ export class MemberOffers {
 
   /**
    * @param {Conversation} conversation
-   * @param {string[]} taken
+   * @param {Member[]} taken
    */
   open(conversation, taken) {
     this.#conversation = conversation;
@@ -63,15 +64,15 @@ export class MemberOffers {
     this.#finder?.stop();
     this.#finder = new MemberFinder(conversation, () => this.draw());
     this.#taken = taken;
-    for (const uid of taken) this.#ui.personName(uid); // This reads the name, which a send needs.
+    for (const { uid } of taken) this.#ui.personName(uid); // This reads the name, which a send needs.
   }
 
-  /** The members whom the text can mention, each as { uid }. */
+  /** @returns {Member[]} The members whom the text can mention. */
   get members() {
-    const loaded = (this.#conversation?.members ?? []).map(({ uid }) => uid);
-    const found = this.#finder?.uids ?? [];
-    const uids = loaded.length ? new Set([...loaded, ...found, ...this.#taken]) : [];
-    return [...uids].map((uid) => ({ uid }));
+    const loaded = (this.#conversation?.members ?? []).map(({ uid }) => ({ uid }));
+    const found = (this.#finder?.uids ?? []).map((uid) => ({ uid }));
+    const all = [...loaded, ...found, ...this.#taken];
+    return loaded.length ? [...new Map(all.map((one) => [one.uid, one])).values()] : [];
   }
 
   /**
@@ -137,8 +138,8 @@ export class MemberOffers {
   #findMore(words) {
     if (this.#ui.chat.state !== "online" || !this.#conversation?.hasMoreMembers) return;
     // The words after a taken name are the message.
-    /** @param {string} uid */
-    const isTaken = (uid) => words.startsWith(`${mentionName(this.#ui, uid, this.members)} `);
+    /** @param {Member} member */
+    const isTaken = ({ uid }) => words.startsWith(`${mentionName(this.#ui, uid, this.members)} `);
     if (!this.#taken.some(isTaken)) this.#finder?.want(words);
   }
 
@@ -181,7 +182,7 @@ export class MemberOffers {
     const name =
       uid === EVERYBODY ? this.#ui.say("atAll") : mentionName(this.#ui, uid, this.members);
     if (uid !== EVERYBODY) {
-      this.#taken = [...new Set([...this.#taken, uid])];
+      this.#taken = [...this.#taken.filter((one) => one.uid !== uid), { uid, name }];
       this.#keep(this.#taken);
     }
     field.setRangeText(`@${name} `, typed.before.length, field.selectionEnd, "end");

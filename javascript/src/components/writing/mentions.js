@@ -3,8 +3,18 @@
 /** @import { Message } from "../../client/message.js" */
 /** @import { Context } from "../context.js" */
 
-/** A Chinese input method can write the wide sign. In a mail address, the sign follows a letter. */
-export const AT = /(?<!\w)[@＠]/g;
+/**
+ * A member whom a text can mention. `name` is what the list of offers wrote for this member.
+ * @typedef {{uid: string, name?: string}} Member
+ */
+
+/** A part of a word. In Thai, Chinese, Korean and the like, the next word can touch a name. */
+const LETTER = "(?![\\u0e00-\\u109f\\u1780-\\u17ff\\u2e80-\\u{10ffff}])[\\p{L}\\p{M}\\p{N}_]";
+/** The start of a web address. */
+const ADDRESS = "(?::/|\\.\\w{2,24})/[^\\s\\u3000-\\uffff]{0,300}";
+/** A Chinese input method can write the wide sign. A sign in a mail or web address does not count. */
+export const AT = new RegExp(`[@＠](?<!(?:${LETTER}|${ADDRESS}).)`, "gu");
+const GOES_ON = new RegExp(`^(?:-|${LETTER})`, "u");
 /** The server counts no further uids. */
 const MENTIONED_MAX = 50;
 const EVERYBODY = ["all", "所有人"];
@@ -17,14 +27,14 @@ const namesOf = (ui, uid) => [ui.personName(uid), ui.handleOf(uid), uid];
  * not mention Ann.
  * @param {Context} ui
  * @param {string} text
- * @param {{uid: string}[]} members
+ * @param {Member[]} members
  * @returns {string[] | "all"}
  */
 export function mentionsIn(ui, text, members) {
   if (!members.length) return [];
   /** @type {{uid: string | null, name: string}[]} */
-  const names = members.flatMap(({ uid }) =>
-    namesOf(ui, uid).map((name) => ({ uid, name: name.toLowerCase() })),
+  const names = members.flatMap(({ uid, name: taken = uid }) =>
+    [...namesOf(ui, uid), taken].map((name) => ({ uid, name: name.toLowerCase() })),
   );
   names.push(...EVERYBODY.map((name) => ({ uid: null, name })));
   const uids = text
@@ -33,7 +43,7 @@ export function mentionsIn(ui, text, members) {
     .slice(1)
     .flatMap((rest) => {
       const fitting = names.filter(
-        ({ name }) => rest.startsWith(name) && !/^[\w-]/.test(rest.slice(name.length)),
+        ({ name }) => rest.startsWith(name) && !GOES_ON.test(rest.slice(name.length)),
       );
       const longest = Math.max(...fitting.map(({ name }) => name.length));
       return fitting.filter(({ name }) => name.length === longest).map(({ uid }) => uid);
@@ -60,7 +70,7 @@ export function uidsMentionedBy(message) {
  * @param {Message} message
  * @param {string} before
  * @param {string} after
- * @param {{uid: string}[]} members
+ * @param {Member[]} members
  */
 export function mentionsAfterEdit(ui, message, before, after, members) {
   const [old, now] = [before, after].map((text) => mentionsIn(ui, text, members));
@@ -75,7 +85,7 @@ export function mentionsAfterEdit(ui, message, before, after, members) {
  * Return a name that mentions only this member.
  * @param {Context} ui
  * @param {string} uid
- * @param {{uid: string}[]} members
+ * @param {Member[]} members
  */
 export function mentionName(ui, uid, members) {
   /** @param {string} name */

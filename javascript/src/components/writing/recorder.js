@@ -1,5 +1,6 @@
 // Records a voice note. During a recording, a bar with the time stands in place of the text field.
 
+import { pausePlayers } from "../files/players.js";
 import { lengthText } from "../texts/formats.js";
 
 /** @import { Context } from "../context.js" */
@@ -110,6 +111,7 @@ export class Recorder {
     /** @type {Blob[]} */
     const pieces = [];
     recorder.ondataavailable = ({ data }) => pieces.push(data);
+    pausePlayers(this.#ui);
     recorder.start();
     const began = performance.now();
     const timer = setInterval(() => {
