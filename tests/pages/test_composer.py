@@ -216,6 +216,15 @@ def test_a_text_mentions_only_the_people_whom_it_names(cluster, backend, chromiu
     page.wait_text("Otto", "#offers")
     backend.call("/group/remove", {"channel_id": group, "uids": ["m8"]})
     page.wait("deep.querySelector('#offers').hidden")
+
+    # In a large group, the server finds a member whom the client has not loaded.
+    backend.set_profile("z9", name="Ottilie")
+    backend.add_members(group, [*(f"x{number}" for number in range(220)), "z9"])
+    page.reload()
+    open_group()
+    page.click("#text")
+    page.wait_text("Ottilie", "#offers")
+    assert page.run("performance.getEntries().some(one => one.name.includes('member_search'))")
     assert page.errors == []
     page.close()
 

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{i as m,j as o}from"../client/parts/chunk-BH7ZO6ZI.js";import"../client/parts/chunk-43H77MLO.js";m("zmqim-badge",o);export{o as BadgeElement};
+import{i as m,j as o}from"../client/parts/chunk-MQ45KKCO.js";import"../client/parts/chunk-GOMXI3EL.js";m("zmqim-badge",o);export{o as BadgeElement};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{da as r,i as o}from"../client/parts/chunk-BH7ZO6ZI.js";import"../client/parts/chunk-43H77MLO.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{fa as r,i as o}from"../client/parts/chunk-MQ45KKCO.js";import"../client/parts/chunk-GOMXI3EL.js";o("zmqim-conversation",r);export{r as ConversationElement};

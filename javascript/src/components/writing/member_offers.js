@@ -4,17 +4,20 @@
 import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
 import { face, fits } from "../faces.js";
+import { onDemand } from "../loading.js";
 import { isComposing } from "./keys.js";
-import { MemberFinder } from "./member_finder.js";
 import { AT, mentionName } from "./mentions.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
 /** @import { Context } from "../context.js" */
+/** @import { MemberFinder } from "./member_finder.js" */
 /** @import { Member } from "./mentions.js" */
 
 const OFFERS_MAX = 8;
 /** The null stands for all members. */
 const EVERYBODY = null;
+/** Only a large group needs the finder. */
+const withFinder = onDemand(() => import("./member_finder.js"));
 
 export class MemberOffers {
   #ui;
@@ -62,7 +65,7 @@ export class MemberOffers {
     this.#conversation = conversation;
     this.#dismissed = null;
     this.#finder?.stop();
-    this.#finder = new MemberFinder(conversation, () => this.draw());
+    this.#finder = null;
     this.#taken = taken;
     for (const { uid } of taken) this.#ui.personName(uid); // This reads the name, which a send needs.
   }
@@ -136,11 +139,16 @@ export class MemberOffers {
 
   /** @param {string} words */
   #findMore(words) {
-    if (this.#ui.chat.state !== "online" || !this.#conversation?.hasMoreMembers) return;
+    const conversation = this.#conversation;
+    if (this.#ui.chat.state !== "online" || !conversation?.hasMoreMembers) return;
     // The words after a taken name are the message.
     /** @param {Member} member */
     const isTaken = ({ uid }) => words.startsWith(`${mentionName(this.#ui, uid, this.members)} `);
-    if (!this.#taken.some(isTaken)) this.#finder?.want(words);
+    if (this.#taken.some(isTaken)) return;
+    withFinder(({ MemberFinder }) => {
+      if (conversation !== this.#conversation) return;
+      (this.#finder ??= new MemberFinder(conversation, () => this.draw())).want(words);
+    }).catch(console.warn);
   }
 
   /**

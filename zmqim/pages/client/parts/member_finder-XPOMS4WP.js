@@ -1,0 +1,3 @@
+// Built from javascript/src. Do not edit.
+var n=class{uids=[];words="";#s;#o;#t=null;constructor(t,s){this.#s=t,this.#o=s}want(t){let s=this.#t,r=s?.isComplete?t.startsWith(s.words):t===s?.words;if(s&&r&&performance.now()<s.time+6e4||(this.stop(),t.length>128))return;let o={words:t,abort:new AbortController,time:performance.now(),isComplete:!1};this.#t=o,setTimeout(async()=>{let{signal:e}=o.abort;if(e.aborted)return;let i=await this.#s.findMembers(t,{limit:50,signal:e}).catch(()=>null);!i||e.aborted||(o.isComplete=i.length<50,this.uids=
+i.map(({uid:a})=>a),this.words=t,this.#o())},150)}stop(){this.#t?.abort.abort(),this.#t=null}};export{n as MemberFinder};
