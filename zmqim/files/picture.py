@@ -20,6 +20,15 @@ _FORMATS: Final = re.compile(
 )
 _MOVIE: Final = re.compile(rb"\0...(?:ftyp(?!crx )|moov|mdat|wide)", re.DOTALL)
 """An old QuickTime file has no `ftyp`. The brand `crx` is a raw photo of Canon."""
+_CONTAINERS: Final = re.compile(
+    rb"(?P<tiff>II[*+U]\0|MM\0[*+]|IIR[OS]\x08\0|MMOR\0\0)|(?P<cr3>\0...ftypcrx )"
+    rb"|(?P<raf>FUJIFILMCCD-RAW )|(?P<jpeg_xl>\0\0\0\x0cJXL \r\n\x87\n)"
+    rb"|(?P<matroska>\x1a\x45\xdf\xa3)|(?P<avi>RIFF....AVI )|(?P<x3f>FOVb.\0)"
+    rb"|(?P<mts>....G[\0-\x1f@].{190}G.{191}G|G[\0-\x1f@][\0-\x1f].{185}G.{187}G)"
+    rb"|(?P<mxf>\x06\x0e\x2b\x34\x02\x05\x01\x01\x0d\x01\x02)"
+    rb"|(?P<mrw>\0MRM)|(?P<crw>II\x1a\0\0\0HEAPCCDR)|(?P<jp2>\0\0\0\x0cjP  \r\n\x87\n)",
+    re.DOTALL,
+)
 
 
 class Picture(NamedTuple):
@@ -47,9 +56,10 @@ def format_of(head: bytes) -> str:
     return str(found.lastgroup) if found else ""
 
 
-def is_tiff(head: bytes) -> bool:
-    """Return True for the first bytes of a TIFF file, or of a raw photo with its layout."""
-    return head.startswith((b"II*\0", b"MM\0*", b"IIRO\x08\0", b"IIRS\x08\0", b"IIU\0"))
+def container_of(head: bytes) -> str:
+    """Return the format of a file that can have a location, but gets no thumbnail. Else ""."""
+    found = None if format_of(head) else _CONTAINERS.match(head)
+    return "movie" if is_movie(head) else str(found.lastgroup) if found else ""
 
 
 def is_movie(head: bytes) -> bool:

@@ -76,6 +76,9 @@ class Behaviours:
     erasure_empties_group_profiles: bool = _since(
         V0_8, "a group loses the name, avatar and `extra` that an erased user gave it"
     )
+    uncleaned_formats_refused: bool = _since(
+        V0_8, "`remove_location` refuses a camera's format that it cannot clean, such as AVI"
+    )
     banned_never_inherit: bool = _since(
         V0_8, "a banned user inherits no group, even if nobody else can"
     )

@@ -10,8 +10,9 @@ from helpers.clients.file_rig import FileRig
 from helpers.real.file_stores import FilePlace
 from PIL import Image
 
+from zmqim.files.location.formats.open_file import whole_file
 from zmqim.files.location.formats.tiff import clean_tiff
-from zmqim.files.location.work import Budget, Uncleanable
+from zmqim.files.location.work import Uncleanable
 
 GPS, XMP, MAKE = 0x8825, 0x02BC, 0x010F
 
@@ -38,7 +39,7 @@ def cleaned(tmp_path):
     def clean(content):
         with (tmp_path / "photo").open("w+b", buffering=0) as file:
             file.write(content)
-            clean_tiff(file.fileno(), Budget())
+            clean_tiff(whole_file(file.fileno()))
         return (tmp_path / "photo").read_bytes()
 
     return clean

@@ -10,20 +10,24 @@ from typing import BinaryIO, Final
 from zmqim.files.location.formats.gif import clean_gif
 from zmqim.files.location.formats.heif import clean_heif
 from zmqim.files.location.formats.jpeg import clean_jpeg
+from zmqim.files.location.formats.jpeg_xl import clean_jpeg_xl
+from zmqim.files.location.formats.matroska import clean_matroska
 from zmqim.files.location.formats.movie import clean_movie
+from zmqim.files.location.formats.open_file import whole_file
 from zmqim.files.location.formats.png import clean_png
+from zmqim.files.location.formats.raw_photos import clean_cr3, clean_raf
 from zmqim.files.location.formats.tiff import clean_tiff
 from zmqim.files.location.formats.webp import clean_webp
 from zmqim.files.location.work import Budget, Uncleanable
-from zmqim.files.picture import Cleaned, format_of, is_movie, is_tiff
+from zmqim.files.picture import Cleaned, container_of, format_of
 from zmqim.files.serving import serve
 from zmqim.limits import KB, MB
 
 CLEANED_BYTES_MAX: Final = 200 * MB
 """Maximum size of a picture under `remove_location`. When reached: status 400."""
 CLEANED_VIDEO_BYTES_MAX: Final = 2_048 * MB
-"""Maximum size of a video or a TIFF file under `remove_location`. When reached: status 400, but
-without `strict_videos` a video stays as it is."""
+"""Maximum size of a video, a raw photo, TIFF or JPEG XL under `remove_location`. When reached:
+status 400, but without `strict_videos` a video stays as it is."""
 
 _BLOCK_BYTES: Final = 64 * KB
 _CLEANERS: Final = {
@@ -32,6 +36,13 @@ _CLEANERS: Final = {
     "gif": clean_gif,
     "webp": clean_webp,
     "heif": clean_heif,
+}
+_CLEANERS_ON_DISK: Final = {
+    "tiff": clean_tiff,
+    "cr3": clean_cr3,
+    "raf": clean_raf,
+    "jpeg_xl": clean_jpeg_xl,
+    "matroska": clean_matroska,
 }
 
 
@@ -47,23 +58,22 @@ def without_location(content: bytearray) -> memoryview:
 def _clean(file: BinaryIO) -> Cleaned:
     fd = file.fileno()
     size = os.fstat(fd).st_size
-    head = os.pread(fd, 12, 0)
-    keeps_size = is_movie(head) or is_tiff(head)
-    bytes_max = CLEANED_VIDEO_BYTES_MAX if keeps_size else CLEANED_BYTES_MAX
+    container = container_of(os.pread(fd, 16, 0))
+    bytes_max = CLEANED_VIDEO_BYTES_MAX if container else CLEANED_BYTES_MAX
     if size > bytes_max:
         return Cleaned(0, b"", f"it is larger than {bytes_max} bytes")
     try:
-        return _clean_on_disk(fd, head, size) if keeps_size else _clean_picture(file)
+        return _clean_on_disk(fd, container, size) if container else _clean_picture(file)
     except Uncleanable as error:
         return Cleaned(0, b"", str(error))
 
 
-def _clean_on_disk(fd: int, head: bytes, size: int) -> Cleaned:
+def _clean_on_disk(fd: int, container: str, size: int) -> Cleaned:
     with open(fd, "r+b", closefd=False) as file:
-        if is_tiff(head):
-            clean_tiff(fd, Budget())
-        else:
+        if container == "movie":
             clean_movie(file, Budget())
+        else:
+            _CLEANERS_ON_DISK[container](whole_file(fd))
         file.seek(0)
         return Cleaned(size, hashlib.file_digest(file, "sha256").digest())
 

@@ -2,11 +2,27 @@
 
 from __future__ import annotations
 
+from typing import Final
+
 import msgspec
 
 from zmqim.files.child import Child
-from zmqim.files.picture import Cleaned, format_of, is_movie, is_tiff
+from zmqim.files.picture import Cleaned, container_of, format_of
 from zmqim.files.spool import Spool
+from zmqim.topology.behaviours import Behaviours
+from zmqim.topology.file_settings import FileSettings
+
+_WITHOUT_CLEANER: Final = ("avi", "mts", "mxf", "x3f", "mrw", "crw", "jp2")
+"""These can have a position too. Some cameras write it into the frames."""
+_VIDEOS: Final = ("movie", "matroska", "avi", "mts", "mxf")
+
+
+def may_keep_location(spool: Spool, settings: FileSettings, behaviours: Behaviours) -> bool:
+    """Return True if a file is stored although `LocationRemover` has found a fault."""
+    container = container_of(spool.head)
+    if container in _WITHOUT_CLEANER and not behaviours.uncleaned_formats_refused:
+        return True
+    return container in _VIDEOS and not settings.strict_videos
 
 
 class LocationRemover(Child[Cleaned]):
@@ -17,9 +33,11 @@ class LocationRemover(Child[Cleaned]):
 
     async def clean(self, spool: Spool, uid: str) -> Cleaned | None:
         """Clean a finished spool. After None or a `fault`, the spool may still have a location."""
+        container = container_of(spool.head)
+        if container in _WITHOUT_CLEANER:
+            return Cleaned(0, b"", f"zmqim cannot clean the format {container.upper()}")
         # A BMP has no field for a location.
-        head = spool.head
-        if format_of(head) in ("", "bmp") and not is_movie(head) and not is_tiff(head):
+        if format_of(spool.head) in ("", "bmp") and not container:
             return Cleaned(spool.size, spool.sha256)
         cleaned = await self.answer_for(spool.file, uid)
         if cleaned is not None and not cleaned.fault:

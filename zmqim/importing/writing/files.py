@@ -35,9 +35,8 @@ from zmqim.chat.features.messages.model import SendMessage
 from zmqim.chat.features.profiles.rows import profile_row_of
 from zmqim.client.files.shapes import StoredFile
 from zmqim.errors import ZmqimError
-from zmqim.files.location.remover import LocationRemover
+from zmqim.files.location.remover import LocationRemover, may_keep_location
 from zmqim.files.objects import CHUNK_BYTES, thumbnail_key
-from zmqim.files.picture import is_movie
 from zmqim.files.spool import Spool
 from zmqim.files.store import FileStore
 from zmqim.files.thumbnails import Thumbnails, with_picture
@@ -258,7 +257,8 @@ class ImportedFiles:
     async def _remove_location(self, tools: _Tools, spool: Spool) -> None:
         cleaned = await tools.locations.clean(spool, "")
         fault = "it takes too long" if cleaned is None else cleaned.fault
-        if fault and (cleaned is None or self._settings.strict_videos or not is_movie(spool.head)):
+        may_stay = cleaned and may_keep_location(spool, self._settings, self._topology.behaviours)
+        if fault and not may_stay:
             raise _Unusable(f"may keep its location despite `remove_location`: {fault}")
 
     async def _remove_all(self) -> None:

@@ -8,8 +8,8 @@ from contextlib import aclosing, asynccontextmanager, contextmanager
 from typing import Final, cast
 
 from zmqim.chat.features.files.model import CHARGED_BYTES_MIN, Attachment, FileInfo, FileRow
+from zmqim.files.location.remover import may_keep_location
 from zmqim.files.objects import thumbnail_key
-from zmqim.files.picture import is_movie
 from zmqim.files.spool import Spool
 from zmqim.files.thumbnails import with_picture
 from zmqim.formats.names import plain_file_name
@@ -167,7 +167,8 @@ class Receiver:
         cleaned = await self._port.locations.clean(spool, self._to.uid)
         if cleaned is None:
             raise too_many("pictures to clean")
-        if cleaned.fault and (self._settings.strict_videos or not is_movie(spool.head)):
+        behaviours = self._caller.topology.behaviours
+        if cleaned.fault and not may_keep_location(spool, self._settings, behaviours):
             msg = f"the location cannot be removed from this file: {cleaned.fault}"
             hint = "save the file again as a JPEG, PNG or MP4, or send it in a ZIP file"
             raise Problem(400, "location_not_removed", msg, hint=hint)
