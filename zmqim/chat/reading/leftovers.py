@@ -9,6 +9,7 @@ from msgspec.structs import replace
 from zmqim.chat.channels import named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.groups.abandoned import is_abandoned
+from zmqim.chat.features.joining.rows import is_barred
 from zmqim.chat.features.leftovers.model import (
     LEFTOVERS_AT_ONCE_MAX,
     DeadChannel,
@@ -112,7 +113,9 @@ def _look_at(state: Tables, query: TracesQuery, channel: Channel, found: Traces)
         query.with_removals and _was_allowed_by_person(state, channel, uid)
     ):
         found.allowed_in.append((kind, name))
-    if found.denied_in is not None and state.sets.get(DENY_TAG, channel, uid) is not None:
+    if found.denied_in is not None and (
+        state.sets.get(DENY_TAG, channel, uid) is not None or is_barred(state, channel, uid)
+    ):
         found.denied_in.append((kind, name))
 
 

@@ -1,8 +1,9 @@
-"""Takes an erased uid off the deny lists of channels and of other users."""
+"""Takes an erased uid off the deny lists of channels and of other users, and lifts its bars."""
 
 from __future__ import annotations
 
 from zmqim.chat.codes import ListAction, ListName
+from zmqim.chat.features.joining.rows import lift_bar
 from zmqim.chat.features.members.model import DENIED, ChangeList
 from zmqim.chat.features.owners.model import LeaveDenyList
 from zmqim.chat.machine.rows.keys import DENY_TAG
@@ -15,6 +16,7 @@ def leave_deny_list(state: Tables, leave: LeaveDenyList) -> Change | None:
     """Remove the uid, and the row that a former entry leaves."""
     kind, name = leave.channel_type, leave.channel_id
     channel = state.heads.find(kind, name)
+    lift_bar(state, channel, leave.uid, leave.begun_at)
     entry = state.sets.get(DENY_TAG, channel, leave.uid)
     if entry is None or entry.version > leave.begun_at:
         return None

@@ -41,7 +41,7 @@ class UserRequest(JsonObject):
         Flag, about("1: also leave all channels and whitelists, and empty the user's own lists.")
     ] = 0
     leave_blacklists: Annotated[
-        Flag, about("1: also leave the blacklists of channels and of other users.")
+        Flag, about("1: also leave all blacklists, and end declines and removals for good.")
     ] = 0
 
 

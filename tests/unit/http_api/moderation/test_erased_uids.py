@@ -12,10 +12,12 @@ from zmqim.background.erasure.runner import tools_of
 from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.allowances.model import Spend
+from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.erasure_jobs.model import MadeGroupsQuery, StartErasureJob
 from zmqim.chat.features.groups.model import DAY_MS, GROUPS_PER_DAY_MAX, ReserveGroup
+from zmqim.chat.features.joining.model import BARRED
 from zmqim.chat.features.members.model import DENIED
-from zmqim.chat.features.owners.model import LeaveAllowList
+from zmqim.chat.features.owners.model import LeaveAllowList, LeaveDenyList
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.releases import V0_5, V0_7
 
@@ -184,6 +186,17 @@ def test_blacklists_keep_an_erased_uid_unless_the_operator_says_otherwise(rig, l
     assert reason_for(rig, "mallory", BOB) == Reason.IN_BLACKLIST
     named = {key[1] for key, _ in rig.port.partition.state.rows.scan(DENIED, (), None)}
     assert named == ({"mallory"} if leaves else {"eve", "mallory"})
+
+
+@pytest.mark.parametrize("leaves", [0, 1])
+def test_a_removal_for_good_ends_only_with_the_blacklists(rig, leaves):
+    partition = rig.port.partition
+    group, begun_at = rig.group["channel_id"], partition.state.applied.index
+    partition.apply(Expel(2, group, "", ["eve", "mallory"], for_good=True))
+    partition.apply(LeaveDenyList(2, group, "mallory", begun_at))  # A late step of an erasure.
+    rig.done("/user/erase", uid="eve", leave_blacklists=leaves)
+    barred = {key[1] for key, _ in partition.state.rows.scan(BARRED, (), None)}
+    assert barred == ({"mallory"} if leaves else {"eve", "mallory"})
 
 
 def test_leaving_blacklists_fails_until_the_upgrade_has_ended():

@@ -53,7 +53,8 @@ BARRED: Final = RowKind(
     with_user=Fate.KEPT,
     export=Lines("barred"),
 )
-"""A user whom no link lets in. Users can erase themselves, so an erasure keeps the row."""
+"""A user whom no link lets in. Users can erase themselves, so only `LeaveDenyList` takes the
+row of an erased user. From log version 8, the row has the log index of the bar."""
 SEATS: Final = RowKind(
     b"ju",
     (Part.CHANNEL, Part.USER),

@@ -19,6 +19,7 @@ from zmqim.chat.features.joining.model import (
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.ids import ms_of
+from zmqim.releases import V0_8
 
 EACH_TOLD_MAX: Final = 20
 """Maximum number of members, or of open requests, at which each further one has its event. When
@@ -65,9 +66,17 @@ def is_barred(state: Tables, channel: Channel, uid: str) -> bool:
 def bar(state: Tables, channel: Channel, uids: list[str]) -> None:
     """End the requests of `uids`, and let no link take these users in."""
     put_entrance(state, channel, entrance_of(state, channel) or Entrance())
+    index = state.applied.index.to_bytes(8) if state.version.number >= V0_8.log_version else b""
     for uid in uids:
         state.rows.delete_one(JOIN_REQUEST, (channel.chan16, uid))
-        state.rows.put(BARRED, (channel.chan16, uid), b"")
+        state.rows.put(BARRED, (channel.chan16, uid), index)
+
+
+def lift_bar(state: Tables, channel: Channel, uid: str, upto: int) -> None:
+    """Let links take the user in again, unless the bar came after the log index `upto`."""
+    index = state.rows.get(BARRED, (channel.chan16, uid))
+    if index is not None and int.from_bytes(index) <= upto:
+        state.rows.delete_one(BARRED, (channel.chan16, uid))
 
 
 def note_added(state: Tables, channel: Channel, added: list[str]) -> None:

@@ -76,8 +76,9 @@ class Traces(Result, tag=130, frozen=True):
     """The channels and people whose allow lists name the user. It is empty until the partition
     takes `LeaveAllowList`."""
     denied_in: list[tuple[int, str]] | None = None
-    """The channels and people whose deny lists name the user, or once did. It is None unless the
-    query is `with_denials`, and the partition takes `LeaveDenyList`."""
+    """The channels and people whose deny lists name the user, or once did, and the groups that
+    bar the user. It is None unless the query is `with_denials`, and the partition takes
+    `LeaveDenyList`."""
 
 
 class DropLeftovers(Operation[Done], tag=130, frozen=True):
