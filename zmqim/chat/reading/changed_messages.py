@@ -9,13 +9,11 @@ from zmqim.chat.features.changes.model import UPDATED_EVENT, MessageChange
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.followers.model import Removal
 from zmqim.chat.features.history.rows import size_of_messages
-from zmqim.chat.features.leftovers.model import DropLeftovers
 from zmqim.chat.features.messages.model import MessageRow
-from zmqim.chat.features.owners.model import EndErasure, ForgetUser
+from zmqim.chat.features.owners.model import EndErasure
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.operations import decode_logged
 from zmqim.chat.reading.reader import Reader
-from zmqim.chat.roles import GROUP_TYPE
 from zmqim.errors import SegmentDamaged
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, FOLLOWED_PAGE_BYTES_MAX
 
@@ -77,10 +75,9 @@ def removals_in(state: Tables, hlc: int, payload: bytes) -> list[Removal]:
         event = msgspec.json.decode(operation.body)
         if event["kind"] == "erase":  # A removal from a group with `recall`.
             return [Removal(hlc, operation.channel_type, operation.channel_id, 0, event["uid"])]
-    if isinstance(operation, ForgetUser) and operation.channel_type == GROUP_TYPE:
-        return _of_ended_groups(state, hlc, [operation.channel_id])
-    if isinstance(operation, DropLeftovers):
-        return _of_ended_groups(state, hlc, operation.empty_groups)
+        if event["kind"] == "clear":  # A group has lost its last reader.
+            upto = int(event["message_seq"])
+            return [Removal(hlc, operation.channel_type, operation.channel_id, upto)]
     if isinstance(operation, DeleteMessages) and operation.upto > 0:
         channel = state.heads.find(operation.channel_type, operation.channel_id)
         counter = state.changes.counter(channel.chan16)
@@ -89,18 +86,6 @@ def removals_in(state: Tables, hlc: int, payload: bytes) -> list[Removal]:
             upto = min(operation.upto, counter.cleared)
             return [Removal(hlc, operation.channel_type, operation.channel_id, upto)]
     return []
-
-
-def _of_ended_groups(state: Tables, hlc: int, names: list[str]) -> list[Removal]:
-    """Return the clears of the groups that have lost their last reader at the stamp `hlc`."""
-    found: list[Removal] = []
-    for name in names:
-        channel = state.heads.find(GROUP_TYPE, name)
-        last = channel.head.last_sequence
-        stamp = state.view.get(state.keys.deleted_beginning(channel.chan16, last))
-        if stamp is not None and int.from_bytes(stamp, "big") == hlc:
-            found.append(Removal(hlc, GROUP_TYPE, name, last))
-    return found
 
 
 def events_in(payload: bytes) -> list[Announce]:

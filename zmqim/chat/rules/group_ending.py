@@ -5,24 +5,28 @@ A backend may remove all members and add others, so an empty group alone is no r
 
 from __future__ import annotations
 
+from zmqim.chat.features.announcements.model import announcement
+from zmqim.chat.features.changes.model import UPDATED_KIND, Updated
 from zmqim.chat.features.groups.abandoned import FORMER_MEMBERS_READ
 from zmqim.chat.features.groups.rows import forget_if_ended, group_of, put_group
 from zmqim.chat.features.members.rows import is_of_this_life
+from zmqim.chat.features.partition.model import Derived
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.avatars import end_avatar
-from zmqim.releases import V0_5
+from zmqim.releases import V0_5, V0_8
 
 
-def end_group(state: Tables, channel: Channel) -> None:
+def end_group(state: Tables, channel: Channel) -> list[Derived]:
     """End a group that had an owner and has no member: disband it, and delete its profile. Delete
-    its messages too, unless a former member may still read them."""
+    its messages too, unless a former member may still read them. Return the event of this
+    deletion: it stays in the log until each webhook has read it."""
     head = channel.head
     if head.member_count or state.version.number < V0_5.log_version:
-        return
+        return []
     if (group := group_of(state, channel)) is None or not (group.is_owned or head.disband):
-        return
+        return []
     state.heads.changed(channel)
     head.disband = True
     end_avatar(state, channel)
@@ -32,6 +36,11 @@ def end_group(state: Tables, channel: Channel) -> None:
         state.deletions.delete_beginning(state.applied.hlc, channel.chan16, head.last_sequence)
         state.file_endings.end_beginning(channel.chan16, head.last_sequence)
         channel.newest = None
+        if state.version.number >= V0_8.log_version:
+            change = state.changes.counter(channel.chan16).change
+            body = Updated("clear", "0", str(head.last_sequence), "0", change)
+            return [announcement(head.channel_type, head.channel_id, "", UPDATED_KIND, body)]
+    return []
 
 
 def _has_reader(state: Tables, channel: Channel) -> bool:

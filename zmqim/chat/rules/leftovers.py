@@ -32,13 +32,14 @@ _PERSON: Final = int(ChannelType.PERSON)
 
 
 def _drop_leftovers(state: Tables, operation: DropLeftovers) -> Change:
+    events: list[Derived] = []
     for name in operation.empty_groups:
         group = state.heads.find(GROUP_TYPE, name)
         if is_abandoned(state, group):
-            end_group(state, group)
+            events += end_group(state, group)
     for name in operation.ruled:
         _drop_rule(state, state.heads.find(_PERSON, name), operation.uid, operation.lists_upto)
-    return Change(None, _drop_dead(state, operation.dead))
+    return Change(None, events + _drop_dead(state, operation.dead))
 
 
 def _drop_dead(state: Tables, dead: list[DeadChannel]) -> list[Derived]:

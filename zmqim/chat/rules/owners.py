@@ -106,7 +106,7 @@ def _forget(state: Tables, operation: ForgetUser) -> Change | None:
     removal = ChangeGroup(kind, name, "", "remove", banned=operation.banned)
     events = after_members(state, channel, [], uids, removal)
     if member.present:
-        end_group(state, channel)
+        events = events + end_group(state, channel)
     return Change(notice, updates + reports + events)
 
 

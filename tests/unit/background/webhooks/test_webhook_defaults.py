@@ -13,6 +13,7 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import person_channel_id, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.controls.model import Expel
+from zmqim.chat.features.deletions.rows import NOW
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.overview.model import ChangeSettings, MutesQuery
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
@@ -215,12 +216,20 @@ def test_a_clear_is_reported_once_and_up_to_the_last_message():
 
 def test_the_erasure_of_a_groups_last_reader_is_a_clear():
     gateway = gateway_with("msg.updated")
+    gateway.world.finish_upgrade()
     gateway.world.send(message("ada", "g", "1"), message("ada", "g", "2"))
     for uid in ("ada", "bob", "cid"):
         gateway.world.write(b"", ForgetUser(2, "g", uid, 1_000))
     assert removals(gateway) == []
     for _ in range(2):
         gateway.world.write(b"", ForgetUser(2, "g", "dan", 1_000))
+    gateway.world.deliver_submits()
+    # The webhook lags until the deletion has left the disk.
+    for replica in gateway.world.core.partitions.values():
+        deletions = replica.state.deletions
+        deletions.purged = NOW
+        deletions.forget(NOW)
+        assert not deletions.count
     assert removals(gateway) == [removal("clear", message_seq=2)]
 
 
