@@ -12,7 +12,7 @@ Options:
   --origin URL   With --domain: a web site that shows the chat, such as https://www.example.com.
   --restic       Also send each night's backup to restic: docs/operate/backup.md.
   --alerts FORMAT  Tell a person of problems: slack, discord, telegram, ntfy, feishu, dingtalk or
-                 json. The variables ALERT_URL and HEARTBEAT_URL hold the addresses.
+                 json. The files url and heartbeat in /etc/zmqim/alerts hold the addresses.
   --cores N      The cores of each machine. Without it: those of this machine or container.
   --memory SIZE  The memory of each machine, such as 16G. Without it: as for --cores.
   --force        Replace FILE. A cluster that has data cannot start with the new file.
@@ -45,7 +45,7 @@ from zmqim.limits import MB, PROCESSES_MAX
 from zmqim.node.folders import DataFolder, write_error
 from zmqim.ring.guarantee import guarantee
 from zmqim.sizing.shape import sockets_behind_caddy
-from zmqim.sizing.topology_text import NewCluster, topology_text
+from zmqim.sizing.topology_text import ALERTS_FOLDER, NewCluster, topology_text
 from zmqim.store.folder.files import sync_written
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, read
 from zmqim.topology.alert_settings import FORMATS
@@ -203,7 +203,8 @@ def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str
     if cluster.restic:
         print("`zmqim up` needs RESTIC_REPOSITORY and RESTIC_PASSWORD in its environment.")
     if cluster.alerts:
-        print("`zmqim up` needs ALERT_URL in its environment, and HEARTBEAT_URL for a heartbeat.")
+        print(f"Write the address for alerts into {ALERTS_FOLDER}/url.")
+        print(f"Write that of the heartbeat into {ALERTS_FOLDER}/heartbeat, or leave it empty.")
     if cluster.is_behind_caddy:
         if sockets := sockets_behind_caddy(cluster.shape, cluster.machine):
             print(f"With Caddy, the machine has room for about {sockets:,} users online.")

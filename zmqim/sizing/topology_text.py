@@ -67,11 +67,12 @@ keep = 7
 _RESTIC: Final = """\
 restic = true              # RESTIC_REPOSITORY and RESTIC_PASSWORD name the repository
 """
+ALERTS_FOLDER: Final = "/etc/zmqim/alerts"
 _ALERTS: Final = """\
 [alerts]                   # tells a person of problems: docs/operate/monitor.md
 format = "{format}"
-url_env = "ALERT_URL"      # url_file and heartbeat_file can change without a restart
-heartbeat_env = "HEARTBEAT_URL"
+url_file = "{folder}/url"
+heartbeat_file = "{folder}/heartbeat"
 """
 
 _TEAMS: Final = """\
@@ -264,9 +265,9 @@ def _care(cluster: NewCluster) -> Iterator[str]:
     elif cluster.domain:
         yield _commented(_BACKUP + _RESTIC)
     if cluster.alerts:
-        yield _ALERTS.format(format=cluster.alerts)
+        yield _ALERTS.format(format=cluster.alerts, folder=ALERTS_FOLDER)
     elif cluster.domain:
-        yield _commented(_ALERTS.format(format="slack"))
+        yield _commented(_ALERTS.format(format="slack", folder=ALERTS_FOLDER))
 
 
 def _commented(lines: str) -> str:

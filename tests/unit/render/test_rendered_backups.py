@@ -64,7 +64,8 @@ def test_init_writes_alerts_in_a_known_format(render, capsys):
     assert "Choose from slack" in capsys.readouterr().err
     assert main(["init", "new.toml", "--alerts", "ntfy"]) == EXIT_OK
     alerts = load(Path("new.toml"), key_needed=False).alerts
-    assert alerts == AlertSettings("ntfy", "ALERT_URL", heartbeat_env="HEARTBEAT_URL")
+    files = {f"{name}_file": f"/etc/zmqim/alerts/{name}" for name in ("url", "heartbeat")}
+    assert alerts == AlertSettings("ntfy", **files)
 
 
 def test_the_container_writes_backups_and_reads_the_files_of_the_site(render):

@@ -59,7 +59,7 @@ def send_test(topology: Topology, host: str, values: Values) -> Check:
     """Send a test message."""
     settings = topology.alerts
     if settings is None or not settings.has_messages:
-        return Check(_NAME, "not sent", f"Add [alerts] with url_env to the topology: {_PAGE}")
+        return Check(_NAME, "not sent", f"Add [alerts] with url_file to the topology: {_PAGE}")
     address = next(secrets_of_alerts(topology))
     receiver = receiver_of(topology, host, values)
     if receiver is None:

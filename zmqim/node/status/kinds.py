@@ -86,6 +86,7 @@ PROCESS_DYING: Final = Kind(
     "process_dying",
     "A process dies again and again.",
     "`zmqim status` says how it ended. After SIGKILL, check the memory.",
+    is_common=True,
     causes=(DISK_FULL, PROCESS_DOWN),
     aftermath_minutes=11,  # The supervisor counts a death for 10 minutes.
     is_partial=True,
