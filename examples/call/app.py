@@ -18,7 +18,9 @@ def login() -> dict[str, object]:
     name, now = request.form["name"], int(time.time())  # Your own login comes here.
     user = {"sub": name.lower(), "name": name}
     claims = {"iss": "web-chat", "aud": "chat", "iat": now, "exp": now + 3600}
-    token = jwt.encode(user | claims, os.environ["CHAT_JWT_SECRET"], "HS256")
+    secret = os.environ["CHAT_JWT_SECRET"]
+    key = jwt.Key.load(secret, "HS256") if hasattr(jwt, "Key") else secret  # New in PyJWT 2.16.
+    token = jwt.encode(user | claims, key, "HS256")
     servers = [turn_server(user["sub"], now + 3600)] if "TURN_URL" in os.environ else []
     policy = os.environ.get("ICE_POLICY", "all")
     return {"token": token, "rtc": {"iceServers": servers, "iceTransportPolicy": policy}}
