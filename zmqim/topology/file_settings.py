@@ -33,12 +33,14 @@ class Credentials(StrEnum):
     KEYS = "keys"
     SESSION = "session"
     INSTANCE_ROLE = "instance_role"
+    TASK_ROLE = "task_role"
     POD_IDENTITY = "pod_identity"
     WEB_IDENTITY = "web_identity"
 
 
 _KEYS_OF_ROLES: Final = {
     Credentials.INSTANCE_ROLE: ("credentials_url",),
+    Credentials.TASK_ROLE: ("credentials_url",),
     Credentials.POD_IDENTITY: ("credentials_url", "token_file"),
     Credentials.WEB_IDENTITY: _ROLE_KEYS,
 }

@@ -1,4 +1,4 @@
-"""A service on loopback that gives out the keys of a role, in the three ways of AWS."""
+"""A service on loopback that gives out the keys of a role, in the four ways of AWS."""
 
 import json
 from datetime import UTC, datetime, timedelta
@@ -38,6 +38,7 @@ class _Request(BaseHTTPRequestHandler):
 
     def do_GET(self):
         proof = self.headers["x-aws-ec2-metadata-token"] or self.headers["authorization"]
+        proof = proof or self.path.removeprefix("/v2/credentials/")
         is_list = self.path.endswith("/security-credentials/")
         self._answer(proof == PROOF, "chat" if is_list else json.dumps(self._keys("Token")))
 

@@ -33,12 +33,14 @@ def s3(tmp_path, monkeypatch):
         yield server
 
 
-@pytest.fixture(params=["instance_role", "pod_identity", "web_identity"])
+@pytest.fixture(params=["instance_role", "task_role", "pod_identity", "web_identity"])
 def role(request, s3, tmp_path, monkeypatch):
     """The service of a role. Its `table` is a `[files]` that names it."""
     table = f'[files]\nbucket = "chat"\nendpoint = "{s3.endpoint}"\n'
     tls = None
-    if request.param != "instance_role":
+    if request.param == "task_role":
+        monkeypatch.setenv("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", f"/v2/credentials/{PROOF}")
+    elif request.param != "instance_role":
         (tmp_path / "token").write_text(PROOF)
         table += f'token_file = "{tmp_path}/token"\n'
     if request.param == "web_identity":

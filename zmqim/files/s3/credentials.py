@@ -6,6 +6,7 @@ either keys, or the address that the topology names.
 
 from __future__ import annotations
 
+import os
 from typing import TYPE_CHECKING, assert_never
 
 from zmqim.topology.file_settings import Credentials, FileSettings
@@ -26,6 +27,14 @@ def credential_options(settings: FileSettings, secret: bytes) -> S3Config:
             return {"access_key_id": key_id, "secret_access_key": key, "session_token": token}
         case Credentials.INSTANCE_ROLE:
             return {"metadata_endpoint": url, "imdsv1_fallback": False}
+        case Credentials.TASK_ROLE:
+            # The option of obstore for ECS has a fixed address. That for EKS only adds a token.
+            path = os.environ.get("AWS_CONTAINER_CREDENTIALS_RELATIVE_URI", "")
+            return {
+                "metadata_endpoint": url,
+                "container_credentials_full_uri": f"{url.rstrip('/')}/{path.lstrip('/')}",
+                "container_authorization_token_file": os.devnull,
+            }
         case Credentials.POD_IDENTITY:
             return {
                 "metadata_endpoint": url,
