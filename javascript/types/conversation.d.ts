@@ -139,10 +139,12 @@ export class Conversation {
     /**
      * @param {Message} message
      * @param {string | Payload} content A new text, or a whole new payload.
-     * @param {{mention?: string[] | "all"}} [options] `mention` replaces the payload's mentions.
+     * @param {{mention?: string[] | "all", removedFileIds?: string[]}} [options] `mention` replaces
+     *   the payload's mentions. `removedFileIds` names the files that leave an encrypted payload.
      */
-    edit(message: Message, content: string | Payload, { mention }?: {
+    edit(message: Message, content: string | Payload, { mention, removedFileIds }?: {
         mention?: string[] | "all";
+        removedFileIds?: string[];
     }): Promise<void>;
     /** @param {Message} message */
     recall(message: Message): Promise<void>;

@@ -378,9 +378,12 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls, RoomCalls):
 
     # ---- messages that change --------------------------------------------------------------------
 
-    async def edit(self, uid: str, message: Message, payload: Payload) -> Message:
+    async def edit(
+        self, uid: str, message: Message, payload: Payload, *, removed_file_ids: Sequence[str] = ()
+    ) -> Message:
         """Replace the payload of a message, and return the edited message. A str becomes a text
-        message that every SDK shows, and keeps the mentions.
+        message that every SDK shows, and keeps the mentions. The server cannot read an encrypted
+        payload, so name the files that end in `removed_file_ids`.
 
         Raise `RefusedByServer` with the code "version_conflict" if `message` is out of date.
         """
@@ -393,6 +396,8 @@ class Backend(GroupCalls, ReportCalls, FileCalls, ThreadCalls, RoomCalls):
             "request_id": token_hex(16),
             "payload": b64encode(content).decode(),
         }
+        if removed_file_ids:
+            body["removed_file_ids"] = list(removed_file_ids)
         data = (await self.call("/message/update", body))["data"]
         return replace(message, payload=content, version=int(data["version"]))
 

@@ -428,6 +428,7 @@ export class Conversation {
     copy?.unsent.takeBack(message);
     outbox.cancel(outbox.waiting.filter((one) => one.job && one.message === message));
     if (message.state !== "failed") return;
+    outbox.release(message);
     this.#room.timeline.remove((one) => one === message);
     this.#session.changed();
   }
@@ -461,14 +462,16 @@ export class Conversation {
   /**
    * @param {Message} message
    * @param {string | Payload} content A new text, or a whole new payload.
-   * @param {{mention?: string[] | "all"}} [options] `mention` replaces the payload's mentions.
+   * @param {{mention?: string[] | "all", removedFileIds?: string[]}} [options] `mention` replaces
+   *   the payload's mentions. `removedFileIds` names the files that leave an encrypted payload.
    */
-  edit(message, content, { mention } = {}) {
+  edit(message, content, { mention, removedFileIds } = {}) {
     /** @type {Payload} */
     const payload = typeof content === "string" ? { ...message.payload, content } : { ...content };
     if (mention) payload.mention = mentionField(mention);
     return this.#change("update", message, {
       payload: encoded(payload),
+      removed_file_ids: removedFileIds,
       expected_version: String(message.version),
       expected_content_epoch: this.#session.api.epoch?.toString(),
       request_id: randomDigits(),

@@ -63,6 +63,8 @@ export class Api {
      * @param {Transfer} transfer
      */
     upload(path: string, query: Record<string, any>, transfer: Transfer): Promise<any>;
+    /** @param {Record<string, string>} places Uploads to end. After 10 minutes they just expire. */
+    release(places: Record<string, string>): void;
     /**
      * Make a call whose answer is a file, without a retry.
      * @param {string} path

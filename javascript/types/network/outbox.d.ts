@@ -29,6 +29,8 @@ export class Outbox {
     takeState(): void;
     /** Drop the entries that wait, or some of them. */
     cancel(entries?: Entry[]): void;
+    /** @param {Message} message A failed message. Its unfinished upload leaves the quota. */
+    release(message: Message): void;
     /** @param {Entry} entry Its message goes out now, or as soon as there is a connection. */
     add(entry: Entry): void;
     /**

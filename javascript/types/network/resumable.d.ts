@@ -5,5 +5,11 @@
  * @param {Transfer} transfer Its file is a Blob.
  */
 export function resume(target: string, login: Record<string, string>, transfer: Transfer): Promise<import("../message.js").Json | null>;
+/**
+ * End the uploads of a discarded message.
+ * @param {Record<string, string>} places
+ * @param {string} accessToken
+ */
+export function release(places: Record<string, string>, accessToken: string): Promise<void>;
 export type Transfer = import("./transfer.js").Transfer;
 export type Json = import("../message.js").Json;

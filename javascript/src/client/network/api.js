@@ -217,6 +217,14 @@ export class Api {
     }, PATIENCE_MS);
   }
 
+  /** @param {Record<string, string>} places Uploads to end. After 10 minutes they just expire. */
+  release(places) {
+    this.#repeat(
+      async (accessToken) => (await import("./resumable.js")).release(places, accessToken),
+      600_000,
+    ).catch(() => {});
+  }
+
   /**
    * Make a call whose answer is a file, without a retry.
    * @param {string} path

@@ -108,6 +108,12 @@ export class Outbox {
     this.#remove(...entries);
   }
 
+  /** @param {Message} message A failed message. Its unfinished upload leaves the quota. */
+  release(message) {
+    const places = this.#failed.get(message)?.job?.places;
+    if (places) this.#session.api.release(places);
+  }
+
   /** @param {Entry} entry Its message goes out now, or as soon as there is a connection. */
   add(entry) {
     const { room, message, job } = entry;

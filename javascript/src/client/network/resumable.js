@@ -8,6 +8,7 @@ import { postFile } from "./transfer.js";
 /** @typedef {import("./transfer.js").Transfer} Transfer */
 /** @typedef {import("../message.js").Json} Json */
 
+const VERSION = { "tus-resumable": "1.0.0" };
 const ANSWER_MS_MAX = 20_000;
 /** After this time without progress, the caller gets the error. Its next attempt resumes. */
 const PATIENCE_MS = 30_000;
@@ -32,6 +33,39 @@ export async function resume(target, login, transfer) {
   }
 }
 
+/**
+ * End the uploads of a discarded message.
+ * @param {Record<string, string>} places
+ * @param {string} accessToken
+ */
+export async function release(places, accessToken) {
+  for (const [endpoint, address] of Object.entries(places)) {
+    const answer = await ask(address, "DELETE", { authorization: `Bearer ${accessToken}` });
+    if (!answer.ok && answer.status !== 404) await jsonOf(answer, address);
+    delete places[endpoint];
+  }
+}
+
+/**
+ * Make a request without a body. It is a GET or a POST, which each proxy lets through.
+ * @param {string} url
+ * @param {string} method
+ * @param {Record<string, string>} headers
+ */
+async function ask(url, method, headers) {
+  const ending = new AbortController();
+  const timer = setTimeout(() => ending.abort(), ANSWER_MS_MAX);
+  try {
+    return await fetch(url, {
+      method: method === "GET" ? method : "POST",
+      headers: { ...headers, ...VERSION, "x-http-method-override": method },
+      signal: ending.signal,
+    });
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
 class Upload {
   #endpoint;
   #headers;
@@ -51,7 +85,7 @@ class Upload {
   constructor(endpoint, login, transfer) {
     this.#file = /** @type {Blob} */ (transfer.file);
     this.#endpoint = `${endpoint}&filetype=${encodeURIComponent(this.#file.type)}`;
-    this.#headers = { ...login, "tus-resumable": "1.0.0" };
+    this.#headers = { ...login, ...VERSION };
     this.#transfer = transfer;
     this.#signal = transfer.signal ?? new AbortController().signal;
     this.#addresses = transfer.places ??= {};
@@ -86,17 +120,19 @@ class Upload {
 
   /** Free the upload's share of the quota. If this fails, the upload expires. */
   drop() {
-    if (this.#address) this.#ask(this.#address, "DELETE").catch(() => {});
+    if (this.#address) ask(this.#address, "DELETE", this.#headers).catch(() => {});
     delete this.#addresses[this.#endpoint];
   }
 
   /** Return false for a server without tus, or behind a proxy that hides its headers. */
   async #create() {
     const length = { "upload-length": String(this.#file.size) };
-    const answer = await this.#ask(this.#endpoint, "POST", length).catch((error) => {
-      // A proxy with its own CORS rules may refuse the headers of tus. That looks the same.
-      if (this.#failures < 2) throw error;
-    });
+    const answer = await ask(this.#endpoint, "POST", { ...this.#headers, ...length }).catch(
+      (error) => {
+        // A proxy with its own CORS rules may refuse the headers of tus. That looks the same.
+        if (this.#failures < 2) throw error;
+      },
+    );
     if (!answer || [404, 405].includes(answer.status)) return false;
     if (!answer.ok) await jsonOf(answer, this.#endpoint);
     const location = answer.headers.get("location")?.replace(/^[^?]*\//, "");
@@ -110,7 +146,7 @@ class Upload {
 
   /** Return the stored file, or note the offset. Unlike HEAD, GET names the cause of a refusal. */
   async #look() {
-    const answer = await this.#ask(this.#address, "GET");
+    const answer = await ask(this.#address, "GET", this.#headers);
     if (answer.status !== 409) return jsonOf(answer, this.#address);
     const offset = Number(answer.headers.get("upload-offset"));
     if (offset > this.#offset) this.#failures = 0;
@@ -132,24 +168,5 @@ class Upload {
       },
     );
     if (!answer.ok) await jsonOf(answer, this.#address);
-  }
-
-  /**
-   * Make a request without a body. It is a GET or a POST, which each proxy lets through.
-   * @param {string} url
-   * @param {string} method
-   */
-  async #ask(url, method, more = {}) {
-    const ending = new AbortController();
-    const timer = setTimeout(() => ending.abort(), ANSWER_MS_MAX);
-    try {
-      return await fetch(url, {
-        method: method === "GET" ? method : "POST",
-        headers: { ...this.#headers, ...more, "x-http-method-override": method },
-        signal: ending.signal,
-      });
-    } finally {
-      clearTimeout(timer);
-    }
   }
 }

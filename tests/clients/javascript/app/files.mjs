@@ -115,6 +115,22 @@ const CASES = {
     await becomes(() => offsets.length > 3, true);
     toBen.discard(dropped);
     globalThis.fetch = real;
+
+    // So does one that has failed, here because the network is gone for long.
+    const [now, seen] = [performance.now.bind(performance), { ms: 0 }];
+    performance.now = () => now() + seen.ms;
+    globalThis.fetch = async (url, options) => {
+      if (!options?.headers?.["upload-offset"]) return real(url, options);
+      seen.ms += 31_000;
+      throw new Error("the connection broke");
+    };
+    const failed = toBen.sendFile(zeros(6));
+    await eventually(() => {
+      if (failed.problem?.code === "quota_exceeded") toBen.retry(failed);
+      assert.deepEqual([failed.state, seen.ms > 0], ["failed", true]);
+    });
+    globalThis.fetch = real;
+    toBen.discard(failed);
     const last = toBen.sendFile(zeros(6));
     await eventually(() => (last.state === "failed" && toBen.retry(last), assert.equal(last.state, "sent")));
   },
