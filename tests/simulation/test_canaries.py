@@ -8,6 +8,7 @@ from collections.abc import Callable
 import pytest
 
 from zmqim.chat.codes import Reason
+from zmqim.sim.checks.audit import AuditedBan
 from zmqim.sim.checks.changes import CaughtUp, Intended
 from zmqim.sim.checks.changing_calls import Action, Request, Subject
 from zmqim.sim.checks.files import FileRecord
@@ -58,6 +59,7 @@ from zmqim.sim.checks.read_marks import StoredMark
 from zmqim.sim.checks.reports import Incident
 from zmqim.sim.checks.rooms import EVERYBODY, Bar, RoomRecord, Said, Step, Watch
 from zmqim.sim.checks.threads import Discussion, Post, ThreadsSeen
+from zmqim.sim.checks.unfinished_uploads import UnfinishedUpload
 from zmqim.sim.world import SECOND
 
 GROUP = (2, "g", False)
@@ -727,6 +729,18 @@ def lose_a_report(history: History) -> None:
     history.incidents["eve"] = Incident(b"insult", acknowledged=[("bob", "1")])
 
 
+def keep_an_unfinished_upload(history: History) -> None:
+    history.unfinished["a"] = UnfinishedUpload(1, 2, last_seen=3)
+
+
+def exceed_the_quota(history: History) -> None:
+    history.unfinished = {name: UnfinishedUpload(1, 3, last_seen=2) for name in "abcd"}
+
+
+def ban_without_an_entry(history: History) -> None:
+    history.audited.append(AuditedBan("bob", is_answered=False, is_banned=True, entries=()))
+
+
 def lose_a_file(history: History) -> None:
     history.files["a"] = FileRecord(acknowledged=1, looks=[(2, 3, False)])
 
@@ -882,6 +896,9 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-33", forget_an_erasure),
     ("I-35", lose_a_file),
     ("I-70", lose_a_report),
+    ("I-71", ban_without_an_entry),
+    ("I-37", keep_an_unfinished_upload),
+    ("I-37", exceed_the_quota),
     ("I-36", follow_a_leap_of_the_clock),
     ("I-97", leave_a_member_to_the_next_group),
     ("I-50", leave_a_conversation_to_the_next_owner),

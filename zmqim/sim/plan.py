@@ -138,6 +138,10 @@ class Plan:
     """Number of groups whose owners and admins change them at once."""
     rival_joiners: int = 0
     """Number of groups in which two people want the last seat of a link."""
+    audited_bans: bool = False
+    """True if a moderator bans users through gateways that die within a call."""
+    breaks_uploads: bool = False
+    """True if a user begins resumable uploads, and finishes none. This needs `uploaders`."""
     uploaders: int = 0
     """Number of users who upload files, and end their messages."""
     reporters: bool = False

@@ -58,7 +58,9 @@ from zmqim.sim.mix import mix
 from zmqim.sim.notifications.absentees import Absentees
 from zmqim.sim.notifications.phones import Phones
 from zmqim.sim.plan import CALM, Plan
+from zmqim.sim.users.applications.audited_banning import Moderator
 from zmqim.sim.users.applications.backend import Backend
+from zmqim.sim.users.applications.breaking_off import Breaker
 from zmqim.sim.users.applications.deleting import Deleter
 from zmqim.sim.users.applications.editing import Editor
 from zmqim.sim.users.applications.erasure_asker import ErasureAsker
@@ -262,7 +264,7 @@ class Simulation:
         self.absentees: Absentees | None = None
         self.phones: Phones | None = None
         self.list_keeper: ListKeeper | None = None
-        self.callers: list[Editor | Markers | Subscriber | ListReceiver] = []
+        self.callers: list[Editor | Markers | Subscriber | ListReceiver | Breaker | Moderator] = []
         """The actors that only need their answers at the end."""
         self.backups: BackupOperator | None = None
         if self.plan.backups:
@@ -578,6 +580,10 @@ class Simulation:
         if plan.binds:
             self.callers += [Subscriber(self.cluster, *stage[1:], uid) for uid in UIDS]
             self.callers.append(ListReceiver(self.cluster, *stage[1:]))
+        if plan.breaks_uploads:
+            self.callers.append(Breaker(*stage))
+        if plan.audited_bans:
+            self.callers.append(Moderator(*stage))
         if plan.uploaders:
             self.uploaders = Uploaders(*stage, plan.partitions, plan.uploaders)
         if plan.reporters:

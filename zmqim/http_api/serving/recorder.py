@@ -42,11 +42,23 @@ _MESSAGE_IDS: Final = ("message_id", "message_ids")
 """JavaScript rounds such numbers, so an entry has them as text."""
 
 
+async def _finish(shared: Shared, write: Coroutine[None, None, None]) -> None:
+    """Make the last write of an entry, and wait for it for a moment."""
+    task = asyncio.create_task(write)
+    shared.hints.add(task)
+    task.add_done_callback(shared.hints.discard)
+    await asyncio.wait([task], timeout=ENTRY_WAIT_MS_MAX / 1_000)
+
+
 async def audited(
-    caller: Caller, route: Route, values: Mapping[str, Any], run: Callable[[], Awaitable[object]]
+    caller: Caller,
+    route: Route,
+    values: Mapping[str, Any],
+    run: Callable[[], Awaitable[object]],
+    finish: Callable[[Shared, Coroutine[None, None, None]], Awaitable[None]] = _finish,
 ) -> object:
     """Return the answer of a call. Record the call, unless it was refused, or a user's call has
-    changed nothing."""
+    changed nothing. The simulator has its own `finish`, because it has no event loop."""
     assert route.audit is not None
     data = values.get(BODY)
     if route.audit.only_if is not None and not route.audit.only_if(data):
@@ -71,15 +83,15 @@ async def audited(
         is_half_done = caller.has_written and not isinstance(problem, Decided)
         if is_half_done or problem.status == HTTPStatus.SERVICE_UNAVAILABLE:
             if not stamp:
-                await _finish(shared, _store(shared, replace(action, is_certain=False)))
+                await finish(shared, _store(shared, replace(action, is_certain=False)))
         elif stamp:
-            await _finish(shared, _settle(shared, stamp, took_effect=False))
+            await finish(shared, _settle(shared, stamp, took_effect=False))
         raise
     took_effect = not (caller.uid and caller.changed_nothing)
     if stamp:
-        await _finish(shared, _settle(shared, stamp, took_effect=took_effect))
+        await finish(shared, _settle(shared, stamp, took_effect=took_effect))
     elif took_effect:
-        await _finish(shared, _store(shared, action))
+        await finish(shared, _store(shared, action))
     return answer
 
 
@@ -125,14 +137,6 @@ async def _begin(shared: Shared, action: Action) -> int:
             raise
         msg = "the call was not made, because the partition of the audit log did not answer"
         raise Problem(problem.status, "unavailable", msg, hint="try again") from None
-
-
-async def _finish(shared: Shared, write: Coroutine[None, None, None]) -> None:
-    """Make the last write of an entry, and wait for it for a moment."""
-    task = asyncio.create_task(write)
-    shared.hints.add(task)
-    task.add_done_callback(shared.hints.discard)
-    await asyncio.wait([task], timeout=ENTRY_WAIT_MS_MAX / 1_000)
 
 
 async def _settle(shared: Shared, stamp: int, *, took_effect: bool) -> None:

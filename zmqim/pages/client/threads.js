@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{P as o}from"./parts/chunk-GOMXI3EL.js";export{o as threads};
+import{P as o}from"./parts/chunk-KN72MOTA.js";export{o as threads};

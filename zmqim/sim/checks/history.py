@@ -11,6 +11,7 @@ from dataclasses import dataclass, field
 from typing import Literal, NamedTuple
 
 from zmqim.chat.channels import canonical_channel_id
+from zmqim.sim.checks.audit import AuditedBan
 from zmqim.sim.checks.changes import CaughtUp
 from zmqim.sim.checks.changing_calls import Request
 from zmqim.sim.checks.files import FileRecord
@@ -19,6 +20,7 @@ from zmqim.sim.checks.read_marks import HeardMark, StoredMark
 from zmqim.sim.checks.reports import Incident
 from zmqim.sim.checks.rooms import RoomRecord
 from zmqim.sim.checks.threads import Discussion, ThreadsSeen
+from zmqim.sim.checks.unfinished_uploads import UnfinishedUpload
 
 ChannelKey = tuple[int, str, bool]
 """(channel type, canonical id, True for the command channel)."""
@@ -609,6 +611,8 @@ class History:
     purge_views: list[tuple[list[str], list[str]]] = field(default_factory=list)
     """The expected and the real traces of a user after an erasure job."""
     files: dict[str, FileRecord] = field(default_factory=dict)
+    unfinished: dict[str, UnfinishedUpload] = field(default_factory=dict)
+    audited: list[AuditedBan] = field(default_factory=list)
     incidents: dict[str, Incident] = field(default_factory=dict)
     erasures_seen: list[ErasureSeen] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)

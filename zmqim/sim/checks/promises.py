@@ -11,6 +11,7 @@ from itertools import product
 from operator import attrgetter
 
 from zmqim.limits import REDELIVERY_PAUSES_MS
+from zmqim.sim.checks.audit import audit_complaints
 from zmqim.sim.checks.changes import stale_messages
 from zmqim.sim.checks.cluster.backups import backups_are_whole
 from zmqim.sim.checks.deletions import (
@@ -58,6 +59,7 @@ from zmqim.sim.checks.rooms import (
     watches_cost_nothing,
 )
 from zmqim.sim.checks.threads import wrong_threads
+from zmqim.sim.checks.unfinished_uploads import unfinished_complaints
 from zmqim.sim.checks.webhooks import only_own_channel_waits, webhook_reports_everything
 from zmqim.sim.world import MS, SECOND
 
@@ -90,6 +92,16 @@ def reports_stay(history: History) -> Complaints:
     """An acknowledged report is stored once, and keeps its first outcome. It has the reported
     version until the sender is erased, and no longer."""
     return report_complaints(history.incidents)
+
+
+def calls_have_audit_entries(history: History) -> Complaints:
+    """No ban takes effect without its audit entry, and a certain entry is true."""
+    return audit_complaints(history.audited)
+
+
+def unfinished_uploads_end(history: History) -> Complaints:
+    """An unfinished upload keeps the quota, and ends by its deadline or its user's erasure."""
+    return unfinished_complaints(history.unfinished)
 
 
 def files_live_with_messages(history: History) -> Complaints:
@@ -472,6 +484,8 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-60": phones_are_notified,
     "I-61": absent_users_are_reminded,
     "I-70": reports_stay,
+    "I-71": calls_have_audit_entries,
+    "I-37": unfinished_uploads_end,
     "I-80": apps_hear_of_changes,
     "I-81": threads_are_right,
     "I-85": lambda history: messages_come_in_order(history.room),
