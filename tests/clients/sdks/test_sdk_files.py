@@ -175,6 +175,14 @@ def test_audio_is_a_voice_message(backend):
     assert (message.json["type"], message.file.seconds) == (4, 2)
 
 
+def test_an_edit_names_the_files_that_it_removes(backend):
+    backend.send_file("gus", "hal", b"bytes", name="a.bin")
+    (message,) = backend.history("gus", "hal")
+    with pytest.raises(RefusedByServer, match="removed_file_ids"):
+        backend.edit("gus", message, b"cipher", removed_file_ids=["x" * 65])
+    assert backend.edit("gus", message, b"cipher", removed_file_ids=["x"]).version == 1
+
+
 def test_a_user_sets_avatars_with_an_expired_login(as_ann):
     async def play(ann):
         group = await ann.me.start_group("Hikers")

@@ -86,6 +86,13 @@ def test_uploads_lose_their_position_and_keep_the_rest(tmp_path):
         assert rig.client.get(rig.stored(AVI)["url"]).content == AVI
 
 
+def test_a_refusal_names_the_format(tmp_path):
+    with FileRig(FilePlace(tmp_path), 'defaults = "0.8"\n') as rig:
+        answer = rig.upload(AVI)
+    assert (answer.status_code, answer.json()["code"]) == (400, "location_not_removed")
+    assert "cannot clean the format AVI" in answer.text
+
+
 @pytest.mark.parametrize(
     ("head", "is_video"),
     [

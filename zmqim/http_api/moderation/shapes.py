@@ -178,7 +178,7 @@ class AuditEntry(Struct):
     uids: Annotated[list[str], about("The first 200 users whom the call concerned.")]
     uid_count: Annotated[int, about("Number of all these users.")]
     details: Annotated[dict[str, Any], about("The numbers, flags and the role in the request.")]
-    is_certain: Annotated[bool, about("False if the call ended with status 503.")]
+    is_certain: Annotated[bool, about("False if the call may not have taken effect.")]
     channel_name: ChannelName
 
 

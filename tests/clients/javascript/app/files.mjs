@@ -110,6 +110,8 @@ const CASES = {
     await becomes(() => [sent.state, offsets], ["sent", [0, 2e6, 4e6]]);
     assert.ok(content.equals(Buffer.from(await (await ben.download(sent.file.url)).arrayBuffer())));
 
+    await assert.rejects(toBen.edit(sent, "a", { removedFileIds: ["x".repeat(65)] }), /removed_file_ids/);
+
     // An upload that the user discards gives its share of the quota back.
     const dropped = toBen.sendFile(zeros(6));
     await becomes(() => offsets.length > 3, true);

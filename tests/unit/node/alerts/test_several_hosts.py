@@ -21,6 +21,7 @@ MINUTE = 60_000
 ROUND = MINUTE // LOOKS_PER_MINUTE
 HOSTS = ("a", "b", "c")
 SEEDS = range(4)
+DYING = "process_dying"
 HOOK = ["webhook_failing began", "webhook_failing ended"]
 HOST = ["host_down began", "host_down ended"]
 TOPOLOGY = parse(
@@ -45,7 +46,10 @@ def look_from(host, reached, reports):
     ]
     answers = {f"gateway-{host}": {"members": members, "problems": list(reports)}}
     children = {one.name: {"condition": "ready", "pid": 1} for one in TOPOLOGY.processes(host)}
-    look = look_of(merged(TOPOLOGY, host, {"processes": children}, answers, {}))
+    found = merged(TOPOLOGY, host, {"processes": children}, answers, {})
+    if reports == (DYING,):
+        found["alerts"] = [{"name": DYING, "subjects": [f"gateway-{host}"]}]
+    look = look_of(found)
     # No storage answers here, so the model says whether the cluster serves.
     sightings = frozenset(one for one in look.sightings if one.name != "no_leader")
     return look._replace(sightings=sightings, serves=len(reached) > 1)
@@ -191,6 +195,11 @@ def all_hosts_have_their_own_problem(cluster):
     assert sorted(cluster.run(6)) == ["certificate_expiring ended", HOST[1]]
 
 
+def a_process_dies_on_all_hosts(cluster):
+    cluster.report, cluster.reporters = DYING, set(HOSTS)
+    assert (cluster.run(5), cluster.subjects) == (["process_dying began"], HOSTS)
+
+
 def a_further_host_gets_the_problem(cluster):
     cluster.report, cluster.reporters = "the certificate of ws has expired", {"c"}
     assert (cluster.run(5), cluster.subjects) == (["certificate_expiring began"], ("c",))
@@ -199,6 +208,7 @@ def a_further_host_gets_the_problem(cluster):
 
 
 FAULTS = (
+    a_process_dies_on_all_hosts,
     all_hosts_have_their_own_problem,
     a_further_host_gets_the_problem,
     all_see_a_problem,
