@@ -664,6 +664,11 @@ def keep_a_deleted_message_on_a_screen(history: History) -> None:
     watch_a_room(history).steps.pop()
 
 
+def let_messages_overtake_a_deletion(history: History) -> None:
+    watch_a_room(history).compared = None
+    history.room.deleted[1] = 2 * SECOND
+
+
 def keep_a_pin_from_a_viewer(history: History) -> None:
     watch_a_room(history)
     history.room.pins = (history.room.log[1],)
@@ -912,6 +917,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-85", skip_the_message_of_a_host),
     ("I-85", keep_the_last_message_from_a_viewer),
     ("I-86", keep_a_deleted_message_on_a_screen),
+    ("I-86", let_messages_overtake_a_deletion),
     ("I-86", keep_a_pin_from_a_viewer),
     ("I-86", keep_a_mute_from_a_viewer),
     ("I-87", let_a_banned_viewer_stay),

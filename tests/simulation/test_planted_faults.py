@@ -44,6 +44,7 @@ from zmqim.sim.cluster.network import Weather
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.plan import Plan, draw
 from zmqim.sim.run import Simulation, run
+from zmqim.sim.users.applications.live_room import LiveRoom
 from zmqim.sim.world import MS, SECOND
 from zmqim.storage.core import StorageCore
 
@@ -226,4 +227,6 @@ def test_a_fault_of_a_live_room_is_found(fault: str, monkeypatch: pytest.MonkeyP
     number, *planted = ROOM_FAULTS[fault]
     monkeypatch.setattr(*planted)
     monkeypatch.setattr("zmqim.sim.run.WATCHED_US_MAX", 4 * SECOND)
+    for name in ("_guard", "_erase_writers", "_burst"):  # Each new entry would repair a screen.
+        monkeypatch.setattr(LiveRoom, name, lambda _: (pause for pause in [MS]))
     assert first_catch(number, dataclasses.replace(TINY_PLAN, live_room=True))

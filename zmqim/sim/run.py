@@ -83,6 +83,7 @@ from zmqim.sim.users.people.onlookers import Onlookers
 from zmqim.sim.users.people.phone_changers import PhoneChanger
 from zmqim.sim.users.people.subscriber import UIDS, Subscriber
 from zmqim.sim.users.people.tracked_apps import TrackedApps, offer_tracking
+from zmqim.sim.users.people.viewers import accept_guests
 from zmqim.sim.world import MS, SECOND, World
 from zmqim.system.checked_clock import STEP_MS
 from zmqim.topology import parse
@@ -340,6 +341,8 @@ class Simulation:
         give_birth(cluster, self.storages)
         for gateway in self.gateways if self.plan.tracked_apps else ():
             offer_tracking(gateway)
+        for gateway in self.gateways if self.plan.live_room else ():
+            accept_guests(gateway)
 
     def _follow(self, topology: Topology) -> None:
         """Start and end storages, as the supervisors do after a change."""

@@ -76,6 +76,8 @@ class RoomRecord:
     bars: list[Bar] = field(default_factory=list)
     sent: dict[str, int] = field(default_factory=dict)
     """By client_msg_no: the time before the first attempt."""
+    deleted: dict[int, int] = field(default_factory=dict)
+    """By sequence: the time at which the deletion was acknowledged."""
     traces: list[bytes] = field(default_factory=list)
     """The log entries that name a guest, or a room in which people only watch."""
     log: dict[int, Said] = field(default_factory=dict)
@@ -84,6 +86,7 @@ class RoomRecord:
     """The first sequence of the page that a viewer gets on entry."""
     pins: tuple[Said, ...] = ()
     muted: frozenset[str] = frozenset()
+    """The uids that cannot write, with those of guests."""
 
 
 def messages_come_in_order(room: RoomRecord) -> Iterator[str]:
@@ -124,11 +127,15 @@ def _judge_gap(room: RoomRecord, watch: Watch, gap: range, told: int) -> Iterato
 
 def screens_show_the_log(room: RoomRecord) -> Iterator[str]:
     """P37: after the faults, each screen has the texts and pins of the log, and no deleted message.
-    A deleted message never returns to a screen, and a viewer knows whether it can write."""
+    A deleted message never returns to a screen, and a viewer knows whether it can write.
+
+    One later message may overtake a deletion. A message that is sent after that may not.
+    """
     for watch in room.watches:
         screen: dict[int, Said] = {}
         pins: tuple[Said, ...] = ()
         deleted: set[int] = set()
+        due: dict[int, int] = {}
         for step in watch.steps[: watch.compared]:
             shown = {one.sequence: one for one in step.messages}
             if again := deleted.intersection(shown):
@@ -140,6 +147,12 @@ def screens_show_the_log(room: RoomRecord) -> Iterator[str]:
             deleted.update(step.deleted)
             for sequence in step.deleted:
                 screen.pop(sequence, None)
+            if step.kind == "message" and watch.takes_events and watch.uid not in room.hosts:
+                sent = room.sent[step.messages[0].client_msg_no]
+                for sequence in [n for n, at in room.deleted.items() if at < sent and n in screen]:
+                    if due.setdefault(sequence, step.at) < sent:
+                        yield f"{watch.name} still shows {sequence} at {step.at}"
+                        del screen[sequence]
         if watch.compared is None or not watch.takes_events:
             continue
         if wrong := [one for one in screen.values() if one != room.log.get(one.sequence)]:

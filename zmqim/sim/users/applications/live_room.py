@@ -9,7 +9,7 @@ from typing import Final
 from zmqim.background.erasure.run import JobRun
 from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import Operation
-from zmqim.chat.features.changes.model import EditMessage, Pin, RecallMessage
+from zmqim.chat.features.changes.model import Changed, EditMessage, Pin, RecallMessage
 from zmqim.chat.features.erasure_jobs.model import (
     RUNNER_BYTES,
     OpenJobs,
@@ -36,7 +36,7 @@ from zmqim.chat.operations import (
     decode_send,
 )
 from zmqim.chat.queries import MessagesQuery
-from zmqim.chat.results import MessageRow, MessagesPage, Sent
+from zmqim.chat.results import Done, MessageRow, MessagesPage, Sent
 from zmqim.gateway.sessions.tokens import token_hash
 from zmqim.sim.checks.history import Gauge
 from zmqim.sim.checks.rooms import EVERYBODY, WITHOUT_TOKEN, Bar, RoomRecord, Said
@@ -44,7 +44,7 @@ from zmqim.sim.cluster.nodes import Cluster, GatewayNode
 from zmqim.sim.plan import Plan
 from zmqim.sim.users.applications.purging import run_tools
 from zmqim.sim.users.calls import Calls, Steps, handling, partition_calls, reading, storing, writing
-from zmqim.sim.users.people.viewers import GUEST_DEVICE, ROOM, STILL_ROOM, RoomViewer
+from zmqim.sim.users.people.viewers import GUEST, ROOM, STILL_ROOM, RoomViewer
 from zmqim.sim.world import MS
 from zmqim.store.interface import JournalBatch
 
@@ -54,7 +54,6 @@ BURST: Final = 260
 _FANS: Final = ("fan0", "fan1", "fan2")
 _OLD_FAN: Final = "old-fan"
 """A viewer whose client takes no events."""
-_GUESTS: Final = 2
 _ROOM: Final = (ROOM_TYPE, ROOM)
 _KEY: Final = route_key_of_channel(*_ROOM)
 _MUTE_SECONDS: Final = 7 * 86_400
@@ -78,7 +77,7 @@ class LiveRoom:
         self._writer = 0
         """The number of the writer who is erased next."""
         record.hosts = frozenset({HOST})
-        uids = [HOST, *_FANS, *[WITHOUT_TOKEN] * _GUESTS]
+        uids = [HOST, *_FANS, GUEST, WITHOUT_TOKEN, WITHOUT_TOKEN]
         self.viewers = [RoomViewer(world, gateways, record, uid) for uid in uids]
         self.viewers.append(RoomViewer(world, gateways, record, _OLD_FAN, version=4))
         for uid in (HOST, *_FANS, _OLD_FAN):
@@ -106,7 +105,7 @@ class LiveRoom:
 
     def _note_traces(self, batch: JournalBatch) -> None:
         for entry in chain.from_iterable(batch.entries.values()):
-            is_named = STILL_ROOM.encode() in entry or GUEST_DEVICE.encode() in entry
+            is_named = STILL_ROOM.encode() in entry or GUEST.encode() in entry
             if is_named and self._opening.request_id not in entry:
                 self._record.traces.append(entry)
 
@@ -124,8 +123,10 @@ class LiveRoom:
         return self._random.randint(1, most_ms) * MS
 
     def _chat(self) -> Steps:
+        # After a host's message a slow viewer gets the entry, which would hide what it has missed.
+        speaker = self._random.choice((HOST, "chatter", "chatter"))
         while not self.is_quiet:
-            self._say(self._random.choice((HOST, "chatter", "chatter", f"writer{self._writer}")))
+            self._say(self._random.choice((speaker, "chatter", "chatter", f"writer{self._writer}")))
             yield self._pause(self._random.choice((30, 400)))
         for viewer in self.viewers:
             viewer.is_quiet = True
@@ -149,7 +150,15 @@ class LiveRoom:
         while not self.is_quiet:
             yield self._pause(self._random.choice((50, 1_200)))
             if self._stored:
-                yield from storing(_KEY, self._change())
+                yield from self._make(self._change())
+
+    def _make(self, change: Operation) -> Steps:
+        result = yield from writing(_KEY, lambda: change)
+        if isinstance(change, DeleteMessages) and isinstance(result, Done):
+            for sequence in change.sequences:
+                self._record.deleted.setdefault(sequence, self._world.now)
+        elif isinstance(change, RecallMessage) and isinstance(result, Changed) and result.is_new:
+            self._record.deleted.setdefault(result.sequence, self._world.now)
 
     def _change(self) -> Operation:
         random = self._random
@@ -220,7 +229,10 @@ class LiveRoom:
         assert isinstance(log, MessagesPage)
         record.log = {one.sequence: one for one in _whole(log.messages)}
         record.newest = room.messages[0].sequence if room.messages else room.last_sequence + 1
-        record.pins, record.muted = _whole(room.pins), frozenset({*room.muted, WITHOUT_TOKEN})
+        record.pins, record.muted = (
+            _whole(room.pins),
+            frozenset({*room.muted, GUEST, WITHOUT_TOKEN}),
+        )
         for watch in record.watches:
             watch.compared = None if watch.has_ended else len(watch.steps)
 

@@ -11,15 +11,21 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any, Final
 
+import jwt
+
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.features.rooms.model import ROOM_TYPE
+from zmqim.formats.jwt_keys import jwk_of
+from zmqim.gateway.jwts.checker import JwtChecker
+from zmqim.gateway.jwts.keys import Key
 from zmqim.gateway.plugin import CloseReason
 from zmqim.gateway.rooms.event_shapes import REACT
 from zmqim.gateway.rooms.room import SUBSCRIBE, UNSUBSCRIBE
-from zmqim.sim.checks.rooms import RoomRecord, Said, Step, Watch
+from zmqim.sim.checks.rooms import WITHOUT_TOKEN, RoomRecord, Said, Step, Watch
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.users.people.clients import CONNECT_PATIENCE
 from zmqim.sim.world import MS, World
+from zmqim.topology.user_settings import JwtSettings
 from zmqim.wkproto.packets import (
     Connack,
     Connect,
@@ -36,14 +42,25 @@ from zmqim.wkproto.packets import (
 ROOM: Final = "stage"
 STILL_ROOM: Final = "still-room"
 """A room in which people only watch."""
-GUEST_DEVICE: Final = "guest-device"
+GUEST: Final = "room-guest"
+"""The device of each guest, and the uid of the one who has a JWT."""
+_SECRET: Final = b"a secret of the simulated backend"
+_CLAIMS: Final = {"sub": GUEST, "iss": "app", "aud": "chat", "iat": 1, "exp": 2**33, "guest": True}
+_JWT: Final = jwt.encode(_CLAIMS, jwk_of(_SECRET, "HS256"), "HS256")
 _HEART: Final = json.dumps({"channel_id": ROOM, "channel_type": ROOM_TYPE, "emoji": "🔥"}).encode()
 _AGAIN_US: Final = 400 * MS
 _PING_US: Final = 30_000 * MS
 
 
+def accept_guests(gateway: GatewayNode) -> None:
+    """Let each life of a gateway accept the JWTs of guests. Call this before its first start."""
+    settings = JwtSettings(("HS256",), "app", ("chat",), guests=True)
+    keys = [Key(_SECRET, ["HS256"])]
+    gateway.on_start.append(lambda: gateway.core.accept_jwts(JwtChecker(settings, keys)))
+
+
 class RoomViewer:
-    """A device of a user, or of a guest without a uid. Before version 5 it takes no events."""
+    """A device of a user, or of a guest. Before version 5 it takes no events."""
 
     def __init__(
         self,
@@ -54,6 +71,7 @@ class RoomViewer:
         version: int = 5,
     ) -> None:
         self.uid = uid
+        self.is_guest = uid in (GUEST, WITHOUT_TOKEN)
         self.is_quiet = False
         self.has_ended = False
         self.watch: Watch | None = None
@@ -132,7 +150,8 @@ class _Socket:
         if self._number is None:
             viewer.lost()
             return
-        device, token = ("phone", viewer.uid) if viewer.uid else (GUEST_DEVICE, "guest")
+        token = _JWT if viewer.uid == GUEST else viewer.uid or "guest"
+        device = GUEST if viewer.is_guest else "phone"
         self.send(Connect(viewer.version, 0, device, viewer.uid, token, 0, ""))
         self._world.after(CONNECT_PATIENCE, self._look)
 
@@ -231,7 +250,7 @@ class _Socket:
         now, messages = self._world.now, _said(data.get("messages", ()))
         pins = _said(data["pins"]) if "pins" in data else None
         if name == "room.entered":
-            watch.can_write = bool(watch.uid)
+            watch.can_write = not self._viewer.is_guest
             self._note(watch, Step(now, "entered", messages, pins))
         elif name == "room.changed":
             self._note(watch, Step(now, "changed", messages, pins, tuple(data.get("deleted", ()))))
