@@ -5,6 +5,7 @@ from __future__ import annotations
 import asyncio
 import json
 import socket
+import ssl
 import struct
 from collections.abc import AsyncIterator
 from contextlib import ExitStack, asynccontextmanager, closing, suppress
@@ -471,6 +472,59 @@ def test_a_client_that_closes_its_sending_side_gets_its_answers(sent, expected, 
             return await read_until_closed(reader)
 
     assert asyncio.run(received()).count(expected) == times
+
+
+@pytest.mark.parametrize("padding", [0, 8_000_000], ids=["small", "large"])
+@pytest.mark.parametrize("notifies", [True, False], ids=["with close_notify", "without"])
+@pytest.mark.parametrize(
+    ("sent", "answers"),
+    [(REQUEST, 1), (REQUEST * 2, 2), (REQUEST.replace(b"HTTP/1.1", b"HTTP/1.0"), 1)],
+    ids=["one request", "two requests", "the last request"],
+)
+def test_a_client_with_tls_may_close_its_sending_side(
+    sent, answers, notifies, padding, tmp_path, monkeypatch
+):
+    async def answer_slowly(_):
+        await asyncio.sleep(0.02)
+        return Response(200, (), bytes(padding) + ANSWER)
+
+    monkeypatch.setattr(http_listener, "make_app", lambda *_, **__: answer_slowly)
+    authority = Authority(tmp_path)
+    cert, key = authority.issue("server")
+
+    def call(host, number):
+        incoming, outgoing, found = ssl.MemoryBIO(), ssl.MemoryBIO(), bytearray()
+        tls = authority.client_context().wrap_bio(incoming, outgoing, server_hostname=host)
+        with socket.create_connection((host, int(number)), DEADLINE_SECONDS) as client:
+            while tls.version() is None:
+                try:
+                    tls.do_handshake()
+                except ssl.SSLWantReadError:
+                    client.sendall(outgoing.read())
+                    incoming.write(client.recv(65_536))
+            tls.write(sent)
+            if notifies:
+                with suppress(ssl.SSLWantReadError):
+                    tls.unwrap()
+            client.sendall(outgoing.read())
+            client.shutdown(socket.SHUT_WR)
+            while more := client.recv(65_536):
+                incoming.write(more)
+        with suppress(ssl.SSLWantReadError, ssl.SSLZeroReturnError):
+            while more := tls.read(65_536):
+                found += more
+        return found
+
+    async def received():
+        files = {"tls_cert": str(cert), "tls_key": str(key)}
+        listener = HttpListener("http://127.0.0.1:0", HttpRig().gateway_port, files)
+        await listener.start()
+        try:
+            return await asyncio.to_thread(call, *listener.bound.split(":"))
+        finally:
+            await listener.close()
+
+    assert asyncio.run(received()).count(ANSWER) == answers
 
 
 @pytest.mark.parametrize("read_size", [1, 2, 3, 7, 1_000])

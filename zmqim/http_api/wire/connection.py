@@ -127,6 +127,7 @@ class HttpConnection(asyncio.Protocol):
         self._served: Request | None = None
         self._is_ending = False
         """True if no more responses follow."""
+        self._closes_when_written = False
         self._may_write = True
         self._on_sent: Callable[[], None] | None = None
         self._written: asyncio.Event | None = None
@@ -168,7 +169,8 @@ class HttpConnection(asyncio.Protocol):
 
     def eof_received(self) -> bool:
         """Return True to stay open for a response. A client may close its sending side after its
-        last request (RFC 9112, 9.6). The TLS transport cannot stay half open."""
+        last request (RFC 9112, 9.6). The TLS transport cannot stay half open, so `_advance` does not
+        let it read the end while a response is due."""
         last = self._reader.requests[-1] if self._reader.requests else self._served
         is_cut = self._reader.open_body is not None or self._reader.fault
         if last is None or is_cut or self._scheme == "https":
@@ -199,6 +201,7 @@ class HttpConnection(asyncio.Protocol):
     def close(self) -> None:
         """Close the connection after everything is written."""
         self._end()
+        self._set_reading(True)  # TLS waits for the client's last word.
         self._transport.close()
 
     def abort(self) -> None:
@@ -224,22 +227,29 @@ class HttpConnection(asyncio.Protocol):
             elif reader.fault:
                 connections.count("wire_errors")
                 self._write(refusal(bad_request(reader.fault)), is_last=True)
+        if self._closes_when_written and self._may_write:
+            self.close()
         wants_more = not reader.requests
+        if self._scheme == "https" and reader.open_body is None and not reader.fault:
+            wants_more = wants_more and self._served is None and self._may_write
         if reader.open_body is not None and reader.open_body.is_full:
             # In the context of the call, later requests would inherit its user and its meter.
             reader.open_body.on_room = partial(
                 self._loop.call_soon, self._advance, context=copy_context()
             )
             wants_more = False
+        self._set_reading(wants_more)
+        wait = self._next_wait()
+        if wait is not self._wait or wait is _Wait.BODY:  # Each part of a body renews its time.
+            self._start_waiting(wait)
+
+    def _set_reading(self, wants_more: bool) -> None:
         if wants_more != self._is_reading and not self._transport.is_closing():
             self._is_reading = wants_more
             if wants_more:
                 self._transport.resume_reading()
             else:
                 self._transport.pause_reading()
-        wait = self._next_wait()
-        if wait is not self._wait or wait is _Wait.BODY:  # Each part of a body renews its time.
-            self._start_waiting(wait)
 
     def _begin(self, request: Request) -> None:
         connections = self._connections
@@ -337,7 +347,11 @@ class HttpConnection(asyncio.Protocol):
         if transport.is_closing():
             return
         if reader.open_body is None and not reader.fault and not reader.requests:
-            self.close()
+            if self._scheme == "https" and not self._may_write:
+                self._end()  # A closing TLS transport drops the response at the client's end.
+                self._closes_when_written = True
+            else:
+                self.close()
             return
         # The client is still sending. If the socket closed now, the kernel would reset the
         # connection, and the client would lose the response (RFC 9112, 9.6).

@@ -9,7 +9,7 @@ from helpers.clients.me_rig import MeRig
 from helpers.notifications.meter import Meter
 
 from zmqim.background.notifications import tallies
-from zmqim.chat.features.deletions.model import DeleteMessages
+from zmqim.chat.features.deletions.model import DeleteMessages, Expire
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.profiles.model import Block
@@ -159,3 +159,21 @@ def test_a_full_memory_costs_rows_and_no_count(monkeypatch, bound, size):
         for group in range(1, 5):
             bob.gets(group)
         assert bob.notified()[0] == 5 * turn
+
+
+@pytest.mark.parametrize("loss", ["expiry", "erasure", "retention"])
+def test_the_next_badge_leaves_out_what_another_conversation_has_lost(loss):
+    bob = Bob(2)
+    bob.do(AddMembers(GROUP, "1", ["cy"]))
+    bob.gets(1, expire=5 if loss == "expiry" else 0, sender="cy")
+    bob.do(SendMessage(1, channel_of(1, "cy", "bob"), "cy", "a", b"{}", 0, RED_DOT, expire=5))
+    bob.rig.port.settle()
+    before = bob.partition.hlc
+    assert bob.notified()[0] == 3
+    if loss == "expiry":
+        bob.partition.hlc += 6_000 << 16
+    elif loss == "erasure":
+        bob.rig.done("/user/erase", uid="cy")
+    else:
+        bob.do(Expire(((0, before),)))
+    assert bob.notified()[0] == 2
