@@ -29,7 +29,7 @@ RED_DOT = 2
 class NotifierStage(Stage):
     """The clients are at gateway-1, and gateway-2 notifies."""
 
-    def __init__(self, hide_blocked=False, threads=False, **settings):
+    def __init__(self, hide_blocked=False, threads=False, only_openable=False, **settings):
         super().__init__(threads=threads)
         self.accepted = []
         self.answers = {}
@@ -41,7 +41,8 @@ class NotifierStage(Stage):
         topology = self.gateways[1].topology
         me = replace(topology.me, hide_blocked=hide_blocked)
         chat = replace(topology.chat, threads=threads)
-        self.gateways[1].topology = replace(topology, me=me, chat=chat)
+        behaviours = replace(topology.behaviours, badges_lead_to_messages=only_openable)
+        self.gateways[1].topology = replace(topology, me=me, chat=chat, behaviours=behaviours)
         chosen = NotificationSettings(gateways=(self.gateways[1].name,), **settings)
         self.plugin = SimulatedPlugin(self.gateways[1], chosen, self._serve)
 
@@ -64,6 +65,11 @@ class NotifierStage(Stage):
 
     def commit(self, operation):
         return self._finish(committing(operation))
+
+    def commit_everywhere(self, operation):
+        calls = partition_calls(self._random, self.plan.partitions)
+        for partition in range(self.plan.partitions):
+            self._finish(handling(calls.write(operation.at(partition))))
 
     def register(self, uid, token="phone", service="apns", **fields):
         calls, device = (

@@ -27,6 +27,13 @@ MARK_SECONDS = 5.0
 MARKS_PER_SECOND_MAX: Final = 100
 """Maximum number of devices per second whose work item the notifier stores, or clears. When
 reached: the other devices hold the logs longer."""
+LOOK_FOR_LOSSES_SECONDS: Final = 5.0
+"""Interval at which the notifier looks for badges that have lost messages."""
+LOSSES_PAUSE_SECONDS: Final = 60.0
+"""Pause after the recounts for an erasure or for retention. They concern all unread counts."""
+RECOUNTS_PER_SECOND_MAX: Final = 200
+"""Maximum number of users per second whose badge the notifier counts again because messages may be
+gone. When reached: the other users wait."""
 
 
 class Shift:
@@ -46,6 +53,8 @@ class Shift:
             tasks.create_task(self._follow(follower))
         tasks.create_task(self._keep_positions())
         tasks.create_task(self._keep_marks())
+        tasks.create_task(self._follow_expiries())
+        tasks.create_task(self._follow_losses())
 
     def device_work_items(self) -> Iterator[tuple[Target, WorkItem]]:
         """Yield the work items of devices that wait for an acknowledgement or a service."""
@@ -82,6 +91,28 @@ class Shift:
             if not self._audience.is_full:
                 await follower.step()
             await wait_for_poll(poll_pause_ms(len(self._followers)))
+
+    async def _follow_expiries(self) -> None:
+        while True:
+            await asyncio.sleep(LOOK_FOR_LOSSES_SECONDS)
+            await self._recount(self._delivery.tallies.take_expired(self._tools.wall_ms()))
+
+    async def _follow_losses(self) -> None:
+        while True:
+            await asyncio.sleep(LOOK_FOR_LOSSES_SECONDS)
+            if uids := self._delivery.tallies.take_losers():
+                await self._recount(uids)
+                await asyncio.sleep(LOSSES_PAUSE_SECONDS)
+
+    async def _recount(self, uids: list[str]) -> None:
+        """Send the badges of these users, if they have changed."""
+        for start in range(0, len(uids), RECOUNTS_PER_SECOND_MAX):
+            while self._audience.is_full:
+                await asyncio.sleep(1)
+            recount = WorkItem(asyncio.get_running_loop().time(), recounts=True, is_bulk=True)
+            for uid in uids[start : start + RECOUNTS_PER_SECOND_MAX]:
+                self._audience.users.add(uid, recount)
+            await asyncio.sleep(1)
 
     async def _keep_positions(self) -> None:
         while True:

@@ -49,6 +49,7 @@ class Tally:
     """True once `shares` has each conversation of the user's list."""
     is_kept: bool = True
     """False once `Tallies` has forgotten the user."""
+    uid: str = ""
     was_needless: bool = False
     """True if the notifier read the user's list, and then had nothing to tell, as after a mute."""
 
@@ -67,6 +68,9 @@ class Tallies:
         self._changed_at: OrderedDict[Name, int] = OrderedDict()
         self._all_changed_at = 0
         self._losses_at = 0
+        self._losses_taken_at = 0
+        self._expiries: dict[str, int] = {}
+        """For each kept tally: the first time at which an expiry lowers it, if it has one."""
 
     def note(self, changed: Changed | None) -> None:
         """Take the changes of a page of news. None stands for unknown changes."""
@@ -104,7 +108,7 @@ class Tallies:
     def begin(self, uid: str) -> Tally:
         """Return an empty tally. Call this before the list is read, so that no change is missed."""
         self._forget(uid)
-        tally = self._tallies[uid] = Tally()
+        tally = self._tallies[uid] = Tally(uid=uid)
         self._grow()
         return tally
 
@@ -128,6 +132,39 @@ class Tallies:
         found = unread or Unread(0)
         share.messages, share.threads = found.count - found.threads_in_count, found.threads
         share.until_ms = found.until_ms
+        self._await_expiry(tally, share.until_ms)
+
+    def take_expired(self, wall_ms: int) -> list[str]:
+        """Return the users for whom an unread message has expired since the last call."""
+        uids = [uid for uid, ms in self._expiries.items() if ms <= wall_ms]
+        found: list[str] = []
+        for uid in uids:
+            del self._expiries[uid]
+            tally = self._tallies[uid]
+            times = [one.until_ms for one in tally.shares.values() if one.until_ms]
+            self._await_expiry(tally, min((ms for ms in times if ms > wall_ms), default=0))
+            if times and min(times) <= wall_ms:
+                found.append(uid)
+        return found
+
+    def take_losers(self) -> list[str]:
+        """Return the users whose unread messages an erasure or retention may have removed since the
+        last call. The log does not name the channels that lose messages."""
+        at = self._losses_at
+        if at == self._losses_taken_at:
+            return []
+        self._losses_taken_at = at
+        return [
+            uid
+            for uid, tally in self._tallies.items()
+            if any(
+                one.messages + one.threads and one.counted_at < at for one in tally.shares.values()
+            )
+        ]
+
+    def _await_expiry(self, tally: Tally, ms: int) -> None:
+        if ms and tally.is_kept:
+            self._expiries[tally.uid] = min(ms, self._expiries.get(tally.uid, ms))
 
     def _is_stale(self, name: Name, share: _Share, wall_ms: int) -> bool:
         at, changed_at = share.counted_at, self._changed_at
@@ -158,4 +195,5 @@ class Tallies:
     def _forget(self, uid: str) -> None:
         if tally := self._tallies.pop(uid, None):
             tally.is_kept = False
+            self._expiries.pop(uid, None)
             self._size -= 1 + len(tally.shares)
