@@ -241,9 +241,12 @@ def test_our_topologies_have_the_newest_defaults_and_no_single_switch():
 def test_the_manual_lists_each_value_and_each_behaviour():
     page = (ROOT / "docs/reference/topology.md").read_text()
     section = page.split("\n## Defaults\n")[1].split("\n## ")[0]
-    for one in V0_7.advised:
-        assert f"| `[{one.table}] {one.key} = {json.dumps(one.value)}` |" in section
-    assert section.count("\n- ") == sum(len(behaviours_of(one)) for one in RELEASES)
+    values, behaviours = section.split("\n| behaviour |")
+    for release in RELEASES:
+        since = f"| {release.name} |"
+        for one in release.advised:
+            assert f"| `[{one.table}] {one.key} = {json.dumps(one.value)}` {since}" in values
+        assert behaviours.count(since) == len(behaviours_of(release))
 
 
 def test_a_written_topology_reads_back():
