@@ -11,21 +11,14 @@ from typing import Final, NamedTuple
 from zmqim.chat.channels import shown_sender
 from zmqim.chat.features.rooms.model import ROOM_TYPE, RoomPage
 from zmqim.chat.schema.event_kinds import Body, EventKind
-from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.event_packets import event_packet
 from zmqim.gateway.rooms import event_shapes as shapes
+from zmqim.gateway.rooms.allowance import BURST_MESSAGES, Allowance
 from zmqim.gateway.rooms.page import PAGE_BYTES_MAX, Line, Page, newest_within
 from zmqim.gateway.rooms.surroundings import Surroundings
 from zmqim.limits import KB
 from zmqim.wkproto.packets import Event, FromServer, Recv
 
-ROOM_MESSAGES_RATE_MAX: Final = 100
-"""Maximum number of messages a second that the viewers of a room get. When reached: all viewers
-skip messages, but not those of hosts and system uids."""
-ROOM_BYTES_RATE_MAX: Final = 64 * KB
-"""Maximum size of these messages, with 200 bytes more for each. When reached: as for
-ROOM_MESSAGES_RATE_MAX."""
-BURST_SECONDS: Final = 2
 BATCH_BYTES_MAX: Final = 512 * KB
 """Maximum size of the hosts' messages and the changes that gather for one write. When reached: the
 viewers get the room again."""
@@ -72,8 +65,7 @@ class Feed:
         """The senders whom each viewer in step knows."""
         self._owed: dict[str, None] = {}
         """The senders whose profiles the viewers still need."""
-        self._messages = _bucket(ROOM_MESSAGES_RATE_MAX)
-        self._bytes = _bucket(ROOM_BYTES_RATE_MAX)
+        self._allowance = Allowance()
 
     @property
     def has_batch(self) -> bool:
@@ -107,7 +99,7 @@ class Feed:
             self.page.add(line)
         if line.send.privileged or line.send.from_uid in self.hosts:
             self._vital += bool(line.sequence)
-        elif not self._has_room(now, line.size):
+        elif not self._allowance.take(now, line.send.from_uid, line.size):
             self._around.counters.count("room_messages_skipped")
             self._skipped += bool(line.sequence)
             return
@@ -124,11 +116,6 @@ class Feed:
         if self.viewers and self.viewers != self._told_viewers:
             self._told_viewers = self.viewers
             self.add_event(now, self._viewers_event(now))
-
-    def _has_room(self, now: int, size: int) -> bool:
-        if self._messages.tokens(now) < 1_000 or not self._bytes.take(now, 1_000 * size):
-            return False
-        return self._messages.take(now, 1_000)
 
     def _put(self, now: int, packet: FromServer, size: int) -> None:
         self._packets.append(packet)
@@ -250,7 +237,7 @@ class Feed:
         senders = {one.send.from_uid for one in self.page.all()}
         self._people = {uid: one for uid, one in self._people.items() if uid in senders}
         # A profile that cannot be read must not wait for ever.
-        for uid in list(self._owed)[: -BURST_SECONDS * ROOM_MESSAGES_RATE_MAX]:
+        for uid in list(self._owed)[:-BURST_MESSAGES]:
             del self._owed[uid]
         return people
 
@@ -305,8 +292,3 @@ class Feed:
         if count := (lines[0].sequence - 1 if lines else self.sequence) - sequence:
             packets.append(self._skipped_event(now, count))
         return packets + [one.recv() for one in lines]
-
-
-def _bucket(per_second: int) -> TokenBucket:
-    """Return a bucket for a time in milliseconds, in which each unit takes 1,000 tokens."""
-    return TokenBucket(per_second, 1_000 * BURST_SECONDS * per_second)

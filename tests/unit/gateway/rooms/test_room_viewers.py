@@ -15,7 +15,7 @@ from zmqim.chat.features.deletions.model import DeleteMessages, EraseUser, Expir
 from zmqim.chat.operations import SendMessage
 from zmqim.gateway.effects import ToViewers
 from zmqim.gateway.outbound import pusher
-from zmqim.gateway.rooms import feed, reader, rooms
+from zmqim.gateway.rooms import allowance, reader, rooms
 from zmqim.router.fanout import Fanout
 from zmqim.router.rooms import WatchedRooms
 from zmqim.storage.segments.planner import Planner
@@ -298,13 +298,29 @@ def test_viewers_share_one_write_and_one_who_refuses_it_catches_up(stage):
 
 def test_a_fast_room_leaves_out_messages_but_none_of_a_host(stage):
     screen = stage.watch()
-    for _ in range(4):
-        stage.say("bob", *["viewer"] * 100)
+    for turn in range(4):
+        for number in range(10):
+            stage.say(f"fan-{turn}-{number}", *["viewer"] * 10)
         stage.say("ann", "host")
     stage.wait(500)
     texts = list(screen.texts.values())
     assert (texts.count("host"), len(texts) + screen.skipped) == (4, 404)
-    assert 2 * feed.ROOM_MESSAGES_RATE_MAX <= texts.count("viewer") < 300
+    assert allowance.BURST_MESSAGES <= texts.count("viewer") < 300
+
+
+@pytest.mark.parametrize(
+    "flood",
+    [["x" * size for size in (50_000, 50_000, 20_000, 8_000, 2_000, *[1] * 20)], ["x"] * 250],
+    ids=["bytes", "messages"],
+)
+def test_one_loud_viewer_makes_nobody_skip_the_messages_of_others(stage, flood):
+    screen = stage.watch()
+    stage.say("troll", *flood)
+    for number in range(3):
+        stage.say(f"fan-{number}", *["honest"] * 10)
+    stage.wait(500)
+    assert screen.skipped
+    assert list(screen.texts.values()).count("honest") == 30
 
 
 def test_hearts_are_summed_over_gateways_and_bounded(stage):

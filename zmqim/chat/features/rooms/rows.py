@@ -31,11 +31,19 @@ def is_too_busy(state: Tables, room: Channel, send: SendMessage, wall_ms: int) -
     """Return True if a viewer's message must wait. Only the leader asks, before it logs one."""
     if send.backend or send.privileged or state.sets.is_member(room, send.from_uid):
         return False
-    earlier = room.head.last_sequence - model.ROOM_MESSAGES_PER_SECOND_MAX + 1
+    most, after = model.ROOM_MESSAGES_PER_SECOND_MAX, room.head.last_sequence + 1
     try:
-        return 0 <= wall_ms - ms_of(_stamp_at(state, room, earlier)) < 1_000
+        # The last quarter is for those who have not written in this second.
+        if not _is_recent(state, room, after - (most - most // 4), wall_ms):
+            return False
+        own = state.senders.last(room, send.from_uid)
+        return _is_recent(state, room, max(own, after - most), wall_ms)
     except SegmentDamaged:
         return False
+
+
+def _is_recent(state: Tables, room: Channel, sequence: int, wall_ms: int) -> bool:
+    return 0 <= wall_ms - ms_of(_stamp_at(state, room, sequence)) < 1_000
 
 
 def _stamp_at(state: Tables, room: Channel, sequence: int) -> int:

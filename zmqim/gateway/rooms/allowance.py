@@ -1,0 +1,58 @@
+"""Decides which messages of viewers a room shows.
+
+Each writer has a share of the room's rates. A writer beyond it gets only what the room can spare,
+so a few loud writers cannot make the viewers skip the messages of the others.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from lru import LRU
+
+from zmqim.gateway.budgets.token_bucket import TokenBucket
+from zmqim.limits import KB
+
+ROOM_MESSAGES_RATE_MAX: Final = 100
+"""Maximum number of messages a second that the viewers of a room get. When reached: all viewers
+skip messages, but not those of hosts and system uids."""
+ROOM_BYTES_RATE_MAX: Final = 64 * KB
+"""Maximum size of these messages, with 200 bytes more for each. When reached: as for
+ROOM_MESSAGES_RATE_MAX."""
+WRITER_BYTES_RATE_MAX: Final = 4 * KB
+"""Maximum size a second of one writer's messages that count as the writer's share. When reached:
+the viewers of a fast room skip this writer's further messages first."""
+_BURST_SECONDS: Final = 2
+BURST_MESSAGES: Final = _BURST_SECONDS * ROOM_MESSAGES_RATE_MAX
+_SMALLEST_BYTES: Final = ROOM_BYTES_RATE_MAX // ROOM_MESSAGES_RATE_MAX
+"""A smaller message takes as much of a share as one of this size."""
+_RESERVE: Final = 0.25
+"""The part of the room's buckets that only writers within their shares can take."""
+_UNIT: Final = 1_000
+
+
+class Allowance:
+    """The rates of one room, and the shares of its last writers."""
+
+    def __init__(self) -> None:
+        self._messages = _bucket(ROOM_MESSAGES_RATE_MAX)
+        self._bytes = _bucket(ROOM_BYTES_RATE_MAX)
+        self._shares: LRU[str, TokenBucket] = LRU(BURST_MESSAGES)
+
+    def take(self, now: int, uid: str, size: int) -> bool:
+        """Count a message. Return False if the viewers must skip it."""
+        share = self._shares.get(uid)
+        if share is None:
+            share = self._shares[uid] = _bucket(WRITER_BYTES_RATE_MAX)
+        reserve = 0.0 if share.take(now, _UNIT * max(size, _SMALLEST_BYTES)) else _RESERVE
+        costs = ((self._messages, _UNIT), (self._bytes, _UNIT * size))
+        if any(bucket.tokens(now) - cost < reserve * bucket.size for bucket, cost in costs):
+            return False
+        for bucket, cost in costs:
+            bucket.charge(now, cost)
+        return True
+
+
+def _bucket(per_second: int) -> TokenBucket:
+    """Return a bucket for a time in milliseconds."""
+    return TokenBucket(per_second, _UNIT * _BURST_SECONDS * per_second)
