@@ -37,9 +37,7 @@ class RoomCalls(ABC):
 
     async def close_room(self, room: str) -> None:
         """End all watches. Only the hosts can then read and write."""
-        now = await self.call("/cluster/channel", {**_named(room), "limit": 1})
-        kept = {name: now[name] for name in ("large", "ban", "disband", "send_ban")}
-        await self.call("/channel/info", {**_named(room), **kept, "open": False})
+        await self.call("/channel/info", {**_named(room), "open": False})
 
     async def update_room(
         self,

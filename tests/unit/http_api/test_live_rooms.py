@@ -259,6 +259,30 @@ def test_the_leader_turns_viewers_away_from_a_room_that_is_too_busy(monkeypatch)
     assert not is_refused("wes", 1_000)
 
 
+def test_one_viewer_cannot_take_all_that_the_leader_accepts(monkeypatch):
+    monkeypatch.setattr(model, "ROOM_MESSAGES_PER_SECOND_MAX", 8)
+    room = Room()
+
+    def write(uid):
+        send, now_ms = SendMessage(9, "launch", uid, "n", b""), room.partition.hlc >> 16
+        return room.partition.state.busy_answer(send, now_ms) is None and bool(room.write(uid))
+
+    assert sum(write("troll") for _ in range(20)) == 6
+    assert [write(uid) for uid in ("vic", "wes", "xia")] == [True, True, False]
+
+
+@pytest.mark.parametrize("flag", ["open", "watch_without_token"])
+def test_a_call_with_only_the_flags_of_a_room_lifts_no_ban(flag):
+    room = Room()
+    room.done("/channel/info", **ROOM, send_ban=1, ban=1)
+    for value in (0, 1):
+        room.done("/channel/info", **ROOM, **{flag: value})
+        channel = room.done("/cluster/channel", **ROOM)
+        assert (channel["ban"], channel["send_ban"]) == (1, 1)
+    room.done("/channel/info", **ROOM, **{flag: 1}, ban=0)
+    assert (room.page().is_open, room.page().send_ban) == (True, False)
+
+
 def test_the_table_public_holds_for_viewers():
     types, room = ["person", "group", "live"], {"channel_type": 9}
     rig = PublicRig(channel_types=types, messages_per_minute=2, me="chat.friends_only = true")

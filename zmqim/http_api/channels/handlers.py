@@ -144,7 +144,8 @@ def _ended() -> Problem:
 )
 async def channel_info(data: ChannelRequest, caller: GivenCaller) -> Ok:
     """Set the flags of a channel. Flags that the request leaves out get their default values, but
-    those of a live room stay. For a user (channel_type 1), set the bans of that user."""
+    those of a live room stay. A request with only a room's flags changes no other flag. For a user
+    (channel_type 1), set the bans of that user."""
     _check_room_flags(data)
     return await _change_info(data, caller)
 
@@ -163,9 +164,15 @@ async def _change_info(data: ChannelRequest, caller: Caller) -> Ok:
         return Ok()
     check_group(data.channel_type, data.channel_id)
     await _close_room(data, caller)
-    await caller.write(upsert_of(data))
+    if not _has_only_room_flags(data):
+        await caller.write(upsert_of(data))
     await _open_room(data, caller)
     return Ok()
+
+
+def _has_only_room_flags(data: ChannelRequest) -> bool:
+    plain = ChannelRequest(data.channel_id, ROOM_TYPE)
+    return data != plain and replace(data, open=None, watch_without_token=None) == plain
 
 
 @post(

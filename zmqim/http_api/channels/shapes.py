@@ -17,9 +17,9 @@ class ChannelRequest(JsonObject):
     channel_id: Text
     channel_type: TypeNumber
     large: Flag = False
-    ban: Flag = False
-    disband: Flag = False
-    send_ban: Flag = False
+    ban: Flag | None = None
+    disband: Flag | None = None
+    send_ban: Flag | None = None
     allow_stranger: Flag = True
     open: Annotated[
         Flag | None,
