@@ -35,6 +35,7 @@ PORTS = ("5200", "5001", "5002", "8000")
 SECRET = "a secret of more than thirty-two bytes"
 CROWD_SECONDS = float(os.environ.get("ZMQIM_LIVE_SECONDS", "2"))
 """How long the test of the memory watches 50 messages a second."""
+PIXEL = "R0lGODlhAQABAIAAAAAAAP///yH5BAEAAAAALAAAAAABAAEAAAIBRAA7"
 NAMES = ("Mia", "Noah", "Léa", "Ravi", "Ming", "Olga", "Tomás", "Amara")
 SAYINGS = (
     "Hello from Lisbon!",
@@ -194,8 +195,19 @@ def test_a_guest_watches_a_viewer_writes_and_a_host_moderates(site, chromium, tm
     bob.click("text=Undo")
     bob.click(".close-panel")
     wait_texts([markup, "first", "Welcome!"], bob)
-    choose(ada, markup, "delete", tmp_path / "host-menu.png")
+    ada.click("#room-settings")
+    ada.click("text=Reports")
+    ada.wait_text(markup, "blockquote")
+    ada.screenshot(tmp_path / "host-reports.png")
+    ada.click(".entry button")
+    ada.screenshot(tmp_path / "host-menu.png")
+    ada.click("[data-action=delete]")
     wait_texts(["first", "Welcome!"], guest, bob, ada)
+    ada.click("text=Close as handled")
+    ada.wait_text("There are no reports.", "dialog[aria-label=Reports]")
+    ada.click("dialog[aria-label=Reports] .close-panel")
+    ada.wait("!deep.querySelector('dialog[aria-label=Reports]')")
+    ada.click(".close-panel")
 
     guest.run("for (let made = 0; made < 6; made++) deep.querySelector('#heart').click()")
     bob.wait("deep.querySelector('.hearts').childElementCount")
@@ -283,6 +295,49 @@ def test_a_client_watches_beside_its_chats_and_enters_again(site, chromium):
     page.run("chat.watch('beside').then((again) => void (room = again))")
     page.wait("said() === 'mine'")
     assert page.errors == []
+
+
+def test_the_app_draws_messages_and_menus_and_a_click_shows_the_file_of_a_host(site, chromium):
+    site.open_room("own")
+    picture = {"type": 2, "url": f"data:image/gif;base64,{PIXEL}", "width": 1, "height": 1}
+    for uid, payload in (("ada", picture), ("fan0", picture), ("fan0", {"type": 100, "bid": 7})):
+        bid = site.api.sent(uid, "own", json.dumps(payload), channel_type=9)
+    page = site.visit(chromium, "Bob")
+    page.click(".live-file button")
+    page.wait("deep.querySelector('.of-host .attachment img')?.naturalWidth")
+    assert page.run("deep.querySelectorAll('.live-file').length") == 1
+    page.run("""one.renderers = { 100: ({ payload }) => new Text(`Bid of ${payload.bid}`) };
+        one.messageMenu = (entries, { message, conversation }) => [
+            ...entries.filter(({ name }) => name !== "block"),
+            { name: "mine", text: "Mine", run: () => (window.chosen = conversation.id) },
+        ]; 0""")
+    page.wait("one.textContent.includes('Bid of 7')")
+    page.click("#messages li:last-child .live-more")
+    actions = "[...deep.querySelectorAll('.menu-item')].map((it) => it.dataset.action).join()"
+    page.wait(f"{actions} === 'report,mine'")
+    page.click("[data-action=mine]")
+    page.wait("window.chosen === 'own'")
+    site.call("/message/delete", message_seqs=[bid["message_seq"]])
+    page.wait("!one.textContent.includes('Bid of 7')")
+    assert page.errors == []
+
+
+def test_a_reader_keeps_the_place_when_the_room_comes_again(site, chromium):
+    site.open_room("again")
+    for _ in range(40):
+        site.chatter()
+    page = site.visit(chromium)
+    page.wait("texts().length === 40")
+    scroll = "deep.querySelector('#scroll')"
+    page.run(f"{scroll}.scrollTop = 100")
+    page.wait("room.isPaused")
+    held = page.run("texts()")
+    page.run("socket.close()")
+    site.call("/message/delete", message_seqs=[40])
+    site.chatter()
+    page.wait("room.state === 'watching' && room.missed === 1")
+    wait_texts(held[:-1], page)
+    assert page.run(f"{scroll}.scrollTop") == 100
 
 
 def heap_of(page: Page) -> tuple[int, int]:

@@ -7,7 +7,11 @@ export class Feed {
     pins: Message[];
     /** The number of messages since the start of the pause. */
     missed: number;
-    /** @param {Message[]} messages A message that stays keeps its object. */
+    /**
+     * A message that stays keeps its object, and a pause keeps its end. Older messages go, because
+     * nothing tells whether they were deleted meanwhile.
+     * @param {Message[]} messages
+     */
     replace(messages: Message[]): void;
     /** @param {number} count So many messages are missing before the next pushed one. */
     skip(count: number): void;

@@ -111,6 +111,25 @@ export class LiveRoom {
         }[];
         banned: string[];
     }>;
+    /** Return the open reports, newest first. */
+    reports(limit?: number): Promise<{
+        id: string;
+        kind: "message" | "user" | "group";
+        reason: import("../community/shapes.js").Reason | "words";
+        comment: string;
+        uid: string;
+        time: number;
+        message: (import("../message.js").Message & Partial<import("../message.js").Message>) | null;
+        outcome: import("../community/shapes.js").Outcome | "user_erased" | "";
+        note: string;
+        groupOutcome: import("../community/shapes.js").Outcome | "";
+    }[]>;
+    /**
+     * @param {string} id
+     * @param {import("../community/shapes.js").Outcome} outcome
+     * @param {string} note The reporter can read it.
+     */
+    resolve(id: string, outcome: import("../community/shapes.js").Outcome, note?: string): Promise<void>;
     #private;
 }
 export type Message = import("../message.js").Message;

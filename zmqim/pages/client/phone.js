@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{H as o,I as r,J as m,K as p}from"./parts/chunk-KN72MOTA.js";export{o as appLifecycle,r as pageLifecycle,m as pickedFile,p as registerDevice};
+import{J as o,K as r,L as m,M as p}from"./parts/chunk-FQQTATB2.js";export{o as appLifecycle,r as pageLifecycle,m as pickedFile,p as registerDevice};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{P as o}from"./parts/chunk-KN72MOTA.js";export{o as threads};
+import{R as o}from"./parts/chunk-FQQTATB2.js";export{o as threads};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{fa as r,i as o}from"../client/parts/chunk-7X26CK2F.js";import"../client/parts/chunk-KN72MOTA.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{ha as r,i as o}from"../client/parts/chunk-PDT6ND6N.js";import"../client/parts/chunk-FQQTATB2.js";o("zmqim-conversation",r);export{r as ConversationElement};

@@ -26,13 +26,24 @@ export class Feed {
     return [...(this.held ?? []), ...this.newest, ...this.pins];
   }
 
-  /** @param {Message[]} messages A message that stays keeps its object. */
+  /**
+   * A message that stays keeps its object, and a pause keeps its end. Older messages go, because
+   * nothing tells whether they were deleted meanwhile.
+   * @param {Message[]} messages
+   */
   replace(messages) {
     const known = new Map(this.newest.map((one) => [one.id, one]));
-    this.newest = messages.map((one) => Object.assign(known.get(one.id) ?? one, one));
-    this.held &&= [...this.newest];
+    this.newest = messages.map((one) => {
+      const old = known.get(one.id) ?? one;
+      const isSame = JSON.stringify(old.payload) === JSON.stringify(one.payload);
+      return Object.assign(old, one, isSame && { payload: old.payload });
+    });
+    const end = this.held?.at(-1)?.sequence ?? 0;
+    const stays = this.newest.filter((one) => one.sequence <= end);
+    this.held &&= stays.length ? stays : [...this.newest];
+    this.missed = this.held ? this.newest.length - this.held.length : 0;
     this.#skips = new WeakMap();
-    this.#skipped = this.missed = 0;
+    this.#skipped = 0;
   }
 
   /** @param {number} count So many messages are missing before the next pushed one. */

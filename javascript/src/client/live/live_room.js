@@ -1,5 +1,6 @@
 // A live room as an app sees it. Each property has the present state. See docs/build/live-rooms.md.
 
+import { itemsIn, reportIn } from "../community/shapes.js";
 import { ChatError } from "../errors.js";
 import { fieldsOf, newMessage, randomDigits, TEXT } from "../message.js";
 import { plainLine } from "../names.js";
@@ -256,6 +257,21 @@ export class LiveRoom {
   async measures() {
     const { muted = [], banned = [] } = await this.#call("/group/info", {});
     return { muted, banned };
+  }
+
+  /** Return the open reports, newest first. */
+  async reports(limit = 100) {
+    const pages = this.#session.api.pages("/report/list", { status: "open", ...fieldsOf(this) });
+    return (await itemsIn(pages, "reports", limit)).map(reportIn);
+  }
+
+  /**
+   * @param {string} id
+   * @param {import("../community/shapes.js").Outcome} outcome
+   * @param {string} note The reporter can read it.
+   */
+  async resolve(id, outcome, note = "") {
+    await this.#call("/report/resolve", { report_id: id, outcome, note });
   }
 
   /** Return the test for the messages that the user sees. */

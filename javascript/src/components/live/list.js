@@ -3,12 +3,14 @@
 
 import { element } from "../../elements.js";
 import { arrange } from "../drawing.js";
+import { extraOf, rendererOf } from "./extras.js";
 import { hasMenu, showLiveMenu } from "./measures.js";
 import { rowOf, senderName, setText } from "./rows.js";
 
 /** @import { LiveRoom } from "../../client/live/live_room.js" */
 /** @import { Message } from "../../client/message.js" */
 /** @import { Context } from "../context.js" */
+/** @import { Extra } from "./extras.js" */
 /** @import { Look } from "./rows.js" */
 
 const BOTTOM_PX = 8;
@@ -22,7 +24,7 @@ export class LiveList {
   #ui;
   /** @type {LiveRoom | null} */
   #room = null;
-  /** @type {Map<Message, {look: Look, node: HTMLElement}>} */
+  /** @type {Map<Message, {look: Look, node: HTMLElement, extra: Extra | null}>} */
   #rows = new Map();
   #isScrolledUp = false;
   #isPressed = false;
@@ -69,6 +71,7 @@ export class LiveList {
   show(room) {
     if (this.#holds) this.#room?.pause(false);
     this.#room = room;
+    for (const { extra } of this.#rows.values()) extra?.end?.();
     this.#rows.clear();
     this.#isScrolledUp = false;
   }
@@ -100,12 +103,20 @@ export class LiveList {
           skipped: skips.get(message) ?? 0,
           state,
           payload,
+          hasRenderer: Boolean(rendererOf(ui, message)),
         };
-        const row = before.get(message);
-        const isSame = row && isEqual(row.look, look);
-        this.#rows.set(message, isSame ? row : { look, node: rowOf(ui, room, message, look) });
+        let row = before.get(message);
+        if (row && isEqual(row.look, look)) {
+          before.delete(message);
+          row.extra?.renew?.();
+        } else {
+          const extra = extraOf(ui, room, message, look.isOfHost || !sender);
+          row = { look, extra, node: rowOf(ui, room, message, look, extra?.node) };
+        }
+        this.#rows.set(message, row);
       }
     }
+    for (const { extra } of before.values()) extra?.end?.();
     this.#empty.hidden = messages.length > 0;
     const nodes = [...this.#rows.values()].map(({ node }) => node);
     const { children } = this.#list;
@@ -191,7 +202,7 @@ export class LiveList {
     const more = target.closest("li")?.querySelector(".live-more");
     const isWanted = target.closest(".live-more") || matchMedia("(hover: none)").matches;
     const [message] = [...this.#rows].find(([, { node }]) => node.contains(target)) ?? [];
-    if (!this.#room || !more || !message || !isWanted || target.closest("a")) return;
+    if (!this.#room || !more || !message || !isWanted || target.closest("a, .live-file")) return;
     showLiveMenu(this.#ui, more, this.#room, message);
     this.#hold();
   }

@@ -5,6 +5,7 @@ import { communityDialogs } from "../community/on_demand.js";
 import { ask } from "../dialogs/dialogs.js";
 import {
   button,
+  buttons,
   choice,
   DAY,
   durationText,
@@ -14,7 +15,8 @@ import {
   timeText,
 } from "../dialogs/panel.js";
 import { showMenuBeside } from "../messages/menu.js";
-import { senderName, wordsIn } from "./rows.js";
+import { asConversation } from "./extras.js";
+import { contentOf, senderName, wordsIn } from "./rows.js";
 
 /** @import { LiveRoom } from "../../client/live/live_room.js" */
 /** @import { Message } from "../../client/message.js" */
@@ -48,7 +50,8 @@ function entriesFor({ chat, allows }, room, { id, sender, time }) {
 }
 
 /** @type {(ui: Context, room: LiveRoom, message: Message) => boolean} */
-export const hasMenu = (ui, room, message) => entriesFor(ui, room, message).length > 0;
+export const hasMenu = (ui, room, message) =>
+  Boolean(message.id && ui.host.messageMenu) || entriesFor(ui, room, message).length > 0;
 
 /**
  * Show the menu beside `anchor`. It quotes the message, because a finger can miss in a busy room.
@@ -96,17 +99,23 @@ export function showLiveMenu(ui, anchor, room, message) {
     report: ["warning", "report", report],
     block: ["person", "block", () => ui.chat.block(uids)],
   };
-  const nodes = entriesFor(ui, room, message).map((action) => {
-    const [drawing, text, run] = all[action];
+  const builtIn = entriesFor(ui, room, message).map((action) => {
+    const [, text, run] = all[action];
+    return { name: action, text: say(text), run };
+  });
+  const about = { message, conversation: asConversation(room) };
+  const entries = ui.host.messageMenu?.(builtIn, about) ?? builtIn;
+  const nodes = entries.flatMap(({ name: action = "", text, run }) => {
+    if (!run) return [];
     const onclick = ui.guarded(() => (menu.close(), run()));
-    const properties = { class: "menu-item", "data-action": action, onclick };
     return element(
       "button",
-      properties,
-      icon(drawing),
-      element("span", { class: "truncate" }, say(text)),
+      { class: "menu-item", "data-action": action, onclick },
+      Object.hasOwn(all, action) && icon(all[action][0]),
+      element("span", { class: "truncate" }, text),
     );
   });
+  if (!nodes.length) return;
   const quote = element(
     "p",
     { class: "quote" },
@@ -121,7 +130,41 @@ export function showLiveMenu(ui, anchor, room, message) {
 }
 
 /**
- * Show the user's blocks, and to a host also the rules, the mutes and the bans.
+ * Show the open reports to a host. The reported message has its menu, also if the list has lost it.
+ * @param {Context} ui
+ * @param {LiveRoom} room
+ */
+function showReports(ui, room) {
+  showPanel(ui, ui.say("reports"), async (act) => {
+    const reports = await room.reports();
+    if (!reports.length) return [element("p", { class: "muted" }, ui.say("noReports"))];
+    return reports.map(({ id, uid, reason, time, message, comment }) => {
+      /** @param {"dismissed" | "action_taken"} outcome */
+      const resolution = (outcome) =>
+        button(
+          ui,
+          outcome,
+          act(() => room.resolve(id, outcome)),
+        );
+      const actions = button(ui, "liveActions", ({ target }) => {
+        if (message) showLiveMenu(ui, target, room, message);
+      });
+      const title = `${senderName(ui, room, uid)} · ${ui.say(`reason_${reason}`)}`;
+      return element(
+        "div",
+        { class: "entry" },
+        element("strong", { class: "truncate" }, title),
+        element("p", { class: "muted small" }, timeText(ui, time)),
+        message && element("blockquote", {}, contentOf(ui, message, false)),
+        comment ? element("q", {}, comment) : null,
+        buttons(message && actions, resolution("dismissed"), resolution("action_taken")),
+      );
+    });
+  });
+}
+
+/**
+ * Show the user's blocks, and to a host also the rules, the reports, the mutes and the bans.
  * @param {Context} ui
  * @param {LiveRoom} room
  */
@@ -162,6 +205,7 @@ export function showRoomSettings(ui, room) {
     return [
       setting(ui, "liveSlowMode", choice("slow-mode", pauses, slowSeconds, pauseText, setSlowMode)),
       setting(ui, "liveOnlyHosts", element("input", box)),
+      ui.allows("reports") && buttons(button(ui, "reports", () => showReports(ui, room))),
       muted.map(({ uid, until }) => {
         const about = ui.say("liveMutedUntil", { time: timeText(ui, until) });
         return line(uid, about, "liveUndo", () => room.mute([uid], 0));

@@ -63,6 +63,7 @@ export function wordsIn(ui, message) {
  * @property {number} skipped
  * @property {Message["state"]} state
  * @property {Message["payload"]} payload
+ * @property {boolean} hasRenderer
  */
 
 /**
@@ -70,8 +71,10 @@ export function wordsIn(ui, message) {
  * @param {LiveRoom} room
  * @param {Message} message
  * @param {Look} look
+ * @param {HTMLElement} [content] Stands in place of the words.
  */
-export function rowOf(ui, room, message, { name, avatar, isOfHost, hasMenu, skipped, state }) {
+export function rowOf(ui, room, message, look, content) {
+  const { name, avatar, isOfHost, hasMenu, skipped, state } = look;
   const { sender } = message;
   const isOwn = Boolean(sender) && sender === ui.chat.uid;
   const kinds = ["live-row", state, isOfHost && "of-host", isOwn && "own"].filter(Boolean);
@@ -90,7 +93,7 @@ export function rowOf(ui, room, message, { name, avatar, isOfHost, hasMenu, skip
       isOfHost && element("span", { class: "badge host" }, ui.say("liveHost")),
       element("bdi", { class: "live-name" }, name),
       " ",
-      contentOf(ui, message, isOfHost || !sender),
+      content ?? contentOf(ui, message, isOfHost || !sender),
     ),
     hasMenu && element("button", more, icon("more")),
   );

@@ -21,6 +21,7 @@ export const LIVE_STYLE = `
 .live-row.own { background: var(--_hover); }
 .live-row.of-host { background: var(--_accent-soft); }
 .live-row.of-host .live-text { white-space: pre-line; }
+.live-file .attachment { margin-block: 4px; }
 .stuck { position: sticky; z-index: 1; top: -4px; }
 .live-row.failed { background: var(--_bad-soft); }
 .live-name { display: inline-block; max-width: 60%; margin-inline-end: 2px; overflow: hidden; color: var(--_muted); font-weight: 600; text-overflow: ellipsis; vertical-align: bottom; white-space: nowrap; }

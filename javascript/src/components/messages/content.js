@@ -13,7 +13,6 @@ import { describe, isNotice, usesMarkdown } from "./summaries.js";
 /** @import { Conversation } from "../../client/conversation.js" */
 /** @import { Message } from "../../client/message.js" */
 /** @import { Context } from "../context.js" */
-/** @import { Actions } from "./actions.js" */
 
 const ONLY_EMOJI =
   /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(?:\u{200D}\p{Extended_Pictographic}\u{FE0F}?)*){1,3}$/u;
@@ -36,7 +35,7 @@ export class Content {
   /**
    * @param {Context} ui
    * @param {Message} message
-   * @param {Actions} actions
+   * @param {{discard: (message: Message) => unknown}} actions
    */
   constructor(ui, message, actions) {
     this.#ui = ui;

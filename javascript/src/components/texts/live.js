@@ -31,4 +31,8 @@ export const LIVE_TEXTS = {
   liveBannedOne: ["Banned from this chat", "已被此聊天室封禁"],
   liveBlocked: ["Blocked by you", "已被您加入黑名单"],
   liveUndo: ["Undo", "解除"],
+  // As in texts/inbox.js, which this view does not load.
+  noReports: ["There are no reports.", "暂无举报。"],
+  action_taken: ["Close as handled", "标记为已处理"],
+  dismissed: ["Dismiss", "驳回"],
 };

@@ -9,7 +9,10 @@ import type { ConversationElement } from "./conversation_element.js";
 /** A text is a string, or has a string for each plural form of its `{count}`. */
 export type Texts = Record<string, string | Partial<Record<Intl.LDMLPluralRule, string>>>;
 
-/** Return the content of a message, or nothing for the usual content. */
+/**
+ * Return the content of a message, or nothing for the usual content. With `watch`, `conversation`
+ * is the live room, here and in `MessageMenu`.
+ */
 export type Renderer = (
   message: Message,
   place: { chat: Chat; conversation: Conversation },

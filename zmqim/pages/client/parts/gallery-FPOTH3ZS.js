@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{C as f,a as r,b as u,e as w}from"./chunk-7X26CK2F.js";import{c as d}from"./chunk-KN72MOTA.js";var b=10,v=50,y=`
+import{C as f,a as r,b as u,e as w}from"./chunk-PDT6ND6N.js";import{c as d}from"./chunk-FQQTATB2.js";var b=10,v=50,y=`
 .viewer { width: 100%; max-width: none; height: 100%; max-height: none; padding: 0; border: 0; background: #0a0e0d; color-scheme: dark; color: var(--_text); }
 .viewer[open] { display: flex; flex-direction: column; }
 .viewer-head { display: flex; align-items: center; gap: 4px; padding-block: 8px 8px; padding-inline: 16px 8px; }

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{$ as T,D as v,E as y,a as o,aa as x,e as u,m as w,n as g,z as b}from"./chunk-7X26CK2F.js";import"./chunk-KN72MOTA.js";var L=200,O=`
+import{D as v,E as y,a as o,ca as T,da as x,e as u,m as w,n as g,z as b}from"./chunk-PDT6ND6N.js";import"./chunk-FQQTATB2.js";var L=200,O=`
 .thread-list { max-height: 55dvh; margin: 12px 0 16px; overflow-y: auto; }
 .thread-list .conversation { grid-template-columns: minmax(0, 1fr) auto; outline-offset: -2px; }
 `;async function G(t,e,p){let a=null,r=new Map,c=o("div",{class:"thread-list"}),i=o("button",{class:"button",onclick:t.guarded(()=>e.markRead())},t.say("readThreads")),f=o("button",{class:"button primary",onclick:()=>l.close()},t.say("closeThreads")),l=o("dialog",{class:"dialog threads","aria-labelledby":"threads-title"},o("h2",{id:"threads-title"},t.say("followedThreads")),c,o("div",{class:"row end"},i,f));function k(n){let d=()=>{l.close(),p(n)},s=r.get(n)??o("button",{class:"conversation",onclick:d});
