@@ -10,7 +10,7 @@ then whether the sender has permission. A refused message gets no sequence, no i
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Reversible, Sequence
 from struct import Struct
 from typing import Final
 
@@ -273,12 +273,15 @@ class ChatState(Tables):
         answer now. It needs no log entry, because the sender only comes back with more facts."""
         return _STRANGERS if send.stranger == _ASK and self.refusal(send) == _STRANGERS else None
 
-    def busy_answer(self, send: SendMessage, wall_ms: int) -> bytes | None:
+    def busy_answer(
+        self, send: SendMessage, wall_ms: int, pending: Reversible[object] = ()
+    ) -> bytes | None:
         """Return the refusal of a viewer's message to a room that is too busy. It needs no log
         entry, because the sender tries again."""
         channel = self.heads.find(send.channel_type, send.channel_id)
-        is_busy = channel.head.room is not None and is_too_busy(self, channel, send, wall_ms)
-        return _ROOM_BUSY if is_busy else None
+        if channel.head.room is None:
+            return None
+        return _ROOM_BUSY if is_too_busy(self, channel, send, wall_ms, pending) else None
 
     def outbox_after(self, number: int, limit: int) -> list[tuple[int, OutboxRow]]:
         keys, view = self.keys, self.view

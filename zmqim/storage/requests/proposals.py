@@ -330,7 +330,9 @@ class Proposals:
                 if early is not None:
                     self.answer_with(source, item, _DONE, early)
                     return
-            elif not is_usual and (busy := replica.state.busy_answer(operation, wall_ms)):
+            elif not is_usual and (
+                busy := replica.state.busy_answer(operation, wall_ms, replica.operations.values())
+            ):
                 self.answer_with(source, item, _DONE, busy)
                 return
             if now < self.busy_channels.until:

@@ -323,6 +323,20 @@ def test_one_loud_viewer_makes_nobody_skip_the_messages_of_others(stage, flood):
     assert list(screen.texts.values()).count("honest") == 30
 
 
+def test_the_leader_counts_a_writers_burst_before_it_is_applied(stage):
+    def send(uid, number):
+        message = encode(SendMessage(9, "launch", uid, str(number), uid.encode()))
+        screen.gateway.ask(ItemKind.WRITE, key, message, 5_000, lambda *_: None)
+
+    screen, key = stage.watch(), route_key_of_channel(9, "launch")
+    for number in range(250):
+        send("troll", number)
+    stage.wait(200)
+    send("vic", 0)
+    stage.wait(400)
+    assert list(screen.texts.items())[-1] == (151, "vic")
+
+
 def test_hearts_are_summed_over_gateways_and_bounded(stage):
     here, there = stage.watch(), stage.watch("vic", 0)
     here.react("❤️", 3)

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Reversible
+from itertools import islice
 from typing import Final
 
 from zmqim.chat.features.announcements.model import announcement
@@ -27,19 +29,32 @@ def last_stamp_of(state: Tables, room: Channel, uid: str) -> int:
     return _stamp_at(state, room, state.senders.last(room, uid))
 
 
-def is_too_busy(state: Tables, room: Channel, send: SendMessage, wall_ms: int) -> bool:
-    """Return True if a viewer's message must wait. Only the leader asks, before it logs one."""
+def is_too_busy(
+    state: Tables, room: Channel, send: SendMessage, wall_ms: int, pending: Reversible[object]
+) -> bool:
+    """Return True if a viewer's message must wait. Only the leader asks, before it logs one.
+    `pending` has the partition's operations that are logged and not yet applied."""
     if send.backend or send.privileged or state.sets.is_member(room, send.from_uid):
         return False
-    most, after = model.ROOM_MESSAGES_PER_SECOND_MAX, room.head.last_sequence + 1
+    most, last = model.ROOM_MESSAGES_PER_SECOND_MAX, room.head.last_sequence
+    waiting = sum(_is_of_same_writer(one, send) for one in islice(reversed(pending), most))
+    # The last quarter is for those who have not written in this second.
+    left = most - most // 4 - waiting
     try:
-        # The last quarter is for those who have not written in this second.
-        if not _is_recent(state, room, after - (most - most // 4), wall_ms):
+        if left > 0 and not _is_recent(state, room, last + 1 - left, wall_ms):
             return False
         own = state.senders.last(room, send.from_uid)
-        return _is_recent(state, room, max(own, after - most), wall_ms)
+        return waiting > 0 or _is_recent(state, room, max(own, last + 1 - most), wall_ms)
     except SegmentDamaged:
         return False
+
+
+def _is_of_same_writer(one: object, send: SendMessage) -> bool:
+    return (
+        isinstance(one, SendMessage)
+        and one.from_uid == send.from_uid
+        and (one.channel_type, one.channel_id) == (send.channel_type, send.channel_id)
+    )
 
 
 def _is_recent(state: Tables, room: Channel, sequence: int, wall_ms: int) -> bool:
