@@ -16,6 +16,8 @@ RECORDS = ROOT / "tests" / "data" / "topologies"
 PAGES = sorted([*ROOT.glob("*.md"), *DOCS.rglob("*.md")])
 SOURCE_FOLDERS = ("zmqim", "tests", "tools", "deploy", "examples", "topology")
 SOURCE_SUFFIXES = {".py", ".js", ".mjs", ".html", ".toml", ".yml", ".cfg", ".sh"}
+# Nobody can learn more exceptions than these. To add one, fix another.
+EXCEPTIONS_MAX = 80
 
 
 @cache
@@ -72,6 +74,22 @@ def test_no_page_has_a_paragraph_twice():
     for page in PAGES:
         counts = Counter(" ".join(one.split()) for one in prose_of(page).split("\n\n"))
         assert [one for one, count in counts.items() if count > 1 and len(one) > 100] == [], page
+
+
+def items_of(text):
+    """Count the items of lists, and the rows of tables without their heads."""
+    return len(re.findall(r"^(?:- |\| .*\n(?!\|-))", text + "\n", re.MULTILINE))
+
+
+def test_the_lists_of_limits_and_rare_cases_stay_short():
+    lists = [prose_of(DOCS / "reference/known-limits.md")]
+    lists.append(prose_of(DOCS / "internals/corner-cases.md"))
+    for page in PAGES:
+        lists += re.findall(r"^\W*Rare cases\W*\n(.*?)(?=^#|\Z)", prose_of(page), re.M | re.S)
+    counts = [items_of(one) for one in lists]
+    assert len(counts) > 2
+    assert all(counts)
+    assert sum(counts) <= EXCEPTIONS_MAX
 
 
 def test_the_index_lists_each_page():

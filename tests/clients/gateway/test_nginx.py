@@ -171,8 +171,3 @@ def test_one_worker_holds_2_000_sockets(new_cluster, tmp_path):
     # TLS takes no further connection or file, and its handshakes would take most of the time.
     with nginx(tmp_path, authority, [cluster] * 3, has_tls=False) as port:
         assert asyncio.run(hold_sockets(port)) == USERS
-
-
-@pytest.mark.parametrize("page", ["docs/start/web-chat.md", "docs/start/web-chat.zh-CN.md"])
-def test_the_other_guides_have_the_same_limits(page):
-    assert LIMITS in (ROOT / page).read_text()

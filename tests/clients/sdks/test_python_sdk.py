@@ -436,7 +436,7 @@ def test_ctrl_c_ends_tail_without_a_traceback(cluster: Any, api: Api) -> None:
     assert (code, "Traceback" in rest) == (0, False)
 
 
-CLIENTS_PAGE = ROOT / "docs/build/python-sdk.md"
+CLIENTS_PAGE = ROOT / "docs/build/javascript.md"
 BOT_PAGE = ROOT / "docs/start/bot.md"
 
 
