@@ -69,6 +69,8 @@ export class Conversation {
     loadNewer(): Promise<void>;
     /** @param {number} sequence Afterwards `messages` has this message and those around it. */
     jumpTo(sequence: number): Promise<void>;
+    /** Return a further object for this conversation, which jumps by itself. */
+    fork(): Conversation;
     showNewest(): void;
     /**
      * Mark the messages as read. This does nothing if all are marked, so each drawing can call it.

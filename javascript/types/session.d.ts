@@ -40,6 +40,7 @@ export class Session {
     connection: Connection;
     /** Connect, and wait for the conversations: those of the copy, or else those of the server. */
     connect(): Promise<void>;
+    drawn: Promise<any> | undefined;
     /**
      * Call each listener apart from the client's work, so that its error breaks nothing here.
      * @template {keyof Events} Name

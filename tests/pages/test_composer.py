@@ -16,6 +16,7 @@ pytestmark = [pytest.mark.needs_chromium, pytest.mark.needs_node]
 
 FIELD = "deep.querySelector('#text')"
 FOCUSED = "deep.activeElement.textContent"
+WARNS = "!dispatchEvent(new Event('beforeunload', { cancelable: true }))"
 SUBJECT = "deep.querySelector('#subject')"
 # Chromium then behaves as Firefox and WebKit do.
 WITHOUT_FIELD_SIZING = """
@@ -75,12 +76,15 @@ def test_a_draft_keeps_its_question_and_files_wait_for_their_caption(
     choose(page, ".own", ".edit")
     assert page.run("deep.querySelector('#add-file').hidden")
     page.call("Input.insertText", text=" at noon")
+    assert page.run(WARNS)
     page.click("text=demo-cy")
     page.wait(f"{SUBJECT}.hidden && {FIELD}.value === ''")
+    assert page.run(WARNS)
     page.click("text=demo-ben")
     page.wait(f"{FIELD}.value === 'pizza at noon' && deep.querySelector('#add-file').hidden")
     page.press("Escape")
     page.wait(f"{FIELD}.value === 'no, see this'")
+    assert not page.run(WARNS)
     page.reload()
     page.wait_text("delete the backups?", "#subject")
     assert "backups" not in page.run("JSON.stringify(sessionStorage)")
@@ -91,6 +95,7 @@ def test_a_draft_keeps_its_question_and_files_wait_for_their_caption(
     page.pick("#file", *(tmp_path / name for name in sizes))
     page.wait_text("film.mov · Not sent: a file can have at most 1 MB", ".toasts")
     page.click("#tray button")
+    assert page.run(WARNS)
     assert faults_of(page) == []
     assert len(backend.history("demo-ann", "demo-ben")) == 2
     page.press("Enter")

@@ -205,6 +205,48 @@ def test_elements_share_a_page_and_a_client_and_leave_nothing_behind(shop):
     assert page.errors == []
 
 
+def test_a_start_reads_the_profiles_with_one_call(shop):
+    cy = f"{shop.ann}-cy"
+    shop.backend.set_profile(cy, name="Cy")
+    shop.backend.send(cy, shop.backend.start_group(cy, "Other", [shop.ann]), text_payload("hi"), 2)
+    page = shop.start("""window.one = add("zmqim-chat")""")
+    wait_in(page, "one", "Cy: hi", "#conversations")
+    wait_in(page, "one", "Ann Lee", "#own-name")
+    calls = "performance.getEntriesByType('resource').filter(it => it.name.endsWith('/profiles'))"
+    assert page.run(f"{calls}.length") == 1
+
+
+def test_two_views_of_a_conversation_jump_apart(shop):
+    for number in range(1, 201):
+        shop.backend.send(shop.ann, shop.ben, text_payload(f"line {number}."))
+    for quoted in (5, 90):
+        shop.receive({"type": 1, "content": f"about {quoted}", "reply": {"message_seq": quoted}})
+    page = shop.start("""css("zmqim-conversation { height: 280px }");
+      window.one = add("zmqim-conversation", ben); window.two = add("zmqim-conversation", ben)""")
+
+    def jump(host, quoted):
+        quotes = f"[...{host}.shadowRoot.querySelectorAll('.quote')]"
+        quote = f"{quotes}.find(it => it.innerText.includes('line {quoted}.'))"
+        page.wait(f"!!{quote}")
+        page.run(f"{quote}.click()")
+        wait_in(page, host, f"line {quoted + 1}.")
+
+    def shows(text):
+        return page.run(
+            f"[one, two].map(it => inside(it, '#messages').innerText.includes({text!r}))"
+        )
+
+    jump("one", 5)
+    assert (shows("line 6."), shows("about 90")) == ([True, False], [False, True])
+    jump("two", 90)
+    assert (shows("line 6."), shows("line 91.")) == ([True, False], [False, True])
+    page.run("two.insertText('back again')")
+    page.press("Enter")
+    wait_in(page, "two", "back again")
+    assert shows("line 6.") == [True, False]
+    assert page.errors == []
+
+
 def test_a_hidden_element_marks_nothing_as_read_and_loads_no_history(shop):
     for number in range(45):
         shop.receive(str(number))

@@ -43,6 +43,8 @@ export class Conversation {
   #room;
   #typedAt = 0;
   #opens = 0;
+  /** @type {import("./state/history.js").View} */
+  #view = { target: 0, reads: {} };
 
   /**
    * Apps get their conversations from a Chat.
@@ -213,7 +215,8 @@ export class Conversation {
   /** The messages to show, oldest first. */
   get messages() {
     const room = this.#room;
-    return room.threaded?.roots ?? room.timeline.shown.filter((one) => room.shows(one));
+    const shown = room.timeline.shown(this.#view.excerpt);
+    return room.threaded?.rootsOf(shown) ?? shown.filter((one) => room.shows(one));
   }
 
   /** The followed and the unread threads. Undefined without the option `threads`. */
@@ -244,30 +247,36 @@ export class Conversation {
 
   get hasOlder() {
     const { timeline, row } = this.#room;
-    const first = timeline.excerpt?.first ?? timeline.firstSequence;
-    return (timeline.excerpt ?? timeline).hasOlder && first > (row.deleted_to_seq ?? 0) + 1;
+    const { excerpt } = this.#view;
+    const first = excerpt?.first ?? timeline.firstSequence;
+    return (excerpt ?? timeline).hasOlder && first > (row.deleted_to_seq ?? 0) + 1;
   }
 
   /** True after a jump, while `messages` is an old part of the history. */
   get hasNewer() {
-    return this.#room.timeline.excerpt !== null;
+    return !!this.#view.excerpt;
   }
 
   async loadOlder() {
-    if (this.hasOlder) await this.#room.history.extend("older");
+    if (this.hasOlder) await this.#room.history.extend(this.#view, "older");
   }
 
   async loadNewer() {
-    if (this.hasNewer) await this.#room.history.extend("newer");
+    if (this.hasNewer) await this.#room.history.extend(this.#view, "newer");
   }
 
   /** @param {number} sequence Afterwards `messages` has this message and those around it. */
   jumpTo(sequence) {
-    return this.#room.history.jumpTo(sequence);
+    return this.#room.history.jumpTo(this.#view, sequence);
+  }
+
+  /** Return a further object for this conversation, which jumps by itself. */
+  fork() {
+    return new Conversation(this.#session, this.#room);
   }
 
   showNewest() {
-    this.#room.history.showNewest();
+    this.#room.history.showNewest(this.#view);
     this.#session.changed();
   }
 

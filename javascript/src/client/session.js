@@ -13,7 +13,7 @@ import { Presence } from "./presence.js";
 import { Expiry } from "./state/expiry.js";
 import { People } from "./state/people.js";
 import { Rooms } from "./state/rooms.js";
-import { within } from "./tasks.js";
+import { sleep, within } from "./tasks.js";
 
 /** @typedef {import("./chat.js").Events} Events */
 /** @typedef {import("./message.js").Json} Json */
@@ -128,7 +128,8 @@ export class Session {
   async connect() {
     const listed = this.api.watchOnly ? this.#logIn() : this.#readFirstList();
     this.#watch();
-    listed.catch(() => {}); // `problem` has the error.
+    // `problem` has the error. After the pause, the app has drawn the list.
+    this.drawn = listed.catch(() => {}).then(() => sleep(30));
     await this.copy?.loaded;
     if (!this.copy?.isShown) await listed;
     await this.outbox.restore();

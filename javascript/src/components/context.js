@@ -26,6 +26,11 @@ export class Context {
   #ending = new AbortController();
   #timers = new Set();
   #formats = new Map();
+  /**
+   * The shown conversation or thread. It is a fork if another element showed it first.
+   * @type {import("../client/conversation.js").Conversation | import("../client/threads/thread.js").Thread | undefined}
+   */
+  place;
   #frame = element("div", { class: "frame", part: "frame" });
   #toasts = element("div", { class: "toasts", role: "status" });
   #dialogs = element("div", { class: "dialogs" });

@@ -10,6 +10,11 @@ export class Context {
         texts: Lookup;
         redraw: () => void;
     });
+    /**
+     * The shown conversation or thread. It is a fork if another element showed it first.
+     * @type {import("./writing/drafts.js").Place | undefined}
+     */
+    place: import("./writing/drafts.js").Place | undefined;
     host: Host;
     root: ShadowRoot;
     chat: Chat;

@@ -38,14 +38,32 @@ export class History {
     readStreams: () => Promise<void>;
     /**
      * Add one page at an end of the shown messages. Calls during the read share that page.
+     * @param {View} view
      * @param {"older" | "newer"} end
      */
-    extend(end: "older" | "newer"): Promise<void>;
-    /** @param {number} sequence */
-    jumpTo(sequence: number): Promise<void>;
-    /** End the jump, also one that is still on its way. */
-    showNewest(): void;
+    extend(view: View, end: "older" | "newer"): Promise<void>;
+    /**
+     * @param {View} view
+     * @param {number} sequence
+     */
+    jumpTo(view: View, sequence: number): Promise<void>;
+    /** @param {View} view End its jump, also one that is still on its way. */
+    showNewest(view: View): void;
     #private;
 }
 export type Json = import("../message.js").Json;
 export type Message = import("../message.js").Message;
+/**
+ * The place of one `Conversation` object in the history.
+ */
+export type View = {
+    excerpt?: import("./timeline.js").Excerpt | undefined;
+    /**
+     * The sequence of the last jump, or 0 after `showNewest`.
+     */
+    target: number;
+    /**
+     * The pages that are under way, by end and restart.
+     */
+    reads: Record<string, Promise<void>>;
+};

@@ -1,4 +1,5 @@
 /** @typedef {import("../message.js").Message} Message */
+/** @typedef {{first: number, last: number, hasOlder: boolean}} Excerpt An old part of the history. */
 export class Timeline {
     /** @param {(message: Message) => void} [watch] Gets each message that is added or updated. */
     constructor(watch?: (message: Message) => void);
@@ -7,18 +8,12 @@ export class Timeline {
     hasOlder: boolean;
     /** `messages` lacks only replies in threads up to this sequence. 0 for a flat history. */
     coveredTo: number;
-    /** @type {{first: number, last: number, hasOlder: boolean} | null} An old part of the history. */
-    excerpt: {
-        first: number;
-        last: number;
-        hasOlder: boolean;
-    } | null;
     get firstSequence(): number;
     get lastSequence(): number;
     /** All messages, in no order. */
     get known(): import("../message.js").Message[];
-    /** The excerpt, or else the newest messages. */
-    get shown(): import("../message.js").Message[];
+    /** @param {Excerpt} [excerpt] Return its messages, or else the newest ones. */
+    shown(excerpt?: Excerpt): import("../message.js").Message[];
     /** @param {(message: Message) => boolean} test */
     notedWith(test: (message: Message) => boolean): import("../message.js").Message[];
     /** @param {number} sequence */
@@ -59,12 +54,14 @@ export class Timeline {
      */
     putNewest(page: Message[], hasOlder: boolean, coveredTo?: number): void;
     /**
-     * Add a page that ends at `last` to the excerpt. An excerpt ends when it reaches `messages`.
+     * Add a page that ends at `last` to an excerpt, or to a new one. Return the excerpt, or nothing
+     * if it has reached `messages` and so has ended.
      * @param {Message[]} page
      * @param {number} last
      * @param {boolean} hasOlder
+     * @param {Excerpt} [excerpt]
      */
-    putExcerpt(page: Message[], last: number, hasOlder: boolean): void;
+    putExcerpt(page: Message[], last: number, hasOlder: boolean, excerpt?: Excerpt): Excerpt | undefined;
     /**
      * Forget all but the newest stored messages.
      * @param {number} count
@@ -73,3 +70,11 @@ export class Timeline {
     #private;
 }
 export type Message = import("../message.js").Message;
+/**
+ * An old part of the history.
+ */
+export type Excerpt = {
+    first: number;
+    last: number;
+    hasOlder: boolean;
+};

@@ -8,16 +8,14 @@ export class Replies {
     isOpen: boolean;
     /** @type {Range} */
     newest: Range;
-    /** @type {Range | null} An old part of the thread, after a jump. */
-    excerpt: Range | null;
     /** No reply is missing from `newest.first` up to this sequence. */
     completeTo: number;
     /** @type {Thread} */
     thread: Thread;
     get isLoaded(): boolean;
     get root(): import("../message.js").Message | undefined;
-    /** The stored replies in the shown range, oldest first. */
-    get stored(): import("../message.js").Message[];
+    /** Return the stored replies in a range, oldest first. */
+    stored({ first, last }?: Range): import("../message.js").Message[];
     /** @param {Message} reply A reply that was pushed or acknowledged. */
     take(reply: Message): void;
     /** Note that replies may be missing. An open thread reads them at once. */
@@ -25,12 +23,20 @@ export class Replies {
     restart(): void;
     /** Stop showing the messages from before a restart. */
     release(): void;
-    showNewest(): void;
+    /** @param {View} view */
+    showNewest(view: View): void;
     catchUp(): Promise<void>;
-    /** @param {"older" | "newer"} end Add one page. Calls during the read share that page. */
-    extend(end: "older" | "newer"): Promise<void>;
-    /** @param {number} sequence */
-    jumpTo(sequence: number): Promise<void>;
+    /**
+     * Add one page. Calls during the read share that page.
+     * @param {View} view
+     * @param {"older" | "newer"} end
+     */
+    extend(view: View, end: "older" | "newer"): Promise<void>;
+    /**
+     * @param {View} view
+     * @param {number} sequence
+     */
+    jumpTo(view: View, sequence: number): Promise<void>;
     #private;
 }
 export type Message = import("../message.js").Message;
@@ -40,5 +46,15 @@ export type Message = import("../message.js").Message;
 export type Range = {
     first: number;
     last: number;
+};
+/**
+ * The place of one `Thread` object.
+ */
+export type View = {
+    /**
+     * An old part of the thread, after a jump.
+     */
+    excerpt?: Range | undefined;
+    jumps: number;
 };
 import { Thread } from "./thread.js";

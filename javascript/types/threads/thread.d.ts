@@ -39,6 +39,8 @@ export class Thread {
     loadNewer(): Promise<void>;
     /** @param {number} sequence Afterwards an open thread has this reply and those around it. */
     jumpTo(sequence: number): Promise<void>;
+    /** Return a further object for this thread, which jumps by itself. */
+    fork(): Thread;
     showNewest(): void;
     /**
      * Mark the replies as read. This does nothing if all are marked, so each drawing can call it.

@@ -12,8 +12,11 @@ export class ThreadedRoom extends Room {
         roots_only: boolean;
         deleted_to_seq: any;
     };
-    /** @returns {Message[]} The messages that the conversation shows. */
-    get roots(): Message[];
+    /**
+     * @param {Message[]} messages
+     * @returns {Message[]} Those that the conversation shows.
+     */
+    rootsOf(messages: Message[]): Message[];
     /** @param {number} root */
     repliesTo(root: number): Replies;
     /** @param {Message} message Return true for a reply that only its thread shows. */

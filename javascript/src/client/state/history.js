@@ -8,6 +8,13 @@ import { inTurns } from "../tasks.js";
 
 /** @typedef {import("../message.js").Json} Json */
 /** @typedef {import("../message.js").Message} Message */
+/**
+ * The place of one `Conversation` object in the history.
+ * @typedef {object} View
+ * @property {import("./timeline.js").Excerpt} [excerpt]
+ * @property {number} target The sequence of the last jump, or 0 after `showNewest`.
+ * @property {Record<string, Promise<void>>} reads The pages that are under way, by end and restart.
+ */
 
 const PAGE_SIZE = 40;
 const WAITING_CHANGES_MAX = 1_000;
@@ -31,13 +38,11 @@ export class History {
   #needsChanges = false;
   #needsPins = true;
   /** Rises with each restart. A page that was requested earlier no longer fits. */
-  #view = 0;
-  /** The sequence of the last jump, or 0 after `showNewest`. */
-  #target = 0;
+  #restarts = 0;
+  /** @type {Set<View>} The views that have jumped. */
+  #views = new Set();
   /** @type {Set<number>} The quoted messages that were requested. */
   #requested = new Set();
-  /** @type {{older?: Promise<void>, newer?: Promise<void>}} The reads for the shown messages. */
-  #extending = {};
   /** The number of reads under way. Their answers can be older than an event. */
   #reads = 0;
   /** @type {Json[]} The events that wait for these answers. */
@@ -68,7 +73,7 @@ export class History {
 
   /** Drop all stored messages. */
   forget() {
-    this.showNewest();
+    for (const view of this.#views) this.showNewest(view);
     this.#restartAt("");
     this.#timeline.remove((one) => one.sequence > 0);
     this.readSequence = this.pageEnd = 0;
@@ -174,15 +179,18 @@ export class History {
 
   /** @param {string} cursor */
   #restartAt(cursor, last = Infinity) {
-    const { excerpt } = this.#timeline;
     this.cursor = cursor;
-    this.#extending = {};
-    this.#view += 1;
+    this.#restarts += 1;
     this.#needsPins = true;
     this.#requested.clear();
     this.#room.threaded?.takeRestart();
     this.#timeline.restart(last);
-    if (excerpt) this.#session.start(this.whileReading(this.#readAround(this.#target)));
+    for (const view of this.#views) {
+      if (view.excerpt) {
+        leaveExcerpt(view);
+        this.#session.start(this.whileReading(this.#readAround(view)));
+      }
+    }
   }
 
   async #readNewest() {
@@ -277,74 +285,83 @@ export class History {
 
   /**
    * Add one page at an end of the shown messages. Calls during the read share that page.
+   * @param {View} view
    * @param {"older" | "newer"} end
    */
-  extend(end) {
-    const reads = this.#extending;
-    return (reads[end] ??= this.whileReading(this.#extend(end)).finally(() => delete reads[end]));
+  extend(view, end) {
+    const { reads } = view;
+    const key = end + this.#restarts;
+    return (reads[key] ??= this.whileReading(this.#extend(view, end)).finally(
+      () => delete reads[key],
+    ));
   }
 
-  /** @param {"older" | "newer"} end */
-  async #extend(end) {
+  /**
+   * @param {View} view
+   * @param {"older" | "newer"} end
+   */
+  async #extend(view, end) {
     const timeline = this.#timeline;
-    const { excerpt, firstSequence } = timeline;
-    const view = this.#view;
+    const { excerpt } = view;
+    const restarts = this.#restarts;
     const last =
       excerpt && end === "newer"
         ? (await this.#room.threaded?.endOfRootsAfter(excerpt.last)) || excerpt.last + PAGE_SIZE
-        : (excerpt?.first ?? firstSequence) - 1;
+        : (excerpt?.first ?? timeline.firstSequence) - 1;
     const { page, hasOlder } = await this.#pageUpTo(last);
-    if (view !== this.#view) return;
+    if (restarts !== this.#restarts) return;
     // Meanwhile a newer page may have joined the excerpt to the newest messages.
-    if (excerpt && excerpt === timeline.excerpt) timeline.putExcerpt(page, last, hasOlder);
-    else if (!timeline.excerpt && last + 1 === timeline.firstSequence) {
+    if (excerpt && excerpt === view.excerpt) {
+      view.excerpt = timeline.putExcerpt(page, last, hasOlder, excerpt);
+    } else if (!view.excerpt && last + 1 === timeline.firstSequence) {
       timeline.putAll(page);
       timeline.hasOlder = hasOlder && page.length > 0 && timeline.firstSequence > 1;
     }
-    this.#showPage();
+    this.#showPage(page);
   }
 
-  /** @param {number} sequence */
-  async jumpTo(sequence) {
-    this.#target = sequence;
+  /**
+   * @param {View} view
+   * @param {number} sequence
+   */
+  async jumpTo(view, sequence) {
+    view.target = sequence;
+    this.#views.add(view);
     // Only the newest page tells whether the jump needs an excerpt.
     const isOffline = this.#session.connection.state !== "online";
-    if (!this.isLoaded && !(isOffline && this.#shows(sequence))) await this.catchUp();
-    await this.whileReading(this.#readAround(sequence));
+    if (!this.isLoaded && !(isOffline && this.#showsTarget(view))) await this.catchUp();
+    await this.whileReading(this.#readAround(view, sequence));
   }
 
-  /** End the jump, also one that is still on its way. */
-  showNewest() {
-    this.#target = 0;
-    if (this.#timeline.excerpt) this.#leaveExcerpt();
+  /** @param {View} view End its jump, also one that is still on its way. */
+  showNewest(view) {
+    view.target = 0;
+    this.#views.delete(view);
+    if (view.excerpt) leaveExcerpt(view);
   }
 
-  #leaveExcerpt() {
-    this.#timeline.excerpt = null;
-    this.#extending = {};
+  /** @param {View} view */
+  #showsTarget(view) {
+    return this.#timeline.shown(view.excerpt).some((one) => one.sequence === view.target);
   }
 
-  /** @param {number} sequence */
-  #shows(sequence) {
-    return this.#timeline.shown.some((one) => one.sequence === sequence);
-  }
-
-  /** @param {number} sequence */
-  async #readAround(sequence) {
-    while (sequence === this.#target && !this.#shows(sequence)) {
-      const view = this.#view;
+  /** @param {View} view */
+  async #readAround(view, sequence = view.target) {
+    while (sequence === view.target && !this.#showsTarget(view)) {
+      const restarts = this.#restarts;
       const last = sequence + PAGE_SIZE / 2;
       const { page, hasOlder } = await this.#pageUpTo(last);
-      if (sequence !== this.#target || view !== this.#view) continue;
-      this.#leaveExcerpt();
-      this.#timeline.putExcerpt(page, last, hasOlder);
-      return this.#showPage();
+      if (sequence !== view.target || restarts !== this.#restarts) continue;
+      leaveExcerpt(view);
+      view.excerpt = this.#timeline.putExcerpt(page, last, hasOlder);
+      return this.#showPage(page);
     }
   }
 
-  #showPage() {
+  /** @param {Message[]} page */
+  #showPage(page) {
     this.#session.changed();
-    this.#session.start(this.readQuoted());
+    this.#session.start(this.readQuoted(page));
   }
 
   /**
@@ -379,4 +396,10 @@ export class History {
     for (const row of rows) this.#timeline.note(storedMessage(row));
     this.#session.changed();
   }
+}
+
+/** @param {View} view */
+function leaveExcerpt(view) {
+  view.excerpt = undefined;
+  view.reads = {};
 }

@@ -92,6 +92,8 @@ export class People {
   }
 
   #readWanted = inTurns(async () => {
+    // The first catch-up would outdate an earlier answer, and the list names further people.
+    await this.#session.drawn;
     while (this.#wanted.length) {
       const uids = this.#wanted.splice(0, UIDS_PER_CALL);
       const rows = await this.#session.api.insist("/user/profiles", { uids }).catch(nullIfRefused);

@@ -3,6 +3,7 @@
 import { update } from "../message.js";
 
 /** @typedef {import("../message.js").Message} Message */
+/** @typedef {{first: number, last: number, hasOlder: boolean}} Excerpt An old part of the history. */
 
 export class Timeline {
   /** @type {Message[]} The newest messages. */
@@ -10,8 +11,6 @@ export class Timeline {
   hasOlder = true;
   /** `messages` lacks only replies in threads up to this sequence. 0 for a flat history. */
   coveredTo = 0;
-  /** @type {{first: number, last: number, hasOlder: boolean} | null} An old part of the history. */
-  excerpt = null;
   /** @type {Map<number, Message>} Changed, pinned and quoted messages, and those of excerpts. */
   #noted = new Map();
   /** @type {WeakSet<Message>} The messages that may have changed before the present cursor. */
@@ -39,11 +38,11 @@ export class Timeline {
     return [...new Set([...this.messages, ...this.#noted.values()])];
   }
 
-  /** The excerpt, or else the newest messages. */
-  get shown() {
-    if (!this.excerpt) return this.messages;
-    const { first, last } = this.excerpt;
-    return this.notedWith(({ sequence }) => first <= sequence && sequence <= last);
+  /** @param {Excerpt} [excerpt] Return its messages, or else the newest ones. */
+  shown(excerpt) {
+    return excerpt
+      ? this.notedWith(({ sequence }) => excerpt.first <= sequence && sequence <= excerpt.last)
+      : this.messages;
   }
 
   /** @param {(message: Message) => boolean} test */
@@ -132,7 +131,6 @@ export class Timeline {
 
   /** Distrust the stored messages up to a sequence. The next `putNewest` replaces them. */
   restart(last = Infinity) {
-    this.excerpt = null;
     this.coveredTo = 0;
     this.#noted.clear();
     this.#stale = new WeakSet(this.messages.filter((one) => one.sequence && one.sequence <= last));
@@ -156,21 +154,22 @@ export class Timeline {
   }
 
   /**
-   * Add a page that ends at `last` to the excerpt. An excerpt ends when it reaches `messages`.
+   * Add a page that ends at `last` to an excerpt, or to a new one. Return the excerpt, or nothing
+   * if it has reached `messages` and so has ended.
    * @param {Message[]} page
    * @param {number} last
    * @param {boolean} hasOlder
+   * @param {Excerpt} [excerpt]
    */
-  putExcerpt(page, last, hasOlder) {
+  putExcerpt(page, last, hasOlder, excerpt) {
     for (const message of page) this.note(message);
     const first = page[0]?.sequence ?? 0;
-    const excerpt = (this.excerpt ??= { first, last, hasOlder });
+    excerpt ??= { first, last, hasOlder };
     if (first <= excerpt.first) Object.assign(excerpt, { first, hasOlder: hasOlder && first > 1 });
     excerpt.last = Math.max(excerpt.last, last);
-    if (excerpt.last + 1 < this.firstSequence) return;
-    this.putAll(this.shown);
+    if (excerpt.last + 1 < this.firstSequence) return excerpt;
+    this.putAll(this.shown(excerpt));
     this.hasOlder = excerpt.hasOlder;
-    this.excerpt = null;
   }
 
   /**

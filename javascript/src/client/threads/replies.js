@@ -5,6 +5,12 @@ import { Thread } from "./thread.js";
 
 /** @typedef {import("../message.js").Message} Message */
 /** @typedef {{first: number, last: number}} Range `first` is 0 if no older reply exists. */
+/**
+ * The place of one `Thread` object.
+ * @typedef {object} View
+ * @property {Range} [excerpt] An old part of the thread, after a jump.
+ * @property {number} jumps
+ */
 
 const PAGE_SIZE = 40;
 
@@ -12,8 +18,6 @@ export class Replies {
   isOpen = false;
   /** @type {Range} */
   newest = { first: 0, last: Infinity };
-  /** @type {Range | null} An old part of the thread, after a jump. */
-  excerpt = null;
   /** No reply is missing from `newest.first` up to this sequence. */
   completeTo = 0;
   #session;
@@ -22,7 +26,8 @@ export class Replies {
   #isFresh = false;
   /** Rises whenever replies may be missing. */
   #age = 0;
-  #jumps = 0;
+  /** @type {Set<View>} The views that have jumped. */
+  #views = new Set();
   /** @type {Message[]} An open thread shows these from a restart until its next page. */
   #held = [];
   #reading = Promise.resolve();
@@ -49,14 +54,17 @@ export class Replies {
     return this.#room.timeline.find(root) ?? this.#held.find((one) => one.sequence === root);
   }
 
-  /** The stored replies in the shown range, oldest first. */
-  get stored() {
-    const { first, last } = this.excerpt ?? this.newest;
+  /** Return the stored replies in a range, oldest first. */
+  stored({ first, last } = this.newest) {
     const all = [...this.#held, ...this.#room.timeline.known];
     const own = all.filter((one) => one.threadRoot === this.#root && one.sequence);
     return [...new Map(own.map((one) => [one.sequence, one])).values()]
       .filter(({ sequence, isDeleted }) => !isDeleted && first <= sequence && sequence <= last)
       .sort((one, other) => one.sequence - other.sequence);
+  }
+
+  get #all() {
+    return this.stored({ first: 0, last: Infinity }).concat(this.root ?? []);
   }
 
   /** @param {Message} reply A reply that was pushed or acknowledged. */
@@ -76,9 +84,10 @@ export class Replies {
   }
 
   restart() {
-    this.#held = this.isOpen ? this.stored.concat(this.root ?? []) : [];
+    const shown = this.stored([...this.#views][0]?.excerpt);
+    this.#held = this.isOpen ? shown.concat(this.root ?? []) : [];
     this.newest = { first: 0, last: Infinity };
-    this.excerpt = null;
+    for (const view of this.#views) view.excerpt = undefined;
     this.completeTo = 0;
     this.#isFresh = false;
     this.#age += 1;
@@ -89,9 +98,11 @@ export class Replies {
     this.#held = [];
   }
 
-  showNewest() {
-    this.#jumps += 1;
-    this.excerpt = null;
+  /** @param {View} view */
+  showNewest(view) {
+    view.jumps += 1;
+    view.excerpt = undefined;
+    this.#views.delete(view);
     this.#session.changed();
   }
 
@@ -119,45 +130,54 @@ export class Replies {
     else await room.readMessages("/messages", { message_seqs: [this.#root] }).catch(nullIfRefused);
   }
 
-  /** @param {"older" | "newer"} end Add one page. Calls during the read share that page. */
-  extend(end) {
-    const range = this.excerpt ?? this.newest;
+  /**
+   * Add one page. Calls during the read share that page.
+   * @param {View} view
+   * @param {"older" | "newer"} end
+   */
+  extend(view, end) {
+    const range = view.excerpt ?? this.newest;
     const { first, last } = range;
     return this.#inTurn(async () => {
       if (end === "older" && first === range.first) {
         range.first = (await this.#page(first - 1, end)).first;
       } else if (end === "newer" && last === range.last) {
         range.last = (await this.#page(last + 1, end)).last;
-        this.#join();
+        this.#join(view);
       }
     });
   }
 
-  /** @param {number} sequence */
-  async jumpTo(sequence) {
-    const jump = ++this.#jumps;
-    const isShown = () => this.stored.some((one) => one.sequence === sequence);
+  /**
+   * @param {View} view
+   * @param {number} sequence
+   */
+  async jumpTo(view, sequence) {
+    const jump = ++view.jumps;
+    this.#views.add(view);
+    const isShown = () => this.stored(view.excerpt).some((one) => one.sequence === sequence);
     if (this.#session.connection.state !== "online" && isShown()) return;
     await this.#room.history.catchUp(); // Its first page ends each excerpt.
     return this.#inTurn(async () => {
       await this.#readNewest();
-      while (jump === this.#jumps && !isShown()) {
+      while (jump === view.jumps && !isShown()) {
         const age = this.#age;
         const pages = [this.#page(sequence, "older"), this.#page(sequence + 1, "newer")];
         const [{ first }, { last }] = await Promise.all(pages);
-        if (jump !== this.#jumps || age !== this.#age) continue;
-        this.excerpt = { first, last };
-        return this.#join();
+        if (jump !== view.jumps || age !== this.#age) continue;
+        view.excerpt = { first, last };
+        return this.#join(view);
       }
     });
   }
 
-  /** End an excerpt that reaches the newest replies. */
-  #join() {
-    const { excerpt, newest } = this;
+  /** @param {View} view End its excerpt if that reaches the newest replies. */
+  #join(view) {
+    const { excerpt } = view;
+    const { newest } = this;
     if (!excerpt || excerpt.last + 1 < newest.first || !this.completeTo) return;
     newest.first = Math.min(newest.first, excerpt.first);
-    this.excerpt = null;
+    view.excerpt = undefined;
   }
 
   /**
@@ -182,7 +202,7 @@ export class Replies {
     const work = async () => {
       await read();
       this.#session.changed();
-      this.#session.start(this.#room.history.readQuoted(this.stored.concat(this.root ?? [])));
+      this.#session.start(this.#room.history.readQuoted(this.#all));
     };
     return (this.#reading = this.#reading.then(work, work));
   }

@@ -11,6 +11,8 @@ export class Thread {
   #room;
   #replies;
   #opens = 0;
+  /** @type {import("./replies.js").View} */
+  #view = { jumps: 0 };
 
   /**
    * Apps get their threads from a conversation.
@@ -107,7 +109,7 @@ export class Thread {
 
   /** @returns {Message[]} The replies to show, oldest first. Unsent replies stand last. */
   get messages() {
-    const stored = this.#replies.stored.filter((one) => this.#shows(one));
+    const stored = this.#replies.stored(this.#view.excerpt).filter((one) => this.#shows(one));
     if (this.hasNewer) return stored;
     // A page can have a reply before its sender has the answer.
     const isStored = (/** @type {Message} */ { number, sender }) =>
@@ -119,30 +121,36 @@ export class Thread {
   }
 
   get hasOlder() {
-    const { excerpt, newest } = this.#replies;
-    return (excerpt ?? newest).first > (this.#room.row.deleted_to_seq ?? 0) + 1;
+    return (
+      (this.#view.excerpt ?? this.#replies.newest).first > (this.#room.row.deleted_to_seq ?? 0) + 1
+    );
   }
 
   /** True after a jump, while `messages` is an old part of the thread. */
   get hasNewer() {
-    return this.#replies.excerpt !== null;
+    return !!this.#view.excerpt;
   }
 
   async loadOlder() {
-    if (this.hasOlder) await this.#replies.extend("older");
+    if (this.hasOlder) await this.#replies.extend(this.#view, "older");
   }
 
   async loadNewer() {
-    if (this.hasNewer) await this.#replies.extend("newer");
+    if (this.hasNewer) await this.#replies.extend(this.#view, "newer");
   }
 
   /** @param {number} sequence Afterwards an open thread has this reply and those around it. */
   jumpTo(sequence) {
-    return this.#replies.jumpTo(sequence);
+    return this.#replies.jumpTo(this.#view, sequence);
+  }
+
+  /** Return a further object for this thread, which jumps by itself. */
+  fork() {
+    return new Thread(this.#session, this.#room, this.#replies, this.sequence);
   }
 
   showNewest() {
-    this.#replies.showNewest();
+    this.#replies.showNewest(this.#view);
   }
 
   /**
@@ -152,7 +160,7 @@ export class Thread {
   markRead(upTo) {
     if (!this.isUnread || this.#session.connection.state === "asleep") return;
     const { timeline, history, row, threadMarks } = this.#room;
-    const { isOpen, isLoaded, stored, root, completeTo } = this.#replies;
+    const { isOpen, isLoaded, root, completeTo } = this.#replies;
     const end = upTo?.sequence || Infinity;
     if (end < this.firstUnread) return;
     /** @param {number} sequence */
@@ -165,6 +173,7 @@ export class Thread {
     if (!isOpen || isLoaded) return mark(Math.max(timeline.lastSequence, row.last_msg_seq));
     // The user cannot have seen the replies in a gap. The root's summary tells if there is one.
     const { count, lastSequence: last = 0 } = root?.thread ?? {};
+    const stored = this.#replies.stored(this.#view.excerpt);
     const isWhole = stored.filter((one) => one.sequence <= last).length === count;
     if (isWhole) mark(last, Math.max(last, history.pageEnd));
     else if (this.#session.connection.state !== "online") mark(completeTo);

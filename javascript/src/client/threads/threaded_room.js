@@ -54,9 +54,12 @@ export class ThreadedRoom extends Room {
     return { roots_only: true, deleted_to_seq: this.row.deleted_to_seq || undefined };
   }
 
-  /** @returns {Message[]} The messages that the conversation shows. */
-  get roots() {
-    return this.timeline.shown.flatMap((one) =>
+  /**
+   * @param {Message[]} messages
+   * @returns {Message[]} Those that the conversation shows.
+   */
+  rootsOf(messages) {
+    return messages.flatMap((one) =>
       this.folds(one) ? [] : this.shows(one) ? [one] : this.#markerFor(one),
     );
   }

@@ -68,9 +68,7 @@ export class Gallery {
   constructor(ui, message, preview) {
     this.#ui = ui;
     this.#message = message;
-    const { conversation } = ui.host;
-    const isInThread = message.threadRoot && !conversation?.messages.includes(message);
-    this.#place = isInThread ? conversation?.thread(message) : conversation;
+    this.#place = ui.place;
     /** @type {(name: string, kind?: string) => Record<string, string>} */
     const labelled = (name, kind = "") => ({
       class: `icon-button ${kind}`,

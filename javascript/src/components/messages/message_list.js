@@ -39,13 +39,12 @@ const DAY_OF_YEAR = { weekday: "long", day: "numeric", month: "long" };
 const FULL_DAY = { dateStyle: "long" };
 
 /**
- * Return the messages to show. The root of a thread stands above its oldest reply.
- * @param {Conversation} conversation
- * @param {Thread | null} thread
+ * Return the messages of a conversation, or the root and the replies of a thread.
+ * @param {Conversation | Thread} [place]
  */
-export function messagesOf(conversation, thread) {
-  if (!thread) return conversation.messages;
-  return thread.root && !thread.hasOlder ? [thread.root, ...thread.messages] : thread.messages;
+export function messagesOf(place) {
+  const root = place && !place.hasOlder && "root" in place && place.root;
+  return root ? [root, ...place.messages] : (place?.messages ?? []);
 }
 
 export class MessageList {
@@ -89,15 +88,13 @@ export class MessageList {
   draw(conversation, thread, messages, { start, end, divider }) {
     const ui = this.#ui;
     const me = ui.chat.uid;
-    const showsStart = thread && !thread.hasOlder && start === 0;
+    const hasOlder = ui.place?.hasOlder;
+    const showsStart = thread && !hasOlder && start === 0;
     const root = showsStart ? thread.root : null;
     const unsent = conversation.threads?.unsent;
     const unread = divider && messages.find((one) => one.sequence >= divider && one.sender !== me);
     // The message at the divider may not be loaded yet.
-    const isDivided =
-      unread !== messages[0] ||
-      messages[0]?.sequence === divider ||
-      !(thread ?? conversation).hasOlder;
+    const isDivided = unread !== messages[0] || messages[0]?.sequence === divider || !hasOlder;
     /** @type {HTMLElement[]} */
     const items = showsStart && !root && thread.isLoaded ? [this.#noRootLine] : [];
     this.#keepOnly(new Set(messages.slice(start, end)));

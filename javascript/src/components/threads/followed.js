@@ -24,7 +24,7 @@ const STYLE = `
  * @param {ThreadList} threads
  * @param {(thread: Thread) => unknown} choose
  */
-export async function showFollowed(ui, threads, choose) {
+async function showFollowed(ui, threads, choose) {
   /** @type {Thread[] | null} */
   let listed = null;
   /** @type {Map<Thread, HTMLElement>} */
@@ -111,4 +111,19 @@ function partsOf(ui, thread, withoutRoot) {
     ),
     element("span", { class: thread.isUnread ? "unread" : "" }, newsIn(ui, thread)),
   ];
+}
+
+/**
+ * Let the user choose a followed thread, unless the user has gone on since the click.
+ * @param {Context} ui
+ * @param {import("../views/talk.js").Talk} talk
+ * @param {import("../../client/conversation.js").Conversation | null} open At the click.
+ */
+export async function offerFollowed(ui, talk, open) {
+  if (!open?.threads || open !== talk.open || ui.root.querySelector("dialog[open]")) return;
+  await showFollowed(
+    ui,
+    open.threads,
+    ui.guarded((/** @type {Thread} */ thread) => talk.chooseThread(thread)),
+  );
 }

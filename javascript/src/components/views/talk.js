@@ -27,6 +27,8 @@ import { watchVisibility } from "./visibility.js";
 /** @typedef {{focus?: boolean, root?: number}} Opening `root` is the sequence of a thread. */
 
 const LOAD_AGAIN_MS = 5_000;
+/** @type {WeakSet<Conversation | Thread>} An element shows these. A further one needs a fork. */
+const taken = new WeakSet();
 
 export class Talk {
   /** @type {Conversation | null} */
@@ -112,13 +114,7 @@ export class Talk {
     onClick("follow", () => this.thread?.follow(!this.thread.isFollowed));
     onClick("threads", async () => {
       const { open } = this;
-      const { showFollowed } = await loaded(ui, import("../threads/followed.js"));
-      if (!open?.threads || open !== this.open || ui.root.querySelector("dialog[open]")) return;
-      await showFollowed(
-        ui,
-        open.threads,
-        ui.guarded((/** @type {Thread} */ thread) => this.chooseThread(thread)),
-      );
+      await (await loaded(ui, import("../threads/followed.js"))).offerFollowed(ui, this, open);
     });
     onClick("newest", () => this.toEnd());
     onClick("show-details", () => this.open && openDetails(ui, this.open, this.#inbox));
@@ -174,7 +170,10 @@ export class Talk {
     this.#hold(conversation, this.thread);
     const place = this.thread ?? conversation;
     const opened = place.open();
-    this.#reading = new Reading(ui, place, this.#scroller, this.#isSeen);
+    const own = (ui.place = taken.has(place) ? place.fork() : place);
+    taken.add(own);
+    this.#releases.push(() => (own === place ? taken.delete(own) : own.showNewest()));
+    this.#reading = new Reading(ui, own, this.#scroller, this.#isSeen);
     this.#composer.open(conversation, this.thread);
     this.#follow();
     // On a phone, the keyboard would cover the messages.
@@ -219,6 +218,7 @@ export class Talk {
       if (dialog.matches(".menu, .viewer, .threads, .reactor-names")) dialog.close();
     }
     const earlier = this.#releases;
+    this.#ui.place = undefined;
     this.#releases = places.filter((one) => one !== null).map(retain);
     for (const release of earlier) release();
   }
@@ -237,25 +237,25 @@ export class Talk {
   /** Go to the newest message as the user's choice, also past unread ones. */
   toEnd() {
     this.#reading?.takeMove();
-    this.#shown?.showNewest(); // This also ends a jump that is on its way.
+    this.#ui.place?.showNewest(); // This also ends a jump that is on its way.
     this.#follow();
   }
 
   #follow() {
-    if (this.#shown?.hasNewer) this.#shown.showNewest();
+    const { place } = this.#ui;
+    if (place?.hasNewer) place.showNewest();
     this.#scroller.toEnd();
     this.#ui.redraw();
   }
 
   /** @param {number} sequence */
   #messageAt(sequence) {
-    const messages = this.open ? messagesOf(this.open, this.thread) : [];
-    return messages.find((one) => one.sequence === sequence);
+    return messagesOf(this.#ui.place).find((one) => one.sequence === sequence);
   }
 
   /** Load a page if the view is near an end of the loaded messages. */
   async #extend() {
-    const place = this.#shown;
+    const { place } = this.#ui;
     const wanted = place?.isLoaded && this.#extending !== place && this.#scroller.wantedOf(place);
     if (!wanted) return;
     this.#extending = place;
@@ -278,13 +278,14 @@ export class Talk {
     if (!conversation) return;
     const number = ++this.#jumps;
     const before = this.#shown;
-    const isShownRoot = sequence === thread?.sequence && !thread.hasOlder;
+    const isShownRoot = sequence === thread?.sequence && !this.#ui.place?.hasOlder;
     const target = isShownRoot ? thread : await conversation.threads?.locate(sequence);
     if (before !== this.#shown || number !== this.#jumps) return;
     const place = target ?? conversation;
     if (place !== before)
       this.choose(conversation, { focus: false, root: target?.sequence }).catch(this.#ui.tell);
-    if (!isShownRoot) await this.#reading?.during(place.jumpTo(sequence));
+    const own = this.#ui.place;
+    if (own && !isShownRoot) await this.#reading?.during(own.jumpTo(sequence));
     if (place !== this.#shown || number !== this.#jumps) return;
     const message = this.#messageAt(sequence);
     if (!message) this.#ui.toast(this.#ui.say("gone"));
@@ -308,8 +309,8 @@ export class Talk {
     this.#drawBars(open);
     // The parts around the messages come first, because they decide the height of the view.
     this.#composer.draw();
-    const messages = messagesOf(open, thread);
-    const { hasNewer } = thread ?? open;
+    const messages = messagesOf(ui.place);
+    const { hasNewer } = ui.place ?? open;
     const reading = this.#reading;
     /** @type {(start: number, end: number) => void} */
     const paint = (start, end) => {

@@ -33,8 +33,8 @@ export class Composer {
   #open = null;
   /** @type {Message | null} The own message whose text stands in the field. */
   #edited = null;
-  /** @type {WeakMap<Place, Edit>} An unfinished edit waits while another place is open. */
-  #edits = new WeakMap();
+  /** @type {Map<Place, Edit>} An unfinished edit waits while another place is open. */
+  #edits = new Map();
   /** @type {Member[]} The people whom the edit mentions. */
   #editTaken = [];
   #offers;
@@ -81,6 +81,11 @@ export class Composer {
         this.#endSubject();
       }
     });
+    ui.listen(
+      window,
+      "beforeunload",
+      (event) => (this.#edited || this.#edits.size) && event.preventDefault(),
+    );
     watchFiles(ui, (files) => {
       this.#tray.add(files);
       this.#focus();
@@ -102,6 +107,11 @@ export class Composer {
     this.#edits.delete(place);
     if (kept && !kept.message.isDeleted) this.#show(kept.message, kept);
     else this.#show(null);
+  }
+
+  /** @param {Place} place Return this element's object for it. A send ends only that one's jump. */
+  #sender(place) {
+    return (place === this.#open?.place && this.#ui.place) || place;
   }
 
   #keepEdit() {
@@ -141,7 +151,7 @@ export class Composer {
     const isEmpty = !this.#field.value && !this.#subject && !this.#tray.files.length;
     if (!this.#open || !isEmpty || hasModifier) return;
     const { chat } = this.#ui;
-    const { messages, hasNewer } = this.#open.place;
+    const { messages, hasNewer } = this.#sender(this.#open.place);
     const last = messages.findLast((one) => one.sender === chat.uid && !isNotice(one));
     if (hasNewer || !last || !mayEdit(chat, last)) return;
     event.preventDefault();
@@ -182,7 +192,8 @@ export class Composer {
     // After a reload, an old message may be beyond the loaded ones.
     const answered =
       subject &&
-      (conversation.find(subject.sequence) ?? place.messages.find(({ id }) => id === subject.id));
+      (conversation.find(subject.sequence) ??
+        this.#sender(place).messages.find(({ id }) => id === subject.id));
     const message = this.#edited ?? answered;
     const text = message ? describe(ui, message, ui.chat.uid) : ui.say("earlier");
     ui.part("subject").hidden = !subject;
@@ -252,7 +263,8 @@ export class Composer {
     event.preventDefault();
     if (!this.#open) return;
     const { conversation, place } = this.#open;
-    if (this.#showsNote) return this.#sendNote(place);
+    if (this.#showsNote)
+      return this.#recorder?.send(this.#sender(place), this.#drafts, () => this.#sent(place));
     this.#field.focus();
     const content = this.#field.value.trim();
     const edited = this.#edited;
@@ -265,17 +277,7 @@ export class Composer {
     this.#show(null);
     if (files.length)
       return this.#sendFiles(place, files, replyTo, captionFields(content, mention));
-    place.send(content, { replyTo, mention });
-    this.#sent(place);
-  }
-
-  /** @param {Place} place */
-  async #sendNote(place) {
-    const replyTo = this.#drafts.answered(place);
-    this.#drafts.setAnswered(place);
-    const file = await this.#recorder?.take();
-    if (!file?.size) return this.#ui.toast(this.#ui.say("emptyNote"), "bad");
-    place.sendFile(file, { replyTo });
+    this.#sender(place).send(content, { replyTo, mention });
     this.#sent(place);
   }
 
@@ -309,10 +311,10 @@ export class Composer {
     const first = Math.max(0, files.findIndex(isPicture));
     for (const [index, file] of files.entries()) {
       const fields = index === first ? caption : {};
-      if (this.#ui.chat.files) place.sendFile(file, { replyTo, fields });
+      if (this.#ui.chat.files) this.#sender(place).sendFile(file, { replyTo, fields });
       else {
         const payload = await this.#shrunk(file, fields).catch(this.#ui.tell);
-        if (payload) place.send(payload, { replyTo });
+        if (payload) this.#sender(place).send(payload, { replyTo });
         else if (fields.content) this.#giveBack(place, fields.content, replyTo);
       }
       this.#sent(place);

@@ -40,6 +40,21 @@ export class Recorder {
     ui.atEnd(() => this.open(null));
   }
 
+  /**
+   * Send the note as the answer that the draft names. Call `sent` unless the note is empty.
+   * @param {Place} place
+   * @param {import("./drafts.js").Drafts} drafts
+   * @param {() => unknown} sent
+   */
+  async send(place, drafts, sent) {
+    const replyTo = drafts.answered(place);
+    drafts.setAnswered(place);
+    const file = await this.take();
+    if (!file?.size) return this.#ui.toast(this.#ui.say("emptyNote"), "bad");
+    place.sendFile(file, { replyTo });
+    sent();
+  }
+
   get hasNote() {
     return this.#notes.has(this.#conversation);
   }
