@@ -174,7 +174,7 @@ export class Conversation {
         comment?: string;
     }): Promise<string>;
     /** Links, requests, rules, mutes and reports. Only owners and admins may use them. */
-    get admin(): Admin;
+    get admin(): import("./community/admin.js").Admin;
     /** Read who may do what in the group, and until when the user is muted. */
     rules(): Promise<{
         rights: import("./community/shapes.js").Rights;
@@ -239,4 +239,3 @@ export type Details = {
     avatar?: string;
     extra?: Record<string, unknown>;
 };
-import { Admin } from "./community/admin.js";

@@ -1,6 +1,6 @@
 // A conversation as an app sees it. Each property has the present state.
 
-import { Admin } from "./community/admin.js";
+import { adminOf } from "./community/on_demand.js";
 import { rulesIn } from "./community/shapes.js";
 import { ChatError, nullIfRefused } from "./errors.js";
 import { FILE } from "./files/shapes.js";
@@ -427,7 +427,7 @@ export class Conversation {
   /** @param {Message} message A failed message. */
   retry(message) {
     if (message.state !== "failed") return;
-    this.showNewest();
+    if (!message.threadRoot) this.showNewest();
     this.#session.outbox.retry(this.#room, message);
   }
 
@@ -537,7 +537,7 @@ export class Conversation {
 
   /** Links, requests, rules, mutes and reports. Only owners and admins may use them. */
   get admin() {
-    return new Admin(this.#session.api, this);
+    return adminOf(this.#session.api, this);
   }
 
   /** Read who may do what in the group, and until when the user is muted. */

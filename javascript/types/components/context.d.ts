@@ -12,9 +12,9 @@ export class Context {
     });
     /**
      * The shown conversation or thread. It is a fork if another element showed it first.
-     * @type {import("./writing/drafts.js").Place | undefined}
+     * @type {import("../conversation.js").Conversation | import("../threads/thread.js").Thread | undefined}
      */
-    place: import("./writing/drafts.js").Place | undefined;
+    place: import("../conversation.js").Conversation | import("../threads/thread.js").Thread | undefined;
     host: Host;
     root: ShadowRoot;
     chat: Chat;

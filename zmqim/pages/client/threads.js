@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{R as o}from"./parts/chunk-FQQTATB2.js";export{o as threads};
+import{S as o}from"./parts/chunk-NIYLXF4T.js";export{o as threads};

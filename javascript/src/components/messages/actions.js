@@ -49,7 +49,7 @@ export function messageActions(ui, talk, composer) {
 
   /** @type {(message: Message, button: Button) => void} */
   function press(message, button) {
-    const answer = talk.open?.press(message, button);
+    const answer = talk.sender?.press(message, button);
     if (answer?.threadRoot === (talk.thread?.sequence ?? 0)) talk.toEnd();
   }
 
@@ -62,7 +62,7 @@ export function messageActions(ui, talk, composer) {
 
   const actions = {
     jump: ui.guarded((/** @type {number} */ sequence) => talk.jump(sequence)),
-    retry: action((message) => talk.open?.retry(message)),
+    retry: action((message) => talk.sender?.retry(message)),
     discard: action((message) => talk.open?.discard(message)),
     menu: ui.guarded(menu),
     thread: action((message) => talk.open && talk.chooseThread(talk.open.thread(message))),

@@ -1,4 +1,11 @@
 // The pane of a conversation: its head, its bars, the field for writing, and the menu.
+//
+// A comment inside the text would reach each browser, so the reasons of some rules stand here.
+// - `.scroll-area`: The messages never decide the height. Otherwise the view would have no edge,
+//   and load them all.
+// - `.conversation > *`: A new message replaces the parts of a row. A browser drops a click on a
+//   part that is gone.
+// - `@media (max-width: 719px)`: A menu lies above the whole page, so the window's width counts.
 
 export const TALK_STYLE = `
 /* the open conversation */
@@ -14,7 +21,6 @@ export const TALK_STYLE = `
   display: flex; flex-wrap: wrap; align-items: center; gap: 12px; padding: 8px 20px;
   background: var(--_warn-soft); color: var(--_warn); font-size: calc(0.9375 * var(--_size));
 }
-/* The messages never decide the height. Otherwise the view would have no edge, and load them all. */
 .scroll-area {
   position: relative; contain: size; flex: 1; min-height: 0; display: flex; flex-direction: column; padding: 16px 20px 4px;
   overflow-y: auto; overflow-anchor: none; outline-offset: -2px;
@@ -80,7 +86,6 @@ export const TALK_STYLE = `
   width: 100%; min-height: 64px; padding: 8px; border: 0; border-radius: var(--_radius-small); background: none;
   text-align: start; font-size: calc(0.9375 * var(--_size));
 }
-/* A new message replaces the parts of a row. A browser drops a click on a part that is gone. */
 .conversation > * { pointer-events: none; }
 .conversation:hover { background: var(--_hover); }
 .conversation[aria-current] { background: var(--_accent-soft); }
@@ -138,7 +143,6 @@ export const TALK_STYLE = `
   .tray { padding-inline: 52px 12px; }
   .subject { gap: 6px; padding-inline: 52px 14px; }
 }
-/* A menu lies above the whole page, so the window's width counts. */
 @media (max-width: 719px) {
   .menu { inset: auto 0 0; width: 100%; max-width: none; padding: 12px; border-radius: 16px 16px 0 0; }
   .menu::backdrop { background: #0b141266; }

@@ -97,6 +97,11 @@ export class Talk {
     return this.#inbox !== null;
   }
 
+  /** The open conversation for a send, which ends the jump of only this element. */
+  get sender() {
+    return this.thread ? this.open : /** @type {Conversation | undefined} */ (this.#ui.place);
+  }
+
   get #shown() {
     return this.thread ?? this.open;
   }

@@ -12,6 +12,8 @@ export class Talk {
     /** How often the user has opened or left a conversation. A late answer opens nothing after that. */
     choices: number;
     get hasInbox(): boolean;
+    /** The open conversation for a send, which ends the jump of only this element. */
+    get sender(): Conversation | null | undefined;
     /**
      * Open a conversation as the user's choice.
      * @param {Conversation} conversation
