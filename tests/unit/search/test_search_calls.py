@@ -1,5 +1,6 @@
 """Searches through the HTTP API, with a real index."""
 
+import asyncio
 import json
 import sqlite3
 from base64 import b64encode
@@ -14,6 +15,7 @@ from helpers.scenarios.searched_chat import SEARCH, USER_SEARCH, content_in, pay
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.errors import SegmentDamaged
+from zmqim.http_api.search import found as found_rows
 from zmqim.search import indexer
 from zmqim.storage.search import source
 
@@ -294,3 +296,23 @@ def test_a_removed_member_searches_a_channel_with_many_edits(rig, monkeypatch):
     assert [one["message_seq"] for one in answer["messages"]] == [7, 6, 5, 3, 2, 1]
     assert answer["incomplete"]
     assert search(rig, "secret")["total"] == 0
+
+
+def test_a_long_text_is_compared_and_marked_in_two_turns(rig, monkeypatch):
+    steps = []
+
+    def noting(name):
+        function = getattr(found_rows, name)
+
+        def noted(*arguments):
+            steps.append(name)
+            asyncio.get_running_loop().call_soon(steps.append, "turn")
+            return function(*arguments)
+
+        monkeypatch.setattr(found_rows, name, noted)
+
+    send(rig, "word " * 1_000)
+    noting("matches")
+    noting("highlighted")
+    assert found(rig, "word", highlights=["payload.content"]) == [1]
+    assert steps[:3] == ["matches", "turn", "highlighted"]

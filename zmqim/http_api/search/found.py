@@ -31,6 +31,9 @@ from zmqim.search.text import Phrase, highlighted, matches
 MARKED_CHARACTERS_MAX: Final = 10_000
 """Maximum length of a field's text that gets highlights. When reached: the rest is only escaped."""
 
+_LONG_TEXT_CHARACTERS: Final = 4_000
+"""Length from which a text is marked in a turn of its own, and not in that of its comparison."""
+
 
 class FoundRow(NamedTuple):
     """A message, and its stream if it has one."""
@@ -71,8 +74,8 @@ async def _read(
             return rows
 
 
-def found_message(
-    row: FoundRow, uid: str, phrases: dict[str, list[Phrase]], highlights: list[str]
+async def found_message(
+    caller: Caller, row: FoundRow, uid: str, phrases: dict[str, list[Phrase]], highlights: list[str]
 ) -> FoundMessage | None:
     """Return the message as `uid` sees it, or None if it no longer has the phrases of any field."""
     send = decode_send(row.message.operation)
@@ -97,6 +100,8 @@ def found_message(
                 _escape_inside(value_in(content, field))
         for field, text in texts.items():
             if text_in(content, field):
+                if len(text) > _LONG_TEXT_CHARACTERS:
+                    await caller.shared.slices.pause()
                 replace_text(content, field, _marked(text, phrases.get(field, [])))
         message.payload = b64encode(_json_of(content)).decode()
     return message

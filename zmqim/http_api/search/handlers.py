@@ -162,7 +162,7 @@ async def _search(
     pauses = Pauses(caller.pause)
     for row in await rows_of(caller, uid, hits):
         await pauses.before(row.size // SEARCHED_BYTES_PER_WORK)
-        if message := found_message(row, uid, phrases, data.highlights):
+        if message := await found_message(caller, row, uid, phrases, data.highlights):
             messages.append(message)
     lost = len(hits) - len(messages)
     return SearchAnswer(
