@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{i as m,j as o}from"../client/parts/chunk-MP3KENZD.js";import"../client/parts/chunk-NIYLXF4T.js";m("zmqim-badge",o);export{o as BadgeElement};
+import{i as m,j as o}from"../client/parts/chunk-BJQ6FOKX.js";import"../client/parts/chunk-NIYLXF4T.js";m("zmqim-badge",o);export{o as BadgeElement};

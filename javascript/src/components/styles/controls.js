@@ -1,4 +1,9 @@
 // The frame of an element, and its buttons, fields, dialogs and faces.
+//
+// A comment inside the text would reach each browser, so the reasons of some rules stand here.
+// - `--_mirror`: These icons point along the direction of reading.
+// - `:host-context([dir="rtl"]) .frame`: Chrome before 120 has no :dir().
+// - `textarea:placeholder-shown`: An empty field with dir="auto" would run from left to right.
 
 export const CONTROLS = `
 :host { display: block; box-sizing: border-box; height: 600px; min-width: 0; min-height: 240px; overflow: hidden; }
@@ -24,10 +29,8 @@ img, svg { display: block; max-width: 100%; }
 :focus-visible { outline: 2px solid var(--_accent); outline-offset: 2px; }
 :is(input, select, textarea):focus-visible { outline-offset: -1px; }
 
-/* These icons point along the direction of reading. */
 :is(#back, #close-thread, .menu-item.reply, .menu-item.forward, .viewer-previous, .viewer-next) svg { scale: var(--_mirror, 1) 1; }
 .frame:dir(rtl) { --_mirror: -1; }
-/* Chrome before 120 has no :dir(). */
 :host-context([dir="rtl"]) .frame { --_mirror: -1; }
 .frame:dir(ltr) { --_mirror: 1 !important; }
 .frame[dir="rtl"] { --_mirror: -1; }
@@ -42,7 +45,6 @@ input:not([type="checkbox"], [type="radio"], [type="file"]), select, textarea {
   border: 1px solid var(--_line-strong); border-radius: var(--_radius-small);
 }
 textarea { resize: vertical; }
-/* An empty field with dir="auto" would run from left to right. */
 textarea:placeholder-shown { direction: inherit; unicode-bidi: normal; }
 input::placeholder, textarea::placeholder { color: var(--_muted); opacity: 1; }
 input[type="checkbox"], input[type="radio"] { width: 18px; height: 18px; accent-color: var(--_accent); }
@@ -117,7 +119,7 @@ input[type="checkbox"], input[type="radio"] { width: 18px; height: 18px; accent-
   *, ::before, ::after { animation-duration: 0.01ms !important; transition-duration: 0.01ms !important; }
 }
 
-/* the settings and members of a conversation */
+/* details */
 .details .stack, .members { grid-template-columns: minmax(0, 1fr); }
 .details .line { display: flex; align-items: center; gap: 12px; }
 .details .grows { flex: 1; }

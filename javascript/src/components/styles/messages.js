@@ -1,4 +1,8 @@
 // The rows of messages.
+//
+// A comment inside the text would reach each browser, so the reasons of some rules stand here.
+// - `.rich:has(> .markdown > p:last-child) > .caret`: While a paragraph grows, its last line shows
+//   the caret.
 
 import { MARKDOWN_STYLES } from "../markdown/styles.js";
 
@@ -53,7 +57,6 @@ export const MESSAGE_STYLE = `
 .text.rich, .own-content { display: block; white-space: normal; }
 .bubble:has(.rich) { min-width: 0; }
 .bubble:has(.rich, .own-content) .when { margin-top: 2px; }
-/* While a paragraph grows, its last line shows the caret. */
 .rich:has(> .markdown > p:last-child) > .caret { position: absolute; visibility: hidden; }
 
 /* files */
@@ -93,7 +96,7 @@ export const MESSAGE_STYLE = `
   pointer-events: none;
 }
 
-/* replies, reactions, pins and the menu of a message */
+/* replies, reactions, pins, menu */
 .message.own .text a { color: inherit; }
 .is-read svg { stroke-width: 2.6; }
 .more { order: 1; align-self: center; width: 30px; height: 30px; border-radius: 50%; opacity: 0; }

@@ -1,5 +1,8 @@
 // The variables that an app can set, with their defaults. The names with an underscore are
 // internal. They keep clear of the app's own variables, which its slotted nodes inherit through here.
+//
+// A comment inside the text would reach each browser, so the reasons of some rules stand here.
+// - `--_size`: Some pages set their rem to 10px.
 
 export const THEME = `
 :host {
@@ -16,7 +19,6 @@ export const THEME = `
   --_radius: var(--zmqim-radius, 12px);
   --_bubble-radius: var(--zmqim-bubble-radius, calc(var(--_radius) * 4 / 3));
   --_font: var(--zmqim-font, system-ui, -apple-system, "Segoe UI", Roboto, "Noto Sans", "PingFang SC", "Microsoft YaHei", "Noto Sans CJK SC", sans-serif);
-  /* Some pages set their rem to 10px. */
   --_size: var(--zmqim-font-size, max(1rem, 16px));
 
   --_radius-small: calc(var(--_radius) * 2 / 3);
