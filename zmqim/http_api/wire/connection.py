@@ -169,8 +169,8 @@ class HttpConnection(asyncio.Protocol):
 
     def eof_received(self) -> bool:
         """Return True to stay open for a response. A client may close its sending side after its
-        last request (RFC 9112, 9.6). The TLS transport cannot stay half open, so `_advance` does not
-        let it read the end while a response is due."""
+        last request (RFC 9112, 9.6). The TLS transport cannot stay half open, so `_advance` does
+        not let it read the end while a response is due."""
         last = self._reader.requests[-1] if self._reader.requests else self._served
         is_cut = self._reader.open_body is not None or self._reader.fault
         if last is None or is_cut or self._scheme == "https":
