@@ -131,7 +131,12 @@ await runCases({
     assert.deepEqual([thread.root.text, texts(thread)], ["root", numbers(170, 210)]);
     await Promise.all([thread.loadOlder(), thread.loadOlder()]);
     assert.deepEqual(texts(thread), numbers(130, 210));
+    const fork = thread.fork();
+    await fork.jumpTo(5);
+    assert.deepEqual([texts(fork), texts(thread)], [numbers(0, 44), numbers(130, 210)]);
     await thread.jumpTo(5);
+    fork.showNewest();
+    assert.deepEqual(texts(fork), numbers(130, 210));
     assert.deepEqual([texts(thread), thread.hasOlder], [numbers(0, 44), false]);
     while (thread.hasNewer) await thread.loadNewer();
     assert.deepEqual(texts(thread), numbers(0, 210));
