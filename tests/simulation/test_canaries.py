@@ -637,7 +637,7 @@ def watch_a_room(history: History) -> Watch:
     watch = Watch("vic", "vic", SECOND, steps=steps, compared=9)
     sent = {one.client_msg_no: n * SECOND - 9 for n, one in said.items()}
     del said[4]
-    history.room = RoomRecord(frozenset({"host"}), [watch], sent=sent, log=said, newest=1)
+    history.room = RoomRecord(frozenset({"host"}), [watch], sent=sent, log=said, last=max(said))
     assert check(history) == []
     return watch
 
@@ -645,6 +645,11 @@ def watch_a_room(history: History) -> Watch:
 def show_a_viewer_a_message_twice(history: History) -> None:
     steps = watch_a_room(history).steps
     steps.insert(2, steps[2])
+
+
+def keep_an_older_message_from_a_short_entry(history: History) -> None:
+    steps = watch_a_room(history).steps
+    steps[:2] = [Step(2 * SECOND, "entered", (history.room.log[2],), ())]
 
 
 def skip_without_a_word(history: History) -> None:
@@ -914,6 +919,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-80", leave_an_app_behind),
     ("I-85", show_a_viewer_a_message_twice),
     ("I-85", skip_without_a_word),
+    ("I-85", keep_an_older_message_from_a_short_entry),
     ("I-85", skip_the_message_of_a_host),
     ("I-85", keep_the_last_message_from_a_viewer),
     ("I-86", keep_a_deleted_message_on_a_screen),

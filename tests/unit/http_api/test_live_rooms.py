@@ -291,3 +291,13 @@ def test_the_table_public_holds_for_viewers():
     session = rig.connect("vic")
     first, second, third = (rig.write(session, "launch", **room) for _ in range(3))
     assert (first, second, third.limit) == (1, 1, "messages_per_minute")
+
+
+@pytest.mark.parametrize(("bound", "older"), [(130, list(range(1, 11))), (125, [6, 7, 8, 9, 10])])
+def test_the_search_for_the_messages_of_an_entry_is_bounded(monkeypatch, bound, older):
+    monkeypatch.setattr(model, "ENTRY_SEARCH_MAX", bound)
+    room = Room()
+    for uid in ["wes"] * 10 + ["vic"] * 120:
+        room.write(uid)
+    room.by("ann", "/room/ban", uids=["vic"], recall=True)
+    assert [one.sequence for one in room.page().messages] == [*older, *range(81, 131)]

@@ -7,12 +7,13 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.answers.changes import read_pins
-from zmqim.chat.answers.messages import read_messages
 from zmqim.chat.features.changes.model import PinsQuery
 from zmqim.chat.features.controls.rows import controls_of, mutes_in
 from zmqim.chat.features.groups.model import GroupRow
 from zmqim.chat.features.groups.rows import group_of, is_admin
-from zmqim.chat.features.messages.model import MessagesQuery
+from zmqim.chat.features.history.rows import is_deleted, size_of_messages
+from zmqim.chat.features.messages.model import MessageRow
+from zmqim.chat.features.rooms import model
 from zmqim.chat.features.rooms.model import (
     ENTRY_MESSAGES,
     LISTED_BANS_MAX,
@@ -27,9 +28,11 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import ALLOW_TAG, DENY_TAG, MEMBER_TAG
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
 from zmqim.ids import ms_of
+from zmqim.limits import PULL_BYTES_MAX
 
 
 def _room(state: Tables, query: RoomQuery, hlc: int) -> RoomPage:
@@ -40,11 +43,29 @@ def _room(state: Tables, query: RoomQuery, hlc: int) -> RoomPage:
     room = _without_messages(reader)
     if not query.with_messages:
         return room
-    newest = MessagesQuery(kind, name, WATCHER, limit=ENTRY_MESSAGES, streams=WITH_SNAPSHOTS)
-    page = read_messages(state, newest, hlc)
+    messages, views = reader.shown(_newest(reader), WITH_SNAPSHOTS, True)
     pins = read_pins(state, PinsQuery(kind, name, WATCHER), hlc)
-    streams = {one.sequence: one for one in pins.streams + page.streams}
-    return replace(room, messages=page.messages, pins=pins.messages, streams=[*streams.values()])
+    streams = {one.sequence: one for one in pins.streams + views}
+    return replace(room, messages=messages, pins=pins.messages, streams=[*streams.values()])
+
+
+def _newest(reader: Reader) -> list[MessageRow]:
+    """Return the messages of a `RoomPage`. The newest ones stay even if they are gone, so that a
+    gateway need not ask for each gap."""
+    state, channel, now = reader.state, reader.channel, ms_of(reader.hlc)
+    cleared = state.changes.counter(channel.chan16).cleared
+    floor = max(reader.first, reader.last - model.ENTRY_SEARCH_MAX + 1)
+    found: list[MessageRow] = []
+    last, wanted, bytes_left = reader.last, ENTRY_MESSAGES, PULL_BYTES_MAX
+    while wanted and last >= floor and bytes_left > 0:
+        first = max(floor, last - ENTRY_MESSAGES + 1)
+        rows = state.messages.run(channel, first, last, down=True, bytes_max=bytes_left)
+        shown = [one for one in rows if not (is_deleted(one) or has_expired(one, now))][-wanted:]
+        found = shown + found if found else rows
+        wanted -= len(shown)
+        bytes_left -= size_of_messages(rows)
+        last, floor = rows[0].sequence - 1, max(floor, cleared + 1)
+    return found
 
 
 def _without_messages(reader: Reader) -> RoomPage:

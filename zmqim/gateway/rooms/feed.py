@@ -52,6 +52,8 @@ class Feed:
         self.position = Position(0, 0)
         self.is_restarted = False
         """True if no viewer can go on without the entry."""
+        self.lacks_older = False
+        """True if expired messages have left places in the page. The next round reads it."""
         self._around = around
         self._vital = 0
         self._told_viewers = 0
@@ -149,11 +151,16 @@ class Feed:
             [one for one in lines if one.sequence <= self.sequence and not one.is_gone(wall_ms)],
             [one for one in pins if not one.is_gone(wall_ms)],
         )
+        self.lacks_older = False
+        self._oldest = min([self._oldest, *(one.sequence for one in self.page.lines)])
+        # A screen may have had only the messages that are gone.
+        stayed = sum(one.sequence in streams for one in self.page.lines)
+        is_renewed = 2 * stayed < len(self.page.lines)
         streamed = [one for one in lines if streams.get(one.sequence, one.streams) != one.streams]
         by_sequence = {one.sequence: one for one in changed + streamed}
         shown = [one for one in by_sequence.values() if one.sequence <= self.sequence]
         edited = [one for one in shown if not one.is_gone(wall_ms)]
-        if sum(one.size for one in edited) > PAGE_BYTES_MAX:
+        if is_renewed or sum(one.size for one in edited) > PAGE_BYTES_MAX:
             self.restart(now)
         else:
             self._tell_changes(
@@ -162,8 +169,9 @@ class Feed:
 
     def expire(self, now: int) -> None:
         """Remove the messages that have expired."""
-        before = self.page.pins
+        before, count = self.page.pins, len(self.page.lines)
         if over := self.page.expire(self._around.wall_ms(now)):
+            self.lacks_older |= self.page.has_older and len(self.page.lines) < count
             self._tell_changes(now, before, [], over)
 
     def cut(self, now: int, first: int) -> None:
@@ -284,8 +292,7 @@ class Feed:
     def catch_up(self, now: int, sequence: int) -> list[FromServer]:
         """Return the packets for a viewer who has missed only viewers' messages after a
         sequence."""
-        missed = [one for one in self.page.lines if one.sequence > sequence]
-        lines = newest_within(missed, CATCH_UP_BYTES_MAX)
+        lines = newest_within(self.page.whole_after(sequence), CATCH_UP_BYTES_MAX)
         packets: list[FromServer] = [self._viewers_event(now)] if self.viewers else []
         if self._people:
             packets.append(self._people_event(now, list(self._people.values())))

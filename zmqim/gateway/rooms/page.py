@@ -16,7 +16,7 @@ from zmqim.wkproto.packets import Recv
 
 PAGE_BYTES_MAX: Final = 128 * KB
 """Maximum size of the messages that a viewer gets on entry, and again of the pins. When reached:
-the oldest are left out."""
+long and old ones are left out."""
 EXPIRING_MAX: Final = 2_000
 """Maximum number of a room's messages whose expiry a gateway awaits. When reached: the viewers get
 the room again, without the older messages."""
@@ -68,6 +68,10 @@ class Page:
     def __init__(self) -> None:
         self.lines: list[Line] = []
         self.pins: list[Line] = []
+        self.has_older = False
+        """True if the log may have messages for the places that become free."""
+        self._left_out = 0
+        """The last sequence that had to go because of the page's size."""
         self._size = 0
         self._expiring: dict[int, int] = {}
         """The end of each expiring message that a viewer may show, by its sequence."""
@@ -81,13 +85,31 @@ class Page:
         """Append the next message."""
         self.lines.append(line)
         self._size += line.size
-        while len(self.lines) > ENTRY_MESSAGES or self._size > PAGE_BYTES_MAX:
+        if len(self.lines) > ENTRY_MESSAGES:
             self._size -= self.lines.pop(0).size
+        while self._size > PAGE_BYTES_MAX:
+            self._leave_one_out()
+        self.has_older = self.has_older or len(self.lines) == ENTRY_MESSAGES
         if line.ends_at:
             self._expiring[line.sequence] = line.ends_at
 
+    def _leave_one_out(self) -> None:
+        """Weigh size by age, so that a few long messages do not push out all earlier ones."""
+        weights = [one.size * age for age, one in enumerate(reversed(self.lines))][::-1]
+        line = self.lines.pop(weights.index(max(weights)))
+        self._size -= line.size
+        self._left_out, self.has_older = max(self._left_out, line.sequence), True
+
+    def whole_after(self, sequence: int) -> list[Line]:
+        """Return the newest messages after a sequence, between which none is left out."""
+        return [one for one in self.lines if one.sequence > max(sequence, self._left_out)]
+
     def replace(self, lines: list[Line], pins: list[Line]) -> None:
         """Take the page as the leader has it."""
+        self._left_out, self.has_older = 0, False
+        self._keep(lines, pins)
+
+    def _keep(self, lines: list[Line], pins: list[Line]) -> None:
         self.lines, self._size = [], 0
         for line in lines:
             self.add(line)
@@ -105,13 +127,13 @@ class Page:
             for sequence in over:
                 del self._expiring[sequence]
             lines = [one for one in self.lines if not one.is_gone(wall_ms)]
-            self.replace(lines, [one for one in self.pins if not one.is_gone(wall_ms)])
+            self._keep(lines, [one for one in self.pins if not one.is_gone(wall_ms)])
         return over
 
     def cut(self, first: int) -> None:
         """Remove the messages before a sequence."""
         lines = [one for one in self.lines if one.sequence >= first]
-        self.replace(lines, [one for one in self.pins if one.sequence >= first])
+        self._keep(lines, [one for one in self.pins if one.sequence >= first])
 
     def all(self) -> list[Line]:
         """Return the pins and the messages."""

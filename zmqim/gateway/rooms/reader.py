@@ -169,7 +169,7 @@ class RoomReader:
             self._hold()
             query = ChangesQuery(ROOM_TYPE, self._feed.name, WATCHER, self._changes)
             self._ask(now, query, self._changes_read)
-        elif self.has_new_streams:
+        elif self.has_new_streams or self._feed.lacks_older:
             self._hold()
             self._read_page(now)
         else:

@@ -6,6 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 from typing import Final, Literal, NamedTuple
 
+from zmqim.chat.features.rooms.model import ENTRY_MESSAGES
 from zmqim.gateway.rooms.room import RULES_AGE_MS_MAX
 from zmqim.sim.world import MS
 
@@ -69,7 +70,7 @@ class Bar:
 
 @dataclass
 class RoomRecord:
-    """All that happened in one room. The last four fields have its state after the faults."""
+    """All that happened in one room. The fields from `log` on have its state after the faults."""
 
     hosts: frozenset[str] = frozenset()
     watches: list[Watch] = field(default_factory=list)
@@ -82,8 +83,8 @@ class RoomRecord:
     """The log entries that name a guest, or a room in which people only watch."""
     log: dict[int, Said] = field(default_factory=dict)
     """The messages that a watcher can read."""
-    newest: int = 0
-    """The first sequence of the page that a viewer gets on entry."""
+    last: int = 0
+    """The last sequence, also if its message is gone."""
     pins: tuple[Said, ...] = ()
     muted: frozenset[str] = frozenset()
     """The uids that cannot write, with those of guests."""
@@ -100,7 +101,7 @@ def messages_come_in_order(room: RoomRecord) -> Iterator[str]:
             sequences = [one.sequence for one in step.messages]
             if step.kind == "entered":
                 last, told = max(sequences, default=None), 0
-                first = min([room.newest, *sequences])
+                first = _first_due(room, step)
                 due = [one for one in room.log if first <= one <= (last or 0)]
                 if sequences != sorted({*sequences, *due}):
                     yield f"{watch.name} enters with {sequences}, and the log has {due}"
@@ -113,8 +114,19 @@ def messages_come_in_order(room: RoomRecord) -> Iterator[str]:
                         yield f"{watch.name} is told of {told} between {last} and {sequences[0]}"
                 last, told = sequences[0], 0
         if watch.compared is not None and watch.takes_events:
-            begin = room.newest if last is None else last + 1
+            begin = min(sorted(room.log)[-ENTRY_MESSAGES:], default=0) if last is None else last + 1
             yield from _judge_gap(room, watch, range(begin, max(room.log, default=0) + 1), told)
+
+
+def _first_due(room: RoomRecord, entry: Step) -> int:
+    """Return the sequence from which an entry must have all messages. Only a full page may lack
+    older ones. The page's newest messages may still be on their way to the gateway."""
+    sequences = [one.sequence for one in entry.messages]
+    on_their_way = sum(
+        one not in room.log or room.sent[room.log[one].client_msg_no] <= entry.at
+        for one in range(max(sequences, default=0) + 1, room.last + 1)
+    )
+    return min(sequences, default=0) if len(sequences) + on_their_way >= ENTRY_MESSAGES else 0
 
 
 def _judge_gap(room: RoomRecord, watch: Watch, gap: range, told: int) -> Iterator[str]:

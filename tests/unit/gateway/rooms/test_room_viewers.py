@@ -437,3 +437,28 @@ def test_many_deletions_cost_few_reads_and_no_entry(stage):
     assert (list(screen.texts), len(screen.events("entered"))) == (list(range(51, 101)), 1)
     assert stage.counted("room_pages_read") - pages <= 1_000 // reader.READ_PAUSE_MS + 2
     assert not any("messages" in one for one in screen.events("changed"))
+
+
+@pytest.mark.parametrize("cause", ["ban", "deletion", "expiry"])
+def test_messages_that_are_gone_leave_their_places_in_the_entry_to_older_ones(stage, cause):
+    stage.say("bob", *map(str, range(1, 61)))
+    stage.say("spammer", *["spam"] * 55, expire=3 if cause == "expiry" else 0)
+    early = stage.watch()
+    assert set(early.texts.values()) == {"spam"}
+    if cause == "ban":
+        stage.done("/room/ban", **ROOM, uids=["spammer"], recall=True)
+    elif cause == "deletion":
+        stage.done("/message/delete", **ROOM, message_seqs=list(range(61, 116)))
+    stage.wait(6_000)
+    screens = early, stage.watch(), stage.watch(gateway=0)
+    assert [list(one.texts) for one in screens] == [list(range(11, 61))] * 3
+
+
+def test_long_messages_leave_the_entry_before_earlier_short_ones(stage):
+    stage.watch()
+    stage.say("bob", *map(str, range(1, 11)))
+    stage.say("cid", *["x" * 50_000] * 3)
+    stage.wait(500)
+    assert [list(stage.watch(gateway=n).texts) for n in (0, 1)] == [[*range(1, 11), 12, 13]] * 2
+    feed = stage.simulation.gateways[1].core.rooms.by_name["launch"].feed
+    assert [one.sequence for one in feed.page.whole_after(5)] == [12, 13]

@@ -22,6 +22,9 @@ WATCHER: Final = "@watcher"
 
 ENTRY_MESSAGES: Final = 50
 """Number of the newest messages that a viewer gets on entry."""
+ENTRY_SEARCH_MAX = 2_000
+"""Maximum number of a room's newest messages among which an entry looks for those that are not
+deleted or expired. When reached: the entry has fewer messages."""
 LISTED_HOSTS_MAX: Final = 200
 """Maximum number of a room's hosts that its viewers get. When reached: a gateway asks about the
 users who enter."""
@@ -94,7 +97,8 @@ class RoomPage(Result, tag=400, frozen=True):
     is_complete: bool = True
     """False if only a `RoomUsersQuery` can tell what a user may do."""
     messages: list[MessageRow] = msgspec.field(default_factory=list)
-    """The newest messages, as in a `MessagesPage`."""
+    """The newest messages, as in a `MessagesPage`. For each one that is gone, an older one that is
+    not comes before them."""
     pins: list[MessageRow] = msgspec.field(default_factory=list)
     streams: list[StreamView] = msgspec.field(default_factory=list)
     last_sequence: int = 0

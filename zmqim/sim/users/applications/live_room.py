@@ -228,7 +228,7 @@ class LiveRoom:
         assert isinstance(room, RoomPage)
         assert isinstance(log, MessagesPage)
         record.log = {one.sequence: one for one in _whole(log.messages)}
-        record.newest = room.messages[0].sequence if room.messages else room.last_sequence + 1
+        record.last = room.last_sequence
         record.pins, record.muted = (
             _whole(room.pins),
             frozenset({*room.muted, GUEST, WITHOUT_TOKEN}),
