@@ -13,7 +13,6 @@ that is too long.
 from __future__ import annotations
 
 import re
-from collections import deque
 from collections.abc import Mapping
 from typing import Final, NamedTuple, TypeVar
 
@@ -143,8 +142,9 @@ class ServerCodec:
         """Request ids of unanswered SENDs, by `client_seq`."""
         self._subs: dict[str, tuple[Raw | None, str]] = {}
         """Request ids and `subNo`s of unanswered SUBs, by a `sub_no` of the codec's own."""
-        self._pings: deque[Raw | None] = deque()
-        """Request ids of unanswered PINGs; None: the PING had no id."""
+        self._pings: list[Raw | None] = []
+        """Request ids of unanswered PINGs; None: the PING had no id. An empty deque would cost each
+        connection 760 bytes."""
 
     @property
     def message_bytes_max(self) -> int:
@@ -289,7 +289,7 @@ class ServerCodec:
                     return texts.refused(request_id, refusal)
                 return texts.error(request_id, packet.reason, sentence_of(packet.reason))
             case Pong():
-                request_id = self._pings.popleft() if self._pings else None
+                request_id = self._pings.pop(0) if self._pings else None
                 return b"" if request_id is None else texts.result(request_id, None)
             case Connack():
                 return self._text_of_connack(packet)

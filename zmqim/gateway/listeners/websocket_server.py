@@ -173,6 +173,9 @@ class WebSocketConnection(WSListener):
         stream = transport.underlying_transport
         self._transport = transport
         self._connections.add(self)
+        # picows keeps the handshake for the connection's life, with a browser's cookies.
+        transport.request.headers.clear()
+        transport.response.headers.clear()
         peer = stream.get_extra_info("peername")
         if self.find_client is not None and peer:
             peer = self.find_client(peer)
