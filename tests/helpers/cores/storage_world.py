@@ -252,6 +252,8 @@ class StorageWorld:
         """Propose the items in one frame. Return their outcomes, in the order of the items."""
         self.receive(Propose(list(items)))
         found = {outcome.request: outcome for outcome in outcomes_in(self.turn())}
+        if any(item.request not in found for item in items):  # A large answer has its own turn.
+            found |= {outcome.request: outcome for outcome in outcomes_in(self.turn())}
         return [found[item.request] for item in items]
 
     def write(self, key: bytes, operation: Operation) -> Result:

@@ -21,3 +21,5 @@ class Audit:
     action: ActionName
     only_if: Callable[[Any], object] | None = None
     """Takes the request, and returns whether this call gets an entry."""
+    completed: Callable[[Any], Any] | None = None
+    """Takes the request, and returns it with the values that the call gives to missing fields."""

@@ -53,10 +53,17 @@ def upsert_of(data: ChannelRequest) -> UpsertChannel:
     )
 
 
+def _with_all_flags(data: ChannelRequest) -> ChannelRequest:
+    """Return the request with 0 for each ban that it lifts by leaving it out."""
+    return replace(
+        data, ban=bool(data.ban), disband=bool(data.disband), send_ban=bool(data.send_ban)
+    )
+
+
 @post(
     "/channel",
     scope=Scope.MANAGE,
-    audit=Audit("ban", lambda data: data.ban or data.send_ban or data.disband),
+    audit=Audit("ban", lambda data: data.ban or data.send_ban or data.disband, _with_all_flags),
     of_wukongim=True,
     tag="channels",
     task="Create a group or channel | new room 创建群",
@@ -136,7 +143,9 @@ def _ended() -> Problem:
     name="update_channel",
     scope=Scope.MANAGE,
     for_moderators=True,
-    audit=Audit("ban"),
+    audit=Audit(
+        "ban", completed=lambda data: data if _has_only_room_flags(data) else _with_all_flags(data)
+    ),
     of_wukongim=True,
     tag="channels",
     task="Ban or configure a channel or user | group flags unban",

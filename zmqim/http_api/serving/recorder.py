@@ -63,6 +63,8 @@ async def audited(
     data = values.get(BODY)
     if route.audit.only_if is not None and not route.audit.only_if(data):
         return await run()
+    if route.audit.completed is not None:
+        data = route.audit.completed(data)
     fields = values if data is None else msgspec.structs.asdict(data)
     action = _action_of(caller, route.audit.action, route.path, fields)
     message_id = int(fields.get("message_id") or 0)
