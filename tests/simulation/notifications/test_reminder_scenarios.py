@@ -15,6 +15,7 @@ from zmqim.background.reminders.rounds import end_reminders
 from zmqim.chat.answers import reminders as answers
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.features.changes.model import EditMessage, RecallMessage
+from zmqim.chat.features.overview.mentions import MENTIONS_KEPT
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.profiles.model import Block
 from zmqim.chat.features.reminders.model import PLAN, PLAN_DUE, REMINDERS
@@ -206,6 +207,25 @@ def test_a_retry_keeps_its_id_and_reads_again_while_other_users_go_on(stage):
     stage.read("ida", later)
     stage.wait(4)
     assert stage.problems() == stage.rows(PLAN) == []
+
+
+def test_later_mentions_do_not_empty_a_retry(stage):
+    """The application may have mailed a try that has failed, so a new id would be a second mail."""
+    later = {"once": 1, "often": MENTIONS_KEPT}
+    stage.commit(AddMembers(GROUP, "busy", ["ann", "third", *later]))
+    stage.verdicts.update(dict.fromkeys(later, Verdict(Taken.LATER, "HTTP status 500")))
+    stage.say("busy", "first", GROUP, mention={"uids": list(later)})
+    stage.wait(AFTER + 2)
+    for uid, times in later.items():
+        for _ in range(times):
+            stage.say("busy", "later", GROUP, mention={"uids": [uid]})
+    tries = {uid: len(stage.texts(uid)) for uid in later}
+    stage.verdicts.clear()
+    stage.wait(3 * AFTER)
+    for uid in later:
+        assert tries[uid]
+        assert stage.texts(uid) == [[["first"]]] * (tries[uid] + 1)
+        assert len({one["reminder_id"] for one in stage.posts if one["uid"] == uid}) == 1
 
 
 def test_a_switch_off_drops_the_plans_and_lets_the_logs_go(stage):

@@ -11,6 +11,7 @@ from zmqim.chat.features.groups.rows import group_of
 from zmqim.chat.features.history.rows import size_of_messages
 from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import STREAM_SETTING, MessageRow, decode_send
+from zmqim.chat.features.overview.mentions import mentioned_in
 from zmqim.chat.features.reminders.model import (
     PLAN_DUE,
     REMINDED_MESSAGES_MAX,
@@ -132,6 +133,8 @@ class _Search:
         if needs_mention:
             sequences = [self._unread.mention()]
             sequences += [threads.last_mention(root) for root in threads.follows]
+            if self._query.with_messages:
+                sequences += self._chosen_mentions(threads)
         else:
             sequences = self._ends() if count else []
             sequences += [threads.last_unread(root, self._last) for root in threads.follows]
@@ -162,6 +165,21 @@ class _Search:
             return False
         kind, name = members_channel(span.channel_type, span.channel_id)
         return self._reader.state.heads.find(kind, name).head.member_count > self._query.members_max
+
+    def _chosen_mentions(self, threads: FollowedThreads) -> list[int]:
+        """Return the ends of the span that are unread mentions. Later mentions take their place in
+        the rows. But a retry must still find them, because the application may have mailed them."""
+        reader, span = self._reader, self._wanted.span
+        found: list[int] = []
+        for sequence in (span.first, span.last):
+            message = reader.news(sequence)
+            if message is None or self._has_read(sequence, threads):
+                continue
+            send = decode_send(reader.form_of(message).operation)
+            root, uids = root_in(send.setting), mentioned_in(send.payload)
+            if (not root or root in threads.follows) and (None in uids or reader.person in uids):
+                found.append(sequence)
+        return found
 
     def _ends(self) -> list[int]:
         """Return the newest unread messages and the oldest one."""
