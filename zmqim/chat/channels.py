@@ -103,9 +103,9 @@ def members_channel(channel_type: int, channel_id: str) -> tuple[int, str]:
 
 
 def has_lives(channel_type: int, channel_id: str) -> bool:
-    """Return True for a group of any type, whose id a new group can take over. A community is none,
-    because its topics keep their messages."""
-    if channel_type in (ChannelType.COMMUNITY, ChannelType.TEMPORARY):
+    """Return True for a group of any type, whose id a new group can take over. A topic is none:
+    it begins a new life only with its community."""
+    if channel_type == ChannelType.TEMPORARY:
         return False
     return not is_topic(channel_type, channel_id) and not named_in(channel_type, channel_id)
 

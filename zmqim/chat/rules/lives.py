@@ -2,6 +2,7 @@
 
 The steps run as the first phases of a long change. The group stays disbanded until the last one.
 From then on the head's `Life` says which messages and members were those of former groups.
+A community first gives each of its topics a new life.
 """
 
 from __future__ import annotations
@@ -9,6 +10,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim import limits
+from zmqim.chat.channels import is_topic, members_channel
 from zmqim.chat.features.announcements.event_shapes import ConversationEvent
 from zmqim.chat.features.announcements.model import CONVERSATION_KIND, announcement
 from zmqim.chat.features.changes.model import PIN
@@ -28,7 +30,7 @@ from zmqim.chat.features.groups.model import (
 from zmqim.chat.features.groups.rows import group_of, put_group
 from zmqim.chat.features.joining.model import JOIN_REQUEST, SEATS, Entrance
 from zmqim.chat.features.joining.rows import entrance_of, put_entrance
-from zmqim.chat.features.members.model import ALLOWED, Life
+from zmqim.chat.features.members.model import ALLOWED, Life, decode_head_row
 from zmqim.chat.features.members.rows import Membership, is_of_this_life
 from zmqim.chat.features.overview.model import MENTIONS, MENTIONS_OF_ALL
 from zmqim.chat.features.owners.model import FORMER_MEMBER
@@ -36,7 +38,7 @@ from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX
 from zmqim.chat.features.receipts.model import TICKS
 from zmqim.chat.features.threads.model import PARTICIPANT
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.machine.rows.keys import ALLOW_TAG, MEMBER_TAG
+from zmqim.chat.machine.rows.keys import ALLOW_TAG, MEMBER_TAG, key_above
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.avatars import end_avatar
@@ -63,6 +65,31 @@ ENDED_ROWS: Final = (
     TICKS,
 )
 """The rows that end with their group. The blacklist, mutes and bars stay (promise P25)."""
+_HEADS_PER_STEP = 200
+"""Number of heads among which one step looks for a topic. The next step goes on after them."""
+
+
+def next_topic(
+    state: Tables, community: Channel, after: str, begun: int
+) -> tuple[Channel | None, str]:
+    """Look among the heads after `after` for a topic whose life is older than the log index
+    `begun`. Return it or None, and the next `after`. At the end, return None and "".
+
+    A community has no list of its topics, but they all are in its partition.
+    """
+    tag, name = state.keys.head_tag, (community.head.channel_type, community.head.channel_id)
+    start = tag + bytes.fromhex(after) + b"\0"
+    rows = state.view.scan(start, key_above(tag), limit=_HEADS_PER_STEP)
+    for key, body in rows:
+        # Only the name in a stored head is up to date within a turn.
+        head = decode_head_row(body)
+        kind, topic_id = head.channel_type, head.channel_id
+        if is_topic(kind, topic_id) and members_channel(kind, topic_id) == name:
+            topic = state.heads.find(kind, topic_id)
+            if topic.head.life is None or topic.head.life.index <= begun:
+                return topic, after
+        after = key[len(tag) :].hex()
+    return None, after if len(rows) == _HEADS_PER_STEP else ""
 
 
 def end_content(state: Tables, channel: Channel) -> Change:

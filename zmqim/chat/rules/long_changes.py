@@ -31,7 +31,7 @@ from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rules import Change, Rules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.rules.avatars import end_avatar
-from zmqim.chat.rules.lives import begin_life, end_content, end_members, end_rows
+from zmqim.chat.rules.lives import begin_life, end_content, end_members, end_rows, next_topic
 from zmqim.chat.rules.long_steps import (
     Step,
     begin_next_phase,
@@ -178,6 +178,7 @@ def _renew(state: Tables, renewal: RenewGroup) -> Change | OpenWork | Rejected:
     if refusal is not None:
         return refusal
     upload, index = _append(state, channel, change.upload, change.uids), state.applied.index
+    has_topics = change.channel_type == ChannelType.COMMUNITY
     work = Work(
         replace(change, action=int(ListAction.ADD), uids=[], upload=upload),
         begun=index,
@@ -185,7 +186,7 @@ def _renew(state: Tables, renewal: RenewGroup) -> Change | OpenWork | Rejected:
         size=0,
         was_filled=False,
         ends_filled=bool(change.uids),
-        phase=int(Phase.END_MEMBERS),
+        phase=int(Phase.END_TOPICS if has_topics else Phase.END_MEMBERS),
     )
     state.long_changes.save(channel.chan16, work)
     return Change(end_content(state, channel).notice, [], OpenWork(index, index))
@@ -193,6 +194,13 @@ def _renew(state: Tables, renewal: RenewGroup) -> Change | OpenWork | Rejected:
 
 def _end_former_group(state: Tables, channel: Channel, work: Work) -> Change:
     """Take the next step towards an empty group. The last one opens it."""
+    if work.phase == Phase.END_TOPICS:
+        topic, work.after = next_topic(state, channel, work.after, work.begun)
+        if topic is not None:
+            return _end_former_topic(state, topic)
+        if work.after:
+            return Change()
+        work.phase = int(Phase.END_MEMBERS)
     if work.phase == Phase.END_MEMBERS:
         rows = state.sets.rows(MEMBER_TAG, channel, work.after, limits.MEMBERS_PER_ENTRY_MAX)
         if rows:
@@ -204,6 +212,22 @@ def _end_former_group(state: Tables, channel: Channel, work: Work) -> Change:
         _set_flags(state, work.change.flags)
         begin_next_phase(work)
     return Change()
+
+
+def _end_former_topic(state: Tables, topic: Channel) -> Change:
+    """Take the next step towards an empty topic. The last one begins its next life."""
+    state.heads.changed(topic)  # A topic with only commands gets its own head here.
+    if topic.chan16 in state.long_changes.under_way:
+        # A change of the whitelist counts its rows, so it must end before they go.
+        return _take_step(state, TakeStep(topic.chan16)) or Change()
+    if not end_rows(state, topic):
+        return Change()
+    made = end_content(state, topic)
+    begin_life(state, topic)
+    upsert_channel(
+        state, UpsertChannel(topic.head.channel_type, topic.head.channel_id, reopens=True)
+    )
+    return made
 
 
 def _take_step(state: Tables, operation: TakeStep) -> Change | None:

@@ -14,6 +14,7 @@ from zmqim.chat.features.long_changes.model import (
     UPLOAD,
     WORK,
     ChangeSet,
+    RenewGroup,
     TakeStep,
     UploadPart,
 )
@@ -23,6 +24,7 @@ from zmqim.chat.operations import (
     OutboxDone,
     RemoveMembers,
     SendMessage,
+    UpsertChannel,
     decode_operation,
 )
 
@@ -103,3 +105,24 @@ def test_a_change_that_stands_still_ends_its_call_and_keeps_others_out(monkeypat
         assert rig.post("/channel/delete", **group)[1]["code"] == "busy"
         partition.apply = apply
         assert [one["uid"] for one in rig.get("/channel/whitelist", **group)[1]] == UIDS
+
+
+@pytest.mark.parametrize("restarts", [False, True])
+def test_a_new_community_ends_a_change_that_is_under_way_in_its_topic(restarts):
+    partition = Partition()
+    partition.apply(AddMembers(4, "town", UIDS))
+    partition.apply(ChangeList(5, "town@news", ListName.ALLOW, ListAction.ADD, UIDS[:8]))
+    partition.apply(ChangeSet(5, "town@news", ListName.ALLOW, ListAction.SET, UIDS[-2:]))
+    partition.apply(UpsertChannel(4, "town", disband=True))
+    flags = UpsertChannel(4, "town", reopens=True)
+    change = ChangeSet(4, "town", MEMBERS, ListAction.ADD, ["kim"], flags=flags)
+    partition.apply(RenewGroup(4, "town", change))
+    assert len(partition.state.long_changes.under_way) == 2
+    for _ in range(40):
+        partition.apply(TakeStep(partition.state.heads.find(4, "town").chan16))
+        if restarts:
+            partition.turn()
+            partition.open()
+    assert not partition.state.long_changes.under_way
+    assert partition.state.refusal(SendMessage(5, "town@news", "kim", "", b"")) is None
+    assert partition.state.heads.find(5, "town@news").head.life.number == 1

@@ -9,6 +9,7 @@ from helpers.cores.http_rig import KEY
 
 from zmqim import limits
 from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.rules import lives
 from zmqim.chat.rules.lives import ENDED_ROWS
 from zmqim.chat.schema.catalog import ROW_KINDS
 from zmqim.chat.schema.row_kinds import Part
@@ -124,7 +125,7 @@ def test_each_row_of_a_channel_has_its_fate_in_the_next_group():
     assert of_channel - {kind.tag for kind in ENDED_ROWS} == set(kept)
 
 
-@pytest.mark.parametrize("kind", [3, 5, 6, 7, 9, 12, 13, 255])
+@pytest.mark.parametrize("kind", [3, 4, 5, 6, 7, 9, 12, 13, 255])
 def test_other_kinds_of_groups_begin_empty_too(kind):
     shop, order = Shop(), {**ID, "channel_type": kind}
     shop.done("/channel", **order, subscribers=["ada", "bob"])
@@ -139,6 +140,84 @@ def test_other_kinds_of_groups_begin_empty_too(kind):
         rows = shop.done("/channel/messagesync", **order, login_uid=uid)["messages"]
         assert [one["message_seq"] for one in rows] == sequences
         assert shop.done("/message/sync", uid=uid) == []
+
+
+TOWN = {"channel_id": "town", "channel_type": 4}
+
+
+def topic(name):
+    return {"channel_id": name, "channel_type": 5}
+
+
+def sequences_in(shop, channel, uid):
+    rows = shop.done("/channel/messagesync", **channel, login_uid=uid)["messages"]
+    return [one["message_seq"] for one in rows]
+
+
+@pytest.mark.parametrize("per_step", [200, 2])
+def test_the_topics_of_a_community_begin_empty_with_it(monkeypatch, per_step):
+    shop = Shop()
+    ada, kim = map(shop.log_in, ("ada", "kim"))
+    news, staff, closed, orders, unused = (topic(f"town@{one}") for one in "abcde")
+    shop.done("/channel", **TOWN, subscribers=["ada", "bob"])
+    shop.done("/channel", channel_id="town2", channel_type=4, subscribers=["ada"])
+    for channel in (staff, closed, topic("town2@a")):
+        assert shop.send("ada", "old", channel)[0] == 200
+    sent = shop.send("ada", "old", news, {"mention": {"all": 1}}, client_msg_no="first")[1]
+    shop.done("/message/pin", **news, login_uid="ada", message_id=str(sent["data"]["message_id"]))
+    assert shop.send("ada", "old", orders, header={"sync_once": 1})[0] == 200
+    shop.done("/channel/whitelist_add", **staff, uids=["ada", "bob", "cyd"])
+    shop.done("/channel/blacklist_add", **news, uids=["lee"])
+    shop.done("/conversations/activate", uid="ada", channels=[news])
+    shop.done("/channel/delete", **closed)
+    shop.done("/channel/delete", **TOWN)
+    status, answer = shop.post("/channel/subscriber_add", **TOWN, subscribers=["kim"])
+    assert (status, answer["code"]) == (400, "disbanded")
+
+    monkeypatch.setattr(lives, "_HEADS_PER_STEP", per_step)
+    monkeypatch.setattr(limits, "MEMBERS_PER_ENTRY_MAX", per_step)
+    for life in (1, 2):
+        shop.done("/channel", **TOWN, subscribers=["bob", "kim", "lee"])
+        shop.done("/conversations/activate", uid="kim", channels=[news, orders])
+        assert shop.call(kim, "/channel/pins", **news).json()["messages"] == []
+        assert shop.done("/message/sync", uid="kim") == []
+        assert not any(one["unread"] or one["mentioned"] for one in shop.rows(kim))
+        for channel in (news, staff, closed):
+            assert (
+                sequences_in(shop, channel, "stranger") == sequences_in(shop, channel, "bob") == []
+            )
+            assert shop.send("kim", "new", channel, client_msg_no="first")[0] == 200
+            assert sequences_in(shop, channel, "bob") == [life + 1]
+        for channel in (TOWN, news, unused):
+            assert outcome(shop.call(ada, "/channel/messagesync", **channel))[0] == 403
+        assert news["channel_id"] not in [one["channel_id"] for one in shop.rows(ada)]
+        assert shop.send("lee", "still listed", news)[0] == 400
+        assert sequences_in(shop, topic("town2@a"), "ada") == [1]
+        shop.done("/channel/delete", **TOWN)
+
+
+def test_a_setting_for_a_topic_of_the_next_community_stays():
+    shop, news = Shop(), topic("town@news")
+    kim = shop.log_in("kim")
+    shop.done("/channel", **TOWN, subscribers=["ada"])
+    shop.send("ada", "old", news)
+    shop.done("/channel/delete", **TOWN)
+    shop.done("/channel", **TOWN, subscribers=["ada", "kim"])
+    shop.send("ada", "new", news)
+    shop.done("/conversations/settings", **news, uid="kim", notify="none")
+    shop.done("/conversations/activate", uid="kim", channels=[news])
+    shop.done("/conversations/settings", **news, uid="kim", pinned=True)
+    (row,) = [one for one in shop.rows(kim) if one["channel_type"] == 5]
+    assert (row["notify"], row["pinned"], row["unread"], row["life"]) == ("none", True, 1, 1)
+
+
+def test_without_the_defaults_the_former_community_opens_again():
+    shop, news = Shop(""), topic("town@news")
+    shop.done("/channel", **TOWN, subscribers=["ada"])
+    shop.send("ada", "old", news)
+    shop.done("/channel/delete", **TOWN)
+    shop.done("/channel", **TOWN, subscribers=["kim"])
+    assert sequences_in(shop, news, "ada") == sequences_in(shop, news, "kim") == [1]
 
 
 def test_a_subscription_to_commands_ends_with_its_group():

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from zmqim.chat.channels import named_in, peer_of
+from zmqim.chat.channels import members_channel, named_in, peer_of
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.access.model import Access
 from zmqim.chat.features.access.sending import silenced
@@ -31,7 +31,8 @@ def access_of(state: Tables, uid: str, channel_type: int, channel_id: str, hlc: 
         return Access(True, True, reason, has_written, is_allowed, is_first)
     membership = state.membership(uid, channel_type, channel_id)
     may_watch = state.may_watch(uid, channel)
-    if membership is None or not is_of_this_life(channel, membership):
+    group = state.heads.find(*members_channel(channel_type, channel_id))
+    if membership is None or not is_of_this_life(group, membership):
         is_first = reason == Reason.SUCCESS and is_stranger(state, channel, uid)
         return Access(False, False, reason, is_stranger=is_first, may_watch=may_watch)
     return Access(True, membership.present, reason, may_watch=may_watch)

@@ -170,9 +170,10 @@ class OpenWork(Result, tag=115, frozen=True):
 class Phase(IntEnum):
     """The phases of a change, in their order. A change skips those that it does not need."""
 
+    END_TOPICS = -4
     END_MEMBERS = -3
     END_ROWS = -2
-    """Only `RenewGroup` has these two phases, which end the former group."""
+    """Only `RenewGroup` has these three phases, which end the former group."""
     COUNT = 0
     """Find out whether a removal empties an allow list."""
     NAMED = 1
@@ -199,7 +200,8 @@ class Work(msgspec.Struct, array_like=True):
     phase: int = -1
     part: int = 0
     after: str = ""
-    """The phase goes on with this part, and after this uid of the set."""
+    """The phase goes on with this part, and after this uid of the set. In END_TOPICS, `after` is
+    the `chan16` of a head in hex."""
     counted: int = 0
     """Number of the call's uids that are known to be in the set."""
 
