@@ -228,6 +228,20 @@ def test_later_mentions_do_not_empty_a_retry(stage):
         assert len({one["reminder_id"] for one in stage.posts if one["uid"] == uid}) == 1
 
 
+def test_a_group_that_becomes_large_does_not_empty_a_retry(stage):
+    stage.commit(AddMembers(GROUP, "grows", ["ann", "founder"]))
+    stage.verdicts["founder"] = Verdict(Taken.LATER, "HTTP status 500")
+    stage.say("grows", "first", GROUP)
+    stage.wait(AFTER + 2)
+    stage.commit(AddMembers(GROUP, "grows", ["third", "fourth"]))
+    stage.say("grows", "later", GROUP, mention={"uids": ["founder"]})
+    tries = len(stage.texts("founder"))
+    stage.verdicts.clear()
+    stage.wait(3 * AFTER)
+    assert tries
+    assert stage.texts("founder") == [[["first"]]] * (tries + 1)
+
+
 def test_a_switch_off_drops_the_plans_and_lets_the_logs_go(stage):
     stage.say("kim", "planned")
     stage.wait(2.5)

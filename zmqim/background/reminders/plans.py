@@ -80,7 +80,10 @@ def fixed(plan: Plan, found: Sequence[Found], now_ms: int, after_ms: int) -> Pla
         return _only_waiting(plan, _merged(spans, plan.waiting))
     ordered = sorted(found, key=lambda one: one.missed.first_ms)
     chosen, rest = ordered[:REMINDED_CONVERSATIONS_MAX], ordered[REMINDED_CONVERSATIONS_MAX:]
-    leaving = [replace(span, first=missed.first, last=missed.last) for span, missed in chosen]
+    leaving = [
+        replace(span, first=missed.first, last=missed.last, was_small=missed.is_small)
+        for span, missed in chosen
+    ]
     later = [_waiting(one, now_ms + after_ms) for one in rest]
     return replace(plan, waiting=_merged(later, plan.waiting), leaving=leaving)
 

@@ -128,9 +128,9 @@ class _Search:
             return Missed()
         # Nobody knows whether the user's app shows threads.
         threads = self._unread.threads(ends_with_channel=True)
-        needs_mention = wanted.needs_mention or self._is_large()
+        is_small = wanted.span.was_small or not self._is_large()
         count = self._unread.count()
-        if needs_mention:
+        if wanted.needs_mention or not is_small:
             sequences = [self._unread.mention()]
             sequences += [threads.last_mention(root) for root in threads.follows]
             if self._query.with_messages:
@@ -152,6 +152,7 @@ class _Search:
             self._has_read(wanted.span.first, threads),
             self._has_read(wanted.reminded, threads),
             count + len([root for root in threads.follows if threads.last_unread(root)]),
+            is_small,
         )
         if not self._query.with_messages:
             return missed

@@ -78,6 +78,8 @@ class Span(Value, frozen=True):
     first: int
     last: int
     due_ms: int
+    was_small: bool = False
+    """True if the channel was small when the reminder began. Its retries count it as small."""
 
 
 class Plan(Value, frozen=True):
@@ -210,6 +212,8 @@ class Missed(Value, frozen=True):
     has_read_reminded: bool = False
     unread: int = 0
     """The number of all unread messages and threads of the conversation."""
+    is_small: bool = False
+    """True if the channel has at most `members_max` members."""
     title: str = ""
     messages: list[tuple[MessageRow, str]] = msgspec.field(default_factory=list)
     """The newest messages in ascending order, each with the text of its stream."""
