@@ -55,7 +55,7 @@ reached: a repeat of the oldest counts again."""
 WRONG_TYPE: Final = Refusal(
     int(Reason.NOT_ALLOWED),
     "channel_type_closed",
-    "users may not write to channels of this type",
+    "users may not write to channels of this type, because channel_types in [public] lacks it",
     "channel_types",
 )
 

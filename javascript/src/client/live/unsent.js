@@ -95,6 +95,10 @@ export class Unsent {
    * @param {ChatError} problem
    */
   #fail(message, problem) {
+    // The page shows users a text of its own, which does not help the developer.
+    if (problem.code === "channel_type_closed") {
+      console.error('zmqim: add "live" to channel_types in the table [public] of the topology.');
+    }
     Object.assign(message, { state: "failed", problem });
     this.#session.changed();
   }

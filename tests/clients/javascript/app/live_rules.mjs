@@ -13,8 +13,10 @@ class Socket {
     setImmediate(() => this.onopen());
   }
   send(text) {
-    const { id } = JSON.parse(text);
-    if (id) setImmediate(() => this.onmessage({ data: JSON.stringify({ id, result: {} }) }));
+    const { id, method } = JSON.parse(text);
+    const error = { code: 11, message: "refused", data: { code: "channel_type_closed" } };
+    const answer = method === "send" ? { id, error } : { id, result: {} };
+    if (id) setImmediate(() => this.onmessage({ data: JSON.stringify(answer) }));
   }
   close() {}
 }
@@ -67,4 +69,17 @@ for (const [ms, count] of [[5_499, 1], [1, 2]]) {
   await turn();
   assert.equal(sockets.length, count);
 }
+mock.timers.reset();
+
+// The console names the key that keeps users from writing.
+const logged = mock.method(console, "error", () => {});
+const token = () => `e30.${btoa('{"sub":"ann"}')}.x`;
+const user = new Chat({ address: "http://gateway.test", token, watchOnly: true, WebSocket: Socket, request });
+const own = await user.watch("stage");
+await user.ready;
+event("entered", { messages: [], pins: [], people: [], hosts: [], viewers: 1, settings: {} });
+const message = own.send("hello");
+for (let turns = 0; turns < 10; turns++) await turn();
+assert.equal(message.problem.code, "channel_type_closed");
+assert.match(logged.mock.calls[0].arguments[0], /"live" to channel_types/);
 process.exit(0);

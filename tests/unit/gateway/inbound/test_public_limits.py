@@ -146,6 +146,7 @@ def test_users_write_only_to_the_listed_types_of_channels():
     rig = PublicRig()
     refusal = rig.write(rig.connect("eve"), "bob|1", channel_type=3)
     assert (refusal.reason, refusal.code) == (Reason.NOT_ALLOWED, "channel_type_closed")
+    assert "channel_types in [public]" in refusal.msg
     reaction = {"channel_id": "eve|1", "channel_type": 3, "message_id": 1, "emoji": "+"}
     assert rig.tries("eve", "/message/react", **reaction) == "channel_type_closed"
     rig = PublicRig(channel_types=["customer_service"])
