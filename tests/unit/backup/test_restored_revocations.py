@@ -50,8 +50,10 @@ from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.joining.model import CreateLink, LinksQuery, RevokeLink
 from zmqim.chat.features.joining.rows import is_barred
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, TakeStep, UploadPart
-from zmqim.chat.features.messages.model import MessagesQuery
+from zmqim.chat.features.members.model import UpsertChannel
+from zmqim.chat.features.messages.model import MessagesQuery, SendMessage
 from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.rooms.model import BanViewers, RoomQuery, SetRoom
 from zmqim.chat.features.users.model import LogOut, SetToken, SetUser, UserQuery
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.machine.reading import answer
@@ -260,6 +262,7 @@ def remove_cy_and_two_messages(site: Site) -> dict[str, object]:
         ChangeGroup(GROUP, "g", "ann", "add", ["bob"]),
     )
     lost = {"members": ["cy"], "messages": [2, 4], "cleared": 0, "senders": []}
+    lost |= {"closed": False, "needs_token": False, "banned": []}
     return {**NOTHING, "removed": [{"channel_type": GROUP, "channel_id": "g", **lost}]}
 
 
@@ -318,6 +321,37 @@ def test_a_clearing_a_recall_of_a_sender_and_a_new_owner_hold(
     assert (new.deleted(), new.has_member("bob")) == ([True, True, False], joins_again)
     state = new.at(KEY)
     assert group_of(state, state.heads.find(GROUP, "g")).roles == {"cy": "owner"}
+
+
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_a_room_stays_closed_and_keeps_its_bans(site: Site, is_undone: bool) -> None:
+    names = "banned", "closed", "private", "same"
+    site.write(*[SetRoom(9, name, True, True) for name in names])
+    site.write(*[SendMessage(9, "private", uid, "1", b"hello") for uid in ("vic", "wes")])
+    site.write(*[BanViewers(9, name, "", ["old"], True) for name in names])
+    site.back_up("a")
+    site.write(
+        UpsertChannel(9, "banned", ban=True),
+        SetRoom(9, "closed", False),
+        SetRoom(9, "private", None, False),
+        BanViewers(9, "private", "", ["vic"], True, True),
+        BanViewers(9, "private", "", ["pardoned"], True),
+        BanViewers(9, "private", "", ["pardoned"], False),
+    )
+    site.back_up("b")
+    new = site.restore("--name", "a", *["--bring-back-removed"] * is_undone)
+    rooms = [new.read(RoomQuery(9, name)) for name in names]
+    assert [one.is_open for one in rooms] == [is_undone, is_undone, True, True]
+    assert [one.without_token for one in rooms[2:]] == [is_undone, True]
+    assert rooms[2].banned == ["old"] + ["vic"] * (not is_undone)
+    assert [is_deleted(one) for one in rooms[2].messages] == [not is_undone, False]
+    told = new.facts["brought_back" if is_undone else "reapplied"]["removed"]
+    assert [(one["closed"], one["needs_token"], one["banned"]) for one in told] == [
+        (True, False, []),
+        (True, False, []),
+        (False, True, ["vic"]),
+    ]
+    assert ("the closing of 2 live rooms" in new.warnings) == is_undone
 
 
 def test_logins_bans_and_devices_stay_ended(site: Site) -> None:

@@ -1,9 +1,10 @@
-"""Finds the members and messages that the old cluster has removed after the restored moment.
+"""Finds the members and messages that the old cluster has removed after the restored moment, and
+the viewers whom it has shut out of live rooms.
 
-Only a row that records a removal counts: a member's tombstone, a message's state, or a channel's
-counter. These rows name messages by their sequences. So the later rows must continue the restored
-ones, or else a sequence can belong to another message. The memory holds the removals in the later
-rows.
+Only a row that records a removal counts: a member's tombstone, a message's state, a channel's
+counter, or a room's head and bans. These rows name messages by their sequences. So the later rows
+must continue the restored ones, or else a sequence can belong to another message. The memory holds
+the removals and the heads of live channels in the later rows.
 """
 
 from __future__ import annotations
@@ -23,13 +24,21 @@ from zmqim.chat.features.changes.model import COUNTER, STATE, CounterRow, StateR
 from zmqim.chat.features.controls.model import RECALLED_UPTO
 from zmqim.chat.features.groups.model import GROUP, GroupRow
 from zmqim.chat.features.joining.model import BARRED
-from zmqim.chat.features.members.model import HEAD, MEMBER, HeadRow, decode_head_row
+from zmqim.chat.features.members.model import (
+    DENIED,
+    HEAD,
+    MEMBER,
+    HeadRow,
+    RoomFlags,
+    decode_head_row,
+)
 from zmqim.chat.features.members.rows import FORGOTTEN, decode_membership
+from zmqim.chat.features.rooms.model import ROOM_TYPE
 from zmqim.chat.roles import OWNER
 from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.chat.schema.row_kinds import RowKind
 
-REMOVAL_KINDS: Final = (HEAD, MEMBER, STATE, COUNTER, RECALLED_UPTO, BARRED, GROUP)
+REMOVAL_KINDS: Final = (HEAD, MEMBER, DENIED, STATE, COUNTER, RECALLED_UPTO, BARRED, GROUP)
 """The kinds of rows that this module reads. The heads come first in a file."""
 _TAGS: Final = tuple(one.tag for one in REMOVAL_KINDS)
 _decode_counter: Final = Decoder(CounterRow).decode
@@ -56,9 +65,16 @@ class Removal:
     """The later owners of the group, one of whom can replace a removed owner."""
     leavers: set[str] = field(default_factory=set)
     """The members who are gone, also those who were erased."""
+    closed: bool = False
+    """True if the channel was an open room, and no longer is."""
+    needs_token: bool = False
+    """True if the room no longer admits guests without a token."""
+    banned: set[str] = field(default_factory=set)
+    """The users who were banned from the room."""
 
     def __bool__(self) -> bool:
-        return any((self.members, self.messages, self.cleared, self.senders))
+        of_room = self.closed, self.needs_token, self.banned
+        return any((self.members, self.messages, self.cleared, self.senders, *of_room))
 
     def joined(self, later: Removal) -> Removal:
         """Return these removals together with those in a later birth."""
@@ -70,6 +86,9 @@ class Removal:
             self.barred | later.barred,
             later.owners,
             self.leavers | later.leavers,
+            self.closed or later.closed,
+            self.needs_token or later.needs_token,
+            self.banned | later.banned,
         )
 
     def split(self, name: Name, uids: Collection[str]) -> tuple[Removal, Removal]:
@@ -85,6 +104,9 @@ class Removal:
             self.senders,
             self.barred,
             self.owners,
+            closed=self.closed,
+            needs_token=self.needs_token,
+            banned=self.banned,
         )
         return others, theirs
 
@@ -93,10 +115,15 @@ def removals_between(restored: Sequence[Source], later: Sequence[Source]) -> dic
     """Return what the `later` rows have removed, and the `restored` rows still have."""
     ended: dict[Name, Removal] = defaultdict(Removal)
     recalled: dict[tuple[Name, str], bytes] = {}
+    live: dict[Name, HeadRow] = {}
     for kind, head, key, body in _rows(later):
         name = head.channel_type, head.channel_id
         if kind is RECALLED_UPTO:
             recalled[name, key[1]] = body
+        elif kind is HEAD and head.channel_type == ROOM_TYPE:
+            live[name] = head
+        elif kind is DENIED and head.room is not None and decode_membership(body).present:
+            ended[name].banned.add(key[1])
         else:
             _note(ended, name, kind, key, body)
     found: dict[Name, Removal] = defaultdict(Removal)
@@ -105,12 +132,16 @@ def removals_between(restored: Sequence[Source], later: Sequence[Source]) -> dic
         name = head.channel_type, head.channel_id
         if kind is HEAD:
             last[name] = head.last_sequence
+            if name in live:
+                _note_flags(found[name], head, live[name])
         elif kind is RECALLED_UPTO and recalled.get((name, key[1])) == body:
             del recalled[name, key[1]]
         elif (one := ended.get(name)) is None:
             continue
         elif kind is MEMBER and key[1] in one.leavers and decode_membership(body).present:
             found[name].leavers.add(key[1])
+        elif kind is DENIED and decode_membership(body).present:
+            one.banned.discard(key[1])
         elif kind is STATE and _decode_state(body).is_deleted:
             one.messages.pop(key[1], None)
         elif kind is COUNTER and _decode_counter(body).cleared >= min(one.cleared, last[name]):
@@ -122,7 +153,7 @@ def removals_between(restored: Sequence[Source], later: Sequence[Source]) -> dic
         new, one = found[name], ended[name]
         new.members, new.barred, new.owners = new.leavers & one.members, one.barred, one.owners
         new.messages = {number: uid for number, uid in one.messages.items() if number <= last[name]}
-        new.cleared = min(one.cleared, last[name])
+        new.cleared, new.banned = min(one.cleared, last[name]), one.banned
     return {name: one for name, one in found.items() if one}
 
 
@@ -138,6 +169,13 @@ def is_continued(restored: Source, later: Source) -> bool:
 def _forks_of(source: Source) -> list[Fork]:
     # The folder of a source has backups, or is that of a storage.
     return read_forks([source.folder / ROWS / source.manifest.name, source.folder])
+
+
+def _note_flags(removal: Removal, restored: HeadRow, later: HeadRow) -> None:
+    old, new = restored.room or RoomFlags(), later.room or RoomFlags()
+    is_shut = (later.ban or later.disband) and not (restored.ban or restored.disband)
+    removal.closed = old.is_open and (is_shut or not new.is_open)
+    removal.needs_token = old.without_token and not new.without_token
 
 
 def _note(

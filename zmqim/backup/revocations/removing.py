@@ -1,4 +1,4 @@
-"""Removes members and messages from the restored partitions, with the operations of a backend."""
+"""Applies removals to the restored partitions, with the operations of a backend."""
 
 from __future__ import annotations
 
@@ -8,14 +8,16 @@ from typing import Final, TypeVar
 from zmqim.backup.revocations.offline_partitions import OfflinePartitions
 from zmqim.backup.revocations.removals import Name, Removal
 from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.codes import ListAction, ListName
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.changes.model import RecallMessage
 from zmqim.chat.features.controls.model import REACTIONS_LEFT, Expel
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.groups.rows import group_of
-from zmqim.chat.features.members.model import RemoveMembers
+from zmqim.chat.features.members.model import ChangeList, RemoveMembers
 from zmqim.chat.features.messages.model import decode_send
+from zmqim.chat.features.rooms.model import SetRoom
 from zmqim.chat.roles import OWNER
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 
@@ -48,6 +50,16 @@ class ChannelRemover:
             self._write(DeleteMessages(*name, sequences))
         if removal.cleared:
             self._write(DeleteMessages(*name, [], removal.cleared))
+        self._shut_out_viewers()
+
+    def _shut_out_viewers(self) -> None:
+        name, removal = self._name, self._removal
+        for uids in _parts(sorted(removal.banned)):
+            self._write(ChangeList(*name, int(ListName.DENY), int(ListAction.ADD), uids))
+        if removal.closed:
+            self._write(SetRoom(*name, is_open=False))
+        if removal.needs_token:
+            self._write(SetRoom(*name, without_token=False))
 
     def _pass_on_group(self) -> None:
         """If all owners go, give the group to its later owners, and not to an heir."""
@@ -60,8 +72,9 @@ class ChannelRemover:
             self._write(ChangeGroup(*self._name, "", "set_role", later, role=OWNER))
 
     def _expel(self, uid: str) -> None:
-        if self._state.sets.is_member(self._state.heads.find(*self._name), uid):
-            return  # The user has joined again.
+        channel = self._state.heads.find(*self._name)
+        if channel.head.room or self._state.sets.is_member(channel, uid):
+            return  # A room expels nobody, or the user has joined again.
         removal = self._removal
         expel = Expel(*self._name, "", [uid], uid in removal.barred, uid in removal.senders)
         while self._write(expel) == _REACTIONS_LEFT:
@@ -79,7 +92,7 @@ class ChannelRemover:
         senders = {
             uid
             for uid in self._removal.senders
-            if channel.head.disband or state.sets.is_member(channel, uid)
+            if channel.head.disband or channel.head.room or state.sets.is_member(channel, uid)
         }
         last = max((state.senders.last(channel, uid) for uid in senders), default=0)
         return {

@@ -169,6 +169,9 @@ def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
                 "messages": sorted(one.messages),
                 "cleared": one.cleared,
                 "senders": sorted(one.senders),
+                "closed": one.closed,
+                "needs_token": one.needs_token,
+                "banned": sorted(one.banned),
             }
             for (channel_type, channel_id), one in sorted(found.removals.items())
         ],
@@ -185,6 +188,9 @@ def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
     messages = sum(len(one.messages) for one in removals)
     cleared = sum(bool(one.cleared) for one in removals)
     senders = sum(len(one.senders) for one in removals)
+    closed = sum(one.closed for one in removals)
+    with_token = sum(one.needs_token for one in removals)
+    viewers = sum(len(one.banned) for one in removals)
     parts = [
         (len(uids), f"the erasure of {amount(len(uids), 'user')} ({shown}{more})"),
         (len(found.bans), amount(len(found.bans), "ban")),
@@ -195,6 +201,9 @@ def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
         (messages, f"the deletion of {amount(messages, 'message')}"),
         (cleared, f"the clearing of {amount(cleared, 'channel')}"),
         (senders, f"the recall of all messages of {amount(senders, 'member')}"),
+        (closed, f"the closing of {amount(closed, 'live room')}"),
+        (with_token, f"the end of watch_without_token in {amount(with_token, 'live room')}"),
+        (viewers, f"the ban of {amount(viewers, 'viewer')}"),
     ]
     parts += [(1, f"the change of the {title}") for title in sorted({k.kind.title for k in keys})]
     named = [words for count, words in parts if count]
