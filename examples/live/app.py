@@ -34,4 +34,6 @@ def token() -> str:
     name, now = request.form["name"], int(time.time())  # Your own login comes here.
     user = {"sub": name.lower(), "name": name}
     claims = {"iss": "live", "aud": "chat", "iat": now, "exp": now + 3600}
-    return jwt.encode(user | claims, os.environ["CHAT_JWT_SECRET"], "HS256")
+    secret = os.environ["CHAT_JWT_SECRET"]
+    key = jwt.Key.load(secret, "HS256") if hasattr(jwt, "Key") else secret  # New in PyJWT 2.16.
+    return jwt.encode(user | claims, key, "HS256")

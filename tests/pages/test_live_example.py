@@ -25,11 +25,7 @@ from werkzeug.serving import make_server
 
 from tools.ports import free_port, free_ports
 
-pytestmark = [
-    pytest.mark.needs_chromium,
-    # The example signs as an application with any PyJWT 2 can, and it runs in this process.
-    pytest.mark.filterwarnings("ignore:Passing a key that is not a jwt.Key:DeprecationWarning"),
-]
+pytestmark = pytest.mark.needs_chromium
 
 PORTS = ("5200", "5001", "5002", "8000")
 SECRET = "a secret of more than thirty-two bytes"
