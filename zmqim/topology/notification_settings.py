@@ -16,7 +16,7 @@ refused."""
 _TTL_SECONDS_MOST: Final = 28 * 86_400  # FCM refuses a longer lifetime.
 _APPLE_ID: Final = re.compile(r"[A-Z0-9]{10}")
 _BUNDLE_ID: Final = re.compile(r"[A-Za-z0-9.-]{1,155}")
-_FIREBASE_APP: Final = re.compile(r"[A-Za-z0-9._-]{1,155}")
+FIREBASE_APP: Final = re.compile(r"[A-Za-z0-9._-]{1,155}")
 _CONTACT: Final = re.compile(r"mailto:[^\s<>@]+@[^\s<>@]+|https://\S+")
 _HOST: Final = re.compile(r"(https?://)?(\*\.)?[a-z0-9-]+(\.[a-z0-9-]+)*(:[0-9]{1,5})?")
 _ORIGIN: Final = re.compile(r"\w+://[^/?#@]+")
@@ -222,7 +222,7 @@ def _apns(table: Table, read_url: UrlReader) -> ApnsSettings:
 def _fcm(table: Table, read_url: UrlReader) -> FcmSettings:
     apps = table.texts("apps") if "apps" in table else ()
     for app in apps:
-        if app and not _FIREBASE_APP.fullmatch(app):
+        if app and not FIREBASE_APP.fullmatch(app):
             table.fault("apps", f'{app!r} is not an application id such as "com.example.chat"')
     return FcmSettings(apps=apps, url=_origin(table, read_url), **_key_place(table, FcmSettings))
 

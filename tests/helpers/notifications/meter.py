@@ -43,6 +43,6 @@ class Meter:
         self._tallies.note(news.added_to(NewsPage(0)).changed)
         last, ms = partition.state.heads.find(*name).head.last_sequence, partition.hlc >> 16
         planner = Planner(self._tools, Screens(), self._tallies if remembers else Tallies())
-        target, before = target_of(self._uid, _PHONE), partition.view.work
+        target, before = target_of(self._uid, _PHONE, self._tools.settings), partition.view.work
         (plan,) = self._run(planner.plans({target: WorkItem(0, {name: Run(last, last, ms, ms)})}))
         return plan, partition.view.work - before

@@ -106,7 +106,9 @@ class Notifier:
         """Send a test with the real badge to each device of a user."""
         tools = self._tools
         (rows,) = await tools.reads.devices([uid])
-        work_items = {target_of(uid, row): WorkItem(0, recounts=True) for row in rows or ()}
+        work_items = {
+            target_of(uid, row, tools.settings): WorkItem(0, recounts=True) for row in rows or ()
+        }
         plans = await Planner(tools, Screens(), Tallies()).plans(work_items)
         banned = [
             tools.record(one.target, NotificationState.BANNED, None)

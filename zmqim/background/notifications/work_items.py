@@ -13,6 +13,7 @@ from typing import Final, NamedTuple
 from zmqim.background.notifications.services.values import Device
 from zmqim.chat.features.devices.model import DeviceRow, key_of
 from zmqim.chat.features.news.model import Run, joined
+from zmqim.topology.notification_settings import NotificationSettings
 
 Name = tuple[int, str]
 """The type and the canonical id of a channel."""
@@ -87,6 +88,6 @@ def device_of(row: DeviceRow) -> Device:
     return Device(row.service, row.token, row.app, row.sandbox, row.p256dh, row.auth, row.is_fid)
 
 
-def target_of(uid: str, row: DeviceRow) -> Target:
+def target_of(uid: str, row: DeviceRow, settings: NotificationSettings) -> Target:
     """Return the name under which the stages know a device."""
-    return Target(uid, key_of(row.service, row.token), device_of(row).lane_of_app)
+    return Target(uid, key_of(row.service, row.token), device_of(row).lane_of_app(settings))

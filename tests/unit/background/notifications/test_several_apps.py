@@ -16,6 +16,7 @@ from helpers.notifications.sender_rig import (
     topology_with,
 )
 
+from zmqim.background.notifications.services import sender
 from zmqim.background.notifications.services.protocols import apns
 from zmqim.background.notifications.services.sender import Sender
 from zmqim.background.notifications.services.tokens import checked_device
@@ -77,6 +78,26 @@ def test_an_app_that_has_lost_its_table_fails_under_its_own_name(tmp_path):
         assert list(rig.problems) == [f"service fcm for {SELLERS}"]
 
 
+def test_a_device_reaches_the_table_that_its_app_gets_after_the_registration(tmp_path):
+    with SenderRig(tmp_path, "fcm") as rig:
+        settings = topology_with(FCM).notifications
+        device = checked_device(replace(ANDROID, app=SELLERS), settings)
+        use(rig, two_tables("fcm", tmp_path, rig.url))
+        rig.send(device=device)
+    assert [one.path.split("/")[3] for one in rig.requests] == ["sellers-1"]
+
+
+def test_apps_without_a_table_share_a_lane_and_few_names_in_the_status(tmp_path, monkeypatch):
+    monkeypatch.setattr(sender, "NAMED_APPS_MAX", 2)
+    devices = [replace(ANDROID, app=name) for name in "abcd"]
+    assert {one.lane_of_app(topology_with(FCM).notifications) for one in devices} == {"fcm"}
+    with SenderRig(tmp_path, "fcm") as rig:
+        rig.reply = 403, {"error": {"status": "PERMISSION_DENIED"}}, {}
+        for device in devices:
+            rig.send(device=device)
+        assert list(rig.problems) == [f"service fcm for {one}" for one in ("a", "b", "other apps")]
+
+
 def test_each_key_for_apns_has_its_own_login_and_connection(tmp_path):
     with SenderRig(tmp_path, "apns") as rig:
         use(rig, two_tables("apns", tmp_path))
@@ -89,11 +110,11 @@ def test_a_device_without_an_app_belongs_to_the_first_table(tmp_path):
     tables = two_tables("apns", tmp_path) + two_tables("fcm", tmp_path)
     settings = topology_with(tables).notifications
     assert checked_device(replace(IPHONE, app=""), settings) == IPHONE
-    assert checked_device(replace(ANDROID, app="anything"), settings) == ANDROID
+    assert checked_device(replace(ANDROID, app="no id"), settings) == ANDROID
     for device in (IPHONE, ANDROID):
         seller = replace(device, app=SELLERS)
         assert checked_device(seller, settings) == seller
-        assert seller.lane_of_app != device.lane_of_app
+        assert seller.lane_of_app(settings) != device.lane_of_app(settings)
     strict = topology_with(f'{FCM}apps = ["a"]\n{FCM}apps = ["b"]\n').notifications
     assert checked_device(ANDROID, strict) == ANDROID
     with pytest.raises(WireError, match="one of a, b"):

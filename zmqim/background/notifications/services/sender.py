@@ -40,6 +40,9 @@ if TYPE_CHECKING:
 SAID_CHARACTERS_MAX: Final = 200
 """Maximum length of a service's answer to a notification, as operators see it. When reached: the
 answer is cut."""
+NAMED_APPS_MAX = 16
+"""Maximum number of apps without a table whose faults show under their own names. When reached: the
+further ones share a name."""
 LOG_SECONDS: Final = 10
 """The least time between two lines of the log about retries, or about refusals, of one service."""
 
@@ -68,6 +71,7 @@ class Sender:
         self._logger = logger
         self._health = Health(port.report)
         self._logged_at: LRU[tuple[str, Outcome], float] = LRU(256)
+        self._named_apps: set[str] = set()
         self._secrets: dict[str, bytes] = {}
         self._watches: list[SecretWatch[bytes]] = []
         self._services: dict[str, Service] = {}
@@ -110,8 +114,10 @@ class Sender:
         table = self._settings.table_of(device.service, device.app)
         label = table.label if table else ""
         has_apps = device.service in ("apns", "fcm")
-        if has_apps and device.app not in self._settings.apps_of(device.service):
-            label = device.app  # A registration stores only an app that a table names.
+        if has_apps and device.app and device.app not in self._settings.apps_of(device.service):
+            if len(self._named_apps) < NAMED_APPS_MAX:
+                self._named_apps.add(device.app)
+            label = device.app if device.app in self._named_apps else "other apps"
         return f"{device.lane} for {label}" if label else device.lane
 
     def _log(self, lane: str, answer: Answer) -> None:

@@ -13,6 +13,7 @@ from zmqim.background.notifications.services.values import Device
 from zmqim.errors import WireError
 from zmqim.formats.base64_text import base64_bytes, base64_url
 from zmqim.topology.notification_settings import (
+    FIREBASE_APP,
     ApnsSettings,
     FcmSettings,
     NotificationSettings,
@@ -89,7 +90,8 @@ def _apple_device(device: Device, first: ApnsSettings, apps: list[str]) -> Devic
 
 
 def _firebase_device(device: Device, first: FcmSettings, apps: list[str]) -> Device:
-    app = device.app if device.app in apps else ""
-    if device.app != app and first.apps:
+    if first.apps and device.app and device.app not in apps:
         raise WireError(f"app must be one of {', '.join(apps)}")
+    # The app may get a table of its own later.
+    app = device.app if FIREBASE_APP.fullmatch(device.app) else ""
     return Device(device.service, device.token, app, is_fid=device.is_fid)

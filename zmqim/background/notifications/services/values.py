@@ -7,6 +7,7 @@ from enum import StrEnum
 from typing import NamedTuple, Protocol
 
 from zmqim.background.notifications.services.push_hosts import operator_of
+from zmqim.topology.notification_settings import NotificationSettings
 
 
 @dataclass(frozen=True, slots=True)
@@ -41,10 +42,10 @@ class Device:
             return f"webpush {operator_of(self.token)}"
         return f"{self.service} sandbox" if self.sandbox else self.service
 
-    @property
-    def lane_of_app(self) -> str:
-        """As `lane`, but each app of APNs or FCM has its own, because it may have its own key."""
-        return f"{self.lane} {self.app}".rstrip() if self.service in ("apns", "fcm") else self.lane
+    def lane_of_app(self, settings: NotificationSettings) -> str:
+        """As `lane`, but each app that a table names has its own, as it may have its own key."""
+        is_named = self.app in settings.apps_of(self.service)
+        return f"{self.lane} {self.app}" if is_named else self.lane
 
 
 class Done(NamedTuple):

@@ -69,7 +69,7 @@ class Acknowledgements:
         self._delivery = delivery
 
     def add(self, uid: str, row: DeviceRow, work_item: WorkItem) -> None:
-        target = target_of(uid, row)
+        target = target_of(uid, row, self._tools.settings)
         if work_item.recounts and not device_of(row).takes_badge_updates:
             # A browser hears of a read only with its next notification.
             recalls = work_item.recalls if self._tools.settings.replace_recalled else ()

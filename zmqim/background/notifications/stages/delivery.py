@@ -128,7 +128,7 @@ class Delivery:
                 self.sweeps.done(key, work_item, RETRY_SECONDS)
                 return
             for uid, row in page.devices:
-                target, gaps = target_of(uid, row), work_item.gaps
+                target, gaps = target_of(uid, row, self._tools.settings), work_item.gaps
                 if lane == OWED:
                     gaps = {EVERY_PARTITION: row.owed_ms}
                     self.marks.setdefault(target, 0)
