@@ -11,6 +11,7 @@ from zmqim.chat.operations import SendMessage
 from zmqim.gateway import stored_message
 from zmqim.http_api.admission.bursts import TURN_CALLS_MAX, Bursts
 from zmqim.http_api.calls.slices import SLICE_BYTES_MAX, SLICE_ITEMS_MAX, Slices
+from zmqim.http_api.conversations import handlers
 from zmqim.http_api.me.access_tokens import AccessTokens
 from zmqim.http_api.wire.exchange import Body, Request
 from zmqim.limits import KB
@@ -44,6 +45,7 @@ class Turns:
         ("/channel/messagesync", {**GROUP, "limit": 100}, 1),
         ("/channel/messagesyncbatch", {"items": [{**GROUP, "limit": 100}] * 3}, 3),
         ("/messages", {**GROUP, "message_seqs": list(range(1, COUNT + 1))}, 1),
+        ("/conversation/sync", {"uid": "ada", "msg_count": COUNT}, 1),
     ],
 )
 def test_a_turn_converts_one_slice_of_long_messages(path, body, pages, monkeypatch):
@@ -61,6 +63,17 @@ def test_a_turn_converts_one_slice_of_long_messages(path, body, pages, monkeypat
         rig.done(path, login_uid="ada", **body)
     assert turns.sums.total() == pages * COUNT * SIZE
     assert max(turns.sums.values()) <= SLICE_BYTES_MAX
+
+
+def test_a_conversation_in_slices_is_the_same_as_in_one_piece(monkeypatch):
+    with SyncRig() as rig:
+        rig.join("g", 2)
+        for number in range(8):
+            rig.apply(SendMessage(2, "g", "ada", str(number), bytes(SIZE), expire=number % 2))
+        sliced = rig.done("/conversation/sync", uid="ada", msg_count=6)
+        monkeypatch.setattr(handlers, "SLICE_BYTES_MAX", 100 * SLICE_BYTES_MAX)
+        assert rig.done("/conversation/sync", uid="ada", msg_count=6) == sliced
+    assert [one["message_seq"] for one in sliced[0]["recents"]] == [7, 5, 3]  # Three have expired.
 
 
 @pytest.mark.parametrize(

@@ -43,7 +43,7 @@ from zmqim.http_api.calls.example import DONE, MESSAGE, TEAM, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Ok
-from zmqim.http_api.calls.slices import Pauses
+from zmqim.http_api.calls.slices import SLICE_BYTES_MAX, Pauses
 from zmqim.http_api.channels.shapes import ChannelKey
 from zmqim.http_api.conversations.directory import all_rows, maybe_changed, rows_in
 from zmqim.http_api.conversations.known_sequences import known_sequences
@@ -72,6 +72,7 @@ from zmqim.http_api.partitions.json_cache import (
     ShownConversation,
     SyncedConversation,
     answer_without_messages,
+    long_conversation,
 )
 from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
@@ -253,7 +254,7 @@ async def sync_by_channels(
             continue
         head = head_of.get(_channel(one), _NO_HEAD)
         await pauses.before(len(head) // BYTES_PER_WORK)
-        shown = json_cache.conversation(uid, encode(one), head, count, 0, wall_ms)
+        shown = await _shown(caller, json_cache, uid, one, head, count, 0, wall_ms)
         has_messages = bool(bytes(shown.json))
         answers.append(
             shown.answer(version) if has_messages else answer_without_messages(uid, one, head)
@@ -456,10 +457,26 @@ async def _synced(
             row, head = rows[number], heads[number]
             await pauses.before(len(head) // BYTES_PER_WORK)
             above = known.get(_name_of(uid, row), 0) if known else 0
-            one = json_cache.conversation(uid, encode(row), head, count, above, wall_ms)
+            one = await _shown(caller, json_cache, uid, row, head, count, above, wall_ms)
             if one.is_listed and (one.last_sequence > above or one.has_changes or not count):
                 shown.append(one)
     return shown
+
+
+async def _shown(
+    caller: Caller,
+    json_cache: JsonCache,
+    uid: str,
+    row: ConversationRow,
+    head: bytes,
+    count: int,
+    above: int,
+    wall_ms: int,
+) -> ShownConversation:
+    if len(head) <= SLICE_BYTES_MAX:
+        return json_cache.conversation(uid, encode(row), head, count, above, wall_ms)
+    slices = caller.shared.slices
+    return await long_conversation(slices, uid, encode(row), head, count, above, wall_ms)
 
 
 def _recents_wanted(one: KnownChannel, count: int, *, newest: bool) -> SyncItem:

@@ -17,10 +17,12 @@ from zmqim import limits
 from zmqim.chat.features.conversations.model import ConversationRow, decode_conversation
 from zmqim.chat.operations import decode_send
 from zmqim.chat.reading.expiry import end_of
-from zmqim.chat.results import HeadView, StreamView, decode_head, decode_message
+from zmqim.chat.reading.streams import size_of
+from zmqim.chat.results import HeadView, MessageRow, StreamView, decode_head, decode_message
 from zmqim.chat.views.conversation_list import changed_at, is_listed, read_to, unread_of, version_of
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
 from zmqim.http_api.calls.shapes import about
+from zmqim.http_api.calls.slices import Slices
 from zmqim.http_api.partitions.known_gaps import KnownGaps
 from zmqim.ids import is_over, seconds_of
 
@@ -29,6 +31,8 @@ JSON_CACHE_ROW_BYTES_MAX = 768
 answer."""
 
 T = TypeVar("T")
+_Recent = tuple[StoredMessage, int]
+"""A message of a conversation, and the time when it expires, or 0."""
 
 _encode: Final = msgspec.json.Encoder().encode
 _VERSION: Final = b'"version":%d,'
@@ -130,9 +134,60 @@ def shown_conversation(
     """Return a conversation as `uid` sees it. Of its `count` newest messages, it has those above
     the sequence `above` that have not expired at `wall_ms`."""
     row, head = decode_conversation(packed_row), decode_head(packed_head)
+    name = channel_shown(row.channel_type, row.channel_id, uid)
+    recents = _recents(_recent_rows(head, count, above), head.streams, name)
+    return _shown_with(uid, packed_row, row, head, recents, wall_ms)
+
+
+async def long_conversation(
+    slices: Slices,
+    uid: str,
+    packed_row: bytes,
+    packed_head: bytes,
+    count: int,
+    above: int,
+    wall_ms: int,
+) -> ShownConversation:
+    """Return the result of `shown_conversation`, and pause between the slices of its messages."""
+    row, head = decode_conversation(packed_row), decode_head(packed_head)
+    name = channel_shown(row.channel_type, row.channel_id, uid)
+    views = {view.sequence: [view] for view in head.streams}
+
+    def size(one: MessageRow) -> int:
+        return len(one.operation) + sum(map(size_of, views.get(one.sequence, ())))
+
+    def shown(one: MessageRow) -> _Recent:
+        ((message, ends),) = _recents([one], views.get(one.sequence, ()), name)
+        return _as_json(message), ends
+
+    recents = await slices.converted(_recent_rows(head, count, above), size, shown)
+    await slices.pause()
+    return _shown_with(uid, packed_row, row, head, recents, wall_ms)
+
+
+def _recent_rows(head: HeadView, count: int, above: int) -> list[MessageRow]:
+    if head.is_last_updated:
+        above = min(above, head.last_sequence - 1)
+    last = head.messages[-count:] if count else []
+    return [one for one in reversed(last) if one.sequence > above]
+
+
+def _recents(rows: list[MessageRow], streams: Sequence[StreamView], name: str) -> list[_Recent]:
+    both = zip(rows, stored_messages(rows, streams, name, basic=False), strict=True)
+    return [(message, end_of(one) if message.expire else 0) for one, message in both]
+
+
+def _shown_with(
+    uid: str,
+    packed_row: bytes,
+    row: ConversationRow,
+    head: HeadView,
+    recents: list[_Recent],
+    wall_ms: int,
+) -> ShownConversation:
     json, until_ms = b"", 0
     if head.messages or head.omits_messages:
-        answer, until_ms = _answer(uid, row, head, count, above, wall_ms)
+        answer, until_ms = _answer(uid, row, head, recents, wall_ms)
         json = _encode(answer)
     return ShownConversation(
         packed_row,
@@ -150,26 +205,17 @@ def shown_conversation(
 
 def answer_without_messages(uid: str, row: ConversationRow, head: bytes) -> SyncedConversation:
     """Return the answer for a conversation of which no message was read."""
-    return _answer(uid, row, decode_head(head), 0, 0, 0)[0]
+    return _answer(uid, row, decode_head(head), [], 0)[0]
 
 
 def _answer(
-    uid: str, row: ConversationRow, head: HeadView, count: int, above: int, wall_ms: int
+    uid: str, row: ConversationRow, head: HeadView, recents: list[_Recent], wall_ms: int
 ) -> tuple[SyncedConversation, int]:
     """Return the answer, and the time when its first message expires, or 0."""
     kind = row.channel_type
     name = channel_shown(kind, row.channel_id, uid)
-    if head.is_last_updated:
-        above = min(above, head.last_sequence - 1)
-    last = head.messages[-count:] if count else []
-    messages = [one for one in reversed(last) if one.sequence > above]
-    recents = stored_messages(messages, head.streams, name, basic=False)
     newest = decode_send(head.messages[-1].operation).client_msg_no if head.messages else ""
-    both = [
-        (message, ends)
-        for one, message in zip(messages, recents, strict=True)
-        if not is_over(ends := end_of(one) if message.expire else 0, wall_ms)
-    ]
+    both = [(message, ends) for message, ends in recents if not is_over(ends, wall_ms)]
     answer = SyncedConversation(
         name,
         kind,
