@@ -130,7 +130,8 @@ async function callOf(path, body, accessToken, takeHeaders) {
 /** Return the view after the reads that a first look causes. */
 async function settledView(chat, isOpen) {
   viewOf(chat, isOpen);
-  await chat.readPresence();
+  // A new client reads profiles 30 ms after its list. This timer starts later, so it ends later.
+  await Promise.all([chat.readPresence(), sleep(30)]);
   do await sleep(10);
   while (chat.isReading());
   return viewOf(chat, isOpen);
