@@ -38,8 +38,8 @@ def _positions(state: Tables, query: PositionsQuery, hlc: int) -> Positions:
     if query.in_channel:
         channel = state.heads.find(kind, name)
         readers = [Reader(state, channel, uid, hlc) for uid in query.uids]
-        floors = [UnreadMessages(reader, Counting(), finds_join=False).floor for reader in readers]
-        joined = [reader.joined_hlc for reader in readers]
+        floors = [UnreadMessages(reader, Counting()).floor for reader in readers]
+        joined = [state.joined_hlc(uid, kind, name) for uid in query.uids]
         return Positions([], floors, [reader.hidden_upto for reader in readers], joined=joined)
     rows = [state.conversations.get(uid, kind, name) for uid in query.uids]
     floors = [max(row.read, row.deleted, row.joined) for row in rows]

@@ -23,7 +23,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.channels import is_topic, lacks_reports, named_in
+from zmqim.chat.channels import is_topic, named_in
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.history.rows import is_deleted, size_of_messages
@@ -115,14 +115,6 @@ class Reader:
         if self._membership is not None:
             return self._membership.present
         return is_member(self.state, self.channel, self.person)
-
-    @property
-    def joined_hlc(self) -> int:
-        """The stamp of the person's join if the person's own row cannot know it, or 0."""
-        head = self.channel.head
-        if self._membership is None or not lacks_reports(head.channel_type, head.channel_id):
-            return 0
-        return self._membership.joined_hlc
 
     @property
     def cleared_at(self) -> int:

@@ -33,19 +33,11 @@ class UnreadMessages:
 
     The person's own partition knows three sequences, which a query brings along: `marked` is the
     higher of the read mark and the join, `deleted` the end of a deleted conversation, and `joined`
-    the last message before the join. It knows no join of a live channel or a topic. There the
-    channel has the stamp of the join, and a caller that compares stamps itself saves the search for
-    the sequence with `finds_join`.
+    the last message before the join.
     """
 
     def __init__(
-        self,
-        reader: Reader,
-        rules: Counting,
-        marked: int = 0,
-        deleted: int = 0,
-        joined: int = 0,
-        finds_join: bool = True,
+        self, reader: Reader, rules: Counting, marked: int = 0, deleted: int = 0, joined: int = 0
     ) -> None:
         self._reader = reader
         self._rules = rules
@@ -54,8 +46,7 @@ class UnreadMessages:
         self._counter = Counter(reader.state, reader.channel, reader.blocks, reader.hlc, rules)
         self.sent = reader.state.threads.last_outside(reader.channel, reader.person)
         """The person's last message that is no reply."""
-        floor = max(marked, self.sent, reader.hidden_upto)
-        self.floor = _raised_to_join(reader, floor) if finds_join else floor
+        self.floor = max(marked, self.sent, reader.hidden_upto)
         """No message up to this sequence counts."""
         self.seen = max(self.floor, deleted)
         """No message up to this sequence is a mention or notifies. It is above `floor` only with
@@ -116,15 +107,4 @@ class UnreadMessages:
         """Return the threads that the person follows. Each has a read mark of its own. An app
         without threads never moves that mark, so for it the channel's floor ends replies too."""
         floor = self.seen if ends_with_channel else self._deleted
-        return FollowedThreads(self._reader, floor, _raised_to_join(self._reader, self._joined))
-
-
-def _raised_to_join(reader: Reader, floor: int) -> int:
-    """Return `floor`, or the last sequence before a later join that only the channel knows."""
-    stamp = reader.joined_hlc
-    if not stamp:
-        return floor
-    try:
-        return max(floor, reader.state.messages.last_upto(reader.channel, stamp, floor))
-    except SegmentDamaged:
-        return floor  # A count that is too high is better than no list.
+        return FollowedThreads(self._reader, floor, self._joined)

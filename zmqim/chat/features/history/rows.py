@@ -151,10 +151,9 @@ class MessageRows:
             channel.kept_bound = bound
         return channel.first_kept
 
-    def last_upto(self, channel: Channel, stamp: int, floor: int = 0) -> int:
-        """Return the sequence of the channel's last message that is not later than `stamp`. Read no
-        message up to `floor`, and count those as not later."""
-        first, last = max(self.first_kept(channel), floor + 1), channel.head.last_sequence
+    def last_upto(self, channel: Channel, stamp: int) -> int:
+        """Return the sequence of the channel's last message that is not later than `stamp`."""
+        first, last = self.first_kept(channel), channel.head.last_sequence
         # Most channels lie wholly on one side.
         if first > last or self._stamp_of(channel, last) <= stamp:
             return last
