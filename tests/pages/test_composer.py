@@ -275,7 +275,9 @@ def test_an_open_chat_follows_recalls_an_erasure_and_the_date(cluster, backend, 
     page.press("Escape")
     page.press("ArrowUp")
     assert page.run(f"{FIELD}.value") == "first"
-    # After a reload, the text of an edit must not go out as a new message.
+    # After a reload, the text of an edit must not go out as a new message. The browser's
+    # warning would block the tab, so it is switched off.
+    page.run("BeforeUnloadEvent.prototype.preventDefault = () => {}")
     page.reload()
     page.wait_text("pasta?", "#messages")
     assert page.run(f"{FIELD}.value") == ""

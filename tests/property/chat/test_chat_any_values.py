@@ -23,7 +23,7 @@ from zmqim.chat.queries import Together, decode_query
 from zmqim.chat.results import EventAppended
 from zmqim.chat.schema import catalog
 from zmqim.errors import WireError
-from zmqim.storage.requests.items import check_change, check_query
+from zmqim.storage.requests.items import check_change, check_message, check_query
 
 STEPS = 10_000
 GROUP = int(ChannelType.GROUP)
@@ -106,7 +106,8 @@ def test_every_accepted_request_gets_an_answer(seed: int) -> None:
         if step % 100 == 0:  # Some operations delete the stream.
             partition = partition_with_a_stream()
         operation = value_of(random, type_of(random.choice(list(catalog.OPERATIONS))))
-        if is_accepted(operation, decode_operation, check_change):
+        check = check_message if isinstance(operation, SendMessage) else check_change
+        if is_accepted(operation, decode_operation, check):
             partition.apply(operation)
             partition.turn()
             applied += 1

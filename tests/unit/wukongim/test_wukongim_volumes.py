@@ -70,7 +70,7 @@ def test_a_link_counts_as_the_place_to_which_it_leads(tmp_path):
 
 def test_the_last_mount_at_a_point_with_a_space_counts():
     table = "2 1 8:1 / /a\\040b rw - ext4 sda rw\n3 2 0:9 / /a\\040b rw - tmpfs  rw\n"
-    assert mount_of(Path("/a b/c"), mounts_in(table)) == (Path("/a b"), Lifetime.MEMORY)
+    assert mount_of(Path("/a b/c"), mounts_in(table))[:2] == (Path("/a b"), Lifetime.MEMORY)
 
 
 def test_a_whole_disk_lasts_despite_the_mark_of_a_container():

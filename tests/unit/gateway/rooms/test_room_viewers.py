@@ -59,6 +59,7 @@ def test_a_viewer_gets_the_newest_messages_and_then_each_new_one_once(stage):
     assert [one.payload for one in host.got(Recv) if not one.flags & 4] == [b"61", b"62", b"63"]
 
 
+@pytest.mark.plain_source
 def test_a_crowd_enters_with_one_read_of_the_page_and_is_served_over_several_turns(stage):
     stage.say("bob", "hello")
     gateway = stage.simulation.gateways[1]
@@ -76,7 +77,9 @@ def test_a_crowd_enters_with_one_read_of_the_page_and_is_served_over_several_tur
     assert 300 < max(sizes) < 450
 
 
-@pytest.mark.parametrize("is_lost", [False, True], ids=["pushed", "lost"])
+@pytest.mark.parametrize(
+    "is_lost", [False, pytest.param(True, marks=pytest.mark.plain_source)], ids=["pushed", "lost"]
+)
 def test_each_change_reaches_the_screen_and_the_page(stage, monkeypatch, is_lost):
     screen = stage.watch("vic")
     if is_lost:
@@ -115,6 +118,7 @@ def test_each_change_reaches_the_screen_and_the_page(stage, monkeypatch, is_lost
     assert shown() == {62: "more"}
 
 
+@pytest.mark.plain_source
 def test_retention_removes_messages_from_the_screen_and_the_page(stage, monkeypatch):
     screen = stage.watch()
     stage.done("/message/pin", **stage.say("bob", "old", "pinned"))
@@ -237,6 +241,7 @@ def test_no_message_after_the_closing_reaches_a_guest(stage, flags):
     assert stage.simulation.gateways[1].core.gauges()["rooms"] == 0
 
 
+@pytest.mark.plain_source
 def test_a_gap_is_filled_in_order_after_the_router_and_a_storage_have_died(stage, monkeypatch):
     screen = stage.watch("vic")
     with monkeypatch.context() as patched:
@@ -274,6 +279,7 @@ def test_a_slow_viewer_skips_and_gets_the_room_again_for_a_deletion(stage):
     assert (len(slow.events("entered")), max(slow.texts), slow.is_closed) == (2, 79, False)
 
 
+@pytest.mark.plain_source
 def test_viewers_share_one_write_and_one_who_refuses_it_catches_up(stage):
     screens = {one.session: one for one in (stage.watch(), stage.watch(), stage.watch())}
     core, (slow, *_) = stage.simulation.gateways[1].core, screens
@@ -368,6 +374,7 @@ def test_the_rooms_and_the_subscribes_of_a_session_are_bounded(stage):
     assert screen.gateway.core.gauges()["room_viewers"] == 8
 
 
+@pytest.mark.plain_source
 def test_a_gateway_that_cannot_read_lets_nobody_into_a_closed_room(stage, monkeypatch):
     stage.say("ann", "for those who were here")
     stage.watch()
@@ -382,6 +389,7 @@ def test_a_gateway_that_cannot_read_lets_nobody_into_a_closed_room(stage, monkey
     assert (stage.subscribe(late), late.texts) == (11, {})
 
 
+@pytest.mark.plain_source
 def test_a_router_that_has_missed_the_closing_passes_on_no_later_message(stage, monkeypatch):
     """Another router had the notice of the closing, and could not reach the gateway."""
     guest, notices, missed = stage.watch(), Fanout.notices, [0]
@@ -406,6 +414,7 @@ def test_a_router_that_has_missed_the_closing_passes_on_no_later_message(stage, 
     assert (len(guest.events("ended")), guest.texts) == (1, {1: "public"})
 
 
+@pytest.mark.plain_source
 def test_a_viewer_whose_connection_stays_full_skips_and_is_not_closed(stage, monkeypatch):
     monkeypatch.setattr(pusher, "LAGGING_UNWRITABLE_MS_MAX", 1_000)
     slow, other = stage.watch("slow"), stage.connect("other")
