@@ -1051,6 +1051,11 @@ class Simulation:
         backups.make_one()
         self._must("a backup has all partitions", BACKUP_US_MAX, backups.has_everything)
         self._must("the archive catches up", BACKUP_US_MAX, backups.is_archived)
+        self._must(
+            "the storages end their writes",
+            BACKUP_US_MAX,
+            lambda: not any(one.is_writing for one in self.storages),
+        )
         looks = [self.discussers.look_at] if self.discussers else []
         backups.restore_all(None if self.plan.has_wrong_times else self.plan.skew_ms * MS, looks)
 

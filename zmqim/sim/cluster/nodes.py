@@ -658,6 +658,11 @@ class StorageNode(Node[StorageCore]):
         self._write(effects[place])
         self._perform(self.now(), effects, place + 1)
 
+    @property
+    def is_writing(self) -> bool:
+        """True while a write waits for its sync. The core is then ahead of the disk."""
+        return self._writing is not None
+
     def _write(self, effect: StorageEffect) -> None:
         match effect:
             case WriteJournal(batch):
