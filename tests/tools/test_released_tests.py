@@ -27,6 +27,11 @@ def test_each_failure_needs_a_reason_and_each_reason_a_failure():
     assert needless(failed, reasons) == ["b.py::test_two[x]", "c.py"]
 
 
+def test_a_racing_test_may_fail_or_pass():
+    reasons = [Reason("why", [], True, ["a.py::test"])]
+    assert (unexplained(["a.py::test"], reasons), needless([], reasons)) == ([], [])
+
+
 def test_an_import_follows_an_internal_name_but_no_public_one(tmp_path):
     files = {
         "zmqim/client/__init__.py": "",

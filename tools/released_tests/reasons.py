@@ -15,6 +15,8 @@ class Reason(NamedTuple):
     tests: list[str]
     """Each entry names a file, a test, or a test with its parameters."""
     is_correction: bool
+    racing: Collection[str] = ()
+    """Tests that fail for this reason only with some timings."""
 
 
 def read_reasons(path: Path, release: str) -> list[Reason]:
@@ -24,13 +26,16 @@ def read_reasons(path: Path, release: str) -> list[Reason]:
         return []
     return [
         *[Reason(one["reason"], one["tests"], False) for one in content.get("internal", [])],
-        *[Reason(one["changelog"], one["tests"], True) for one in content.get("correction", [])],
+        *[
+            Reason(one["changelog"], one["tests"], True, one.get("racing", ()))
+            for one in content.get("correction", [])
+        ],
     ]
 
 
 def unexplained(failed: Collection[str], reasons: list[Reason]) -> list[str]:
     """Return the failed tests that no reason names."""
-    entries = [entry for reason in reasons for entry in reason.tests]
+    entries = [entry for reason in reasons for entry in (*reason.tests, *reason.racing)]
     return sorted(test for test in failed if not any(_names(entry, test) for entry in entries))
 
 
