@@ -53,7 +53,6 @@ def _newest(reader: Reader) -> list[MessageRow]:
     """Return the messages of a `RoomPage`. The newest ones stay even if they are gone, so that a
     gateway need not ask for each gap."""
     state, channel, now = reader.state, reader.channel, ms_of(reader.hlc)
-    cleared = state.changes.counter(channel.chan16).cleared
     floor = max(reader.first, reader.last - model.ENTRY_SEARCH_MAX + 1)
     found: list[MessageRow] = []
     last, wanted, bytes_left = reader.last, ENTRY_MESSAGES, PULL_BYTES_MAX
@@ -64,7 +63,7 @@ def _newest(reader: Reader) -> list[MessageRow]:
         found = shown + found if found else rows
         wanted -= len(shown)
         bytes_left -= size_of_messages(rows)
-        last, floor = rows[0].sequence - 1, max(floor, cleared + 1)
+        last, floor = rows[0].sequence - 1, max(floor, reader.cleared + 1)
     return found
 
 

@@ -117,6 +117,11 @@ class Reader:
         return is_member(self.state, self.channel, self.person)
 
     @property
+    def cleared(self) -> int:
+        """The sequence up to which the channel was cleared, or 0."""
+        return self.state.changes.counter(self.channel.chan16).cleared
+
+    @property
     def cleared_at(self) -> int:
         """The number of the change that last cleared the channel, or 0."""
         return self.state.changes.counter(self.channel.chan16).cleared_at
