@@ -19,6 +19,8 @@ export class Failures {
   #report;
   /** @type {Map<string, Entry>} */
   #unseen = new Map();
+  /** @type {Set<string>} The keys whose removal still waits. A restore must not show them again. */
+  #ended = new Set();
   #isRestored = false;
 
   /**
@@ -75,7 +77,11 @@ export class Failures {
         this.#session.changed();
       }
       this.#unseen.delete(key);
-      this.#change(() => this.#store.remove(key));
+      this.#ended.add(key);
+      this.#change(async () => {
+        await this.#store.remove(key);
+        this.#ended.delete(key);
+      });
     }
   }
 
@@ -84,7 +90,7 @@ export class Failures {
     /** @type {Json[]} */
     const records = [];
     for (const key of await store.keys()) {
-      if (!key.startsWith(FAILED) || this.#unseen.has(key)) continue;
+      if (!key.startsWith(FAILED) || this.#unseen.has(key) || this.#ended.has(key)) continue;
       const record = parsed(await store.get(key));
       const isWhole = isChannel(record?.channel) && isMessage(record.message) && record.problem;
       if (isWhole && Date.now() - record.time < KEPT_MS_MAX) records.push({ ...record, key });
