@@ -209,20 +209,20 @@ def test_the_context_has_five_neighbours_on_each_side(rig):
 
 
 def test_the_server_files_a_report_itself(rig):
-    send = SendMessage(2, rig.group["channel_id"], "troll", "n", b"a bad word")
+    send = SendMessage(2, rig.group["channel_id"], "troll", "n", b"a rude word")
     channel, message = (2, send.channel_id), MessageRow(9, 99, 1, 0, encode(send))
     for _ in "12":
-        rig.port.partition.apply(server_report("troll", "bad", channel, message=message))
-        rig.port.partition.apply(server_report("troll", "bad", profile=Profile("Bad")))
+        rig.port.partition.apply(server_report("troll", "rude", channel, message=message))
+        rig.port.partition.apply(server_report("troll", "rude", profile=Profile("Rude")))
     name, said = rig.reports()
     assert (said["reason"], said["reporter"], text_of(said["message"])) == (
         "words",
         "",
-        "a bad word",
+        "a rude word",
     )
-    assert (name["kind"], name["target_uid"], name["profile"]["name"]) == ("user", "troll", "Bad")
+    assert (name["kind"], name["target_uid"], name["profile"]["name"]) == ("user", "troll", "Rude")
     rig.done("/user/erase", uid="troll")
-    assert b"bad" not in rig.moderation_rows().lower()
+    assert b"rude" not in rig.moderation_rows().lower()
 
 
 def test_an_erasure_takes_the_copy_and_closes_the_reports_about_the_user(rig):
