@@ -1,5 +1,6 @@
 // node outbox.mjs [NAME...]: what a user does without a network, and what the user then sees.
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { SYSTEM_UID } from "zmqim";
 import { offlineCopy } from "zmqim/offline";
 import { asyncStore, backend, chatOf, eventually, jwtOf, newNetwork, noNetwork, online, runCases } from "./users.mjs";
@@ -76,6 +77,32 @@ const CASES = {
     assert.deepEqual([album, await (await after.download(url)).arrayBuffer()], [7, await file("", 30_001).arrayBuffer()]);
     await has(store, "unsent", false);
     after.close();
+  },
+
+  async discard_beside_the_first_list(uid) {
+    const { store, network, start } = await offlineDevice(uid);
+    await backend("/channel", { channel_id: uid, channel_type: 2, subscribers: ["pal"] });
+    let letListPass;
+    const listMayPass = new Promise((resolve) => (letListPass = resolve));
+    const { fetch } = globalThis;
+    globalThis.fetch = async (url, options) => {
+      if (url.startsWith(`${network.address}/me/conversation/`)) await listMayPass;
+      return fetch(url, options);
+    };
+    network.set(true);
+    const { getAllKeys } = store;
+    let beforeKeys = null;
+    store.getAllKeys = async () => (await beforeKeys?.(), getAllKeys());
+    const chat = await start();
+    const place = chat.group(uid);
+    const dropped = place.send("dropped");
+    await has(store, `failed ${dropped.number}`);
+    // After the first list, the client looks for failed messages of an earlier start.
+    beforeKeys = () => (place.discard(dropped), sleep(100));
+    letListPass();
+    await has(store, "dropped", false);
+    assert.deepEqual(shown(place), []);
+    chat.close();
   },
 
   async unseen_failure(uid) {
