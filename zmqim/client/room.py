@@ -19,7 +19,7 @@ ROOM_NEWS_WAITING_MAX: Final = 1_024
 
 
 class RoomCalls(NamedTuple):
-    """What the client does for one room."""
+    """The actions of the client for one room."""
 
     send: Callable[[Payload], Awaitable[Sent]]
     react: Callable[[str, int], None]

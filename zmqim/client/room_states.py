@@ -1,4 +1,4 @@
-"""What a client knows of the live rooms that it watches, without a socket or a clock.
+"""Keeps the state of the live rooms that a client watches, without a socket or a clock.
 
 A watch ends with its connection. So the client subscribes again after each login, and the server's
 `room.entered` then replaces all that the client had.

@@ -32,7 +32,7 @@ from zmqim.chat.features.reminders.model import (
     REMINDERS,
     MovePlanner,
     Plan,
-    Span,
+    ReminderSpan,
     UnplannedQuery,
 )
 from zmqim.limits import FOLLOWED_MESSAGES_MAX, UID_BYTES_MAX
@@ -165,7 +165,7 @@ class Planner:
         failed: set[Name] = set()
         while pages:
             receivers = await asyncio.gather(*(self._receivers(*one) for one in pages.items()))
-            spans: dict[str, list[Span]] = {}
+            spans: dict[str, list[ReminderSpan]] = {}
             asked, pages = pages, {}
             for name, page in zip(asked, receivers, strict=True):
                 if page is None:
@@ -174,7 +174,7 @@ class Planner:
                 news, (uids, after) = self._held[name], page
                 for uid in uids:
                     if first := news.first_for(uid):
-                        spans.setdefault(uid, []).append(Span(*name, first, news.last, 0))
+                        spans.setdefault(uid, []).append(ReminderSpan(*name, first, news.last, 0))
                 if after:
                     pages[name] = after
             for uid in await self._plan_users(spans):
@@ -198,7 +198,7 @@ class Planner:
             return list(dict.fromkeys([*named, *filter(_may_be_uid, news.mentioned)])), ""
         return list(dict.fromkeys([*named, *page.uids])), page.next_after
 
-    async def _plan_users(self, spans: dict[str, list[Span]]) -> list[str]:
+    async def _plan_users(self, spans: dict[str, list[ReminderSpan]]) -> list[str]:
         """Store the plans. Return the users for whom this has failed."""
         found, silent = await self._reads.found(spans)
         missing = [(uid, *one) for uid, one in found.items() if one[1]]

@@ -22,7 +22,7 @@ from zmqim.chat.features.reminders.model import (
     Missed,
     Plan,
     Reminded,
-    Span,
+    ReminderSpan,
 )
 
 REMIND_AGAIN_MS = 24 * 60 * 60 * 1_000
@@ -40,7 +40,7 @@ _SKEW_MS: Final = 60_000
 class Found(NamedTuple):
     """A span with messages that call for a reminder."""
 
-    span: Span
+    span: ReminderSpan
     missed: Missed
 
 
@@ -107,17 +107,17 @@ def _due_ms(found: Found, now_ms: int, after_ms: int) -> int:
     return span.due_ms
 
 
-def _waiting(found: Found, due_ms: int) -> Span:
+def _waiting(found: Found, due_ms: int) -> ReminderSpan:
     return replace(found.span, first=found.missed.first, last=0, due_ms=due_ms)
 
 
-def _only_waiting(plan: Plan, waiting: list[Span]) -> Plan:
+def _only_waiting(plan: Plan, waiting: list[ReminderSpan]) -> Plan:
     return Plan(plan.version, min((one.due_ms for one in waiting), default=0), waiting)
 
 
-def _merged(old: Iterable[Span], new: Iterable[Span]) -> list[Span]:
+def _merged(old: Iterable[ReminderSpan], new: Iterable[ReminderSpan]) -> list[ReminderSpan]:
     """Return the earliest span of each conversation."""
-    spans: dict[tuple[int, str], Span] = {}
+    spans: dict[tuple[int, str], ReminderSpan] = {}
     for span in (*old, *new):
         name = span.channel_type, span.channel_id
         if name not in spans or span.first < spans[name].first:

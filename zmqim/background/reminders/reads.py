@@ -26,7 +26,7 @@ from zmqim.chat.features.reminders.model import (
     Plan,
     PlansQuery,
     Reminded,
-    Span,
+    ReminderSpan,
     UserPlan,
 )
 from zmqim.chat.reading.hearers import chat_rings_for
@@ -62,7 +62,7 @@ class ReminderReads(Reads):
         return answered(stored).plan
 
     async def found(
-        self, spans: Mapping[str, Sequence[Span]], *, with_messages: bool = False
+        self, spans: Mapping[str, Sequence[ReminderSpan]], *, with_messages: bool = False
     ) -> tuple[dict[str, tuple[Plan, list[Found]]], list[str]]:
         """Return for each user the plan, and the spans that call for a reminder. The second result
         has the users about whom a partition was silent."""
@@ -103,7 +103,7 @@ class ReminderReads(Reads):
         raise Unanswered
 
     def _questions(
-        self, uid: str, spans: Sequence[Span], receiver: Receiver, stored: UserPlan
+        self, uid: str, spans: Sequence[ReminderSpan], receiver: Receiver, stored: UserPlan
     ) -> list[tuple[MissedWanted, list[Reminded]]]:
         quiet = {(kind, name): notify for kind, name, notify in receiver.quiet}
         blocked = receiver.blocked if self.hides_blocked else b""

@@ -25,7 +25,7 @@ from zmqim.chat.features.reminders.model import (
     DueQuery,
     Plan,
     Reminded,
-    Span,
+    ReminderSpan,
 )
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.application.http_post import Taken
@@ -124,11 +124,13 @@ class Sender:
         else:
             await self._change(uid, plan, partial(plans.failed, now_ms=now_ms))
 
-    async def _found(self, uid: str, spans: list[Span], *, with_messages: bool) -> list[Found]:
+    async def _found(
+        self, uid: str, spans: list[ReminderSpan], *, with_messages: bool
+    ) -> list[Found]:
         found, _ = await self._reads.found({uid: spans}, with_messages=with_messages)
         return answered(found.get(uid))[1]
 
-    async def _to_tell(self, uid: str, spans: list[Span]) -> list[Found]:
+    async def _to_tell(self, uid: str, spans: list[ReminderSpan]) -> list[Found]:
         """Leave out what users have written who are banned by now, as the notifier does."""
         kept: list[Found] = []
         for _ in range(BANNED_LOOKS_MAX):

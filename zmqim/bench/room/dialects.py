@@ -1,4 +1,4 @@
-"""What a viewer and a host say to the server, in JSON-RPC and in WKProto."""
+"""Builds and reads the packets of a viewer and a host, in JSON-RPC and in WKProto."""
 
 from __future__ import annotations
 

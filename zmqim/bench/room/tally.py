@@ -46,7 +46,7 @@ class Script:
 
 
 class Tally:
-    """What one viewer has got."""
+    """The count of the messages that one viewer has got."""
 
     __slots__ = (
         "_is_reloading", "_is_told", "_numbers", "_tail", "missing", "next", "repeated", "skipped",

@@ -24,7 +24,7 @@ from zmqim.chat.features.reminders.model import (
     MissedWanted,
     Plans,
     PlansQuery,
-    Span,
+    ReminderSpan,
     Unplanned,
     UnplannedQuery,
     UserPlan,
@@ -81,14 +81,14 @@ def _unplanned(state: Tables, query: UnplannedQuery, hlc: int) -> Unplanned:
     if not stamp:  # The cluster is freshly restored, and no message of a backup reminds.
         return Unplanned([], b"")
     rows = state.view.scan(base + query.after + b"\0", key_above(base), limit=REMINDER_ITEMS_MAX)
-    spans: list[Span] = []
+    spans: list[ReminderSpan] = []
     for _, body in rows:
         head = decode_head_row(body)
         if head.last_sequence and not head.command:
             channel = state.heads.find(head.channel_type, head.channel_id)
             first, last = state.messages.last_upto(channel, stamp) + 1, channel.head.last_sequence
             if first <= last:
-                spans.append(Span(head.channel_type, head.channel_id, first, last, 0))
+                spans.append(ReminderSpan(head.channel_type, head.channel_id, first, last, 0))
     return Unplanned(spans, rows[-1][0][len(base) :] if len(rows) == REMINDER_ITEMS_MAX else b"")
 
 

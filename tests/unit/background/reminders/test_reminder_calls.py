@@ -27,7 +27,7 @@ from zmqim.chat.features.reminders.model import (
     REMINDERS,
     ChangePlan,
     Plan,
-    Span,
+    ReminderSpan,
 )
 from zmqim.chat.operations import SendMessage, SetUser
 from zmqim.errors import TopologyError
@@ -117,7 +117,7 @@ def test_the_trace_follows_a_reminder_and_an_erasure_deletes_its_rows():
     rig.say("after the read")
     assert rig.row_counts() == [1, 1, 1]
     rig.done("/user/erase", uid="bob")
-    rig.port.partition.apply(ChangePlan("bob", Plan(0, 1, [Span(2, "team", 1, 0, 1)])))
+    rig.port.partition.apply(ChangePlan("bob", Plan(0, 1, [ReminderSpan(2, "team", 1, 0, 1)])))
     assert rig.row_counts() == [0, 0, 0]
 
 

@@ -70,7 +70,7 @@ PLANNED: Final = RowKind(
 position of REMINDERS when the log has a gap."""
 
 
-class Span(Value, frozen=True):
+class ReminderSpan(Value, frozen=True):
     """The messages `first` to `last` of a conversation. With `last` 0, the span has no end."""
 
     channel_type: int
@@ -89,8 +89,8 @@ class Plan(Value, frozen=True):
     """The log index of the last change. Without a row it is 0 or negative."""
     due_ms: int = 0
     """The time at which a gateway must look at the plan."""
-    waiting: list[Span] = msgspec.field(default_factory=list)
-    leaving: list[Span] = msgspec.field(default_factory=list)
+    waiting: list[ReminderSpan] = msgspec.field(default_factory=list)
+    leaving: list[ReminderSpan] = msgspec.field(default_factory=list)
     """The conversations of the reminder `reminder_id`."""
     reminder_id: str = ""
     failures: int = 0
@@ -139,7 +139,7 @@ class Unplanned(Result, tag=353, frozen=True):
     """A span for each channel with such messages. `next` is the `after` of the next page, or empty
     at the end."""
 
-    spans: list[Span]
+    spans: list[ReminderSpan]
     next: bytes
 
 
@@ -179,7 +179,7 @@ class MissedWanted(Value, frozen=True):
     conversation has the blocks. `reminded` is the last message of the last reminder, or 0."""
 
     uid: str
-    span: Span
+    span: ReminderSpan
     reminded: int
     floor: int
     deleted: int
