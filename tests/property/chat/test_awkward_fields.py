@@ -47,7 +47,7 @@ from zmqim.chat.features.reminders.model import (
     MovePlanner,
     Plan,
     Reminded,
-    Span,
+    ReminderSpan,
 )
 from zmqim.chat.features.reports import model as reports
 from zmqim.chat.features.rooms.model import BanViewers, MuteViewers, SetRoom, SetRoomControls
@@ -185,7 +185,7 @@ OPERATIONS = [
     Postpone("ada", GROUP, "g", 1),
     ChangePlan(
         "ada",
-        Plan(0, 1, [Span(GROUP, "g", 1, 0, 1)], [Span(GROUP, "h", 1, 1, 1)], "a"),
+        Plan(0, 1, [ReminderSpan(GROUP, "g", 1, 0, 1)], [ReminderSpan(GROUP, "h", 1, 1, 1)], "a"),
         [(GROUP, "g", Reminded(1, 1, 1, "a"))],
     ),
     MovePlanner(1, 1),
