@@ -58,6 +58,8 @@ def test_a_paused_storage_a_kill_and_lost_data_are_each_told_once(
         assert receiver.beats == beats
         os.kill(cluster.pid("storage-1"), signal.SIGCONT)
         hears("process_down ended")
+        # A round saves its records before its heartbeat. An earlier kill would repeat the message.
+        beats = receiver.beats
         wait_for(lambda: receiver.beats > beats, 30, "the heartbeat resumes")
 
         cluster.kill_all()
