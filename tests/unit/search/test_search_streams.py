@@ -11,6 +11,7 @@ from zmqim.chat.codes import EventType
 from zmqim.chat.operations import STREAM_SETTING, AppendEvent, SendMessage
 from zmqim.chat.results import EventAppended
 from zmqim.storage.search import source
+from zmqim.storage.search.streams import FOLLOWED_STREAMS_MAX
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 
@@ -88,3 +89,24 @@ def test_more_streams_change_than_one_read_takes(rig, monkeypatch):
     for number in "abcdefg":
         append(rig, b'{"delta":"word"}', number=number)
     assert len(found(rig, "word")) == 7
+
+
+@pytest.mark.parametrize("end", [EventType.CANCEL, EventType.ERROR, EventType.CLOSE, None])
+def test_many_answers_without_a_finish_hide_no_text(rig, end):
+    """Without an `end`, the writer fails before its first event."""
+    numbers = [str(number) for number in range(FOLLOWED_STREAMS_MAX + 2)]
+    for number in numbers:
+        begin(rig, number)
+        if end is not None:
+            append(rig, b'{"delta":"word"}', number=number)
+            rig.follow()
+            append(rig, b"", end, number)
+    answer = rig.done(USER_SEARCH, uid="bob", payload={"content": "word"})
+    assert answer["total"] == (0 if end is None else len(numbers))
+    begin(rig, "last")
+    append(rig, b'{"delta":"xylophone"}', number="last")
+    assert found(rig, "xylophone")
+    append(rig, b"", EventType.CLOSE, "last")
+    rig.follow()
+    append(rig, b'{"snapshot":{"text":"drum"}}', EventType.FINISH, "last")
+    assert found(rig, "drum")
