@@ -63,12 +63,22 @@ class UserNotice(Value, tag=3, frozen=True):
 
 class EventNotice(Value, tag=40, frozen=True):
     """Events of one channel, which routers push to its members. `body` is an encoded
-    `PushedEvents` or `ChannelEvent`. Routers do not read it."""
+    `PushedEvents` or `ChannelEvent`. Routers read only that of a `CrowdNotice`."""
 
     channel_type: int
     channel_id: str
     member_version: int
     body: bytes
+
+
+class CrowdNotice(EventNotice, tag=40, frozen=True):
+    """An `EventNotice` about messages that are hidden from too many members to name. A router
+    leaves these members out of the body `whole` (`zmqim.router.newcomers`). Whoever cannot do that
+    pushes `body`, which is safe for all members."""
+
+    whole: bytes = b""
+    sequences: tuple[int, ...] = ()
+    """The message of each stream event in `whole`, or the first and the last one of a change."""
 
 
 class PushedEvent(Value, frozen=True):
@@ -120,7 +130,7 @@ class DetailedEvent(ChannelEvent, tag=41, frozen=True):
 
 class NarrowedEvent(DetailedEvent, tag=41, frozen=True):
     """An event about a message that the users in `hidden_from` must not hear of. With
-    `is_hidden_from_all`, they are too many to name. Only a leader makes it, never a rule."""
+    `is_hidden_from_all`, they are too many to name. A rule never makes it."""
 
     hidden_from: tuple[str, ...] = ()
     is_hidden_from_all: bool = False
@@ -187,3 +197,6 @@ def decode_pushed(body: bytes) -> SendMessage | PushedEvents:
 
 
 decode_notice: Final = msgspec.msgpack.Decoder(Notice).decode
+decode_for_router: Final = msgspec.msgpack.Decoder(
+    MessageNotice | MembersNotice | UserNotice | CrowdNotice | HintsNotice
+).decode

@@ -31,23 +31,25 @@ from zmqim.chat.channels import TYPES_WITHOUT_CONVERSATION, members_channel
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.hints import Hint
 from zmqim.chat.notices import (
+    CrowdNotice,
     EventNotice,
     HintsNotice,
     MembersNotice,
     MessageNotice,
     Notice,
     UserNotice,
-    decode_notice,
+    decode_for_router,
 )
 from zmqim.ids import Channel, Milliseconds, NodeName, PartitionId
 from zmqim.router.credits import GatewayLink, LinkCounts, TurnMark
 from zmqim.router.fanout_lists import LargeChannel, Places, Plans
-from zmqim.router.members import Ask, MemberReads, Members, Snapshot
+from zmqim.router.members import Ask, FloorRead, MemberRead, MemberReads, Members, Snapshot
+from zmqim.router.newcomers import online_among
 from zmqim.router.online_members import OnlineMembers
 from zmqim.router.push_reports import PushReports
 from zmqim.router.rooms import WatchedRooms
 
-_decode_notice: Final = decode_notice
+_decode_notice: Final = decode_for_router
 """A copy, because compiled code looks up an imported name at each use."""
 _PERSON: Final = int(ChannelType.PERSON)
 _AGENT: Final = int(ChannelType.AGENT)
@@ -225,7 +227,7 @@ class Fanout:
     ) -> bool:
         """Fan out a notice, or return False if the members of its channel are not known yet. None
         stands for a notice that could not be decoded."""
-        if type(notice) is MessageNotice or type(notice) is EventNotice:
+        if type(notice) is MessageNotice or type(notice) is CrowdNotice:
             channel_type = notice.channel_type
             if channel_type in (_PERSON, _AGENT):
                 one, _, other = notice.channel_id.partition("@")
@@ -237,6 +239,15 @@ class Fanout:
             snapshot = self._members.get(channel, notice.member_version)
             if snapshot is None:
                 return False
+            if type(notice) is CrowdNotice and notice.whole:
+                if not snapshot.has_just_asked and self._lacking_floors(snapshot):
+                    return False
+                snapshot.has_just_asked = False
+                if snapshot.floors:
+                    mark = self._mark(partition, stream, index, notice)
+                    online = online_among(snapshot.uids, self._places)
+                    self._online_members.push_by_floors(notice, online, snapshot.floors, mark)
+                    return True
             mark = self._mark(partition, stream, index, notice)
             large = self._large(channel, snapshot)
             if large is None:
@@ -317,12 +328,24 @@ class Fanout:
     def _read_members(
         self, now: Milliseconds, partition: PartitionId, notice: Notice | None
     ) -> None:
+        if self._member_reads.is_reading(partition):
+            return
         if isinstance(notice, MessageNotice | EventNotice):
             kind, name, version = notice.channel_type, notice.channel_id, notice.member_version
         else:
             hint = _hints_in(notice)[0]
             kind, name, version = hint.kind, hint.name, hint.member_version
-        self._member_reads.begin(now, partition, members_channel(kind, name), version)
+        channel = members_channel(kind, name)
+        held = self._members.get(channel, version) if isinstance(notice, CrowdNotice) else None
+        if held is None:
+            self._member_reads.begin(now, MemberRead(channel, partition, version))
+        else:
+            lacking = self._lacking_floors(held)
+            self._member_reads.begin(now, FloorRead(channel, partition, held, lacking))
+
+    def _lacking_floors(self, snapshot: Snapshot) -> list[str]:
+        online = online_among(snapshot.uids, self._places)
+        return [uid for uid in online if uid not in snapshot.floors]
 
     def leader_moved(self, now: Milliseconds, partition: PartitionId) -> None:
         """Repeat the partition's query for members, because its leader changed."""
@@ -340,11 +363,15 @@ class Fanout:
         if read is None:
             return
         reading, snapshot = read
-        self._end_plan(reading.channel)
-        dropped = self._members.put(reading.channel, snapshot)
-        if dropped is not None:
-            self._end_plan(dropped)
+        if isinstance(reading, FloorRead):
+            snapshot.has_just_asked = True
+        else:
+            self._end_plan(reading.channel)
+            dropped = self._members.put(reading.channel, snapshot)
+            if dropped is not None:
+                self._end_plan(dropped)
         self._pump(now, reading.partition, self._streams[reading.partition])
+        snapshot.has_just_asked = False
 
     # Gateways ------------------------------------------------------------------------------------
 

@@ -17,12 +17,14 @@ from zmqim.backoff import growing_pause
 from zmqim.bus.messages import OutcomeCode
 from zmqim.chat.channels import named_in
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.followers.model import HearersQuery, Unreached
 from zmqim.chat.notices import MembersNotice
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage, decode_result
 from zmqim.errors import WireError
 from zmqim.ids import Channel, Milliseconds, PartitionId
 from zmqim.limits import (
+    HEADS_PER_QUERY_MAX,
     LEADER_RETRY_MS_MAX,
     MEMBERS_PAGE_MAX,
     NOT_LEADER_RETRY_MS,
@@ -42,11 +44,15 @@ Ask = Callable[[PartitionId, int, bytes], None]
 class Snapshot:
     """The uids that get the messages of a channel, as of the member version `version`."""
 
-    __slots__ = ("uids", "version")
+    __slots__ = ("floors", "has_just_asked", "uids", "version")
 
     def __init__(self, version: int, uids: dict[str, None]) -> None:
         self.version = version
         self.uids = uids  # A dict has an order, so a repeated simulation gives the same result.
+        self.floors: dict[str, int] = {}
+        """The known floors (`zmqim.router.newcomers`)."""
+        self.has_just_asked = False
+        """True while the notice that has waited for floors must leave without further ones."""
 
 
 class Change(NamedTuple):
@@ -110,6 +116,11 @@ class Members:
             del uids[uid]
         for uid in change.added:
             uids[uid] = None
+        if notice.reset:
+            held.floors.clear()
+        elif held.floors:
+            for uid in notice.added + notice.removed:
+                held.floors.pop(uid, None)
         held.version = notice.version
         if notice.previous == NOT_TOLD and len(uids) != notice.count:
             self.drop(channel)
@@ -145,10 +156,13 @@ class MemberRead:
         self._uids: dict[str, None] = {}
         self._after = ""
 
-    def ask(self, now: Milliseconds, request: int) -> MembersQuery:
+    def ask(self, now: Milliseconds, request: int) -> MembersQuery | HearersQuery:
         """Return the query for the next page."""
         self.request = request
         self.due = Milliseconds(now + REQUEST_RETRY_MS)
+        return self._query()
+
+    def _query(self) -> MembersQuery | HearersQuery:
         # A later page must not be older than the first page, whose version the snapshot gets.
         as_of = self._wanted if self._version is None else self._version
         return MembersQuery(*self.channel, self._after, MEMBERS_PAGE_MAX, as_of, may_be_short=True)
@@ -159,23 +173,52 @@ class MemberRead:
         self.request = 0
         self.due = now
         if code in (OutcomeCode.DONE, OutcomeCode.BAD_REQUEST):
-            page = _page_of(code, result)
-            if self._version is None:
-                # The first page decides the version. Later notices may then repeat a change, which
-                # does no harm.
-                self._version = page.version
-            self._uids.update(dict.fromkeys(page.uids))
-            self._after = page.next_after
-            if self._after:
-                return None
-            # A channel's id can name a person, such as the visitor of a visitor channel. This
-            # person always gets the messages.
-            self._uids.update(dict.fromkeys(named_in(*self.channel)))
-            return Snapshot(self._wanted, self._uids)
+            return self._take_page(_answer_of(code, result))
         pause = growing_pause(self._retries, NOT_LEADER_RETRY_MS, LEADER_RETRY_MS_MAX)
         self.due = Milliseconds(now + pause)
         self._retries += 1
         return None
+
+    def _take_page(self, answer: object) -> Snapshot | None:
+        page = answer if isinstance(answer, MembersPage) else MembersPage(0, 0, [], False)
+        if self._version is None:
+            # The first page decides the version. Later notices may then repeat a change, which
+            # does no harm.
+            self._version = page.version
+        self._uids.update(dict.fromkeys(page.uids))
+        self._after = page.next_after
+        if self._after:
+            return None
+        # A channel's id can name a person, such as the visitor of a visitor channel. This
+        # person always gets the messages.
+        self._uids.update(dict.fromkeys(named_in(*self.channel)))
+        return Snapshot(self._wanted, self._uids)
+
+
+class FloorRead(MemberRead):
+    """Adds the floors of `uids` to a snapshot. After a refusal, the snapshot has no floors."""
+
+    __slots__ = ("_lacking", "_snapshot")
+
+    def __init__(
+        self, channel: Channel, partition: PartitionId, snapshot: Snapshot, uids: list[str]
+    ) -> None:
+        super().__init__(channel, partition, snapshot.version)
+        self._snapshot = snapshot
+        self._lacking = uids
+
+    def _query(self) -> MembersQuery | HearersQuery:
+        return HearersQuery(*self.channel, False, 1, self._lacking[:HEADS_PER_QUERY_MAX])
+
+    def _take_page(self, answer: object) -> Snapshot | None:
+        floors = self._snapshot.floors
+        if not isinstance(answer, Unreached):
+            floors.clear()
+            return self._snapshot
+        for uid in self._lacking[:HEADS_PER_QUERY_MAX]:
+            floors[uid] = answer.hidden_upto.get(uid, 0)
+        del self._lacking[:HEADS_PER_QUERY_MAX]
+        return None if self._lacking else self._snapshot
 
 
 class MemberReads:
@@ -187,15 +230,13 @@ class MemberReads:
         self._by_request: dict[int, MemberRead] = {}
         self._last_request = 0
 
-    def begin(
-        self, now: Milliseconds, partition: PartitionId, channel: Channel, version: int
-    ) -> None:
-        """Start to read the members of `channel` as of `version`, unless its partition
-        already has a read."""
-        if partition not in self._by_partition:
-            reading = MemberRead(channel, partition, version)
-            self._by_partition[partition] = reading
-            self._send(now, reading)
+    def is_reading(self, partition: PartitionId) -> bool:
+        return partition in self._by_partition
+
+    def begin(self, now: Milliseconds, reading: MemberRead) -> None:
+        """Start a read in a partition that has none."""
+        self._by_partition[reading.partition] = reading
+        self._send(now, reading)
 
     def _send(self, now: Milliseconds, reading: MemberRead) -> None:
         self._by_request.pop(reading.request, None)
@@ -243,11 +284,8 @@ class MemberReads:
         return [reading.due for reading in self._by_partition.values()]
 
 
-def _page_of(code: int, result: bytes) -> MembersPage:
+def _answer_of(code: int, result: bytes) -> object:
     try:
-        answer = decode_result(result) if code == OutcomeCode.DONE else None
+        return decode_result(result) if code == OutcomeCode.DONE else None
     except WireError:
-        answer = None
-    if isinstance(answer, MembersPage):
-        return answer
-    return MembersPage(0, 0, [], False)
+        return None

@@ -10,10 +10,11 @@ from collections.abc import Iterable
 
 from zmqim.bus.messages import Delivery
 from zmqim.chat.hints import Hint
-from zmqim.chat.notices import EventNotice, MessageNotice, UserNotice
+from zmqim.chat.notices import CrowdNotice, EventNotice, MessageNotice, UserNotice
 from zmqim.ids import NodeName
 from zmqim.router.credits import GatewayLink, TurnMark
 from zmqim.router.fanout_lists import LargeChannel, Places
+from zmqim.router.newcomers import deliveries_of
 
 Pushed = MessageNotice | EventNotice
 
@@ -48,6 +49,18 @@ class OnlineMembers:
             if not link.push(delivery, mark):
                 link.leave_out(delivery, listed)
         self.deliveries += len(sessions)
+
+    def push_by_floors(
+        self, notice: CrowdNotice, online: list[str], floors: dict[str, int], mark: TurnMark | None
+    ) -> None:
+        """Give each gateway the events of a notice, fitted to the members who are online there."""
+        kind, name, version = notice.channel_type, notice.channel_id, notice.member_version
+        for gateway, listed, body in deliveries_of(notice, online, floors, self._places):
+            delivery = delivery_of(EventNotice(kind, name, version, body), listed)
+            link = self._links[gateway]
+            if not link.push(delivery, mark):
+                link.leave_out(delivery, listed)
+            self.deliveries += 1
 
     def push_by_plan(self, notice: Pushed, large: LargeChannel, mark: TurnMark | None) -> None:
         """Give the notice of a large channel to the link of each gateway where a member has a

@@ -45,6 +45,7 @@ class Partition:
         self.log: list[tuple[int, bytes]] = []
         self.hlc = HLC
         self.notices: list[tuple[int, Notice]] = []
+        self.decode_notice = _notice.decode
         self.open()
 
     @classmethod
@@ -87,7 +88,7 @@ class Partition:
     def _apply(self, index: int, hlc: int, body: bytes, operation: Operation | None) -> Result:
         result, notice = self.state.apply(index, 1, hlc, body, operation)
         if notice is not None:
-            self.notices.append((index, _notice.decode(addressed(self.state, notice))))
+            self.notices.append((index, self.decode_notice(addressed(self.state, notice))))
         return decode_result(result)
 
     def notice_again(self, index: int) -> bytes:

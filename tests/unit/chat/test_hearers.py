@@ -125,7 +125,7 @@ def test_an_event_that_has_waited_names_nobody_to_a_newcomer():
     assert ["bob" in str(found[uid]) for uid in found] == [True, False]
 
 
-def test_after_too_many_joins_all_members_read_the_feed():
+def test_after_too_many_joins_a_router_of_0_7_lets_all_members_read_the_feed():
     group = Group()
     group.apply(AddMembers(2, "g", CROWD))
     group.apply(RecallMessage(2, "g", group.first, "ann"))

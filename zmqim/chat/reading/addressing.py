@@ -10,6 +10,7 @@ stores nothing, so the answer may change in each release. Gateways only apply th
 | a read mark | nothing | no difference, because a mark is a position |
 | a reply | as all members, no summary | no summary |
 
+If the users are too many to name, the notice becomes a `CrowdNotice`, and routers name them.
 A `NarrowedEvent` has no content, whoever gets it. A notice that has lost all its events still
 leaves, because its row `V` stays until a router acknowledges it.
 """
@@ -23,6 +24,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import UPDATED_EVENT, Updated
+from zmqim.chat.features.controls.rows import controls_of
 from zmqim.chat.features.receipts.model import READ_EVENT, HasRead, ReadDetails
 from zmqim.chat.features.streams.rows import Stream
 from zmqim.chat.features.threads.event_shapes import ThreadEvent
@@ -31,8 +33,10 @@ from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.notices import (
     ChannelEvent,
+    CrowdNotice,
     DetailedEvent,
     EventNotice,
+    NarrowedEvent,
     PushedEvent,
     PushedEvents,
     decode_notice,
@@ -43,6 +47,7 @@ from zmqim.chat.notices import (
 )
 from zmqim.chat.reading.hearers import Hearers, hidden_from_anybody
 from zmqim.errors import SegmentDamaged
+from zmqim.releases import V0_8
 
 _EVENT_TAG: Final = encode(EventNotice(0, "", 0, b""))[1]
 """The second byte of an encoded notice is its tag."""
@@ -62,19 +67,44 @@ def addressed(state: Tables, body: bytes, is_late: bool = False) -> bytes:
     pushed = decode_pushed(notice.body)
     assert isinstance(pushed, PushedEvents)
     if not isinstance(pushed, ChannelEvent):
-        events = _of_streams(state, pushed)
+        events, whole, sequences = _of_streams(state, pushed)
         if events == pushed.events:
             return body
-        fitted = encode_stream_events(pushed.channel_type, pushed.channel_id, events)
-        return encode(replace(notice, body=fitted))
+        kind, name = pushed.channel_type, pushed.channel_id
+        notice = replace(notice, body=encode_stream_events(kind, name, events))
+        if sequences and _routers_can_name(state, pushed):
+            return _for_crowd(notice, encode_stream_events(kind, name, whole), sequences)
+        return encode(notice)
     event = pushed
     if pushed.name == UPDATED_EVENT:
         event = _of_change(state, pushed, is_late)
+        is_crowded = isinstance(event, NarrowedEvent) and event.is_hidden_from_all
+        if is_crowded and _routers_can_name(state, pushed):
+            sequences = list(_span_of(_decode_change(event.body)))
+            unnamed = encode(narrowed(event, [], False))
+            return _for_crowd(replace(notice, body=encode(event)), unnamed, sequences)
     elif pushed.name == READ_EVENT:
         event = _of_mark(state, pushed)
     elif pushed.name == THREAD_UPDATED.name and not pushed.only:
         event = _of_reply(state, pushed)
     return body if event is pushed else encode(replace(notice, body=encode(event)))
+
+
+def _routers_can_name(state: Tables, pushed: PushedEvents) -> bool:
+    """Return True if each leader answers a `HearersQuery`, and only a join changes the answer."""
+    is_known = state.version.number >= V0_8.log_version
+    return is_known and controls_of(_channel_of(state, pushed)).hidden_upto > 0
+
+
+def _for_crowd(notice: EventNotice, whole: bytes, sequences: list[int]) -> bytes:
+    kind, name, version = notice.channel_type, notice.channel_id, notice.member_version
+    return encode(CrowdNotice(kind, name, version, notice.body, whole, tuple(sequences)))
+
+
+def _span_of(change: Updated) -> tuple[int, int]:
+    """Return the first and the last sequence that a change names."""
+    last = max([int(change.message_seq), *change.message_seqs])
+    return min(change.message_seqs or [last]), last
 
 
 def _channel_of(state: Tables, pushed: PushedEvents) -> Channel:
@@ -85,11 +115,10 @@ def _of_change(state: Tables, event: ChannelEvent, is_late: bool) -> ChannelEven
     change = _decode_change(event.body)
     if change.kind in ("clear", "erase"):
         return event  # These name no message.
-    sequence = max([int(change.message_seq), *change.message_seqs])
+    first, sequence = _span_of(change)
     hearers = Hearers(state, _channel_of(state, event), sequence, state.applied.hlc)
     if isinstance(event, DetailedEvent) and not _keeps_details(state, hearers, change, is_late):
         event = without_details(event)
-    first = min(change.message_seqs or [sequence])
     if first < sequence:
         hearers = Hearers(state, _channel_of(state, event), first, state.applied.hlc)
     left_out = hearers.left_out()
@@ -141,11 +170,17 @@ def _of_reply(state: Tables, event: ChannelEvent) -> ChannelEvent:
     return replace(event, body=THREAD_UPDATED.encode(reply))
 
 
-def _of_streams(state: Tables, pushed: PushedEvents) -> list[PushedEvent]:
+def _of_streams(
+    state: Tables, pushed: PushedEvents
+) -> tuple[list[PushedEvent], list[PushedEvent], list[int]]:
+    """Return the fitted events, and the same events without names. If one leaves out too many to
+    name, also return the sequence of each event's message."""
     channel = _channel_of(state, pushed)
     left_out: dict[int, list[str] | None] = {}
     gone: set[int] = set()
+    sequences: dict[int, int] = {}
     events: list[PushedEvent] = []
+    whole: list[PushedEvent] = []
     for event in pushed.events:
         message_id = event.message_id
         if message_id not in left_out and message_id not in gone:
@@ -154,14 +189,17 @@ def _of_streams(state: Tables, pushed: PushedEvents) -> list[PushedEvent]:
                 gone.add(message_id)
             else:
                 left_out[message_id] = hearers.left_out()
+                sequences[message_id] = hearers.sequence
         if message_id in gone:
             continue
+        whole.append(event)
         uids = left_out[message_id]
         if uids is None:
             events.append(replace(event, only=event.from_uid))
         else:
             events.append(replace(event, hidden_from=tuple(uids)) if uids else event)
-    return events
+    is_crowded = None in left_out.values()
+    return events, whole, [sequences[one.message_id] for one in whole] if is_crowded else []
 
 
 def _hearers_of_stream(state: Tables, channel: Channel, event: PushedEvent) -> Hearers | None:

@@ -40,11 +40,11 @@ from zmqim.chat.reading.reader import Reader
 from zmqim.errors import SegmentDamaged
 
 LEFT_OUT_MAX: Final = 200
-"""Maximum number of users whom one event leaves out by name. When reached: all members get only
-the number of a change, and only the sender gets the events of a stream."""
+"""Maximum number of users whom a leader leaves out of one event by name. When reached: routers
+ask for the online ones among them."""
 UNINDEXED_NEWCOMERS_MAX: Final = 5_000
 """Maximum number of a group's newcomers among whom one event looks for those who joined under 0.5
-or earlier. When reached: the event counts as hidden from too many."""
+or earlier. When reached: as for LEFT_OUT_MAX."""
 
 _PERSON: Final = int(ChannelType.PERSON)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
@@ -57,21 +57,21 @@ class Hearers:
     def __init__(self, state: Tables, channel: Channel, sequence: int, hlc: int) -> None:
         self._state = state
         self._channel = channel
-        self._sequence = sequence
+        self.sequence = sequence
         self._hlc = hlc
 
     @property
     def is_gone(self) -> bool:
         """True if nobody can read the message's content."""
         try:
-            return Reader(self._state, self._channel, "", self._hlc).news(self._sequence) is None
+            return Reader(self._state, self._channel, "", self._hlc).news(self.sequence) is None
         except SegmentDamaged:
             return True
 
     @property
     def is_for_all(self) -> bool:
         """True if the message is from the time of each member. This reads no message."""
-        return self._sequence > hidden_from_anybody(self._state, self._channel)
+        return self.sequence > hidden_from_anybody(self._state, self._channel)
 
     @property
     def may_tell_all(self) -> bool:
@@ -83,13 +83,13 @@ class Hearers:
         """Return those of `uids` for whom the message is from before their time, each with the last
         sequence that is."""
         readers = [Reader(self._state, self._channel, uid, self._hlc) for uid in uids]
-        return {one.person: one.hidden_upto for one in readers if one.hidden_upto >= self._sequence}
+        return {one.person: one.hidden_upto for one in readers if one.hidden_upto >= self.sequence}
 
     def left_out(self) -> list[str] | None:
         """Return the users from whom the message is hidden, or None if they are too many."""
         if self.is_for_all:
             return []
-        if self._sequence <= self._channel.former_upto:
+        if self.sequence <= self._channel.former_upto:
             return None
         newcomers = self._newcomers()
         if newcomers is None:
@@ -98,7 +98,7 @@ class Hearers:
         return uids if len(uids) <= LEFT_OUT_MAX else None
 
     def _newcomers(self) -> list[str] | None:
-        rows, channel, sequence = self._state.rows, self._channel, self._sequence
+        rows, channel, sequence = self._state.rows, self._channel, self.sequence
         if sequence > controls_of(channel).hidden_upto:
             return []
         is_large = channel.head.member_count > LEFT_OUT_MAX

@@ -52,7 +52,7 @@ def test_each_event_names_those_who_have_joined_after_its_message(rig):
     assert rig.port.partition.state.rows.scan(NEWCOMER, (), None) == []
 
 
-def test_after_too_many_joins_only_the_sender_gets_the_events(rig):
+def test_after_too_many_joins_a_router_of_0_7_gives_the_events_only_to_the_sender(rig):
     message_id = rig.say("owner")
     uids = [f"user-{number}" for number in range(LEFT_OUT_MAX + 1)]
     rig.done("/channel/subscriber_add", **rig.group, subscribers=uids)
