@@ -20,6 +20,7 @@ from zmqim.chat.features.conversations.model import (
     PackedConversations,
 )
 from zmqim.chat.features.history.rows import announces_stream, size_of_messages
+from zmqim.chat.features.leftovers.rows import forgot_at
 from zmqim.chat.features.messages.model import StreamView
 from zmqim.chat.later_rules import LATER_RULES_VERSION
 from zmqim.chat.machine.rows.heads import Channel
@@ -50,7 +51,8 @@ def _conversations(state: Tables, query: ConversationsQuery, hlc: int) -> Packed
         return PackedConversations(rows, following, promise, epoch)
     rows, following = state.conversations.unparked_page(query.uid, query.after, limit)
     has_queue = can_park and state.parking.first_stamp(query.uid) > 0
-    return PackedConversations(rows, following, promise, epoch, can_park, has_queue)
+    forgot = forgot_at(state, query.uid) if query.with_forgot_at else 0
+    return PackedConversations(rows, following, promise, epoch, can_park, has_queue, forgot)
 
 
 def _activity(state: Tables, query: ActivityQuery, hlc: int) -> ActiveChannels:

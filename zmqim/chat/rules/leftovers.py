@@ -16,7 +16,7 @@ from zmqim.chat.features.leftovers.model import (
     ForgetLists,
     ListsForgotten,
 )
-from zmqim.chat.features.leftovers.rows import forget_lists_upto
+from zmqim.chat.features.leftovers.rows import drop_conversation, forget_lists_upto
 from zmqim.chat.features.members.model import ALLOWED, DENIED, HeadRow
 from zmqim.chat.features.owners.starts import DROPPED
 from zmqim.chat.features.partition.model import Derived
@@ -89,14 +89,14 @@ def _drop_conversations(state: Tables, operation: DropConversations) -> None:
     for kind, name in operation.channels:
         row = state.conversations.stored(operation.uid, kind, name)
         if row is not None and row.version < operation.version and not row.bound:
-            state.conversations.delete(operation.uid, kind, name)
+            drop_conversation(state, operation.uid, row)
 
 
 def _drop_left_groups(state: Tables, operation: DropLeftGroups) -> None:
     for name in operation.channel_ids:
         row = state.conversations.stored(operation.uid, GROUP_TYPE, name)
         if row is not None and row.version and not (row.present or row.bound):
-            state.conversations.delete(operation.uid, GROUP_TYPE, name)
+            drop_conversation(state, operation.uid, row)
 
 
 def _forget_lists(state: Tables, operation: ForgetLists) -> ListsForgotten:

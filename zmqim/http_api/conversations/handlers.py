@@ -359,7 +359,7 @@ async def conversation_list(
     check_uid(data.uid)
     start = _Cursor.read(data.cursor, data.completed_coverage)
     query = ConversationsQuery(data.uid, start.after, data.limit or 100, skips_parked=True)
-    page = await caller.read(query)
+    page = await caller.read(replace(query, with_forgot_at=start.since > 0))
     rows = await rows_in(caller, data.uid, page)
     if caller.user is not None:
         rows = [one for one in rows if one.channel_type != ChannelType.TEMPORARY]
@@ -371,15 +371,20 @@ async def conversation_list(
         # A partition that did not answer gave no watermark, and its clock may be behind.
         watermark = min(watermark, start.since or _FIRST_VERSION)
     deletes = hidden if start.since else []
+    resets = 0 < start.since <= page.forgot_at
     done = not page.next
     following = "" if done else _Cursor(page.next, watermark, start.since).text()
     if isinstance(data.completed_coverage, int):
         # The middle of the millisecond stays in it, even if JavaScript rounds the number.
         covered = ms_of(watermark) * _NS_PER_MS + _NS_PER_MS // 2 if done else 0
         listed = [replace(one, active_at=one.active_at * _NS_PER_MS) for one in listed]
-        return NanosecondListAnswer(listed, deletes, unresolved, following, done, covered)
+        return NanosecondListAnswer(
+            listed, deletes, unresolved, following, done, covered, reset_required=resets
+        )
     coverage = str(version_of(watermark)) if done else ""
-    return ConversationListAnswer(listed, deletes, unresolved, following, done, coverage)
+    return ConversationListAnswer(
+        listed, deletes, unresolved, following, done, coverage, reset_required=resets
+    )
 
 
 @post(

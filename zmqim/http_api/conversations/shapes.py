@@ -224,16 +224,18 @@ class ListedConversation(Struct, omit_defaults=True):
     ] = 0
 
 
-class _NeverForgotten(Struct, kw_only=True):
-    tombstones_retained_since: Annotated[
-        int, about("Always 0: the server never forgets deleted conversations.")
-    ] = 0
+class _Forgotten(Struct, kw_only=True):
+    tombstones_retained_since: Annotated[int, about("Always 0. See `reset_required`.")] = 0
     reset_required: Annotated[
-        bool, about("Always false: the server never forgets deleted conversations.")
+        bool,
+        about(
+            "True if `deletes` may lack a conversation. Then replace your list with one without "
+            "`completed_coverage`."
+        ),
     ] = False
 
 
-class _ListPage(_NeverForgotten):
+class _ListPage(_Forgotten):
     conversations: Annotated[list[ListedConversation], about("Conversations on this page.")]
     deletes: Annotated[list[ChannelKey], about("Conversations that are no longer in the list.")]
     unresolved: Annotated[

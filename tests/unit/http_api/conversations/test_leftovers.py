@@ -6,6 +6,7 @@ from helpers.cores.http_rig import HttpRig
 from zmqim import limits
 from zmqim.background.erasure.eraser import Eraser
 from zmqim.chat.channels import person_channel_id
+from zmqim.chat.features.conversations.model import FORGOT_AT
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.leftovers.model import DeadChannel, DropConversations, DropLeftovers
 from zmqim.chat.features.members.model import DerivePersonRule
@@ -16,7 +17,7 @@ from zmqim.chat.operations import decode_operation
 from zmqim.chat.queries import ConversationsQuery
 from zmqim.http_api.conversations import tidying
 from zmqim.http_api.partitions.caller import Caller, Shared
-from zmqim.releases import V0_4, V0_5
+from zmqim.releases import V0_4, V0_5, V0_8
 
 pytestmark = pytest.mark.promise("P22")
 
@@ -171,3 +172,43 @@ def test_the_next_erasure_ends_the_empty_groups_from_before_the_upgrade():
         rig.done("/user/erase", uid="anybody")
         assert not rig.has("name of erased")
         assert rig.has("name of emptied")
+
+
+def changes(rig, coverage, **more):
+    return rig.done("/conversation/list", uid="bob", completed_coverage=coverage, **more)
+
+
+@pytest.mark.parametrize("start", ["", 0])
+def test_a_list_of_changes_asks_for_a_reset_after_an_erasure_dropped_a_row(start):
+    with Rig(V0_8) as rig:
+        rig.say("eve", "bob|shop")
+        rig.say("ann", "bob", 1)
+        before = changes(rig, start)["coverage"]
+        assert not changes(rig, before)["reset_required"]
+        rig.done("/user/erase", uid="eve")
+        page = changes(rig, before)
+        assert (page["deletes"], page["reset_required"]) == ([], True)
+        rig.port.partition.apply(RaiseVersion(V0_8.log_version), ms=2)
+        whole = changes(rig, start)
+        assert [row["channel_id"] for row in whole["conversations"]] == ["ann"]
+        assert not whole["reset_required"]
+        assert not changes(rig, whole["coverage"])["reset_required"]
+        rig.done("/user/erase", uid="bob")
+        assert rig.port.partition.state.rows.scan(FORGOT_AT, (), None) == []
+        rig.port.partition.turn()
+        assert rig.port.partition.replayed(3).digest() == rig.port.partition.digest()
+
+
+def test_each_device_learns_of_left_groups_whose_rows_go(monkeypatch):
+    monkeypatch.setattr(tidying, "LEFT_GROUPS_MAX", 3)
+    with Rig(V0_8) as rig:
+        groups = [{"channel_id": name, "channel_type": 2, "subscribers": ["bob"]} for name in "abc"]
+        for group in groups:
+            rig.done("/channel", **group)
+            rig.say("eve", group["channel_id"], 2)
+        before = changes(rig, "")["coverage"]
+        for group in groups:
+            rig.done("/channel/subscriber_remove", **group)
+        first, second = changes(rig, before), changes(rig, before)
+        assert (len(first["deletes"]), first["reset_required"]) == (3, False)
+        assert (second["deletes"], second["reset_required"]) == ([], True)

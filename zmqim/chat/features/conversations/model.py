@@ -14,7 +14,7 @@ from zmqim.chat.features.threads.model import ThreadBadges
 from zmqim.chat.roles import MEMBER
 from zmqim.chat.schema.checks import check_channel_type, check_count, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
-from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Part, RowKind
+from zmqim.chat.schema.row_kinds import Backup, Fate, Lines, Omitted, Part, RowKind
 from zmqim.limits import HEADS_PER_QUERY_MAX, MEMBERS_PER_ENTRY_MAX
 
 CONVERSATION: Final = RowKind(
@@ -35,6 +35,15 @@ PARKED: Final = RowKind(
     export=Lines("read", "conversation"),
 )
 """A `ConversationRow` that is set aside."""
+FORGOT_AT: Final = RowKind(
+    b"hf",
+    (Part.USER,),
+    Backup.COPIED,
+    with_message=Fate.KEPT,
+    with_user=Fate.DELETED,
+    export=Omitted.GONE,
+)
+"""The stamp of the user's last removal of a conversation whose row is deleted, in 8 bytes."""
 
 
 class ConversationRow(msgspec.Struct, array_like=True, frozen=True, gc=False):
@@ -135,6 +144,7 @@ class ConversationsQuery(Query["ConversationsPage"], tag=20, frozen=True):
     limit: int = 1_000
     skips_parked: bool = False
     """True if the reader needs no parked lists (`zmqim.chat.features.parking.model`)."""
+    with_forgot_at: bool = False
 
 
 class HeadWanted(Value, frozen=True):
@@ -216,6 +226,8 @@ class ConversationsPage(Result, tag=20, frozen=True):
     can_park: bool = False
     has_queue: bool = False
     """True if commands wait in parked lists. Only a query that `skips_parked` sets both flags."""
+    forgot_at: int = 0
+    """The stamp in `FORGOT_AT`, for a query that `skips_parked` and asks for it, or 0."""
 
 
 class PackedConversations(Result, tag=20, frozen=True):
@@ -227,6 +239,7 @@ class PackedConversations(Result, tag=20, frozen=True):
     epoch: int = 0
     can_park: bool = False
     has_queue: bool = False
+    forgot_at: int = 0
 
 
 class Summary(Value, frozen=True):
@@ -331,7 +344,7 @@ class BindCommands(Operation[Done], tag=44, frozen=True):
 
 
 FEATURE: Final = Feature(
-    rows=[CONVERSATION],
+    rows=[CONVERSATION, FORGOT_AT],
     operations=[
         OperationKind(
             DeriveConversations,

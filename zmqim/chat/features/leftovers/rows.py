@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
+from zmqim.chat.features.conversations.model import FORGOT_AT, ConversationRow
 from zmqim.chat.features.leftovers.model import LISTS_FORGOTTEN
 from zmqim.chat.features.owners.rows import NO_FENCE
 from zmqim.chat.machine.tables import Tables
+from zmqim.releases import V0_8
 
 
 def lists_forgotten_upto(state: Tables, uid: str) -> int:
@@ -18,3 +20,16 @@ def forget_lists_upto(state: Tables, uid: str, version: int) -> None:
     """Ignore the rules of an erased user up to `version` from now on."""
     if version > lists_forgotten_upto(state, uid):
         state.rows.put(LISTS_FORGOTTEN, (uid,), version.to_bytes(8, "big"))
+
+
+def forgot_at(state: Tables, uid: str) -> int:
+    """Return the stamp of the last removal of which the conversations of `uid` no longer tell."""
+    return int.from_bytes(state.rows.get(FORGOT_AT, (uid,)) or b"", "big")
+
+
+def drop_conversation(state: Tables, uid: str, row: ConversationRow) -> None:
+    """Delete a row, and note that a list of changes can no longer name its removal."""
+    state.conversations.delete(uid, row.channel_type, row.channel_id)
+    removed_at = state.applied.hlc if row.present else row.hlc
+    if state.version.number >= V0_8.log_version and removed_at > forgot_at(state, uid):
+        state.rows.put(FORGOT_AT, (uid,), removed_at.to_bytes(8, "big"))
