@@ -44,6 +44,7 @@ def test_no_other_code_chooses_who_hears_of_a_message():
         "hearers.py",
         "addressing.py",
         "notices.py",  # It only encodes the names.
+        "newcomers.py",  # It only applies the answer of `Hearers` to a `HearersQuery`.
         "events.py",  # Its rule for logs below version 8 must not change.
     }
 
