@@ -445,12 +445,41 @@ def test_an_erasure_reaches_the_older_backup_of_another_host(site: Site) -> None
     assert new.facts["read_until"] == read_manifest(site.backups / f"a{SUFFIX}").time
 
 
+@pytest.mark.parametrize("older", ["the group", "the user"])
+def test_two_owners_of_a_uid_share_nothing_after_backups_of_two_hosts(
+    site: Site, older: str
+) -> None:
+    number = partition_of(KEY if older == "the group" else route_key_of_user("bob"), OLD_PARTITIONS)
+    site.back_up("a", number)
+    site.erase("bob")
+    site.write(SetToken("bob", 0, 0, b"salt", b"next owner"))
+    if older == "the user":
+        site.write(ChangeGroup(GROUP, "g", "ann", "add", ["bob"]))
+    site.back_up("b", *(set(ALL) - {number}))
+    new = site.restore()
+    assert (new.deleted(), new.has_member("bob")) == ([False, True], False)
+    assert new.read(UserQuery("bob", 0)).token_hash == b""
+    assert new.facts["reapplied"]["erased"] == ["bob"]
+
+
+def test_the_next_owner_of_a_uid_stays_if_all_backups_have_the_erasure(site: Site) -> None:
+    older = partition_of(KEY, OLD_PARTITIONS)
+    site.erase("bob")
+    site.write(ChangeGroup(GROUP, "g", "ann", "add", ["bob"]))
+    site.back_up("a", older)
+    site.write(SetToken("bob", 0, 0, b"salt", b"next owner"))
+    site.back_up("b", *(set(ALL) - {older}))
+    new = site.restore()
+    assert (new.facts["reapplied"], new.has_member("bob")) == (NOTHING, True)
+    assert new.read(UserQuery("bob", 0)).token_hash == b"next owner"
+
+
 def test_a_damaged_backup_yields_to_the_one_before_and_another_life_counts_for_nothing(
     site: Site,
 ) -> None:
     ended = end_bob_and_the_link(site)
     site.back_up("b")
-    site.erase("cy")
+    site.write(LogOut("cy", 0))
     site.back_up("c")
     site.back_up("d", birth="another")
     (site.backups / "rows" / "c" / f"{site.asker.partition_of_user('cy'):04d}.rows").write_text("")

@@ -24,6 +24,7 @@ from zmqim.backup.revocations.removals import (
     removals_between,
 )
 from zmqim.backup.rows_file import Row, read_rows
+from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import EPOCH
@@ -33,13 +34,14 @@ from zmqim.chat.features.erasure_jobs.rows import decode_job
 from zmqim.chat.features.joining.model import ENTRANCE, Entrance, RevokeLink
 from zmqim.chat.features.members.model import ALLOWED, DENIED, HEAD, MEMBER, decode_head_row
 from zmqim.chat.features.members.rows import decode_membership
-from zmqim.chat.features.owners.model import FORMER_MEMBER, OWNER, OwnerRow
+from zmqim.chat.features.owners.model import FENCE, FORMER_MEMBER, OWNER, OwnerRow
 from zmqim.chat.features.owners.rows import decode_owner
 from zmqim.chat.features.reports.model import REPORT, Report
 from zmqim.chat.features.users.model import ENDINGS, LOGOUT, TOKEN, USER, User
 from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.chat.schema.row_kinds import RowKind
 from zmqim.ids import is_over, ms_of
+from zmqim.ring.partitions import partition_of
 
 _COMPARED: Final = (
     HEAD,
@@ -49,6 +51,7 @@ _COMPARED: Final = (
     LOGOUT,
     ENDINGS,
     CLAIM,
+    FENCE,
     OWNER,
     OPEN_JOB,
     LAST_PURGE,
@@ -60,6 +63,7 @@ READ_KINDS: Final = (*dict.fromkeys((*_COMPARED, *_TRACES, *REMOVAL_KINDS, EPOCH
 """All kinds of rows that this module reads, with the heads first."""
 _decode_claim: Final = msgspec.msgpack.Decoder(Claim).decode
 _decode_entrance: Final = msgspec.msgpack.Decoder(Entrance).decode
+_decode_fence: Final = msgspec.msgpack.Decoder(int).decode
 _decode_report: Final = msgspec.msgpack.Decoder(Report).decode
 _decode_user: Final = msgspec.msgpack.Decoder(User).decode
 
@@ -155,16 +159,19 @@ def revocations_between(
     """Return what has ended between two states. Each state has a source for each partition."""
     found = Revocations()
     clocks = [one.partition.clock for one in restored]
+    fenced: set[str] = set()
     for before, after in zip(restored, later, strict=True):
         if after is before:
             # The erasures still count, because other partitions can be older than this one.
-            old = new = _read([before], (USER, OWNER, LAST_PURGE))
+            old = new = _read([before], (USER, FENCE, OWNER, LAST_PURGE))
         else:
             old, new = _read([before], _COMPARED), _read([after], _COMPARED)
             if is_continued(before, after):
                 found.removals |= removals_between([before], [after])
         _compare(found, old, new, clocks, now_ms)
+        fenced.update(_erased_elsewhere(new, later))
         progress(0)
+    found.erasures = {uid: Erasure(OwnerRow()) for uid in sorted(fenced)} | found.erasures
     for before, after in zip(restored, later, strict=True) if found.erasures else ():
         _learn_terms(found.erasures, before.partition.applied, after, len(later))
         progress(0)
@@ -239,10 +246,14 @@ def _rows_of(source: Source, kinds: Sequence[RowKind]) -> Iterator[tuple[RowKind
 
 
 def _erasures(old: _Rows, new: _Rows, clocks: Sequence[int]) -> Iterator[tuple[str, Erasure]]:
-    """Yield each erasure that the restored rows lack, in one partition or in all."""
+    """Yield each erasure that the restored rows lack, in one partition or in all.
+
+    To repeat a partial erasure also erases the uid's next owner, who came after the oldest restored
+    partition. Otherwise this owner would get the chats of the erased one.
+    """
     for key, body in new[OWNER].items():
         uid, owner = OWNER.uid_in(key), decode_owner(body)
-        if body != old[OWNER].get(key) or (_is_partial(owner, clocks) and _is_unused(old, uid)):
+        if body != old[OWNER].get(key) or _is_partial(owner, clocks):
             purge = new[LAST_PURGE].get(LAST_PURGE.key_of(uid))
             is_purge = purge is not None and decode_job(purge).number == owner.number
             yield uid, Erasure(owner, is_purge, is_own=OPEN_JOB.key_of(uid) in old[OPEN_JOB])
@@ -258,13 +269,18 @@ def _is_partial(owner: OwnerRow, clocks: Sequence[int]) -> bool:
     can be. An erasure with another number of partitions is from before an earlier restore."""
     if len(owner.stamps) != len(clocks):
         return False
-    return any(stamp > clock for stamp, clock in zip(owner.stamps, clocks, strict=True))
+    # A partition without a clock is one that a recovery has lost, so it has nothing to erase.
+    return any(stamp > clock > 0 for stamp, clock in zip(owner.stamps, clocks, strict=True))
 
 
-def _is_unused(rows: _Rows, uid: str) -> bool:
-    """Return True if an erased uid has no next owner, whom another erasure would hit."""
-    user = _user_in(rows, USER.key_of(uid))
-    return user.ban or not user.version
+def _erased_elsewhere(rows: _Rows, later: Sequence[Source]) -> Iterator[str]:
+    """Yield the users whose erasure these rows show, while the newest rows of the user's own
+    partition are from before it. A fence has the log index of the logout in that partition."""
+    for key, body in rows[FENCE].items():
+        uid = FENCE.uid_in(key)
+        home = later[partition_of(route_key_of_user(uid), len(later))].partition
+        if 0 < home.applied < _decode_fence(body):
+            yield uid
 
 
 def _user_in(rows: _Rows, key: bytes) -> User:
