@@ -8,6 +8,7 @@ import os
 from collections.abc import Callable
 from pathlib import Path
 from shutil import copytree, rmtree
+from time import time_ns
 from typing import Any
 
 import msgspec
@@ -35,7 +36,7 @@ from zmqim.backup.restoring.stopped import stopped_storage
 from zmqim.backup.secrets.old_data import with_later_keys
 from zmqim.backup.secrets.saved import FORMAT, SavedSecrets, values_for, write_secrets
 from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ListAction, ListName
 from zmqim.chat.encoding import Query, encode
 from zmqim.chat.features.changes.model import EPOCH, RecallMessage
@@ -50,7 +51,7 @@ from zmqim.chat.features.history.rows import is_deleted
 from zmqim.chat.features.joining.model import CreateLink, LinksQuery, RevokeLink
 from zmqim.chat.features.joining.rows import is_barred
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, TakeStep, UploadPart
-from zmqim.chat.features.members.model import UpsertChannel
+from zmqim.chat.features.members.model import ChangeList, ChannelQuery, UpsertChannel
 from zmqim.chat.features.messages.model import MessagesQuery, SendMessage
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.chat.features.rooms.model import BanViewers, RoomQuery, SetRoom
@@ -78,7 +79,7 @@ from zmqim.topology import load
 NEW_PARTITIONS = 2
 KEY = route_key_of_channel(GROUP, "g")
 NOTHING = {"erased": [], "banned": [], "logins": [], "links": [], "devices": 0, "keys": []}
-NOTHING["removed"] = []
+NOTHING |= {"send_banned": [], "removed": []}
 
 
 class Site(OldCluster):
@@ -263,6 +264,7 @@ def remove_cy_and_two_messages(site: Site) -> dict[str, object]:
     )
     lost = {"members": ["cy"], "messages": [2, 4], "cleared": 0, "senders": []}
     lost |= {"closed": False, "needs_token": False, "banned": []}
+    lost |= {"muted": [], "disbanded": False, "channel_banned": False}
     return {**NOTHING, "removed": [{"channel_type": GROUP, "channel_id": "g", **lost}]}
 
 
@@ -352,6 +354,52 @@ def test_a_room_stays_closed_and_keeps_its_bans(site: Site, is_undone: bool) -> 
         (False, True, ["vic"]),
     ]
     assert ("the closing of 2 live rooms" in new.warnings) == is_undone
+
+
+@pytest.mark.parametrize("is_undone", [False, True])
+def test_blocks_mutes_and_the_end_of_a_group_hold(site: Site, is_undone: bool) -> None:
+    site.clock = (time_ns() // 1_000_000 - 60_000) << 16
+    names = "ended", "banned", "g"
+    site.write(*[ChangeGroup(GROUP, name, "", "create", ["bob"], owner="ann") for name in names])
+    site.deny("cy", "before")
+    site.back_up("a")
+    site.deny("ann", "bob")  # The restored rows have no list of ann.
+    site.deny("cy", "pardoned")
+    site.deny("cy", "pardoned", ListAction.REMOVE)
+    site.write(
+        ChangeList(GROUP, "g", ListName.DENY, ListAction.ADD, ["di"]),
+        ChangeList(GROUP, "newer", ListName.DENY, ListAction.ADD, ["di"]),
+        ChangeGroup(GROUP, "g", "ann", "add", ["newcomer"]),
+        MuteMembers(GROUP, "g", "ann", ["bob", "newcomer"], 3_600),
+        MuteMembers(GROUP, "g", "ann", ["cy"], 1),
+        ChangeGroup(GROUP, "ended", "ann", "disband"),
+        UpsertChannel(GROUP, "banned", ban=True),
+        SetUser("cy", False, True),
+    )
+    site.back_up("b")
+    new = site.restore("--name", "a", *["--as-it-was"] * is_undone)
+    holds, state = not is_undone, new.at(KEY)
+    pair = PERSON, person_channel_id("ann", "bob")
+    chat = new.at(route_key_of_channel(*pair)).heads.find(*pair)
+    assert [(one.owner, one.deny) for one in chat.head.rules] == [("ann", True)] * holds
+    assert new.read(ListQuery(PERSON, "ann", ListName.DENY, "", 9)).uids == ["bob"] * holds
+    assert new.read(ListQuery(GROUP, "g", ListName.DENY, "", 9)).uids == ["di"] * holds
+    until = muted_until(state.rows, state.heads.find(GROUP, "g"), "bob", 0)
+    assert until == pytest.approx((site.now_ms + 3_600_000) * holds, abs=5_000, rel=0)
+    rows = [new.read(ChannelQuery(GROUP, name)) for name in (*names, "newer")]
+    assert [(one.disband, one.ban) for one in rows[:3]] == [(holds, 0), (0, holds), (0, 0)]
+    assert (rows[3].exists, new.read(UserQuery("cy", 0)).send_ban) == (False, holds)
+    told = "1 send ban, 2 blocks, 1 mute, the ban of 1 channel and the disbanding of 1 channel."
+    assert (f"takes back {told}" in new.warnings) == is_undone
+
+
+def test_a_group_comes_back_with_the_user_whose_purge_has_disbanded_it(site: Site) -> None:
+    site.write(ChangeGroup(GROUP, "made", "", "create", ["cy"], owner="bob"))
+    site.back_up("a")
+    site.run_job("bob", is_purge=True)
+    site.back_up("b")
+    new = site.restore("--name", "a", "--bring-back", "bob")
+    assert not new.read(ChannelQuery(GROUP, "made")).disband
 
 
 def test_logins_bans_and_devices_stay_ended(site: Site) -> None:

@@ -106,13 +106,15 @@ class Revocations:
 
     erasures: dict[str, Erasure] = field(default_factory=dict)
     bans: list[str] = field(default_factory=list)
+    send_bans: list[str] = field(default_factory=list)
     logins: dict[str, list[LoginRow]] = field(default_factory=dict)
     links: list[RevokeLink] = field(default_factory=list)
     devices: list[ReleaseToken] = field(default_factory=list)
     removals: dict[Name, Removal] = field(default_factory=dict)
 
     def __bool__(self) -> bool:
-        return any((self.erasures, self.bans, self.logins, self.links, self.devices, self.removals))
+        of_users = self.erasures, self.bans, self.send_bans, self.logins
+        return any((*of_users, self.links, self.devices, self.removals))
 
     def add(self, later: Revocations) -> None:
         """Add the findings in a later birth. Where both have a row, the later one wins."""
@@ -123,6 +125,7 @@ class Revocations:
         for uid, rows in later.logins.items():
             self.logins[uid] = [*{one.key: one for one in self.logins.get(uid, []) + rows}.values()]
         self.bans = [*dict.fromkeys(self.bans + later.bans)]
+        self.send_bans = [*dict.fromkeys(self.send_bans + later.send_bans)]
         self.links = [*{encode(one): one for one in self.links + later.links}.values()]
         self.devices = [*{one.key: one for one in self.devices + later.devices}.values()]
         for name, removal in later.removals.items():
@@ -141,6 +144,8 @@ class Revocations:
             (theirs if uid in uids else others).erasures[uid] = erasure
         for uid in self.bans:
             (theirs if uid in uids else others).bans.append(uid)
+        for uid in self.send_bans:
+            (theirs if uid in uids else others).send_bans.append(uid)
         for uid, rows in self.logins.items():
             (theirs if uid in uids else others).logins[uid] = rows
         for name, removal in self.removals.items():
@@ -167,7 +172,7 @@ def revocations_between(
         else:
             old, new = _read([before], _COMPARED), _read([after], _COMPARED)
             if is_continued(before, after):
-                found.removals |= removals_between([before], [after])
+                found.removals |= removals_between([before], [after], now_ms)
         _compare(found, old, new, clocks, now_ms)
         fenced.update(_erased_elsewhere(new, later))
         progress(0)
@@ -190,7 +195,7 @@ def revocations_in(
     for before, after in pairs:
         if birth.is_comparable:
             _compare(found, _read(before, _COMPARED), _read(after, _COMPARED), (), now_ms)
-            found.removals |= removals_between(before, after)
+            found.removals |= removals_between(before, after, now_ms)
         else:
             found.erasures |= _sure_erasures(
                 _read(before, _ERASURES), _read(after, (*_ERASURES, EPOCH))
@@ -209,7 +214,8 @@ def _compare(
 ) -> None:
     erasures = dict(_erasures(old, new, clocks))
     found.erasures |= erasures
-    found.bans += _bans(old, new, erasures)
+    found.bans += _bans(old, new, erasures, lambda user: user.ban)
+    found.send_bans += _bans(old, new, erasures, lambda user: user.send_ban)
     for row in _login_rows(old, new):
         found.logins.setdefault(row.kind.uid_in(row.key), []).append(row)
     found.links += _links(old, new, now_ms)
@@ -288,11 +294,15 @@ def _user_in(rows: _Rows, key: bytes) -> User:
     return User() if body is None else _decode_user(body)
 
 
-def _bans(old: _Rows, new: _Rows, erased: Collection[str]) -> Iterator[str]:
+def _bans(
+    old: _Rows, new: _Rows, erased: Collection[str], has_ban: Callable[[User], bool]
+) -> Iterator[str]:
     """Yield the users with a new ban. An erasure lifts a ban, so each ban after it is new."""
     for key in new[USER]:
-        if _user_in(new, key).ban and (USER.uid_in(key) in erased or not _user_in(old, key).ban):
-            yield USER.uid_in(key)
+        if has_ban(_user_in(new, key)):
+            uid = USER.uid_in(key)
+            if uid in erased or not has_ban(_user_in(old, key)):
+                yield uid
 
 
 def _login_rows(old: _Rows, new: _Rows) -> Iterator[LoginRow]:

@@ -85,6 +85,9 @@ async def _erase_and_ban(asker: Asker, found: Revocations, topology: Topology) -
     for uid in found.bans:
         user = await asker.read(UserQuery(uid, 0))
         await asker.write(SetUser(uid, True, user.send_ban, user.allow_stranger))
+    for uid in found.send_bans:
+        user = await asker.read(UserQuery(uid, 0))
+        await asker.write(SetUser(uid, user.ban, True, user.allow_stranger))
 
 
 async def _erase(asker: Asker, uid: str, erasure: Erasure, topology: Topology) -> str:

@@ -1,10 +1,10 @@
 """Finds the members and messages that the old cluster has removed after the restored moment, and
-the viewers whom it has shut out of live rooms.
+its later blocks, mutes and closings of channels.
 
 Only a row that records a removal counts: a member's tombstone, a message's state, a channel's
-counter, or a room's head and bans. These rows name messages by their sequences. So the later rows
+counter, head, blacklist or mutes. These rows name messages by their sequences. So the later rows
 must continue the restored ones, or else a sequence can belong to another message. The memory holds
-the removals and the heads of live channels in the later rows.
+the removals and the heads of live and closed channels in the later rows.
 """
 
 from __future__ import annotations
@@ -20,8 +20,9 @@ from zmqim.backup.folder import ROWS, Source
 from zmqim.backup.forks import Fork, read_forks
 from zmqim.backup.rows_file import read_rows
 from zmqim.chat.channels import named_in
+from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.changes.model import COUNTER, STATE, CounterRow, StateRow
-from zmqim.chat.features.controls.model import RECALLED_UPTO
+from zmqim.chat.features.controls.model import MUTED, RECALLED_UPTO
 from zmqim.chat.features.groups.model import GROUP, GroupRow
 from zmqim.chat.features.joining.model import BARRED
 from zmqim.chat.features.members.model import (
@@ -38,7 +39,7 @@ from zmqim.chat.roles import OWNER
 from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.chat.schema.row_kinds import RowKind
 
-REMOVAL_KINDS: Final = (HEAD, MEMBER, DENIED, STATE, COUNTER, RECALLED_UPTO, BARRED, GROUP)
+REMOVAL_KINDS: Final = (HEAD, MEMBER, DENIED, STATE, COUNTER, RECALLED_UPTO, BARRED, GROUP, MUTED)
 """The kinds of rows that this module reads. The heads come first in a file."""
 _TAGS: Final = tuple(one.tag for one in REMOVAL_KINDS)
 _decode_counter: Final = Decoder(CounterRow).decode
@@ -70,11 +71,17 @@ class Removal:
     needs_token: bool = False
     """True if the room no longer admits guests without a token."""
     banned: set[str] = field(default_factory=set)
-    """The users who were banned from the room."""
+    """The users who were put on the blacklist of a channel or of a person."""
+    muted: dict[str, int] = field(default_factory=dict)
+    """By uid: the end of a new or longer mute, in milliseconds since 1970."""
+    disbanded: bool = False
+    channel_banned: bool = False
+    """A live room is `closed` instead of disbanded or banned."""
 
     def __bool__(self) -> bool:
-        of_room = self.closed, self.needs_token, self.banned
-        return any((self.members, self.messages, self.cleared, self.senders, *of_room))
+        of_channel = self.closed, self.needs_token, self.disbanded, self.channel_banned
+        of_users = self.members, self.senders, self.banned, self.muted
+        return any((self.messages, self.cleared, *of_channel, *of_users))
 
     def joined(self, later: Removal) -> Removal:
         """Return these removals together with those in a later birth."""
@@ -89,14 +96,17 @@ class Removal:
             self.closed or later.closed,
             self.needs_token or later.needs_token,
             self.banned | later.banned,
+            self.muted | later.muted,
+            self.disbanded or later.disbanded,
+            self.channel_banned or later.channel_banned,
         )
 
     def split(self, name: Name, uids: Collection[str]) -> tuple[Removal, Removal]:
         """Return the removals that no erasure of these users can have caused, and the others."""
         theirs = Removal(self.members.intersection(uids))
-        # The erasure of a channel's last reader clears the channel.
+        # The erasure of a channel's last reader clears and disbands it. A purge disbands too.
         if not self.leavers.union(named_in(*name)).isdisjoint(uids):
-            theirs.cleared = self.cleared
+            theirs.cleared, theirs.disbanded = self.cleared, self.disbanded
         others = Removal(
             self.members - theirs.members,
             self.messages,
@@ -107,39 +117,54 @@ class Removal:
             closed=self.closed,
             needs_token=self.needs_token,
             banned=self.banned,
+            muted=self.muted,
+            disbanded=self.disbanded and not theirs.disbanded,
+            channel_banned=self.channel_banned,
         )
         return others, theirs
 
 
-def removals_between(restored: Sequence[Source], later: Sequence[Source]) -> dict[Name, Removal]:
+def removals_between(
+    restored: Sequence[Source], later: Sequence[Source], now_ms: int
+) -> dict[Name, Removal]:
     """Return what the `later` rows have removed, and the `restored` rows still have."""
     ended: dict[Name, Removal] = defaultdict(Removal)
     recalled: dict[tuple[Name, str], bytes] = {}
-    live: dict[Name, HeadRow] = {}
+    flagged: dict[Name, HeadRow] = {}
     for kind, head, key, body in _rows(later):
         name = head.channel_type, head.channel_id
         if kind is RECALLED_UPTO:
             recalled[name, key[1]] = body
-        elif kind is HEAD and head.channel_type == ROOM_TYPE:
-            live[name] = head
-        elif kind is DENIED and head.room is not None and decode_membership(body).present:
-            ended[name].banned.add(key[1])
+        elif kind is HEAD and (name[0] == ROOM_TYPE or head.ban or head.disband or head.life):
+            flagged[name] = head
+        elif kind is MUTED and (until_ms := int.from_bytes(body, "big")) > now_ms:
+            ended[name].muted[key[1]] = until_ms
         else:
             _note(ended, name, kind, key, body)
     found: dict[Name, Removal] = defaultdict(Removal)
-    last: dict[Name, int] = {}
+    # A person's first block makes the head of the lists.
+    last = {name: 0 for name in ended if name[0] == ChannelType.PERSON}
+    # A group mutes only its members and former members.
+    mutable: dict[Name, set[str]] = defaultdict(set)
     for kind, head, key, body in _rows(restored):
         name = head.channel_type, head.channel_id
         if kind is HEAD:
             last[name] = head.last_sequence
-            if name in live:
-                _note_flags(found[name], head, live[name])
+            if name in flagged:
+                _note_flags(found[name], head, flagged[name])
+            if head.room is not None and name in ended:
+                mutable[name].update(ended[name].muted)
         elif kind is RECALLED_UPTO and recalled.get((name, key[1])) == body:
             del recalled[name, key[1]]
         elif (one := ended.get(name)) is None:
             continue
-        elif kind is MEMBER and key[1] in one.leavers and decode_membership(body).present:
-            found[name].leavers.add(key[1])
+        elif kind is MEMBER:
+            if key[1] in one.leavers and decode_membership(body).present:
+                found[name].leavers.add(key[1])
+            if key[1] in one.muted:
+                mutable[name].add(key[1])
+        elif kind is MUTED and int.from_bytes(body, "big") >= one.muted.get(key[1], 0):
+            one.muted.pop(key[1], None)
         elif kind is DENIED and decode_membership(body).present:
             one.banned.discard(key[1])
         elif kind is STATE and _decode_state(body).is_deleted:
@@ -154,6 +179,7 @@ def removals_between(restored: Sequence[Source], later: Sequence[Source]) -> dic
         new.members, new.barred, new.owners = new.leavers & one.members, one.barred, one.owners
         new.messages = {number: uid for number, uid in one.messages.items() if number <= last[name]}
         new.cleared, new.banned = min(one.cleared, last[name]), one.banned
+        new.muted = {uid: ms for uid, ms in one.muted.items() if uid in mutable[name]}
     return {name: one for name, one in found.items() if one}
 
 
@@ -176,6 +202,15 @@ def _note_flags(removal: Removal, restored: HeadRow, later: HeadRow) -> None:
     is_shut = (later.ban or later.disband) and not (restored.ban or restored.disband)
     removal.closed = old.is_open and (is_shut or not new.is_open)
     removal.needs_token = old.without_token and not new.without_token
+    if restored.room is None:
+        # A later life of the id proves that this group was disbanded.
+        is_replaced = _life_of(later) > _life_of(restored)
+        removal.disbanded = (later.disband or is_replaced) and not restored.disband
+        removal.channel_banned = later.ban and not (restored.ban or is_replaced)
+
+
+def _life_of(head: HeadRow) -> int:
+    return 0 if head.life is None else head.life.number
 
 
 def _note(
@@ -189,6 +224,8 @@ def _note(
         ended[name].messages[key[1]] = state.revoker
     elif kind is COUNTER and (cleared := _decode_counter(body).cleared):
         ended[name].cleared = cleared
+    elif kind is DENIED and decode_membership(body).present:
+        ended[name].banned.add(key[1])
     elif kind is BARRED:
         ended[name].barred.add(key[1])
     elif kind is GROUP:

@@ -3,22 +3,25 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from math import ceil
 from typing import Final, TypeVar
 
 from zmqim.backup.revocations.offline_partitions import OfflinePartitions
 from zmqim.backup.revocations.removals import Name, Removal
-from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.channels import route_key_of_head
 from zmqim.chat.codes import ListAction, ListName
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.changes.model import RecallMessage
-from zmqim.chat.features.controls.model import REACTIONS_LEFT, Expel
+from zmqim.chat.features.controls.model import MUTE_SECONDS_MAX, REACTIONS_LEFT, Expel, MuteMembers
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.groups.rows import group_of
-from zmqim.chat.features.members.model import ChangeList, RemoveMembers
+from zmqim.chat.features.long_changes.model import Disband
+from zmqim.chat.features.members.model import ChangeList, RemoveMembers, UpsertChannel
 from zmqim.chat.features.messages.model import decode_send
-from zmqim.chat.features.rooms.model import SetRoom
+from zmqim.chat.features.rooms.model import MuteViewers, SetRoom
 from zmqim.chat.roles import OWNER
+from zmqim.ids import ms_of
 from zmqim.limits import MEMBERS_PER_ENTRY_MAX
 
 _REACTIONS_LEFT: Final = encode(REACTIONS_LEFT)
@@ -30,7 +33,7 @@ class ChannelRemover:
 
     def __init__(self, partitions: OfflinePartitions, name: Name, removal: Removal) -> None:
         self._partitions = partitions
-        self._state = partitions.at(route_key_of_channel(*name))
+        self._state = partitions.at(route_key_of_head(*name))
         self._name = name
         self._removal = removal
 
@@ -50,9 +53,17 @@ class ChannelRemover:
             self._write(DeleteMessages(*name, sequences))
         if removal.cleared:
             self._write(DeleteMessages(*name, [], removal.cleared))
-        self._shut_out_viewers()
+        self._mute()
+        self._shut_out()
 
-    def _shut_out_viewers(self) -> None:
+    def _mute(self) -> None:
+        mute = MuteViewers if self._state.heads.find(*self._name).head.room else MuteMembers
+        for uid, until_ms in sorted(self._removal.muted.items()):
+            seconds = ceil((until_ms - ms_of(self._partitions.position.hlc)) / 1_000)
+            if seconds > 0:
+                self._write(mute(*self._name, "", [uid], min(seconds, MUTE_SECONDS_MAX)))
+
+    def _shut_out(self) -> None:
         name, removal = self._name, self._removal
         for uids in _parts(sorted(removal.banned)):
             self._write(ChangeList(*name, int(ListName.DENY), int(ListAction.ADD), uids))
@@ -60,6 +71,12 @@ class ChannelRemover:
             self._write(SetRoom(*name, is_open=False))
         if removal.needs_token:
             self._write(SetRoom(*name, without_token=False))
+        if removal.channel_banned:
+            head = self._state.heads.find(*name).head
+            others = head.disband, head.send_ban, head.allow_stranger
+            self._write(UpsertChannel(*name, head.large, True, *others))
+        if removal.disbanded:
+            self._write(Disband(*name))
 
     def _pass_on_group(self) -> None:
         """If all owners go, give the group to its later owners, and not to an heir."""

@@ -20,6 +20,7 @@ from zmqim.backup.revocations.later_rows import later_rows
 from zmqim.backup.revocations.lineage import Lineage
 from zmqim.backup.revocations.reapplication import reapply
 from zmqim.backup.secrets.saved import SavedSecrets, SavedValues, values_for
+from zmqim.chat.features.rooms.model import ROOM_TYPE
 from zmqim.commands.parts.backup.choice import folders_of
 from zmqim.commands.parts.backup.old_data import OldData
 from zmqim.errors import UsageError
@@ -107,7 +108,8 @@ class RestoredRevocations:
         if self._undoes_removals:
             self._applied.removals, self._back.removals = {}, found.removals
         for uid in self._spared:
-            if uid not in {*self._back.erasures, *self._back.bans, *self._back.logins}:
+            back = self._back
+            if uid not in {*back.erasures, *back.bans, *back.send_bans, *back.logins}:
                 raise UsageError(
                     f"No erasure, ban or logout of {uid!r} follows the restored moment. Nothing was"
                     " restored.",
@@ -147,16 +149,17 @@ class RestoredRevocations:
         moment = self._until if self.reapplies else "the restored moment"
         print(
             "If users, members or messages were removed, or links or logins were revoked after"
-            f" {moment}, they are back."
+            f" {moment}, they are back. Later blocks, mutes and bans are gone too."
             + (hint if self.reapplies and not self._old.has_looked else "")
         )
-        print("All other changes after the restored moment are undone, such as mutes and blocks.")
+        print("All other changes after the restored moment are undone, such as edits and joins.")
 
 
 def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
     return {
         "erased": sorted(found.erasures),
         "banned": sorted(found.bans),
+        "send_banned": sorted(found.send_bans),
         "logins": sorted(_logged_out(found)),
         "links": [{"channel_id": one.channel_id, "link_id": one.link_id} for one in found.links],
         "devices": len(found.devices),
@@ -172,6 +175,9 @@ def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
                 "closed": one.closed,
                 "needs_token": one.needs_token,
                 "banned": sorted(one.banned),
+                "muted": sorted(one.muted),
+                "disbanded": one.disbanded,
+                "channel_banned": one.channel_banned,
             }
             for (channel_type, channel_id), one in sorted(found.removals.items())
         ],
@@ -190,10 +196,15 @@ def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
     senders = sum(len(one.senders) for one in removals)
     closed = sum(one.closed for one in removals)
     with_token = sum(one.needs_token for one in removals)
-    viewers = sum(len(one.banned) for one in removals)
+    viewers = sum(len(one.banned) for name, one in found.removals.items() if name[0] == ROOM_TYPE)
+    blocks = sum(len(one.banned) for one in removals) - viewers
+    mutes = sum(len(one.muted) for one in removals)
+    banned = sum(one.channel_banned for one in removals)
+    disbanded = sum(one.disbanded for one in removals)
     parts = [
         (len(uids), f"the erasure of {amount(len(uids), 'user')} ({shown}{more})"),
         (len(found.bans), amount(len(found.bans), "ban")),
+        (len(found.send_bans), amount(len(found.send_bans), "send ban")),
         (logins, f"the logout or new token of {amount(logins, 'user')}"),
         (links, f"the end of {amount(links, 'invite link')}"),
         (devices, f"the end of notifications on {amount(devices, 'device')}"),
@@ -204,6 +215,10 @@ def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
         (closed, f"the closing of {amount(closed, 'live room')}"),
         (with_token, f"the end of watch_without_token in {amount(with_token, 'live room')}"),
         (viewers, f"the ban of {amount(viewers, 'viewer')}"),
+        (blocks, amount(blocks, "block")),
+        (mutes, amount(mutes, "mute")),
+        (banned, f"the ban of {amount(banned, 'channel')}"),
+        (disbanded, f"the disbanding of {amount(disbanded, 'channel')}"),
     ]
     parts += [(1, f"the change of the {title}") for title in sorted({k.kind.title for k in keys})]
     named = [words for count, words in parts if count]
