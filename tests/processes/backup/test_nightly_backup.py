@@ -72,6 +72,8 @@ def test_a_missed_night_reaches_restic_and_comes_back_on_another_machine(tmp_pat
         assert states(run) == {}
         assert "from restic has 1 message in 1 channel" in run["steps"][-1]["text"]
         # The repository is on the disk of the data too, so it protects against no broken disk.
+        made = next(one["text"] for one in run["steps"] if one["step"] == "make")
+        assert made.endswith(f"{folder} is on the disk of the data.")
         left = {one for one in alerts_of(cluster) if one.startswith("backup")}
         assert left == {"backup_on_data_disk"}
         # Only `zmqim up` has the variables.
@@ -80,6 +82,7 @@ def test_a_missed_night_reaches_restic_and_comes_back_on_another_machine(tmp_pat
             checks = json.loads(zmqim("doctor", "--json", "--data", str(cluster.data)).stdout)
         found = {one["name"]: one["change"] for one in checks["checks"]}
         assert (found["backups"], found["restic"]) == ("", "")
+        assert "the same as that of the data" in [one["found"] for one in checks["checks"]]
         assert PASSWORD not in cluster.output() + json.dumps(cluster.log("supervisor"))
     finally:
         cluster.close()

@@ -205,7 +205,10 @@ class Steps:
             text = _one_line(f"Backup {made.name} is not whole. {' '.join(made.faults)}")
         else:
             mark_backup(data, is_whole=True)
-            mark_disk(data, is_data_disk=is_on_disk_of(self._folder, data))
+            is_beside = is_on_disk_of(self._folder, data)
+            mark_disk(data, is_data_disk=is_beside)
+            if is_beside:
+                text = _one_line(f"{text} {self._folder} is on the disk of the data.")
         return Outcome(Step.MAKE, text, self._has_failed, backup=made.name, needs_sending=sends)
 
     def _remove(self) -> str | None:
