@@ -109,7 +109,7 @@ _ENDLESS = ("up", "top", "chat", "tail")
 """Commands that print until they are stopped, and must notice that nobody reads their output."""
 _PORTABLE = ("chat", "send", "tail", "check", "render")
 """Commands that need no cluster on this machine, so that another Unix may run them."""
-_BACKUP_FOLDERS = ("DIR", "--also", "--onto", "--repair-from")
+_BACKUP_FOLDERS = ("DIR", "--also", "--backups", "--onto", "--repair-from")
 _OTHER_PATHS = (
     "--data",
     "--out",

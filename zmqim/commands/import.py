@@ -3,7 +3,7 @@
 Usage:
   zmqim import FILE... --topology FILE (--data FOLDER | --dry-run [--data FOLDER])
                [--members FILE]... [--column PAIR]... [--also DIR]... [--accept NAMES]...
-               [options]
+               [--bring-back UID]... [--old-data OLD]... [options]
 
 Options:
   --topology FILE     The topology of the new cluster.
@@ -45,6 +45,14 @@ Options for adding to a cluster:
   --also DIR          Another folder with backups of the same cluster, from another host.
   --reuse-files       Take over the uploaded files in the bucket or folder that [files] names. The
                       old cluster must never run again.
+  --reapply           Apply the erasures and revocations after the backup again, as
+                      defaults = "0.8" does. This option and the next four work as in
+                      `zmqim backup restore`, and so do "reapplied" and "brought_back" in --json.
+  --old-data OLD      A data folder of the stopped old cluster, from which to read them.
+  --bring-back UID    Leave out those of this user.
+  --bring-back-removed
+                      Leave out the removals, blocks, mutes and closings.
+  --as-it-was         Apply none of them.
 
 Faults in the input give exit code 2, each with its file and line. So does a stop by --strict.
 
@@ -125,7 +133,7 @@ def run(arguments: Mapping[str, Any]) -> int:
                 print_report(report, "Without --strict, the import would bring:", is_dry, notes)
             raise
     if arguments["--json"]:
-        print_facts(report, accepted, is_imported=not is_dry)
+        print_facts(report, accepted, not is_dry, **(backup.facts() if backup else {}))
         return EXIT_OK
     title = "This is a dry run. The import would bring:" if is_dry else "Imported:"
     print_report(report, title, is_dry, notes)

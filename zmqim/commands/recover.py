@@ -2,6 +2,7 @@
 
 Usage:
   zmqim recover [TOPOLOGY] [--data FOLDER] [--copy] [--force] [--yes NAME | --dry-run] [--json]
+                [--backups DIR]... [--as-it-was]
 
 Options:
   --data FOLDER  The data folder with the storages that are left [default: zmqim-data].
@@ -9,12 +10,16 @@ Options:
   --force        Continue although data is damaged, although another storage seems to run, or
                  although `zmqim up` could start these storages. Damaged messages then count as
                  deleted.
+  --backups DIR  A folder of backups. If it has later erasures and revocations than the storages
+                 here, apply them again. With defaults = "0.8", the folder of [backup] counts too.
+  --as-it-was    Apply none of them again, and only say what comes back.
   --yes NAME     Do not ask. NAME is the name of the cluster.
   --dry-run      Only show what is left and what would be lost. This reads all segments.
   --json         For programs: {"cluster", "missing", "faults", "partitions": [{"partition",
                  "storage", "last_entry", "time", "is_whole"}], "recovered"}. "recovered" is null
                  or {"messages", "channels", "lost": [{"channel_id", "channel_type", "commands",
-                 "first", "last"}], "folders": [{"storage", "host", "folder"}], "old"}.
+                 "first", "last"}], "folders": [{"storage", "host", "folder"}], "old"},
+                 and has "reapplied" and "brought_back" as `zmqim backup restore` does.
                  Needs --yes or --dry-run.
   -h --help      Show this.
 
@@ -42,6 +47,7 @@ from zmqim.backup.restoring.gaps import sentence_of_lost
 from zmqim.backup.restoring.recover import Recovered, Remains, damaged_blocks, recover, remains_of
 from zmqim.commands.output.progress import ProgressLine, after_interruption
 from zmqim.commands.output.tables import print_table
+from zmqim.commands.parts.backup.recovered_revocations import LaterRevocations
 from zmqim.commands.parts.first_start import print_first_start
 from zmqim.errors import EXIT_OK, UsageError
 from zmqim.formats.words import amount
@@ -65,6 +71,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     if is_json and not (arguments["--yes"] or arguments["--dry-run"]):
         raise UsageError("--json needs --yes NAME or --dry-run.")
     recovered = None
+    later = LaterRevocations(arguments, topology, data)
     is_forced = arguments["--force"]
     with remains_of(data, allows_losses=is_forced) as remains:
         _check_cluster(remains, topology)
@@ -86,13 +93,22 @@ def run(arguments: Mapping[str, Any]) -> int:
             line = ProgressLine("written")
             try:
                 with after_interruption("Nothing was changed. You can run the command again."):
-                    recovered = recover(remains, topology, data, line.add, allows_losses=is_forced)
+                    recovered = recover(
+                        remains,
+                        topology,
+                        data,
+                        line.add,
+                        allows_losses=is_forced,
+                        review=later.review,
+                    )
             finally:
                 line.clear()
             note_former_layouts([one.text for one in (given, last) if one], topology, data.path)
+            later.warn()
         if is_json:
-            print(json.dumps(_facts(remains, topology, data, recovered)))
+            print(json.dumps(_facts(remains, topology, data, recovered, later)))
         elif recovered is not None:
+            later.print_applied()
             _tell(recovered, topology, data, arguments["TOPOLOGY"])
     return EXIT_OK
 
@@ -182,7 +198,8 @@ def _show(remains: Remains) -> None:
     if remains.missing and not all(left.is_whole for left in remains.partitions):
         print(
             "Nobody can know how many messages only the lost storages had. Acknowledged ones can be"
-            " among them. Erasures and revocations that only they had are lost too."
+            " among them. Erasures and revocations that only they had are lost too, unless a"
+            " backup has them."
         )
 
 
@@ -204,7 +221,11 @@ def _confirm(cluster: str, given: str | None) -> None:
 
 
 def _facts(
-    remains: Remains, topology: Topology, data: DataFolder, recovered: Recovered | None
+    remains: Remains,
+    topology: Topology,
+    data: DataFolder,
+    recovered: Recovered | None,
+    later: LaterRevocations,
 ) -> dict[str, Any]:
     return {
         "cluster": topology.cluster,
@@ -229,6 +250,7 @@ def _facts(
                 for one in topology.storages
             ],
             "old": str(recovered.aside),
+            **later.facts(),
         },
     }
 

@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 from zmqim.backup.folder import BackupSet
+from zmqim.backup.restoring.restore import Addition
 from zmqim.importing.notes import Reason
 from zmqim.topology import Topology
 
@@ -21,8 +22,9 @@ class Onto(NamedTuple):
     """True if the new cluster takes over the files in the old cluster's bucket or folder."""
     finish: Callable[[], None] = lambda: None
     """Writes the secrets at the end, while `zmqim up` still refuses the folder."""
-    review: Callable[[Path], None] = lambda place: None
-    """Warns of the erasures and revocations that the backup lacks. It may write into `place`."""
+    review: Callable[[Path], Addition | None] = lambda place: None
+    """Finds the erasures and revocations that the backup lacks, and returns the function that
+    applies them, if any. It may write into `place`."""
 
 
 class Options(NamedTuple):

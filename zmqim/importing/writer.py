@@ -19,6 +19,7 @@ from typing import Final
 from zmqim.backup.files.restorer import FileRestorer
 from zmqim.backup.restoring.new_storages import NewStorages, Position
 from zmqim.backup.restoring.restore import (
+    Addition,
     check_complete,
     move_in,
     move_in_restored,
@@ -68,10 +69,9 @@ def import_history(
     with folder as place, disk_errors(Path(place)):
         scratch_path = Path(place, _WORK, "scratch.sqlite")
         scratch_path.parent.mkdir(mode=0o700)
-        if options.onto is not None:
-            options.onto.review(scratch_path.with_name("reviewed"))
+        reapply = options.onto.review(scratch_path.with_name("reviewed")) if options.onto else None
         with open_scratch(scratch_path) as scratch:
-            run = _Run(topology, Path(place), scratch, options, report)
+            run = _Run(topology, Path(place), scratch, options, report, reapply)
             run.records.fill(records, topology, options.accepts_retention)
             scratch.commit()
             report.disk_bytes = _SCRATCH_COPIES * scratch_path.stat().st_size
@@ -89,7 +89,13 @@ class _Run:
     """The steps after the reading."""
 
     def __init__(
-        self, topology: Topology, place: Path, scratch: Connection, options: Options, report: Report
+        self,
+        topology: Topology,
+        place: Path,
+        scratch: Connection,
+        options: Options,
+        report: Report,
+        reapply: Addition | None,
     ) -> None:
         self.records = SortedRecords(scratch, report)
         self._topology = topology
@@ -98,6 +104,7 @@ class _Run:
         self._options = options
         self._onto = options.onto
         self._report = report
+        self._reapply = reapply
 
     def lacking(self) -> list[notes.Reason]:
         """Return the reasons so far that stop a strict import."""
@@ -192,6 +199,10 @@ class _Run:
         else:
 
             def add(new: NewStorages, start: Position) -> Position:
+                # The revocations come first, so that the input brings no erased user back.
+                if self._reapply is not None:
+                    start = self._reapply(new, start)
+                    new.flush(at_least=1)
                 target = Target(new, _now_ms(), start, drops_messages=False)
                 return self._fill(target, files)
 

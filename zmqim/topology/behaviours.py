@@ -42,7 +42,7 @@ class Behaviours:
         V0_7, "`zmqim render` also remembers --image and --backup-gb"
     )
     restore_keeps_revocations: bool = _since(
-        V0_8, "`zmqim backup restore` applies later erasures and revocations again"
+        V0_8, "a restore, import or recovery applies later erasures and revocations again"
     )
     backups_need_mounts: bool = _since(
         V0_8, "a backup refuses a folder in /mnt or /media at which no disk is mounted"

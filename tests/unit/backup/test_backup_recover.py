@@ -243,6 +243,17 @@ def test_a_partition_that_nobody_has_begins_anew(tmp_path: Path) -> None:
     assert last_sequence(tmp_path, "g") == 0
 
 
+def test_no_erasure_is_repeated_if_a_partition_is_lost(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    fill(tmp_path / NAME, ("g", "h", "i"), 400)
+    table = max((tmp_path / NAME / "state").glob("*.ldb"), key=lambda path: path.stat().st_size)
+    flip_byte(table, table.stat().st_size * 3 // 4)
+    words = ["recover", str(tmp_path / "new.toml"), f"--data={tmp_path}", f"--backups={tmp_path}"]
+    assert main([*words, "--force", f"--yes={topology_of(tmp_path).cluster}"]) == 0
+    assert "no later erasure or revocation is applied again" in capsys.readouterr().err
+
+
 def test_a_damaged_block_of_rows_costs_only_its_partition(tmp_path: Path) -> None:
     """The opening does not read the damaged block, because it has messages."""
     fill(tmp_path / NAME, ("g", "h", "i"), 400)

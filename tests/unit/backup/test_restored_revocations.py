@@ -23,7 +23,7 @@ from helpers.disks.old_cluster import (
     new_topology,
     write_backup,
 )
-from helpers.disks.stored_folder import DiskWorld
+from helpers.disks.stored_folder import TOPOLOGY, DiskWorld
 from msgspec.structs import replace
 
 from zmqim.background.erasure.eraser import Eraser
@@ -157,7 +157,10 @@ class Site(OldCluster):
         return ["backup", "restore", str(self.backups), str(path), f"--data={self.folder}/new"]
 
     def restore(self, *words: str, defaults: str = "0.8") -> Restored:
-        assert main([*self.words(defaults), *words, "--json"]) == 0
+        return self.run(*self.words(defaults), *words)
+
+    def run(self, *words: str) -> Restored:
+        assert main([*words, "--json"]) == 0
         out, warnings = self.capsys.readouterr()
         topology = load(self.folder / "topology.toml", key_needed=False)
         stores = open_stores(self.folder / "new" / "storage-1", topology)
@@ -628,15 +631,21 @@ def log_out_after_a_backup(site: Site, folder: Path, rows_wait_ms: int = 1_000_0
     """Make a storage's folder and its backup `a`. Only the folder has the logout of ann."""
     world = DiskWorld(folder, Sizes(rows_wait_ms=rows_wait_ms))
     world.write(route_key_of_user("ann"), SetToken("ann", 0, 0, b"salt", b"leaked"))
+    back_up_storage(site, folder)
+    world.write(route_key_of_user("ann"), LogOut("ann", 0))
+    world.kill()
+
+
+def back_up_storage(site: Site, folder: Path) -> None:
     with stopped_storage(copytree(folder, site.folder / "copy")) as storage:
         assert storage is not None
         saved = [storage.write_partition(one, site.backups, storage.newest) for one in storage.ends]
         birth, time = storage.record.digest.hex(), text_of(ms_of(storage.newest) // 1_000 * 1_000)
+        cluster_id = storage.record.cluster_id.hex()
     write_backup(site.backups, saved)
     made = read_manifest(site.backups / f"a{SUFFIX}")
-    write_manifest(site.backups, replace(made, birth=birth, time=time, partition_count=len(saved)))
-    world.write(route_key_of_user("ann"), LogOut("ann", 0))
-    world.kill()
+    made = replace(made, birth=birth, time=time, cluster_id=cluster_id)
+    write_manifest(site.backups, replace(made, partition_count=len(saved)))
 
 
 @pytest.mark.slow
@@ -665,11 +674,39 @@ def test_an_old_folder_is_refused_while_it_runs_and_read_without_its_journal(sit
     assert "raft is missing" in new.warnings
 
 
-def test_an_import_onto_a_backup_says_what_comes_back(site: Site) -> None:
-    end_bob_and_the_link(site)
+@pytest.mark.parametrize(
+    ("defaults", "options", "holds"),
+    [("0.8", [], True), ("0.8", ["--as-it-was"], False), ("0.7", [], False)],
+)
+def test_an_import_onto_a_backup_applies_them_before_its_records(
+    site: Site, defaults: str, options: list[str], holds: bool
+) -> None:
+    ended = end_bob_and_the_link(site)
     site.back_up("b")
-    (site.folder / "more.csv").write_text("channel,uid\nteam,ann\n")
-    _, _, backups, topology, data = site.words()
+    (site.folder / "more.csv").write_text("channel,uid\nteam,ann\nteam,bob\n")
+    _, _, backups, topology, data = site.words(defaults)
     words = ["import", f"{site.folder}/more.csv", f"--topology={topology}", data]
-    assert main([*words, f"--onto={backups}", "--name=a"]) == 0
-    assert "takes back the erasure of 1 user ('bob') and the end" in site.capsys.readouterr().err
+    new = site.run(*words, f"--onto={backups}", "--name=a", *options)
+    assert new.facts["reapplied" if holds else "brought_back"] == ended
+    assert ("takes back the erasure of 1 user ('bob')" in new.warnings) != holds
+    assert new.deleted() == [False, holds]
+    assert [new.has_member(uid, "team") for uid in ("ann", "bob")] == [True, not holds]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("source", ["option", "table"])
+def test_a_recovery_applies_what_only_a_backup_has(site: Site, source: str) -> None:
+    world = DiskWorld(site.folder / "lost" / "storage-1")
+    world.write(route_key_of_user("ann"), SetToken("ann", 0, 0, b"salt", b"leaked"))
+    copytree(site.folder / "lost", site.folder / "new")  # As a replica that is behind.
+    world.write(route_key_of_user("ann"), LogOut("ann", 0))
+    back_up_storage(site, site.folder / "lost" / "storage-1")
+    world.kill()
+    table = f'[backup]\nfolder = "{site.backups}"'
+    text = f'defaults = "0.8"\n{TOPOLOGY}\n{table}' if source == "table" else TOPOLOGY
+    (path := site.folder / "topology.toml").write_text(text)
+    name = load(path, key_needed=False).cluster
+    words = ["recover", str(path), f"--data={site.folder}/new", "--copy", f"--yes={name}"]
+    new = site.run(*words, *[f"--backups={site.backups}"] * (source == "option"))
+    assert new.facts["recovered"]["reapplied"] == {**NOTHING, "logins": ["ann"]}
+    assert (new.read(UserQuery("ann", 0)).token_hash, new.warnings) == (b"", "")

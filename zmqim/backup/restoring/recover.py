@@ -23,7 +23,7 @@ from zmqim.backup.folder import FORMAT, TIME_FORMAT, Manifest, Source, StoredFil
 from zmqim.backup.owner import give_storages
 from zmqim.backup.restoring.distribution import copies_of, whole_block
 from zmqim.backup.restoring.gaps import Lost
-from zmqim.backup.restoring.restore import Restored, move_unstarted, write_storages
+from zmqim.backup.restoring.restore import Restored, Review, move_unstarted, write_storages
 from zmqim.backup.restoring.stopped import LogPlace, StoppedStorage, stopped_storage, time_of
 from zmqim.backup.rows_file import RowsWriter
 from zmqim.errors import DamagedData, NotRunning, UsageError
@@ -39,6 +39,7 @@ from zmqim.version import version_text
 
 _NEW: Final = ".new"
 _ROWS: Final = ".rows"
+_REVIEWED: Final = ".reviewed"
 
 
 class Left(NamedTuple):
@@ -212,6 +213,7 @@ def recover(
     progress: Callable[[int], None],
     *,
     allows_losses: bool = False,
+    review: Review | None = None,
 ) -> Recovered:
     """Replace the storages in the data folder by a new cluster with the same messages.
 
@@ -230,6 +232,7 @@ def recover(
             progress,
             _former(remains.storages),
             lost if allows_losses else None,
+            addition=review(sources, place / _REVIEWED) if review else None,
         )
         aside = data.path / f"before-recovery-{datetime.now(UTC):%Y%m%d-%H%M%S}"
         _swap(remains, topology, data, aside)

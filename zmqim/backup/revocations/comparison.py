@@ -275,8 +275,7 @@ def _is_partial(owner: OwnerRow, clocks: Sequence[int]) -> bool:
     can be. An erasure with another number of partitions is from before an earlier restore."""
     if len(owner.stamps) != len(clocks):
         return False
-    # A partition without a clock is one that a recovery has lost, so it has nothing to erase.
-    return any(stamp > clock > 0 for stamp, clock in zip(owner.stamps, clocks, strict=True))
+    return any(stamp > clock for stamp, clock in zip(owner.stamps, clocks, strict=True))
 
 
 def _erased_elsewhere(rows: _Rows, later: Sequence[Source]) -> Iterator[str]:
@@ -285,7 +284,7 @@ def _erased_elsewhere(rows: _Rows, later: Sequence[Source]) -> Iterator[str]:
     for key, body in rows[FENCE].items():
         uid = FENCE.uid_in(key)
         home = later[partition_of(route_key_of_user(uid), len(later))].partition
-        if 0 < home.applied < _decode_fence(body):
+        if home.applied < _decode_fence(body):
             yield uid
 
 

@@ -1,5 +1,5 @@
-"""The erasures and revocations in `zmqim backup restore`: whether it applies them again, and what
-it tells the operator."""
+"""The erasures and revocations in a restore, an import or a recovery: whether the command applies
+them again, and what it tells the operator."""
 
 from __future__ import annotations
 
@@ -11,7 +11,7 @@ from shutil import rmtree
 from time import time
 from typing import Any, Final
 
-from zmqim.backup.folder import BackupSet, Source
+from zmqim.backup.folder import Manifest, Source
 from zmqim.backup.log.moment import text_of
 from zmqim.backup.restoring.restore import Addition
 from zmqim.backup.revocations.comparison import Revocations, revocations_between, revocations_in
@@ -21,7 +21,6 @@ from zmqim.backup.revocations.lineage import Lineage
 from zmqim.backup.revocations.reapplication import reapply
 from zmqim.backup.secrets.saved import SavedSecrets, SavedValues, values_for
 from zmqim.chat.features.rooms.model import ROOM_TYPE
-from zmqim.commands.parts.backup.choice import folders_of
 from zmqim.commands.parts.backup.old_data import OldData
 from zmqim.errors import UsageError
 from zmqim.formats.words import amount, listed
@@ -31,16 +30,17 @@ from zmqim.topology.secrets import Secret
 
 UIDS_SHOWN_MAX: Final = 10
 """Maximum number of erased users that a sentence names. When reached: only --json has them all."""
-_ASKING: Final = ("--reapply", "--old-data", "--bring-back", "--bring-back-removed")
-ONLY_WARN: Final = {
-    "--as-it-was": True,
+_CHOOSING: Final = ("--reapply", "--bring-back", "--bring-back-removed")
+_ASKING: Final = (*_CHOOSING, "--old-data")
+NO_OPTIONS: Final = {
+    "--as-it-was": False,
     "--reapply": False,
     "--bring-back": [],
     "--bring-back-removed": False,
     "--old-data": [],
     "--try-old-data": [],
 }
-"""The arguments for a command that restores a backup, and has none of these options."""
+"""The arguments of a restore, for a command that lacks some of these options."""
 
 
 class RestoredRevocations:
@@ -49,7 +49,8 @@ class RestoredRevocations:
     def __init__(
         self,
         arguments: Mapping[str, Any],
-        found: BackupSet,
+        main: Manifest,
+        backups: Sequence[Path],
         topology: Topology,
         data: DataFolder,
         progress: Callable[[int], None],
@@ -59,14 +60,18 @@ class RestoredRevocations:
         self._is_refused: bool = arguments["--as-it-was"]
         self._undoes_removals: bool = arguments["--bring-back-removed"]
         is_asked = any(map(arguments.get, _ASKING))
+        if self._is_refused and any(map(arguments.get, _CHOOSING)):
+            raise UsageError(
+                "--as-it-was excludes --bring-back, --bring-back-removed and --reapply."
+            )
         self.reapplies = not self._is_refused and bool(
             is_asked or topology.behaviours.restore_keeps_revocations
         )
         self._is_named = bool(arguments["--name"])
-        self._backups = folders_of(arguments)
-        self._main = found.main
-        self._lineage = Lineage(found.main, self._backups)
-        self._old = OldData(arguments, found.main, self._lineage, data)
+        self._backups = backups
+        self._main = main
+        self._lineage = Lineage(main, self._backups)
+        self._old = OldData(arguments, main, self._lineage, data)
         self._faults = self._old.faults
         self._topology = topology
         self._progress = progress
@@ -128,7 +133,7 @@ class RestoredRevocations:
             )
         if words := _words_for(self._back, self._keys_back):
             is_chosen = self._is_refused or self.reapplies
-            advice = "" if is_chosen else " To apply them again, repeat the restore with --reapply."
+            advice = "" if is_chosen else " To apply them again, repeat the command with --reapply."
             print(f"Warning: this restore takes back {words}.{advice}", file=sys.stderr)
 
     def facts(self) -> dict[str, object]:
@@ -139,10 +144,13 @@ class RestoredRevocations:
             "read_until": self._until,
         }
 
-    def print_outcome(self) -> None:
-        """Print what was applied again, and what can come back unseen."""
+    def print_applied(self) -> None:
         if words := _words_for(self._applied, self._keys_applied):
             print(f"Applied again: {words}.")
+
+    def print_outcome(self) -> None:
+        """Print what was applied again, and what can come back unseen."""
+        self.print_applied()
         if self._applied.removals:
             print("If the removals were the mistake, restore again with --bring-back-removed.")
         hint = " If you still have the old data folder, add --old-data."

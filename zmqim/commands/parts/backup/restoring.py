@@ -84,7 +84,9 @@ def run_restore(arguments: Mapping[str, Any]) -> int:
     topology = without_layout(described)
     if given is None or given.layout:
         file = str(data.restored_topology)
-    revocations = RestoredRevocations(arguments, found, topology, data, line.add)
+    revocations = RestoredRevocations(
+        arguments, found.main, folders_of(arguments), topology, data, line.add
+    )
     secrets = secret_restorer(arguments, found, topology, data, revocations)
 
     def finish() -> None:

@@ -9,6 +9,7 @@ from typing import Any
 
 from zmqim.backup.locks import lock_for_reading
 from zmqim.backup.restoring.former_layouts import note_former_layouts
+from zmqim.backup.restoring.restore import Addition
 from zmqim.commands.parts.backup.choice import (
     WAITING,
     chosen_backup,
@@ -18,7 +19,7 @@ from zmqim.commands.parts.backup.choice import (
     warn_of_outdated,
 )
 from zmqim.commands.parts.backup.other_births import check_births
-from zmqim.commands.parts.backup.restored_revocations import ONLY_WARN, RestoredRevocations
+from zmqim.commands.parts.backup.restored_revocations import NO_OPTIONS, RestoredRevocations
 from zmqim.commands.parts.backup.restored_secrets import (
     copies_for_hosts,
     print_secrets,
@@ -52,7 +53,12 @@ class ChosenBackup:
         self._file = str(data.restored_topology) if given.layout else arguments["--topology"]
         self._reuses_files = arguments["--reuse-files"]
         self._revocations = RestoredRevocations(
-            {**as_restore, **ONLY_WARN}, self._found, self._topology, data, lambda size: None
+            {**NO_OPTIONS, **as_restore},
+            self._found.main,
+            self._folders,
+            self._topology,
+            data,
+            lambda size: None,
         )
         self._secrets = secret_restorer(
             as_restore, self._found, self._topology, data, self._revocations
@@ -78,9 +84,14 @@ class ChosenBackup:
             copies.append((data.restored_topology, ()))
         print_first_start(self._topology, self._file, data.path, copies)
 
-    def _review(self, place: Path) -> None:
-        self._revocations.review(self._found.sources, place)
+    def facts(self) -> dict[str, object]:
+        """Return the erasures and revocations for --json."""
+        return self._revocations.facts()
+
+    def _review(self, place: Path) -> Addition | None:
+        reapply = self._revocations.review(self._found.sources, place)
         self._revocations.warn()
+        return reapply
 
     def _finish(self) -> None:
         old = [self._given.text, *{one.manifest.topology for one in self._found.sources}]

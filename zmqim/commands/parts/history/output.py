@@ -95,7 +95,9 @@ def print_faults(report: Report, notes: str | None) -> None:
         print(f"... and {more:,} more. {notes or '--notes FILE'} lists all.", file=sys.stderr)
 
 
-def print_facts(report: Report, accepted: Collection[Reason], is_imported: bool) -> None:
+def print_facts(
+    report: Report, accepted: Collection[Reason], is_imported: bool, **more: object
+) -> None:
     """Print the report for --json."""
     notes = [
         {
@@ -120,6 +122,7 @@ def print_facts(report: Report, accepted: Collection[Reason], is_imported: bool)
                 "files": report.ledger.files._asdict(),
                 "records": report.ledger.records._asdict(),
             },
+            **more,
         }
     )
 

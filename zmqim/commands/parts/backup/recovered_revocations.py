@@ -1,0 +1,76 @@
+"""The erasures and revocations that the storages of `zmqim recover` lack, and that backups have."""
+
+from __future__ import annotations
+
+import os
+import sys
+from collections.abc import Mapping, Sequence
+from pathlib import Path
+from typing import Any
+
+from zmqim.backup.folder import Source, manifest_paths
+from zmqim.backup.restoring.restore import Addition
+from zmqim.commands.parts.backup.restored_revocations import NO_OPTIONS, RestoredRevocations
+from zmqim.errors import UsageError, ZmqimError
+from zmqim.node.folders import DataFolder
+from zmqim.system.paths import absolute_path
+from zmqim.topology import Topology
+
+
+class LaterRevocations:
+    """Treats the storages that are left as a restore treats its backup."""
+
+    def __init__(self, arguments: Mapping[str, Any], topology: Topology, data: DataFolder) -> None:
+        """Raise `UsageError` if --backups names no folder."""
+        self._backups = [absolute_path(one) for one in arguments["--backups"]]
+        for folder in self._backups:
+            if not os.path.isdir(folder):
+                raise UsageError(f"{folder} is no folder.", hint="Name a folder of backups.")
+        is_refused = arguments["--as-it-was"]
+        self._options = {
+            **NO_OPTIONS,
+            "--name": None,
+            "--as-it-was": is_refused,
+            "--reapply": bool(self._backups) and not is_refused,
+        }
+        self._is_wanted = bool(self._backups) or topology.behaviours.restore_keeps_revocations
+        if self._is_wanted and topology.backup and _has_backups(Path(topology.backup.folder)):
+            self._backups = [*dict.fromkeys([*self._backups, Path(topology.backup.folder)])]
+        self._topology, self._data = topology, data
+        self._found: RestoredRevocations | None = None
+
+    def review(self, left: Sequence[Source], place: Path) -> Addition | None:
+        """Return the function that ends again all that has ended after the rows that are `left`."""
+        if not self._is_wanted:
+            return None
+        if not all(one.partition.storage for one in left):
+            # Each erasure of a lost partition would look new, and hit the uid's next owner.
+            print(
+                "Warning: partitions are lost, so no later erasure or revocation is applied again.",
+                file=sys.stderr,
+            )
+            return None
+        main = left[0].manifest
+        self._found = RestoredRevocations(
+            self._options, main, self._backups, self._topology, self._data, lambda size: None
+        )
+        return self._found.review(left, place)
+
+    def warn(self) -> None:
+        if self._found:
+            self._found.warn()
+
+    def print_applied(self) -> None:
+        if self._found:
+            self._found.print_applied()
+
+    def facts(self) -> dict[str, object]:
+        """Return the outcome for --json, or nothing if the recovery has not looked."""
+        return self._found.facts() if self._found else {}
+
+
+def _has_backups(folder: Path) -> bool:
+    try:
+        return os.path.isdir(folder) and bool(manifest_paths(folder))
+    except ZmqimError:
+        return True  # The search for later rows warns of a folder that it cannot read.
