@@ -46,7 +46,13 @@ from zmqim.render.exposure import firewall_advice, is_keyless, outer_listeners
 from zmqim.render.former_schedule import former_container, former_units, with_former_options
 from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kubernetes, kustomization
 from zmqim.render.kubernetes_edits import with_edits
-from zmqim.render.needs import backup_folders, nightly_folder, upload_folders, variables_of
+from zmqim.render.needs import (
+    backup_folders,
+    keys_with_passwords,
+    nightly_folder,
+    upload_folders,
+    variables_of,
+)
 from zmqim.render.output import RECORD, OutputFolder, Rendered
 from zmqim.render.systemd import files_for_systemd, is_temporary
 from zmqim.ring.guarantee import guarantee, warnings
@@ -82,6 +88,8 @@ def run(arguments: Mapping[str, Any]) -> int:
         print(f"Note: {note}.")
     for note in notes:
         print(f"Note: {note}")
+    for key in keys_with_passwords(topology):
+        print(f"Note: the files have the password of {key}. Keep them out of a shared repository.")
     if target == "kubernetes":
         print("Open only the Service *-public to the internet. Backends call *-backends.")
         if any(map(is_keyless, outer_listeners(topology))):

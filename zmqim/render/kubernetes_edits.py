@@ -26,7 +26,7 @@ _HINT: Final = "Correct the file, or delete it to give up your edits. Nothing wa
 def with_edits(new: str, present: str, choices: Choices) -> tuple[str, list[str]]:
     """Return the manifests `new` with the edits of `present`, and notes for the operator. Raise
     UsageError if `present` cannot be read, because its edits would be lost."""
-    earlier = {_identity(one): one for one in _manifests(present.replace(LOAD_BALANCER, ""))}
+    earlier = {_identity(one): one for one in _manifests(_without_option(present))}
     parts, notes = [], []
     for part in new.split(f"\n{SEPARATOR}"):
         kept, note = part.removesuffix("\n") + "\n", ""
@@ -43,6 +43,13 @@ def with_edits(new: str, present: str, choices: Choices) -> tuple[str, list[str]
         parts.append(kept)
         notes += [f"{note}."] if note else []
     return SEPARATOR.join(parts), notes
+
+
+def _without_option(text: str) -> str:
+    """Remove the lines of --load-balancer, with any indentation. This happens before the text is
+    read, because the site may have written the same key again."""
+    lines = text.splitlines(keepends=True)
+    return "".join(one for one in lines if one.split() != LOAD_BALANCER.split())
 
 
 def _yaml() -> YAML:
@@ -78,7 +85,7 @@ def _identity(manifest: Any) -> tuple[str, str]:
 def _service(text: str, new: Any, old: Any) -> tuple[str, str]:
     """Return an edited Service as it is, but with the new ports unless the site edited them too."""
     spec, ports = old["spec"], new["spec"].get("ports")
-    has_own_ports = any(set(one) != {"name", "port"} for one in spec.get("ports", ()))
+    has_own_ports = not all(map(_is_rendered_port, spec.get("ports", ())))
     is_plain = (
         old["metadata"] == new["metadata"] and set(spec.get("selector", ())) in _OWN_SELECTORS
     )
@@ -100,12 +107,18 @@ def _service(text: str, new: Any, old: Any) -> tuple[str, str]:
     return _text_of(old), note
 
 
+def _is_rendered_port(port: Any) -> bool:
+    return set(port) == {"name", "port"} and str(port["name"]).endswith(f"-{port['port']}")
+
+
 def _stateful_set(text: str, new: Any, old: Any, choices: Choices) -> tuple[str, str]:
     """Return the StatefulSet with its present volumes, unless an option changes them."""
     claims = old["spec"].get(_CLAIMS)
     if not claims:
         return text, ""
-    before, spec = _text_of(claims), claims[0]["spec"]
+    name = _identity(new["spec"][_CLAIMS][0])[1]
+    data = next((one for one in claims if _identity(one)[1] == name), claims[0])
+    before, spec = _text_of(claims), data["spec"]
     if choices.volume_gb:
         spec["resources"]["requests"]["storage"] = f"{choices.volume_gb}Gi"
     if choices.storage_class not in ("", spec.get("storageClassName")):

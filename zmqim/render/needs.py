@@ -2,6 +2,9 @@
 
 from __future__ import annotations
 
+import re
+import tomllib
+from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import PurePosixPath
 
@@ -29,6 +32,7 @@ BACKUP_HOUR = 4
 WITNESS_FOLDER = "/srv/zmqim-witness"
 """The folder of the witness (`zmqim.node.witness`) in a container."""
 WITNESS_NAME = "had-data"
+_URL_WITH_PASSWORD = re.compile(r"[\w+]+://[^/?#:]*:[^/?#]+@")
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,6 +87,22 @@ def variables_of(topology: Topology) -> list[str]:
     """Return the environment variables with secrets that the cluster needs."""
     needed = [one for one in secrets_in(topology) if one.is_required and not one.file]
     return list(dict.fromkeys(one.variable for one in needed))
+
+
+def keys_with_passwords(topology: Topology) -> list[str]:
+    """Return the keys of the topology whose URL has a password. The rendered files show it."""
+    return list(dict.fromkeys(_keys_with_passwords(tomllib.loads(topology.text), "")))
+
+
+def _keys_with_passwords(value: object, key: str) -> Iterator[str]:
+    if isinstance(value, dict):
+        for name, one in value.items():
+            yield from _keys_with_passwords(one, f"{key}.{name}".lstrip("."))
+    elif isinstance(value, list):
+        for one in value:
+            yield from _keys_with_passwords(one, key)
+    elif isinstance(value, str) and _URL_WITH_PASSWORD.match(value):
+        yield key
 
 
 def file_folders(topology: Topology) -> dict[str, list[str]]:

@@ -164,6 +164,52 @@ def test_edits_survive_a_formatter_and_the_option_can_still_be_dropped(render):
     assert (service().get("type"), service()["externalTrafficPolicy"]) == (None, "Local")
 
 
+def test_a_line_of_the_option_that_became_a_comment_leaves_the_next_line(render):
+    render("--load-balancer")
+    edit(MANIFESTS, "  type: LoadBalancer", "#  type: LoadBalancer")
+    render()
+    assert service()["selector"] == {"app": "shop"}
+
+
+@pytest.mark.parametrize(("indent", "gap"), [("    ", "  "), ("  ", " ")])
+def test_the_option_knows_its_line_after_a_formatter_that_keeps_comments(indent, gap, render):
+    render("--load-balancer")
+    head, _, tail = MANIFESTS.read_text().partition(PUBLIC)
+    spec, end, tail = tail.replace("  # --load", f"{gap}# --load").partition("---\n")
+    spec = "".join(indent + line[2:] for line in spec.splitlines(keepends=True))
+    MANIFESTS.write_text(head + PUBLIC + spec + end + tail)
+    edit(RECORD, "load-balancer = true\n", "")
+    render()
+    assert set(service()) == {"selector", "ports"}
+
+
+def test_a_port_that_the_site_has_added_stays(render):
+    render()
+    last = "    - {name: ws-5200, port: 5200}\n"
+    edit(MANIFESTS, last, f"{last}    - {{name: metrics, port: 5300}}\n")
+    assert "also to its ports" in render()
+    assert service("clients")["ports"][2] == {"name": "metrics", "port": 5300}
+
+
+def test_the_options_of_the_volume_leave_a_further_claim(render):
+    render()
+    logs = "    - {metadata: {name: logs}, spec: {resources: {requests: {storage: 1Gi}}}}\n"
+    edit(MANIFESTS, "  volumeClaimTemplates:\n", f"  volumeClaimTemplates:\n{logs}")
+    render("--volume-gb", "50")
+    claims = manifest("StatefulSet")["spec"]["volumeClaimTemplates"]
+    assert [one["spec"]["resources"]["requests"]["storage"] for one in claims] == ["1Gi", "50Gi"]
+
+
+@pytest.mark.parametrize("target", ["kubernetes", "compose", "systemd"])
+def test_a_password_in_a_url_gets_a_warning(target, render):
+    assert "password" not in render(target=target)
+    table = '[notifications]\nproxy = "http://me:hunter2@proxy.example.com:3128"\n'
+    edit(TOPOLOGY, "[notifications.webpush]", f"{table}[notifications.webpush]")
+    said = render(target=target)
+    assert "the password of notifications.proxy" in said
+    assert "hunter2" not in said
+
+
 @pytest.mark.parametrize("lines", ["  type: [\n", "  ports: 5\n"])
 def test_manifests_that_cannot_be_read_stay(lines, render):
     render()
