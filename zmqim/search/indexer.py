@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import sqlite3
 import time
 from collections import deque
@@ -265,7 +266,7 @@ class Indexer:
             DiskError,
         ) as error:
             self._is_report_due = True
-            if _is_damage(error):
+            if _is_damage(error, self._path(partition)):
                 self._problems[partition] = "an index was damaged, and is built again"
                 self._remove(partition)
             else:
@@ -299,7 +300,10 @@ class Indexer:
         return Report(states, read, min(self._problems.values(), default=""))
 
 
-def _is_damage(error: Exception) -> bool:
+def _is_damage(error: Exception, path: Path) -> bool:
     if isinstance(error, sqlite3.OperationalError):
-        return getattr(error, "sqlite_errorcode", sqlite3.SQLITE_CORRUPT) & 0xFF in _DAMAGE
+        code = getattr(error, "sqlite_errorcode", sqlite3.SQLITE_CORRUPT)
+        if code == sqlite3.SQLITE_READONLY:  # A flipped bit in the header can forbid writes.
+            return os.access(path, os.W_OK) and os.access(path.parent, os.W_OK)
+        return code & 0xFF in _DAMAGE
     return not isinstance(error, OSError | DiskError)

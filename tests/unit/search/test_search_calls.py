@@ -235,6 +235,19 @@ def test_a_damaged_index_is_built_again(rig, intact):
     assert found(rig, "word") == [1]
 
 
+def test_an_index_whose_header_forbids_writes_is_built_again(rig):
+    send(rig, "word")
+    rig.follow()
+    rig.restart_indexer()
+    (file,) = rig.folder.iterdir()
+    content = bytearray(file.read_bytes())
+    content[18] ^= 4  # The version of SQLite's format that a writer must know.
+    file.write_bytes(content)
+    send(rig, "word")
+    assert search(rig, "word")["incomplete"]
+    assert found(rig, "word") == [2, 1]
+
+
 def flip_in_a_word(file):
     file.write_bytes(file.read_bytes().replace(b"xylophone", b"xylophond"))
 
