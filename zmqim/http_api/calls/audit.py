@@ -7,7 +7,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass
 from typing import Any, Literal
 
@@ -23,3 +23,6 @@ class Audit:
     """Takes the request, and returns whether this call gets an entry."""
     completed: Callable[[Any], Any] | None = None
     """Takes the request, and returns it with the values that the call gives to missing fields."""
+    or_if: Callable[[Any, Any], Awaitable[bool]] | None = None
+    """Takes a request that fails `only_if`, and the caller. It reads whether the call gets an entry
+    all the same. Only the defaults of 0.8 ask this."""

@@ -8,12 +8,12 @@ from typing import Any, Final
 
 from msgspec.structs import replace
 
-from zmqim.chat.channels import has_lives
+from zmqim.chat.channels import fault_of_name, has_lives, is_valid_uid
 from zmqim.chat.codes import ChannelType, ListAction, ListName, Reason
 from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, Disband, WorkQuery
 from zmqim.chat.features.rooms.model import ROOM_TYPE, SetRoom
 from zmqim.chat.operations import SetUser, UpsertChannel
-from zmqim.chat.queries import ListQuery, OutboxQuery
+from zmqim.chat.queries import ChannelQuery, ListQuery, OutboxQuery, UserQuery
 from zmqim.gateway.partitions.asker import request_id
 from zmqim.gateway.partitions.refusals import refused
 from zmqim.http_api.calls.audit import Audit
@@ -60,10 +60,25 @@ def _with_all_flags(data: ChannelRequest) -> ChannelRequest:
     )
 
 
+async def _lifts_ban(data: ChannelRequest, caller: Caller) -> bool:
+    """Return True if the channel or user has a ban, which a request without bans ends."""
+    if data.channel_type == ChannelType.PERSON:
+        if not is_valid_uid(data.channel_id):
+            return False
+        user = await caller.read(UserQuery(data.channel_id, 0))
+        return user.ban or user.send_ban
+    if fault_of_name(data.channel_type, data.channel_id):
+        return False
+    channel = await caller.read(ChannelQuery(data.channel_type, data.channel_id))
+    return channel.ban or channel.send_ban
+
+
 @post(
     "/channel",
     scope=Scope.MANAGE,
-    audit=Audit("ban", lambda data: data.ban or data.send_ban or data.disband, _with_all_flags),
+    audit=Audit(
+        "ban", lambda data: data.ban or data.send_ban or data.disband, _with_all_flags, _lifts_ban
+    ),
     of_wukongim=True,
     tag="channels",
     task="Create a group or channel | new room 创建群",

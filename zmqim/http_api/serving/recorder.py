@@ -60,9 +60,11 @@ async def audited(
     """Return the answer of a call. Record the call, unless it was refused, or a user's call has
     changed nothing. The simulator has its own `finish`, because it has no event loop."""
     assert route.audit is not None
-    data = values.get(BODY)
+    data, is_first = values.get(BODY), caller.topology.behaviours.calls_need_audit_entry
     if route.audit.only_if is not None and not route.audit.only_if(data):
-        return await run()
+        or_if = route.audit.or_if if is_first else None
+        if or_if is None or not await or_if(data, caller):
+            return await run()
     if route.audit.completed is not None:
         data = route.audit.completed(data)
     fields = values if data is None else msgspec.structs.asdict(data)
@@ -73,7 +75,7 @@ async def audited(
             return await run()  # A user who recalls an own message moderates nobody.
         action = replace(action, uids=[author], uid_count=1)
     shared, stamp = caller.shared, 0
-    if caller.topology.behaviours.calls_need_audit_entry:
+    if is_first:
         stamp = await _begin(shared, action)
     try:
         answer = await run()

@@ -93,6 +93,18 @@ def test_refused_and_private_calls_get_no_entry(rig):
     assert new_entries(rig) == []
 
 
+@pytest.mark.parametrize("rig", [True], indirect=True)
+@pytest.mark.parametrize("flag", ["ban", "send_ban"])
+@pytest.mark.parametrize("of_user", [False, True])
+def test_a_call_that_lifts_a_ban_by_leaving_it_out_gets_an_entry(rig, flag, of_user):
+    channel = TROLL if of_user else rig.group
+    rig.done("/channel/info", **channel, **{flag: 1})
+    for _ in range(2):
+        rig.done("/channel", **channel)
+    found = [(one["call"], one["details"][flag]) for one in new_entries(rig)]
+    assert found == [("/channel", 0), ("/channel/info", 1)]
+
+
 def test_an_admin_sees_the_entries_of_the_group_without_the_names_of_keys(rig):
     rig.done("/message/delete", **rig.group, message_seqs=[1])
     rig.done("/user/send_ban", uid="troll", send_ban=1)
