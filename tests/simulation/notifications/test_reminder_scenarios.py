@@ -209,6 +209,28 @@ def test_a_retry_keeps_its_id_and_reads_again_while_other_users_go_on(stage):
     assert stage.problems() == stage.rows(PLAN) == []
 
 
+def test_a_mute_a_read_or_a_recall_ends_the_retries(stage):
+    uids = ["silences", "wants-mentions", "catches-up", "loses-it", "keeps-one"]
+    stage.verdicts.update(dict.fromkeys(uids, Verdict(Taken.LATER, "HTTP status 500")))
+    sent = {uid: stage.say(uid, "hello") for uid in uids}
+    stage.say("keeps-one", "other", sender="cy")
+    stage.wait(AFTER + 2)
+    for uid, notify in [
+        ("silences", "none"),
+        ("wants-mentions", "mentions"),
+        ("keeps-one", "none"),
+    ]:
+        stage.commit(ChangeSettings(uid, *chat(uid), notify))
+    stage.read("catches-up", sent["catches-up"])
+    stage.commit(RecallMessage(*chat("loses-it"), sent["loses-it"].message_id, "ann"))
+    assert all(stage.texts(uid) for uid in uids)
+    stage.posts.clear()
+    stage.verdicts.clear()
+    stage.wait(2 * AFTER)
+    assert [stage.texts(uid) for uid in uids] == [[], [], [], [], [[["other"]]]]
+    assert stage.problems() == stage.rows(PLAN) == []
+
+
 def test_later_mentions_do_not_empty_a_retry(stage):
     """The application may have mailed a try that has failed, so a new id would be a second mail."""
     later = {"once": 1, "often": MENTIONS_KEPT}
@@ -286,3 +308,23 @@ def test_an_edit_that_adds_a_mention_reminds_that_user(stage):
     stage.commit(EditMessage(GROUP, "edited", sent.message_id, "ann", **edit))
     stage.wait(2 * AFTER)
     assert (stage.texts("added"), stage.texts("other")) == ([[["for you"]]], [])
+
+
+def test_a_gap_in_the_log_loses_no_mention_that_an_edit_has_added(stage, monkeypatch):
+    monkeypatch.setattr(answers, "REMINDER_ITEMS_MAX", 2)  # The mentions need several pages.
+    named, everybody = ["gus", "hil", "ike"], ["jan", "kay", "lou"]
+    stage.commit(AddMembers(GROUP, "some", ["ann", "left-out", *named]))
+    stage.commit(AddMembers(GROUP, "every", ["ann", *everybody]))
+    sent = {name: stage.say(name, "for nobody", GROUP) for name in ("some", "every")}
+    stage.wait(2 * AFTER)
+    stage.plugin.end()
+    for name, mention in [("some", {"uids": named}), ("every", {"all": 1})]:
+        payload = json.dumps({"type": 1, "content": name, "mention": mention}).encode()
+        edit = {"payload": payload, "edit_id": "1", "moves_mentions": True}
+        stage.commit(EditMessage(GROUP, name, sent[name].message_id, "ann", **edit))
+    NotifierStage.lose_logs(stage)
+    stage.posts.clear()
+    stage.switch_on()
+    stage.wait(2 * AFTER)
+    assert sorted(one["uid"] for one in stage.posts) == named + everybody
+    assert (stage.texts("ike"), stage.texts("lou")) == ([[["some"]]], [[["every"]]])

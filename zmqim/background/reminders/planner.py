@@ -4,7 +4,7 @@ A round reads the new messages, and plans those of the round before. People who 
 read by then, so they cause no write. The stored position passes a message only after its plans.
 
 If the log has a gap, the planner goes through all channels of the partition instead, and takes
-their messages after the last planned one.
+their messages after the last planned one, and the mentions that edits have added since.
 """
 
 from __future__ import annotations
@@ -87,7 +87,7 @@ class Planner:
         self._last_hlc = 0
         """The stamp of the last message that the planner has read."""
         self._gap_after: bytes | None = None
-        """After a gap: the key of the last channel that the planner has looked at."""
+        """After a gap: the key of the last row that the planner has looked at."""
 
     async def step(self) -> bool:
         """Do one round. Return True if the log has more messages already."""
@@ -115,6 +115,8 @@ class Planner:
         page = answered(await self._reads.try_read(query))
         for span in page.spans:
             self._hold((span.channel_type, span.channel_id), span.first, span.last).mention([None])
+        for mention in page.mentions:
+            self._note_edit(mention)
         self._gap_after = page.next or None
 
     async def _read_page(self) -> bool:

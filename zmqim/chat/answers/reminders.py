@@ -12,6 +12,7 @@ from zmqim.chat.features.history.rows import size_of_messages
 from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import STREAM_SETTING, MessageRow, decode_send
 from zmqim.chat.features.overview.mentions import mentioned_in
+from zmqim.chat.features.overview.model import EDITED_MENTION, EDITED_MENTION_OF_ALL
 from zmqim.chat.features.reminders.model import (
     PLAN_DUE,
     REMINDED_MESSAGES_MAX,
@@ -35,6 +36,7 @@ from zmqim.chat.machine.rows.keys import key_above
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.counting import Counting
+from zmqim.chat.reading.edited_mentions import mention_added_after
 from zmqim.chat.reading.followed import FollowedThreads
 from zmqim.chat.reading.reader import Reader
 from zmqim.chat.reading.stream_ends import answer_in
@@ -49,6 +51,8 @@ looks for those of a reminder. When reached: the reminder lacks the messages in 
 REMINDED_BYTES_MAX: Final = 64 * KB
 """Maximum size of a conversation's messages in a reminder. When reached: it has fewer messages, but
 at least one."""
+_SEARCHED: Final = [HEAD, EDITED_MENTION, EDITED_MENTION_OF_ALL]
+"""The rows that an `UnplannedQuery` goes through, in the order of their tags."""
 _SPAN_BYTES: Final = 32
 _PAGE_LOOKS: Final = 1_000
 """Number of read messages or rows at which an answer ends. The gateway asks again for the rest."""
@@ -77,19 +81,35 @@ def _due(state: Tables, query: DueQuery, hlc: int) -> DueUsers:
 
 
 def _unplanned(state: Tables, query: UnplannedQuery, hlc: int) -> Unplanned:
-    stamp, base = planned_upto(state), state.keys.prefix + HEAD.tag
+    stamp, prefix = planned_upto(state), state.keys.prefix
     if not stamp:  # The cluster is freshly restored, and no message of a backup reminds.
         return Unplanned([], b"")
-    rows = state.view.scan(base + query.after + b"\0", key_above(base), limit=REMINDER_ITEMS_MAX)
+    after = query.after or _SEARCHED[0].tag
+    kind, *others = [one for one in _SEARCHED if after < key_above(one.tag)] or _SEARCHED[-1:]
+    start = prefix + max(after, kind.tag) + b"\0"
+    rows = state.view.scan(start, key_above(prefix + kind.tag), limit=REMINDER_ITEMS_MAX)
+    following = others[0].tag if others else b""
+    if len(rows) == REMINDER_ITEMS_MAX:
+        following = rows[-1][0][len(prefix) :]
+    if kind is HEAD:
+        return Unplanned(_spans_after(state, [body for _, body in rows], stamp), following)
+    found = [
+        mention_added_after(state, kind.values_of(key[len(prefix) :]), body, stamp)
+        for key, body in rows
+    ]
+    return Unplanned([], following, [one for one in found if one is not None])
+
+
+def _spans_after(state: Tables, heads: list[bytes], stamp: int) -> list[ReminderSpan]:
     spans: list[ReminderSpan] = []
-    for _, body in rows:
+    for body in heads:
         head = decode_head_row(body)
         if head.last_sequence and not head.command:
             channel = state.heads.find(head.channel_type, head.channel_id)
             first, last = state.messages.last_upto(channel, stamp) + 1, channel.head.last_sequence
             if first <= last:
                 spans.append(ReminderSpan(head.channel_type, head.channel_id, first, last, 0))
-    return Unplanned(spans, rows[-1][0][len(base) :] if len(rows) == REMINDER_ITEMS_MAX else b"")
+    return spans
 
 
 def _missed_page(state: Tables, query: MissedQuery, hlc: int) -> MissedPage:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
-from typing import Final
+from typing import Any, Final
 
 import msgspec
 from msgspec.structs import replace
 
 from zmqim.chat.features.changes.model import EditMessage
 from zmqim.chat.features.followers.model import AddedMention
+from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.features.messages.model import decode_send
 from zmqim.chat.features.news.model import EditNews
 from zmqim.chat.features.overview.model import (
@@ -68,3 +69,14 @@ def mentions_added_in(state: Tables, hlc: int, payload: bytes) -> list[AddedMent
         for one in news
         if one.run is not None
     ]
+
+
+def mention_added_after(
+    state: Tables, key: list[Any], body: bytes, stamp: int
+) -> AddedMention | None:
+    """Return the mention of a row `ve` or `vf` if an edit after `stamp` has added it."""
+    stored = state.rows.get(HEAD, (key[0],)) if _decode(body).first > stamp else None
+    if stored is None:
+        return None
+    head = decode_head_row(stored)
+    return AddedMention(head.channel_type, head.channel_id, key[1], key[2] if key[2:] else None)

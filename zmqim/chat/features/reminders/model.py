@@ -10,6 +10,7 @@ from typing import Final
 import msgspec
 
 from zmqim.chat.encoding import Done, Operation, Query, Result, Value
+from zmqim.chat.features.followers.model import AddedMention
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.schema.checks import check_channel_type, check_count, check_name, no_check
 from zmqim.chat.schema.feature import Content, Feature, OperationKind, QueryKind, Route, Sender
@@ -130,7 +131,8 @@ class MovePlanner(Operation[Done], tag=352, frozen=True):
 
 
 class UnplannedQuery(Query["Unplanned"], tag=353, frozen=True):
-    """Find the messages after the stamp PLANNED, in the next channels after the key `after`."""
+    """Find the messages after the stamp PLANNED, and the mentions that edits have added since. Look
+    at the next rows after the key `after`."""
 
     after: bytes
 
@@ -141,6 +143,7 @@ class Unplanned(Result, tag=353, frozen=True):
 
     spans: list[ReminderSpan]
     next: bytes
+    mentions: list[AddedMention] = msgspec.field(default_factory=list)
 
 
 class PlansQuery(Query["Plans"], tag=350, frozen=True):
