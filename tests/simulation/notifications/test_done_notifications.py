@@ -10,6 +10,7 @@ from zmqim.background.notifications.stages import plans
 from zmqim.background.notifications.work_items import READS_MAX, Target, WorkItem
 from zmqim.chat.channels import canonical_channel_id
 from zmqim.chat.features.changes.model import RecallMessage
+from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.profiles.model import ProfilePatch, SetProfile
 from zmqim.chat.operations import MoveCursor
@@ -109,6 +110,77 @@ def test_a_new_notifier_names_the_read_conversation_too(stage):
     assert stage.got() == [("phone", "", 1)]
     push = stage.last[0][1]
     assert (push.done, push.may_be_stored) == ((Done(stage.group, GROUP, sent.sequence),), False)
+
+
+def restart(stage):
+    stage.wait(6)
+    stage.plugin.crash()
+    stage.got(3)
+
+
+def replaced(stage):
+    stage.got()
+    return sorted(
+        (token, one.channel_id, one.message_seq, one.message_id)
+        for token, one in stage.last
+        if getattr(one, "is_recalled", False)
+    )
+
+
+@pytest.mark.parametrize(
+    "stage", [{"replace_recalled": True, "only_openable": True}], indirect=True
+)
+def test_a_new_notifier_replaces_a_recalled_text_once(stage):
+    for token, service in (("phone", "apns"), (BROWSER, "webpush"), ("mate", "webhook")):
+        stage.register(stage.near, token, service)
+    first, second, last = (write(stage, "ann") for _ in range(3))
+    stage.say("no red dot", stage.near, PERSON, flags=0)
+    only = write(stage, "cy")
+    stage.register(stage.near, "later")
+    restart(stage)
+    recall(stage, "ann", first)
+    assert replaced(stage) == []
+    recall(stage, "ann", last)
+    assert replaced(stage) == [(one, "ann", 3, last.message_id) for one in (BROWSER, "phone")]
+    recall(stage, "ann", second)
+    assert replaced(stage) == []
+    stage.commit(DeleteMessages(PERSON, canonical_channel_id(PERSON, "cy", stage.near), [], 1))
+    assert replaced(stage) == [(one, "cy", 1, only.message_id) for one in (BROWSER, "phone")]
+    assert Done("cy", PERSON, 1) in [one for token, one in stage.last if token == "phone"][-1].done
+
+
+def test_a_new_notifier_replaces_only_what_has_notified(stage):
+    stage.register(stage.near)
+    stage.commit(ChangeSettings(stage.near, GROUP, stage.group, "mentions"))
+    mention = stage.say("for you", mention={"uids": [stage.near]})
+    noise = stage.say("noise")
+    was_read, gone = write(stage, "ann"), write(stage, "cy")
+    silent = stage.say("no red dot", stage.near, PERSON, sender="cy", flags=0)
+    read(stage, "ann")
+    recall(stage, "cy", gone)
+    stage.wait(6)
+    stage.plugin.kill()
+    stage.got(0)
+    recall(stage, "dan", write(stage, "dan", "recalled before its turn"))
+    stage.plugin.start()
+    recall(stage, "ann", was_read)
+    recall(stage, "cy", silent)
+    stage.commit(RecallMessage(GROUP, stage.group, noise.message_id, "ann"))
+    stage.wait(3)
+    assert replaced(stage) == []
+    stage.commit(RecallMessage(GROUP, stage.group, mention.message_id, "ann"))
+    assert replaced(stage) == [("phone", stage.group, mention.sequence, mention.message_id)]
+
+
+@pytest.mark.parametrize("stage", [{"replace_recalled": True, "threads": True}], indirect=True)
+def test_a_new_notifier_replaces_a_recalled_reply(stage):
+    stage.register(stage.near, shows_threads=True)
+    root = stage.say("question", sender=stage.near)
+    reply = stage.say("reply", sender=stage.far, thread=root.sequence)
+    assert len(stage.got()) == 1
+    restart(stage)
+    stage.commit(RecallMessage(GROUP, stage.group, reply.message_id, stage.far))
+    assert replaced(stage) == [("phone", stage.group, reply.sequence, reply.message_id)]
 
 
 def test_more_reads_than_one_push_names_take_further_pushes(stage):

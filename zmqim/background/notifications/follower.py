@@ -60,7 +60,7 @@ class Follower:
         reads: dict[str, set[Name]] = {}
         streams: set[bytes] = set()
         edits: list[EditNews] = []
-        read_count = 0
+        read_count = deleted_ms = 0
         before = self._cursor.upto
         for _ in range(BACKLOG_PAGES_MAX):
             page = await self._next_page()
@@ -71,6 +71,7 @@ class Follower:
             streams.update(one.place for one in page.awaited + page.streams)
             edits += page.edits
             channels.update(dict.fromkeys(page.channels))
+            deleted_ms = deleted_ms or page.deleted_ms
             uids.update(dict.fromkeys(page.uids))
             for uid, kind, channel_id in page.conversations:
                 names = reads.setdefault(uid, set())
@@ -84,8 +85,9 @@ class Follower:
             runs[name] = joined(runs.get(name, run), run)
         for name, run in runs.items():
             self._audience.add(name, WorkItem(now, {name: run}))
+        deletion = WorkItem(now, recounts=True, deleted_ms=deleted_ms)
         for name in channels:
-            self._audience.add(name, WorkItem(now, recounts=True, recalls=frozenset([name])))
+            self._audience.add(name, deletion._replace(recalls=frozenset([name])))
         recount = WorkItem(now, recounts=True, is_bulk=len(uids) > BULK_MEMBERS_MIN)
         for uid in uids:
             self._audience.users.add(uid, recount._replace(reads=frozenset(reads.get(uid, ()))))
@@ -116,6 +118,10 @@ class Follower:
         now = asyncio.get_running_loop().time()
         has_skipped = page.has_gap or page.position > cursor.upto
         self._delivery.tallies.note(None if has_skipped else page.changed)
+        first_ms = min((run.first_ms for _, _, run in page.runs), default=self._tools.wall_ms())
+        self._delivery.screens.take_over(
+            self._partition, self._last_ms if page.has_gap else first_ms - 1
+        )
         self._answers.note(page.awaited, are_stored=True)
         self._answers.note(page.streams)
         if page.position > cursor.upto:

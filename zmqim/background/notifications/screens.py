@@ -68,6 +68,15 @@ class Screens:
     def __init__(self) -> None:
         self._screens: OrderedDict[Target, Screen] = OrderedDict()
         self._entries = 0
+        self._earlier_ms: dict[int, int] = {}
+
+    def earlier_ms(self, partition: int) -> int:
+        """Return the time up to which earlier notifiers have told the messages of a partition."""
+        return self._earlier_ms.get(partition, 0)
+
+    def take_over(self, partition: int, ms: int) -> None:
+        """Note that the messages of a partition after this time are left to this notifier."""
+        self._earlier_ms[partition] = min(ms, self._earlier_ms.get(partition, ms))
 
     def of(self, target: Target) -> Screen:
         return self._screens.get(target) or Screen()

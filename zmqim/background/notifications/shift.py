@@ -95,7 +95,10 @@ class Shift:
     async def _follow_expiries(self) -> None:
         while True:
             await asyncio.sleep(LOOK_FOR_LOSSES_SECONDS)
-            await self._recount(self._delivery.tallies.take_expired(self._tools.wall_ms()))
+            tallies = self._delivery.tallies
+            await self._recount(
+                tallies.take_expired(self._tools.wall_ms()) + tallies.take_leavers()
+            )
 
     async def _follow_losses(self) -> None:
         while True:

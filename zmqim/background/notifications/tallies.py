@@ -69,6 +69,7 @@ class Tallies:
         self._all_changed_at = 0
         self._losses_at = 0
         self._losses_taken_at = 0
+        self._thinned: set[Name] = set()
         self._expiries: dict[str, int] = {}
         """For each kept tally: the first time at which an expiry lowers it, if it has one."""
 
@@ -89,7 +90,9 @@ class Tallies:
         for uid, kind, channel_id in changed.rows:
             if tally := self._tallies.get(uid):
                 self._share(tally, (kind, channel_id)).row_changed_at = self.tick
-        if changed.has_losses:
+        self._thinned.update(changed.thinned)
+        if changed.has_losses or len(self._thinned) > CHANGED_CHANNELS_MAX:
+            self._thinned.clear()
             self._losses_at = self.tick
 
     def of(self, uid: str) -> Tally | None:
@@ -120,7 +123,7 @@ class Tallies:
 
     def stale(self, tally: Tally, wall_ms: int) -> list[Name]:
         """Return the conversations whose counts may be wrong."""
-        return [name for name, one in tally.shares.items() if self._is_stale(name, one, wall_ms)]
+        return [name for name in tally.shares if self._is_stale(tally, name, wall_ms)]
 
     def put(self, tally: Tally, name: Name, tick: int, unread: Unread | None) -> None:
         """Take a count that was asked for at `tick`. None stands for a conversation that the user
@@ -147,6 +150,15 @@ class Tallies:
                 found.append(uid)
         return found
 
+    def take_leavers(self) -> list[str]:
+        """Return the users who may have lost a live channel since the last call."""
+        names, self._thinned = self._thinned, set()
+        if not names:
+            return []
+        return [
+            uid for uid, one in self._tallies.items() if not one.shares.keys().isdisjoint(names)
+        ]
+
     def take_losers(self) -> list[str]:
         """Return the users whose unread messages an erasure or retention may have removed since the
         last call. The log does not name the channels that lose messages."""
@@ -166,7 +178,8 @@ class Tallies:
         if ms and tally.is_kept:
             self._expiries[tally.uid] = min(ms, self._expiries.get(tally.uid, ms))
 
-    def _is_stale(self, name: Name, share: _Share, wall_ms: int) -> bool:
+    def _is_stale(self, tally: Tally, name: Name, wall_ms: int) -> bool:
+        share = tally.shares[name]
         at, changed_at = share.counted_at, self._changed_at
         if at < share.row_changed_at:
             return True
@@ -174,8 +187,13 @@ class Tallies:
             return False
         if at < changed_at.get(name, self._all_changed_at) or 0 < share.until_ms <= wall_ms:
             return True
-        if share.audience is not None and at < changed_at.get(share.audience, self._all_changed_at):
-            return True
+        if share.audience is not None:
+            # The user's partition can report a removal before the community's partition does.
+            row = tally.shares.get(share.audience)
+            if row is not None and at < row.row_changed_at:
+                return True
+            if at < changed_at.get(share.audience, self._all_changed_at):
+                return True
         return at < self._losses_at and share.messages + share.threads > 0
 
     def _share(self, tally: Tally, name: Name) -> _Share:

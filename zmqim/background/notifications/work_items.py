@@ -50,6 +50,8 @@ class WorkItem(NamedTuple):
     """`reads` and `recalls` name the conversations whose notifications may be done."""
     waits: Mapping[Payload, float] = MappingProxyType({})
     """The loop's time until which a push waits, because it has failed by itself."""
+    deleted_ms: int = 0
+    """The time of the first deletion in `recalls`, or 0."""
 
     def merged(self, other: WorkItem) -> WorkItem:
         """Return one work item for both."""
@@ -68,6 +70,7 @@ class WorkItem(NamedTuple):
             self.reads if len(self.reads) >= READS_MAX else self.reads | other.reads,
             self.recalls | other.recalls,
             {**self.waits, **other.waits},
+            min(filter(None, (self.deleted_ms, other.deleted_ms)), default=0),
         )
 
     def since_ms(self, wall_ms: int) -> int:

@@ -36,6 +36,7 @@ from zmqim.chat.reading.followed import FollowedThreads
 from zmqim.chat.reading.reader import Reader, message_at
 from zmqim.chat.reading.stream_ends import answer_in, has_written_since
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
+from zmqim.chat.reading.told_earlier import deleted_on_screen
 from zmqim.chat.reading.unread import UnreadMessages
 from zmqim.limits import CONVERSATIONS_PAGE_MAX, FOLLOWED_PAGE_BYTES_MAX
 
@@ -107,6 +108,11 @@ def _unread_page(state: Tables, query: UnreadQuery, hlc: int) -> UnreadPage:
             one = _with_threads(reader, messages, wanted, one)
         if wanted.answer and (one.message is None or one.message.sequence < wanted.answer):
             one = _with_read_answer(reader, messages, wanted, one)
+        if wanted.earlier is not None:
+            told = deleted_on_screen(reader, messages, wanted, wanted.earlier, query.counts_all)
+            if told is not None:
+                title = _title(state, channel)
+                one = replace(one, told=(told.sequence, told.message_id), title=title)
         if one.message is not None:
             size += len(one.message.operation) + len(one.message.extras)
             one = replace(one, answer=_answer_of(reader, one.message, answers))

@@ -8,13 +8,13 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.codes import ChannelType
+from zmqim.chat.codes import ChannelType, ListAction
 from zmqim.chat.encoding import Operation
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import EraseUser, Expire
 from zmqim.chat.features.leftovers.model import DropConversations
-from zmqim.chat.features.long_changes.model import TakeStep
-from zmqim.chat.features.members.model import HEAD, decode_head_row
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, TakeStep
+from zmqim.chat.features.members.model import HEAD, AddMembers, RemoveMembers, decode_head_row
 from zmqim.chat.features.news.model import Changed
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure
@@ -26,6 +26,7 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.chat.schema.feature import ROUTE_FIELDS, Route
 
+_LIVE: Final = int(ChannelType.LIVE)
 _PERSON: Final = int(ChannelType.PERSON)
 _TEMPORARY: Final = int(ChannelType.TEMPORARY)
 
@@ -38,6 +39,7 @@ class ChangedCounts:
         self._channels: dict[tuple[int, str], None] = {}
         self._rows: dict[tuple[str, int, str], None] = {}
         self._users: dict[str, None] = {}
+        self._thinned: dict[tuple[int, str], None] = {}
         self._has_losses = False
 
     def add(self, operation: Operation) -> None:
@@ -49,6 +51,8 @@ class ChangedCounts:
         elif OPERATIONS[type(operation)].route is Route.CHANNEL:
             name = [getattr(operation, field) for field in ROUTE_FIELDS[Route.CHANNEL]]
             self._add_channel(name[0], name[1])
+            if name[0] == _LIVE and _removes_unnamed(operation):
+                self._thinned[name[0], name[1]] = None
         elif isinstance(operation, MarkRead):
             for mark in operation.marks:
                 self._add_row(mark.uid, mark.channel_type, mark.channel_id)
@@ -63,6 +67,8 @@ class ChangedCounts:
             if body is not None:
                 head = decode_head_row(body)
                 self._add_channel(head.channel_type, head.channel_id)
+                if head.channel_type == _LIVE:
+                    self._thinned[head.channel_type, head.channel_id] = None
         elif isinstance(operation, (EraseUser, BeginErasure, EndErasure)):
             self._users[operation.uid] = None
             self._has_losses = True
@@ -81,4 +87,15 @@ class ChangedCounts:
 
     def all(self) -> Changed:
         """Return the changes of all operations so far."""
-        return Changed(list(self._channels), list(self._rows), list(self._users), self._has_losses)
+        channels, rows, users = list(self._channels), list(self._rows), list(self._users)
+        return Changed(channels, rows, users, self._has_losses, list(self._thinned))
+
+
+def _removes_unnamed(operation: Operation) -> bool:
+    """Return True if the operation can remove members whom it does not name."""
+    if isinstance(operation, ChangeSet):
+        is_whole = operation.action in (ListAction.SET, ListAction.REMOVE_ALL)
+        return operation.which == MEMBERS and is_whole
+    if isinstance(operation, AddMembers):
+        return operation.reset
+    return isinstance(operation, RemoveMembers) and operation.everyone

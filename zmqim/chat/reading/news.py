@@ -4,12 +4,15 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
+from zmqim.chat.codes import ChannelType
+from zmqim.chat.encoding import Operation
 from zmqim.chat.features.changes.model import EditMessage, RecallMessage
 from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.conversations.model import DeriveConversations, MoveCursor
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.leftovers.model import DropConversations
-from zmqim.chat.features.long_changes.model import RenewGroup
+from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, RenewGroup
+from zmqim.chat.features.members.model import AddMembers, RemoveMembers
 from zmqim.chat.features.messages.model import STREAM_SETTING, SendMessage, decode_send
 from zmqim.chat.features.news.model import EditNews, NewsPage, NewsQuery, Run, joined, may_notify
 from zmqim.chat.features.overview.model import ChangeSettings
@@ -56,6 +59,7 @@ class News:
         self._edits: list[EditNews] = []
         self._has_content = False
         self._last_ms = 0
+        self._deleted_ms = 0
 
     def add(self, hlc: int, payload: bytes) -> None:
         """Take the next entry. Skip damage that no storage can repair."""
@@ -87,8 +91,9 @@ class News:
                 self._add_read(mark.uid, mark.channel_type, mark.channel_id)
         elif isinstance(operation, (RecallMessage, DeleteMessages, Expel, RenewGroup)):
             self._channels[operation.channel_type, operation.channel_id] = None
-        elif isinstance(operation, DeriveConversations) and operation.sequence:
-            for uid in operation.uids:
+            self._deleted_ms = self._deleted_ms or self._last_ms
+        else:
+            for uid in _joined_or_left(operation):
                 self._uids[uid] = None
 
     def _add_read(self, uid: str, channel_type: int, channel_id: str) -> None:
@@ -144,8 +149,23 @@ class News:
             conversations=list(self._conversations),
             changed=self._changed.all(),
             edits=self._edits,
+            deleted_ms=self._deleted_ms,
             streams=[
                 replace(stream_news(self._state, place), is_new=is_new)
                 for place, is_new in self._streams.items()
             ],
         )
+
+
+def _joined_or_left(operation: Operation) -> list[str]:
+    """Return the users whose count may change because they have joined or left a channel."""
+    if isinstance(operation, DeriveConversations):
+        # A community without messages of its own can have some in its topics.
+        has_messages = operation.sequence != 0 or operation.channel_type == ChannelType.COMMUNITY
+        return operation.uids if has_messages else []
+    # A live channel reports nothing to the partitions of its members.
+    if isinstance(operation, (AddMembers, RemoveMembers)):
+        return operation.uids if operation.channel_type == ChannelType.LIVE else []
+    if isinstance(operation, ChangeSet) and operation.which == MEMBERS:
+        return operation.uids if operation.channel_type == ChannelType.LIVE else []
+    return []

@@ -73,7 +73,7 @@ class Acknowledgements:
         if work_item.recounts and not device_of(row).takes_badge_updates:
             # A browser hears of a read only with its next notification.
             recalls = work_item.recalls if self._tools.settings.replace_recalled else ()
-            work_item = work_item._replace(recounts=self._delivery.may_show(target, recalls))
+            work_item = work_item._replace(recounts=self._delivery.may_show(target, row, recalls))
         if work_item.runs and len(self.stage) + len(self.watched) < WATCHED_DEVICES_MAX:
             login = _Login(target, row.device_flag, row.device_id, row.shows_threads)
             self.stage.add(login, work_item)

@@ -74,10 +74,10 @@ class Delivery:
         self.marks: dict[Target, int] = {}
         """The `owed_ms` of the devices that may have one. 0 if the value is in doubt."""
         self.tallies = Tallies()
+        self.screens = Screens()
         self._tasks = tasks
         self._tools = tools
-        self._screens = Screens()
-        self._planner = Planner(tools, self._screens, self.tallies)
+        self._planner = Planner(tools, self.screens, self.tallies)
         self._lanes: dict[str, _Lane] = {}
         self._badges: LRU[Target, tuple[int, int]] = LRU(KNOWN_BADGES_MAX)
         """The last badge of each device, with the serial of its registration."""
@@ -99,10 +99,15 @@ class Delivery:
         gaps = {EVERY_PARTITION: work_item.since_ms(self._tools.wall_ms())}
         self.sweeps.add((partition, target.lane), WorkItem(work_item.taken_at, gaps=gaps))
 
-    def may_show(self, target: Target, names: Iterable[Name]) -> bool:
-        """Return True if the device shows one of these conversations, or may do so in a moment."""
-        shown = self._screens.of(target).shown
-        return any(name in shown or target in self for name in names)
+    def may_show(self, target: Target, row: DeviceRow, names: Iterable[Name]) -> bool:
+        """Return True if the device may show one of these conversations, now or in a moment."""
+        shown, partition_of = self.screens.of(target).shown, self._tools.reads.partition_of_channel
+        return any(
+            name in shown
+            or target in self
+            or row.first_ms <= self.screens.earlier_ms(partition_of(name))
+            for name in names
+        )
 
     def forget_badge(self, target: Target) -> None:
         self._badges.pop(target, None)
@@ -273,5 +278,7 @@ class Delivery:
         # In doubt, a new text may have arrived, and its removal may have been lost.
         if answer.outcome is Outcome.SENT or (answer.is_in_doubt and due is not None):
             plan.screen = screen_after(plan, payload, push, with_content=content)
-            self._screens.put(target, plan.screen)
+            self.screens.put(target, plan.screen)
+            # The screen now has the texts of earlier notifiers, so a retry must not add them again.
+            plan.work_item = plan.work_item._replace(deleted_ms=0)
         return answer

@@ -17,7 +17,7 @@ from msgspec.structs import replace
 
 from zmqim.background.notifications import telling
 from zmqim.background.notifications.records import NotificationState
-from zmqim.background.notifications.screens import Screen, Screens
+from zmqim.background.notifications.screens import Screen, Screens, Shown
 from zmqim.background.notifications.stages.counts import SharedCounts
 from zmqim.background.notifications.tallies import Tallies, Tally
 from zmqim.background.notifications.tools import Tools
@@ -33,7 +33,7 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery
 from zmqim.chat.features.devices.model import Claim, DeviceRow, key_of, owner_of_token
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
-from zmqim.chat.features.news.model import Receiver, Run, Unread, UnreadWanted, joined
+from zmqim.chat.features.news.model import Earlier, Receiver, Run, Unread, UnreadWanted, joined
 from zmqim.chat.features.overview.model import SettingsQuery
 from zmqim.chat.reading.hearers import chat_rings_for
 from zmqim.chat.views.conversation_list import corrected_for_named_user, with_deleted_as_read
@@ -370,6 +370,8 @@ class Planner:
         )
         if not chat_rings_for(plan.target.uid, *name, blocked):
             return wanted  # The chat stays unread, so the badge counts it.
+        if earlier := self._earlier(plan, name):
+            wanted = replace(wanted, earlier=earlier)
         run = plan.work_item.runs.get(name)
         if run is not None and telling.tells_read_answer(run, row):
             wanted = replace(wanted, answer=run.last)
@@ -378,6 +380,20 @@ class Planner:
         if run is None:
             return wanted
         return replace(wanted, first=run.first, last=run.last, only_replies=run.is_acknowledged)
+
+    def _earlier(self, plan: DevicePlan, name: Name) -> Earlier | None:
+        """Return the times to ask about if a text of an earlier notifier may need replacing."""
+        row, item, settings = plan.row, plan.work_item, self._tools.settings
+        if row is None or name not in item.recalls or name in plan.screen.shown:
+            return None
+        if not (settings.replace_recalled and settings.content and device_of(row).replaces_texts):
+            return None
+        last_ms = self._screens.earlier_ms(self._reads.partition_of_channel(name))
+        if row.owed_ms:
+            last_ms = min(last_ms, row.owed_ms - 1)
+        if not item.deleted_ms or last_ms < row.first_ms:
+            return None
+        return Earlier(row.first_ms, last_ms, item.deleted_ms)
 
     def _gap_ms(self, plan: DevicePlan, name: Name) -> int:
         """Return the time from which all unread messages of a channel are due, or `_NEWEST`."""
@@ -427,6 +443,11 @@ class Planner:
         shown = plan.screen.shown.get(name)
         if not (shown or asked.wanted.shown) or any(due.name == name for due in plan.due):
             return
+        if shown is None and unread.told:
+            shown = Shown(*unread.told, has_text=True)
+            unread = replace(unread, recalled=shown.sequence)
+            plan.screen = plan.screen.copy()
+            plan.screen.show(name, shown)
         if shown is None:  # An earlier notifier, or the app itself, may have shown something.
             if sequence := unread.recalled if unread.count else unread.seen:
                 plan.done[name] = sequence

@@ -158,6 +158,8 @@ class Changed(Value, frozen=True):
     """All counts of a user."""
     has_losses: bool = False
     """True if any count may have fallen, as after an erasure."""
+    thinned: list[tuple[int, str]] = msgspec.field(default_factory=list)
+    """Live channels that may have lost members whom the log does not name."""
 
 
 class NewsPage(Result, tag=120, frozen=True):
@@ -186,6 +188,8 @@ class NewsPage(Result, tag=120, frozen=True):
     awaited: list[StreamNews] = msgspec.field(default_factory=list)
     """The streams with a row AWAITED_STREAM, if the page begins at the stored position."""
     edits: list[EditNews] = msgspec.field(default_factory=list)
+    deleted_ms: int = 0
+    """Time of the first entry that names one of `channels`, or 0."""
 
 
 class ReceiversQuery(Query["Receivers"], tag=119, frozen=True):
@@ -219,6 +223,15 @@ class Receivers(Result, tag=119, frozen=True):
     rows: list[Receiver]
 
 
+class Earlier(Value, frozen=True):
+    """An earlier notifier may have told a device of the messages from `first_ms` to `last_ms`. Only
+    deletions from `deleted_ms` on are news."""
+
+    first_ms: int
+    last_ms: int
+    deleted_ms: int
+
+
 class UnreadWanted(Value, frozen=True):
     """A conversation, with the positions of its row.
 
@@ -246,6 +259,8 @@ class UnreadWanted(Value, frozen=True):
     """True if no other message notifies."""
     answer: int = 0
     """If not 0: a streamed message that notifies even if it is not unread."""
+    earlier: Earlier | None = None
+    """Only if the asker does not know what the device shows."""
 
 
 class UnreadQuery(Query["UnreadPage"], tag=118, frozen=True):
@@ -278,6 +293,9 @@ class Unread(Value, frozen=True):
     """The part of `count` that stands for threads."""
     until_ms: int = 0
     """The time at which a count falls because a message expires, or 0."""
+    told: tuple[int, int] | None = None
+    """For a query with `earlier`: the sequence and the id of a deleted message that the device
+    probably shows."""
 
 
 class UnreadPage(Result, tag=118, frozen=True):

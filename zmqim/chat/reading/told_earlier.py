@@ -1,0 +1,72 @@
+"""Finds the deleted message whose text an earlier notifier has probably left on a device.
+
+A device shows one notification for each conversation: that of the newest unread message.
+"""
+
+from __future__ import annotations
+
+from zmqim.chat.features.history.rows import is_deleted
+from zmqim.chat.features.messages.model import MessageRow, decode_send
+from zmqim.chat.features.news.model import Earlier, UnreadWanted, may_notify
+from zmqim.chat.features.overview.mentions import mentions_after
+from zmqim.chat.features.threads.model import root_in
+from zmqim.chat.reading.blocked import is_from_blocked
+from zmqim.chat.reading.followed import FollowedThreads
+from zmqim.chat.reading.reader import Reader
+from zmqim.chat.reading.unread import LOOK_BACK_MAX, UnreadMessages
+from zmqim.ids import era_of, ms_of, stamp_in_era
+
+
+def deleted_on_screen(
+    reader: Reader, unread: UnreadMessages, wanted: UnreadWanted, earlier: Earlier, counts_all: bool
+) -> MessageRow | None:
+    """Return the marker of a newly deleted message, if no later one has taken its place."""
+    threads = unread.threads(ends_with_channel=not wanted.shows_threads)
+    floor = min([unread.seen] + [threads.read_upto(root) for root in threads.follows])
+    if floor >= reader.last or not reader.is_member:
+        return None
+    stamp = stamp_in_era(era_of(reader.hlc), earlier.last_ms + 1) - 1
+    last = reader.state.messages.last_upto(reader.channel, stamp)
+    sequences = list(range(last, max(floor, last - LOOK_BACK_MAX), -1))
+    if wanted.needs_mention:
+        mentions = _mentions(reader, threads, floor)
+        sequences = [one for one in mentions if floor < one <= last][:LOOK_BACK_MAX]
+    for sequence in sequences:
+        message = reader.message(sequence)
+        if message is None or ms_of(message.hlc) < earlier.first_ms:
+            return None
+        send = decode_send(message.operation)
+        root = root_in(send.setting)
+        if root and root not in threads.follows:
+            continue
+        if sequence <= (threads.read_upto(root) if root else unread.seen):
+            continue
+        if not may_notify(send, counts_all) or is_from_blocked(message, reader.blocks):
+            continue
+        if not is_deleted(message):
+            return None
+        # A message that was deleted long ago may have had no notification.
+        if _deleted_ms(reader, sequence) >= earlier.deleted_ms:
+            return message
+    return None
+
+
+def _mentions(reader: Reader, threads: FollowedThreads, floor: int) -> list[int]:
+    state, channel = reader.state, reader.channel
+    found = mentions_after(state, channel, reader.person, floor)
+    for root, following in threads.follows.items():
+        thread = state.threads.get(channel.chan16, root)
+        found.extend(following.mentions)
+        if thread is not None:
+            found.extend(thread.mentions_of_all)
+    return sorted(found, reverse=True)
+
+
+def _deleted_ms(reader: Reader, sequence: int) -> int:
+    """Return the time of a deletion, or 0 if it is unknown."""
+    changes, chan16 = reader.state.changes, reader.channel.chan16
+    row, counter = changes.state(chan16, sequence), changes.counter(chan16)
+    if row.is_deleted:
+        return ms_of(row.hlc)
+    # The deletion of many messages counts as one change of the channel.
+    return ms_of(counter.hlc) if counter.cleared_at == counter.change else 0
