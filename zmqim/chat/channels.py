@@ -103,11 +103,8 @@ def members_channel(channel_type: int, channel_id: str) -> tuple[int, str]:
 
 
 def has_lives(channel_type: int, channel_id: str) -> bool:
-    """Return True for a group of any type, whose id a new group can take over. A topic is none:
-    it begins a new life only with its community."""
-    if channel_type == ChannelType.TEMPORARY:
-        return False
-    return not is_topic(channel_type, channel_id) and not named_in(channel_type, channel_id)
+    """Return True for a group of any type or a topic, whose id a new one can take over."""
+    return channel_type != ChannelType.TEMPORARY and not named_in(channel_type, channel_id)
 
 
 def uid_list_id(uids: Iterable[str]) -> str:

@@ -298,6 +298,7 @@ FEATURES: Final = {
     "resumes": Feature(0.25, _setting(tracked_apps=True)),
     "threads": Feature(0.15, _threads),
     "reused_groups": Feature(0.45, _setting(reuses_groups=True), "deletes"),
+    "reused_communities": Feature(0.5, _setting(reuses_communities=True), "reused_groups"),
     "reminders": Feature(0.045, _setting(absentees=5)),
     "rooms": Feature(0.1, _rooms),
 }

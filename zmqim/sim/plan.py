@@ -134,6 +134,8 @@ class Plan:
     """Number of users and groups that several backends change at once, also after failed calls."""
     reuses_groups: bool = False
     """True if a backend disbands a group again and again, and creates the next one with its id."""
+    reuses_communities: bool = False
+    """True if a backend does the same with a community, and with its topic."""
     rival_admins: int = 0
     """Number of groups whose owners and admins change them at once."""
     rival_joiners: int = 0

@@ -6,7 +6,9 @@ import pytest
 from helpers.cores.seeds import SMALL_PLAN, seeds
 
 from zmqim.chat.machine.rows.heads import Channel
-from zmqim.chat.rules import lives
+from zmqim.chat.rules import lives, long_changes
+from zmqim.http_api.channels import handlers
+from zmqim.http_api.partitions import set_changes
 from zmqim.sim.cluster.nodes import Cores
 from zmqim.sim.run import Simulation, run
 from zmqim.sim.users.people.clients import Manners
@@ -22,6 +24,7 @@ PLAN = replace(
     rivals=False,
     deletes=True,
     reuses_groups=True,
+    reuses_communities=True,
     faults=("kill_gateway", "kill_router", "kill_storage", "crash_in_turn", "cut_one_way"),
     fault_pause_ms=(500, 2_000),
     safety_us=8 * SECOND,
@@ -45,5 +48,23 @@ def test_each_group_begins_empty(seed):
 )
 def test_a_leftover_of_the_former_group_is_found(monkeypatch, owner, name):
     monkeypatch.setattr(owner, name, lambda *_: None)
-    report = run(SEEDS[0], plan=replace(PLAN, faults=(), safety_us=2 * SECOND))
+    plan = replace(PLAN, faults=(), safety_us=2 * SECOND, reuses_communities=False)
+    report = run(SEEDS[0], plan=plan)
+    assert {one.split()[0] for one in report.violations} == {"I-97"}
+
+
+@pytest.mark.slow
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    ("owner", "name", "mistake"),
+    [
+        (long_changes, "next_topic", lambda *_: (None, "")),
+        (set_changes, "has_lives", lambda kind, name: kind != 5),
+    ],
+    ids=["with its community", "alone"],
+)
+def test_a_topic_that_keeps_its_history_is_found(monkeypatch, owner, name, mistake):
+    monkeypatch.setattr(owner, name, mistake)
+    monkeypatch.setattr(handlers, "has_lives", set_changes.has_lives)
+    report = run(SEEDS[0], plan=replace(PLAN, faults=(), safety_us=3 * SECOND))
     assert {one.split()[0] for one in report.violations} == {"I-97"}

@@ -6,7 +6,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Iterable, Sequen
 from typing import Final, TypeVar
 
 from zmqim import limits
-from zmqim.chat.channels import has_lives, members_channel
+from zmqim.chat.channels import has_lives
 from zmqim.chat.features.access.model import Access, AccessQuery
 from zmqim.chat.queries import CommandsQuery, CommandsWanted, HeadWanted
 from zmqim.chat.results import CommandsOf, CommandsPage, PackedHeads
@@ -68,7 +68,7 @@ async def lives_of(caller: Caller, channels: Sequence[Channel]) -> dict[Channel,
 
 async def life_for_marks(caller: Caller, channel: Channel) -> int:
     """Return the life to which a user's new mark belongs. Only `names_begin_empty` needs a read."""
-    if caller.topology.behaviours.names_begin_empty and has_lives(*members_channel(*channel)):
+    if caller.topology.behaviours.names_begin_empty and has_lives(*channel):
         return (await lives_of(caller, [channel]))[channel]
     return 0
 

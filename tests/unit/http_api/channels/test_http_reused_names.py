@@ -196,6 +196,49 @@ def test_the_topics_of_a_community_begin_empty_with_it(monkeypatch, per_step):
         shop.done("/channel/delete", **TOWN)
 
 
+@pytest.mark.parametrize("per_entry", [1_000, 2])
+def test_a_single_topic_begins_empty_and_its_community_stays(monkeypatch, per_entry):
+    shop, news, other = Shop(), topic("town@news"), topic("town@other")
+    bob = shop.log_in("bob")
+    shop.done("/channel", **TOWN, subscribers=["ada", "bob", "lee"])
+    shop.done("/conversations/activate", uid="bob", channels=[news])
+    for channel in (TOWN, other, news):
+        sent = shop.send("ada", "old", channel, {"mention": {"all": 1}}, client_msg_no="first")[1]
+    shop.done("/message/pin", **news, login_uid="ada", message_id=str(sent["data"]["message_id"]))
+    shop.send("ada", "old", news, header={"sync_once": 1})
+    shop.done("/channel/whitelist_add", **news, uids=["ada", "cyd", "dan"])
+    shop.done("/channel/blacklist_add", **news, uids=["lee"])
+    shop.done("/channel", **news)
+    shop.done("/channel/delete", **news)
+    shop.done("/channel/info", **news, disband=0)
+    assert sequences_in(shop, news, "bob") == [1]
+
+    monkeypatch.setattr(limits, "MEMBERS_PER_ENTRY_MAX", per_entry)
+    for life in (1, 2):
+        shop.done("/channel/delete", **news)
+        shop.done("/channel", **news)
+        assert sequences_in(shop, news, "bob") == sequences_in(shop, news, "stranger") == []
+        assert shop.call(bob, "/channel/pins", **news).json()["messages"] == []
+        assert shop.done("/message/sync", uid="bob") == []
+        assert not any(one["unread"] for one in shop.rows(bob) if one["channel_type"] == 5)
+        assert shop.send("bob", "new", news)[0] == 200
+        assert shop.send("ada", "new", news, client_msg_no="first")[0] == 200
+        assert sequences_in(shop, news, "bob") == [2 * life, 2 * life + 1]
+        (row,) = [one for one in shop.rows(bob) if one["channel_type"] == 5]
+        assert (row["unread"], row["mentioned"], row["life"]) == (1, False, life)
+        assert shop.send("lee", "still listed", news)[0] == 400
+        assert sequences_in(shop, TOWN, "bob") == sequences_in(shop, other, "bob") == [1]
+
+
+def test_a_topic_that_was_not_disbanded_itself_keeps_its_history():
+    shop, news = Shop(), topic("town@news")
+    shop.done("/channel", **TOWN, subscribers=["ada"])
+    shop.send("ada", "old", news)
+    shop.done("/channel/delete", **TOWN)
+    shop.done("/channel", **news)
+    assert sequences_in(shop, news, "ada") == [1]
+
+
 def test_a_setting_for_a_topic_of_the_next_community_stays():
     shop, news = Shop(), topic("town@news")
     kim = shop.log_in("kim")
@@ -217,6 +260,8 @@ def test_without_the_defaults_the_former_community_opens_again():
     shop.send("ada", "old", news)
     shop.done("/channel/delete", **TOWN)
     shop.done("/channel", **TOWN, subscribers=["kim"])
+    shop.done("/channel/delete", **news)
+    shop.done("/channel", **news)
     assert sequences_in(shop, news, "ada") == sequences_in(shop, news, "kim") == [1]
 
 

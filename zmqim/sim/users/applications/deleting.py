@@ -16,6 +16,7 @@ from zmqim.sim.checks.history import ChannelKey, Deletion, History
 from zmqim.sim.cluster.nodes import GatewayNode
 from zmqim.sim.plan import Plan
 from zmqim.sim.users.applications.backend import Backend
+from zmqim.sim.users.applications.community_reuser import CommunityReuser
 from zmqim.sim.users.applications.group_reuser import GroupReuser
 from zmqim.sim.users.applications.pest import Pest
 from zmqim.sim.users.applications.purging import Purger
@@ -75,6 +76,9 @@ class Deleter:
         if self._plan.reuses_groups:
             shop = GroupReuser(self._history, self._world.fork(), self._partitions)
             self._calls.run(shop.live(lambda: self.is_quiet))
+        if self._plan.reuses_communities:
+            forum = CommunityReuser(self._history, self._world.fork(), self._partitions)
+            self._calls.run(forum.live(lambda: self.is_quiet))
 
     def _live(self) -> Steps:
         while not self.is_quiet:
