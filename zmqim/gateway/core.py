@@ -55,6 +55,7 @@ from zmqim.bus.messages import (
     UserChanged,
     Withdraw,
 )
+from zmqim.chat.channels import route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.hints import EVERYTHING
@@ -689,6 +690,9 @@ class GatewayCore:
         self.counters.count("push_gaps_read")
         self._reports.note_gap(now, partition)
         self._rechecks.check_soon(now, self._presence.sessions_in(partition))
+        for uid, guests in self._sessions.guests_by_uid.items():
+            if self._routers.partition_of(route_key_of_user(uid)) == partition:
+                self._rechecks.check_soon(now, [one.number for one in guests])
         self._deleted_pushes.check_soon(now)
 
     def _end_unknown(self, now: Milliseconds, spell: BlindSpell) -> None:

@@ -273,7 +273,7 @@ class Fanout:
         if isinstance(notice, MembersNotice) and notice.channel_type == _LIVE:
             self.rooms.doubt(notice.channel_id, mark)
         if isinstance(notice, UserNotice):
-            self._online_members.change_user(notice, mark)
+            self._online_members.change_user(notice, mark, self.rooms.gateways())
             self.reports.note_user_change(partition)
         return True
 

@@ -93,9 +93,19 @@ class OnlineMembers:
                 if not link.push(delivery, mark):
                     link.leave_out(delivery, listed)
 
-    def change_user(self, notice: UserNotice, mark: TurnMark | None) -> None:
-        """Send a change of a person's bans or tokens to each gateway where the person is online."""
+    def change_user(
+        self, notice: UserNotice, mark: TurnMark | None, with_rooms: Iterable[NodeName]
+    ) -> None:
+        """Send a change of a person's bans or tokens to each gateway where the person is online.
+
+        No router knows where a guest is. So each gateway hears of a ban, and those `with_rooms`
+        also of a logout.
+        """
         gateways = dict.fromkeys(gateway for gateway, _ in self._places.get(notice.uid, ()))
+        if notice.kick_flag is not None:
+            for gateway in self._links if notice.ban else with_rooms:
+                if gateway in self._links and self._links[gateway].linked:
+                    gateways[gateway] = None
         for gateway in gateways:
             self._links[gateway].change_user(notice, mark)
 

@@ -73,6 +73,10 @@ class WatchedRooms:
                 self._end(gateway, name)
         return Audience(rooms)
 
+    def gateways(self) -> list[NodeName]:
+        """Return the gateways that watch a room."""
+        return [gateway for gateway, own in self._by_gateway.items() if own]
+
     def _sum(self, name: str) -> int:
         return sum([watch.viewers for watch in self.by_room.get(name, {}).values()])
 

@@ -472,11 +472,18 @@ def test_the_least_recently_used_snapshot_is_dropped_at_the_limit(
 
 def test_a_change_of_a_user_goes_to_the_gateways_that_hold_it() -> None:
     rig = rig_with_people()
-    notice = UserNotice("bob", True, False, -1, 12)
+    notice = UserNotice("bob", False, False, -1, 12)
     assert rig.say(STORAGE_2, notices(PARTITION, 0, (7, notice))) == [
-        Send(GATEWAY_2, UserChanged(1, "bob", True, False, -1, 12))
+        Send(GATEWAY_2, UserChanged(1, "bob", False, False, -1, 12))
     ]
     assert rig.say(GATEWAY_2, DeliverAck(1)) == [Send(STORAGE_2, ack_of(PARTITION, 1, 7))]
+
+
+def test_a_ban_goes_to_each_gateway_because_any_can_have_a_guest() -> None:
+    notice = UserNotice("bob", True, False, -1, 12)
+    assert rig_with_people().say(STORAGE_2, notices(PARTITION, 0, (7, notice))) == [
+        Send(one, UserChanged(1, "bob", True, False, -1, 12)) for one in (GATEWAY_1, GATEWAY_2)
+    ]
 
 
 def test_a_command_message_goes_to_the_members_of_its_channel() -> None:

@@ -218,7 +218,8 @@ class FanOut:
             return
         link.taken = message.frame
         flag = message.kick_flag
-        for session in self._sessions.of_uid(message.uid):
+        guests = self._sessions.guests_by_uid.get(message.uid, [])
+        for session in [*self._sessions.of_uid(message.uid), *guests]:
             if 0 < message.version <= session.user_version:
                 continue
             if message.version >= session.ban_version:

@@ -368,7 +368,7 @@ class Logins:
             self._sessions.end(session, CloseReason.IDLE)
         else:
             self._plan_end(session)
-            if session.guest is Guest.WITH_JWT:  # No router tells of this user's ban or logout.
+            if session.guest is Guest.WITH_JWT:  # Only gateways with rooms hear of its logout.
                 self._rechecks.check_soon(now, [number])
 
     def _ended(self, session: Session) -> None:

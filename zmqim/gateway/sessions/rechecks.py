@@ -18,7 +18,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import UserRow
 from zmqim.gateway.requests.requests import DONE, OnAnswer, Requests, user_row
-from zmqim.gateway.sessions.sessions import OPEN, Session, Sessions
+from zmqim.gateway.sessions.sessions import OPEN, Guest, Session, Sessions
 from zmqim.gateway.wheel import Wheel
 
 RECHECKS_AT_ONCE_MAX = 200
@@ -80,7 +80,7 @@ class Rechecks:
     def check_all(self, now: int) -> None:
         """Read the rows of all open sessions, a few at a time."""
         for number, session in self._sessions.by_number.items():
-            if session.phase is OPEN and not session.guest:
+            if session.phase is OPEN and session.guest is not Guest.WITHOUT_TOKEN:
                 self._waiting[number] = None
         # The router first needs time for the announcements. It reports all changes after them.
         self._go_on_at(now + limits.REQUEST_RETRY_MS)

@@ -186,6 +186,8 @@ class Sessions:
         self._count = count
         self._origin = gateway_origin
         self._by_uid: dict[str, list[Session]] = {}
+        self.guests_by_uid: dict[str, list[Session]] = {}
+        """The guests with a JWT."""
         self._spoken_to: list[Session] = []
         self._effects: list[Effect] = []
 
@@ -232,15 +234,18 @@ class Sessions:
 
     def make_guest(self, session: Session, kind: Guest) -> None:
         """Let a session that has no login yet be none of its uid's sessions."""
-        session.guest = kind
         self._unlist(session)
+        session.guest = kind
+        if kind is Guest.WITH_JWT:
+            self.guests_by_uid.setdefault(session.uid, []).append(session)
 
     def _unlist(self, session: Session) -> None:
-        mates = self._by_uid.get(session.uid)
+        by_uid = self.guests_by_uid if session.guest else self._by_uid
+        mates = by_uid.get(session.uid)
         if mates is not None and session in mates:
             mates.remove(session)
             if not mates:
-                del self._by_uid[session.uid]
+                del by_uid[session.uid]
 
     def opened(self, session: Session) -> None:
         """Change the phase of a session to OPEN."""
