@@ -49,6 +49,8 @@ class RoomState:
 
     messages: deque[Message] = field(default_factory=lambda: deque(maxlen=ROOM_MESSAGES_MAX))
     """The newest messages, oldest first, without deleted ones."""
+    left_out: list[int] = field(default_factory=list)
+    """The sequences of the messages that did not fit into the last entry."""
     pins: list[Message] = field(default_factory=list)
     people: dict[str, Sender] = field(default_factory=dict)
     hosts: list[str] = field(default_factory=list)
@@ -77,7 +79,7 @@ class RoomState:
         if event.name == ENTERED:
             self.messages.clear()
             self.messages.extend(_shown(data.get("messages", ())))
-            self.people = {}
+            self.people, self.left_out = {}, data.get("left_out", [])
         elif "messages" in data or "deleted" in data:
             edited = {one.message_seq: one for one in map(message_of_row, data.get("messages", ()))}
             deleted = set(data.get("deleted", ()))

@@ -52,6 +52,9 @@ class RoomEntered(OfRoom):
     hosts: Hosts
     viewers: Viewers
     settings: Settings
+    left_out: Annotated[
+        list[int], Meta(description="Sequences of the newest messages that did not fit.")
+    ]
 
 
 class RoomYou(OfRoom):

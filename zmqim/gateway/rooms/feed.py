@@ -282,6 +282,7 @@ class Feed:
             self.hosts,
             viewers,
             self.settings,
+            sorted(self.page.left_out),
         )
         return [self.event(now, shapes.ENTERED_KIND, body)]
 

@@ -70,8 +70,9 @@ class Page:
         self.pins: list[Line] = []
         self.has_older = False
         """True if the log may have messages for the places that become free."""
-        self._left_out = 0
-        """The last sequence that had to go because of the page's size."""
+        self.left_out: dict[int, int] = {}
+        """The messages that had to go because of the page's size: `ends_at` by sequence."""
+        self._last_left_out = 0
         self._size = 0
         self._expiring: dict[int, int] = {}
         """The end of each expiring message that a viewer may show, by its sequence."""
@@ -85,28 +86,35 @@ class Page:
         """Append the next message."""
         self.lines.append(line)
         self._size += line.size
-        if len(self.lines) > ENTRY_MESSAGES:
-            self._size -= self.lines.pop(0).size
+        if len(self.lines) + len(self.left_out) > ENTRY_MESSAGES:
+            self._drop_oldest()
         while self._size > PAGE_BYTES_MAX:
             self._leave_one_out()
         self.has_older = self.has_older or len(self.lines) == ENTRY_MESSAGES
         if line.ends_at:
             self._expiring[line.sequence] = line.ends_at
 
+    def _drop_oldest(self) -> None:
+        if self.left_out and min(self.left_out) < self.lines[0].sequence:
+            del self.left_out[min(self.left_out)]
+        else:
+            self._size -= self.lines.pop(0).size
+
     def _leave_one_out(self) -> None:
         """Weigh size by age, so that a few long messages do not push out all earlier ones."""
         weights = [one.size * age for age, one in enumerate(reversed(self.lines))][::-1]
         line = self.lines.pop(weights.index(max(weights)))
         self._size -= line.size
-        self._left_out, self.has_older = max(self._left_out, line.sequence), True
+        self.left_out[line.sequence] = line.ends_at
+        self._last_left_out, self.has_older = max(self._last_left_out, line.sequence), True
 
     def whole_after(self, sequence: int) -> list[Line]:
         """Return the newest messages after a sequence, between which none is left out."""
-        return [one for one in self.lines if one.sequence > max(sequence, self._left_out)]
+        return [one for one in self.lines if one.sequence > max(sequence, self._last_left_out)]
 
     def replace(self, lines: list[Line], pins: list[Line]) -> None:
         """Take the page as the leader has it."""
-        self._left_out, self.has_older = 0, False
+        self.left_out, self._last_left_out, self.has_older = {}, 0, False
         self._keep(lines, pins)
 
     def _keep(self, lines: list[Line], pins: list[Line]) -> None:
@@ -119,6 +127,7 @@ class Page:
     def forget_older(self) -> None:
         """Stop awaiting the expiry of messages that the page no longer has."""
         self._expiring = {one.sequence: one.ends_at for one in self.all() if one.ends_at}
+        self._expiring |= {sequence: end for sequence, end in self.left_out.items() if end}
 
     def expire(self, wall_ms: int) -> list[int]:
         """Remove the messages that have expired, and return their sequences."""
@@ -126,6 +135,7 @@ class Page:
         if over:
             for sequence in over:
                 del self._expiring[sequence]
+                self.left_out.pop(sequence, None)
             lines = [one for one in self.lines if not one.is_gone(wall_ms)]
             self._keep(lines, [one for one in self.pins if not one.is_gone(wall_ms)])
         return over
@@ -133,6 +143,7 @@ class Page:
     def cut(self, first: int) -> None:
         """Remove the messages before a sequence."""
         lines = [one for one in self.lines if one.sequence >= first]
+        self.left_out = {one: end for one, end in self.left_out.items() if one >= first}
         self._keep(lines, [one for one in self.pins if one.sequence >= first])
 
     def all(self) -> list[Line]:

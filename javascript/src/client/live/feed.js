@@ -30,8 +30,9 @@ export class Feed {
    * A message that stays keeps its object, and a pause keeps its end. Older messages go, because
    * nothing tells whether they were deleted meanwhile.
    * @param {Message[]} messages
+   * @param {number[]} leftOut The sequences of the messages that did not fit into the entry.
    */
-  replace(messages) {
+  replace(messages, leftOut) {
     const known = new Map(this.newest.map((one) => [one.id, one]));
     this.newest = messages.map((one) => {
       const old = known.get(one.id) ?? one;
@@ -44,6 +45,11 @@ export class Feed {
     this.missed = this.held ? this.newest.length - this.held.length : 0;
     this.#skips = new WeakMap();
     this.#skipped = 0;
+    for (const sequence of leftOut) {
+      const next = this.newest.find((one) => one.sequence > sequence);
+      if (next) this.#skips.set(next, (this.#skips.get(next) ?? 0) + 1);
+      else this.#skipped += 1;
+    }
   }
 
   /** @param {number} count So many messages are missing before the next pushed one. */

@@ -177,13 +177,16 @@ export class Watch {
   }
 
   /** @param {Json} data */
-  #takeEntry({ messages }) {
+  #takeEntry({ messages, left_out: leftOut = [] }) {
     this.#isSubscribed = true;
     this.state = "watching";
     this.you = {}; // `room.you` follows, unless the defaults hold.
     /** @type {Message[]} */
     const stored = messages.map((/** @type {Json} */ row) => storedMessage(row));
-    this.feed.replace(stored.map((one) => this.unsent.settle(one)));
+    this.feed.replace(
+      stored.map((one) => this.unsent.settle(one)),
+      leftOut,
+    );
     this.#session.start(this.unsent.flush());
     const { api, connection } = this.#session;
     const own = stored.findLast((one) => one.sender === api.uid);

@@ -35,6 +35,13 @@ await chat.ready;
 event("entered", { messages: [], pins: [], people: [], hosts: [], viewers: 10_000, settings: {} });
 const skips = () => [...room.skips].map(([message, count]) => [message.sequence, count]);
 
+// An entry names the long messages that it left out.
+const stored = [1, 4].map((sequence) => ({ message_seq: sequence, message_idstr: `${sequence}`, payload: btoa("{}") }));
+event("entered", { messages: stored, left_out: [2, 3, 5] });
+push(6);
+assert.deepEqual(skips(), [[4, 2], [6, 1]]);
+event("entered", { messages: [] });
+
 // A deleted message passes its gap on to the next message.
 event("skipped", { count: 4 });
 push(5);

@@ -9,13 +9,15 @@ from helpers.cores.room_stage import ROOM, RoomStage, Screen
 from msgspec.structs import replace
 
 from zmqim.bus.messages import ItemKind
-from zmqim.chat.channels import route_key_of_channel
+from zmqim.chat.channels import route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.deletions.model import DeleteMessages, EraseUser, Expire
 from zmqim.chat.operations import SendMessage
 from zmqim.gateway.effects import ToViewers
 from zmqim.gateway.outbound import pusher
 from zmqim.gateway.rooms import allowance, reader, rooms
+from zmqim.gateway.sessions.logins import Logins
+from zmqim.router.credits import GatewayLink
 from zmqim.router.fanout import Fanout
 from zmqim.router.rooms import WatchedRooms
 from zmqim.storage.segments.planner import Planner
@@ -162,6 +164,28 @@ def test_a_ban_of_the_account_ends_the_watch(stage):
     stage.done("/channel/info", channel_id="vic", channel_type=1, ban=1)
     stage.wait(300)
     assert (vic.is_closed, vic.gateway.core.gauges()["room_viewers"]) == (True, 0)
+
+
+@pytest.mark.parametrize("cause", ["ban", "logout", "unheard ban"])
+def test_a_ban_or_a_logout_ends_the_socket_of_a_guest_at_once(stage, monkeypatch, cause):
+    accept = Logins._accept_token
+    with monkeypatch.context() as patch:  # The simulated gateways check no JWTs.
+        patch.setattr(Logins, "_accept_token", lambda *given: accept(*given, True))
+        guest, other = stage.watch("gus"), stage.watch("gil")
+        idle = stage.connect("gus", gateway=0)
+    if cause == "logout":
+        stage.done("/user/device_quit", uid="gus", device_flag=0)
+    else:
+        if cause == "unheard ban":
+            monkeypatch.setattr(GatewayLink, "change_user", lambda *_: None)
+        stage.done("/channel/info", channel_id="gus", channel_type=1, ban=1)
+    if cause == "unheard ban":
+        for gateway in stage.simulation.gateways:
+            partition = gateway.core._routers.partition_of(route_key_of_user("gus"))
+            gateway.core._gap_read(gateway.now(), partition)
+    stage.wait(300)
+    assert (guest.is_closed, other.is_closed) == (True, False)
+    assert idle.is_closed or cause == "logout"
 
 
 def test_a_ban_ends_the_watch_and_keeps_the_user_out(stage):
@@ -471,3 +495,23 @@ def test_long_messages_leave_the_entry_before_earlier_short_ones(stage):
     assert [list(stage.watch(gateway=n).texts) for n in (0, 1)] == [[*range(1, 11), 12, 13]] * 2
     feed = stage.simulation.gateways[1].core.rooms.by_name["launch"].feed
     assert [one.sequence for one in feed.page.whole_after(5)] == [12, 13]
+
+
+@pytest.mark.parametrize("end", ["deletion", "expiry", "age"])
+def test_an_entry_names_the_messages_that_it_leaves_out(stage, end):
+    def left_out():
+        stage.wait(600)
+        return [stage.watch(gateway=n).events("entered")[0]["left_out"] for n in (0, 1)]
+
+    stage.watch()
+    stage.say("bob", "short")
+    stage.say("cid", "x" * 51_000, expire=5 if end == "expiry" else 0)
+    stage.say("cid", *["x" * 50_000] * 2)
+    assert left_out() == [[2], [2]]
+    if end == "deletion":
+        stage.done("/message/delete", **ROOM, message_seqs=[2])
+    elif end == "expiry":
+        stage.wait(6_000)
+    else:
+        stage.say("ann", *["short"] * 48)
+    assert left_out() == [[], []]
