@@ -219,6 +219,7 @@ class WebhookFollower:
             set(page.narrowed),
             skips_gone=self._behaviours.offline_skips_hidden,
             only_partition=partition,
+            from_viewers=set(page.from_viewers),
         )
 
     async def _read(self, cursor: Cursor, after: int, until: int = 0) -> FollowedPage:

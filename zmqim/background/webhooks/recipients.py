@@ -14,6 +14,7 @@ from zmqim.background.webhooks.mutes import Unanswered as Unanswered
 from zmqim.chat.channels import SYSTEM_UID, members_channel, named_in
 from zmqim.chat.codes import MASTER, ChannelType, MessageFlag
 from zmqim.chat.features.followers.model import HearersQuery
+from zmqim.chat.features.overview.mentions import MENTION_MARK
 from zmqim.chat.features.threads.model import ThreadFollowersQuery, root_in
 from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.queries import MembersQuery
@@ -47,20 +48,22 @@ class Offline:
         followers: Mapping[_Name, _Followers],
         hidden_upto: Mapping[_Log, Mapping[str, int]],
         choices: Choices,
-        gone: Container[int],
+        silent: Container[int],
+        from_viewers: Container[int],
     ) -> None:
         self._uids = uids
         self._followers = followers
         self._hidden_upto = hidden_upto
         self._choices = choices
-        self._gone = gone
+        self._silent = silent
+        self._from_viewers = from_viewers
         self.put_off = choices.put_off
         """The silent partitions, whose users no slice has."""
 
     def slices(self, row: MessageRow) -> Iterator[list[str]]:
         """Yield the offline recipients of a message, without its sender, in groups that fit into
         one event. A reply is only for the followers of its thread."""
-        if row.message_id in self._gone:
+        if row.message_id in self._silent:
             return
         message = decode_send(row.operation)
         name = message.channel_type, message.channel_id
@@ -71,6 +74,8 @@ class Offline:
             uids = [uid for uid in uids if uid in followers]
         if hidden_upto := self._hidden_upto.get(_log_of(message)):
             uids = [uid for uid in uids if hidden_upto.get(uid, 0) < row.sequence]
+        if row.message_id in self._from_viewers:
+            uids = without_muted(uids, dict.fromkeys(uids, "mentions"), message.payload)
         if muted := self._choices.muted.get(name):
             uids = without_muted(uids, muted, message.payload)
         if blocked := self._choices.blocked:
@@ -93,19 +98,23 @@ async def offline_of(
     *,
     skips_gone: bool = False,
     only_partition: int | None = None,
+    from_viewers: Container[int] = (),
 ) -> Offline:
     """Return the offline members of these messages' channels. With `mutes`, leave out those who
-    have muted them. `narrowed` is as in `FollowedPage`. Raise `Unanswered` if a partition or router
-    does not answer. With `only_partition`, return only its users."""
+    have muted them. `narrowed` and `from_viewers` are as in `FollowedPage`. Raise `Unanswered` if a
+    partition or router does not answer. With `only_partition`, return only its users."""
     asker = Asker(port, port.context.topology.partitions)
     members: dict[_Name, list[str]] = {}
     roots: dict[_Name, set[int]] = {}
     firsts: dict[_Log, int] = {}
-    gone = {row.message_id for row in rows if skips_gone and not may_ring(row, CLOCK.read())}
+    silent = {row.message_id for row in rows if skips_gone and not may_ring(row, CLOCK.read())}
     for row in rows:
-        if row.message_id in gone:
+        if row.message_id in silent:
             continue
         message = decode_send(row.operation)
+        if row.message_id in from_viewers and MENTION_MARK not in message.payload:
+            silent.add(row.message_id)
+            continue
         name = (message.channel_type, message.channel_id)
         if name not in members:
             members[name] = [
@@ -128,7 +137,7 @@ async def offline_of(
         for log, first in firsts.items()
     }
     choices = await mutes.read(asker, offline) if mutes else Choices({}, {}, set())
-    return Offline(offline, followers, hidden_upto, choices, gone)
+    return Offline(offline, followers, hidden_upto, choices, silent, from_viewers)
 
 
 def _log_of(message: SendMessage) -> _Log:

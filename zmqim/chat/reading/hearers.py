@@ -11,6 +11,7 @@ members of its own log entry. So a push costs no look-up here.
 | an erasure while a push is on its way | not the uid's next owner: `is_for_erased_owner` |
 | a recall, a deletion, a clear, an erasure, expiry, retention | nobody gets content: `is_gone` |
 | a live room | also its watchers, while it is open: `watchers_hear` |
+| a viewer wrote it | the hosts; `msg.offline` needs a mention: `from_viewers_among` |
 | a block | an open app does, and hides the message; nothing rings: `rings_for` |
 
 `addressing.py` applies the answer to events, and `HearersQuery` takes it to `msg.offline`. The
@@ -21,7 +22,7 @@ from __future__ import annotations
 
 from typing import Final
 
-from zmqim.chat.channels import peer_of
+from zmqim.chat.channels import SYSTEM_UID, peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag
 from zmqim.chat.features.changes.model import UPDATED_EVENT
 from zmqim.chat.features.controls.model import HIDDEN, NEWCOMER
@@ -29,7 +30,7 @@ from zmqim.chat.features.controls.rows import controls_of, hidden_from
 from zmqim.chat.features.history.rows import is_deleted, is_id_before
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
 from zmqim.chat.features.owners.model import of_channel
-from zmqim.chat.features.rooms.model import ROOM_UPDATED
+from zmqim.chat.features.rooms.model import ROOM_TYPE, ROOM_UPDATED
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.tables import Tables
@@ -137,6 +138,20 @@ def narrowed_among(state: Tables, messages: list[MessageRow], hlc: int) -> list[
         is_command = bool(send.flags & _SYNC_ONCE)
         channel = state.heads.find(send.channel_type, send.channel_id, is_command)
         if not Hearers(state, channel, message.sequence, hlc).is_for_all:
+            found.append(message.message_id)
+    return found
+
+
+def from_viewers_among(state: Tables, messages: list[MessageRow]) -> list[int]:
+    """Return the ids of the messages that viewers have written into live rooms."""
+    found: list[int] = []
+    for message in messages:
+        send = decode_send(message.operation)
+        if send.channel_type != ROOM_TYPE or send.flags & _SYNC_ONCE:
+            continue
+        room, uid = state.heads.find(ROOM_TYPE, send.channel_id), send.from_uid
+        is_system = uid == SYSTEM_UID or send.privileged
+        if room.head.room is not None and not (is_system or state.sets.is_member(room, uid)):
             found.append(message.message_id)
     return found
 

@@ -23,7 +23,7 @@ from zmqim.chat.queries import FollowQuery, Query
 from zmqim.chat.reading.addressing import addressed
 from zmqim.chat.reading.changed_messages import ChangedMessages, events_in, removals_in
 from zmqim.chat.reading.edited_mentions import mentions_added_in
-from zmqim.chat.reading.hearers import narrowed_among
+from zmqim.chat.reading.hearers import from_viewers_among, narrowed_among
 from zmqim.chat.results import FollowedPage, MessageRow
 from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import SegmentDamaged
@@ -341,6 +341,7 @@ class Partition(Replica):
         events: list[Announce] = []
         removals: list[Removal] = []
         narrowed: list[int] = []
+        from_viewers: list[int] = []
         mentions: list[AddedMention] = []
         last = min(after + entries_max, durable, query.until or durable)
         limit = max(1, min(query.limit, FOLLOWED_MESSAGES_MAX))
@@ -367,6 +368,7 @@ class Partition(Replica):
                         break
             if query.with_narrowed:
                 narrowed = narrowed_among(self.state, messages, self.state.applied.hlc)
+                from_viewers = from_viewers_among(self.state, messages)
             self.state.heads.trim()
         is_cut = page.position + 1 < first
         return FollowedPage(
@@ -381,6 +383,7 @@ class Partition(Replica):
             removals,
             narrowed,
             mentions,
+            from_viewers,
         )
 
     def needed_here(self, *, past_followers: bool = False) -> int:

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+from base64 import b64encode
 from dataclasses import replace
 from itertools import chain
 
@@ -13,7 +14,7 @@ from zmqim.background.webhooks.recipients import offline_of
 from zmqim.chat.answers.overview import BLOCKS_BYTES_MAX
 from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.profiles.model import BLOCKED_MAX, Block
-from zmqim.chat.reading.hearers import narrowed_among
+from zmqim.chat.reading.hearers import from_viewers_among, narrowed_among
 
 
 @pytest.fixture
@@ -62,3 +63,21 @@ def test_the_blocks_that_do_not_fit_into_one_answer_come_with_the_next(rig):
         for first in range(0, BLOCKED_MAX, 500):
             rig.port.partition.apply(Block(1, uid, blocked[first : first + 500], True))
     assert named(rig) == ([["admin", "member"]], trips + 1)
+
+
+@pytest.mark.parametrize("is_room", [True, False])
+def test_a_viewer_names_a_host_only_with_a_mention(rig, is_room):
+    live = {"channel_id": "launch", "channel_type": 9}
+    rig.done("/channel", **live, subscribers=["abe", "ann"], **({"open": 1} if is_room else {}))
+    for uid, more in [("vic", {}), ("vic", {"mention": {"uids": ["ann"]}}), ("ann", {}), ("", {})]:
+        payload = b64encode(json.dumps({"type": 1, **more}).encode()).decode()
+        rig.done("/message/send", **live, from_uid=uid, payload=payload)
+    partition, both = rig.port.partition, ["abe", "ann"]
+    rows = partition.query(MessagesQuery(9, "launch")).messages
+    from_viewers = from_viewers_among(partition.state, rows)
+    offline = asyncio.run(offline_of(rig.port, rows, MuteReader(), from_viewers=from_viewers))
+    found = [list(chain(*offline.slices(row))) for row in rows]
+    assert found == ([[], ["ann"]] if is_room else [both, both]) + [["abe"], both]
+    rig.port.asked.clear()
+    asyncio.run(offline_of(rig.port, rows[:1], MuteReader(), from_viewers=from_viewers))
+    assert bool(rig.port.asked) is not is_room

@@ -129,6 +129,8 @@ class FollowedPage(Result, tag=40, frozen=True):
     """For a query `with_narrowed`: the ids of the messages that some member must not hear of."""
     mentions: list[AddedMention] = msgspec.field(default_factory=list)
     """For a query `with_mentions`: the mentions that the edits among these entries added."""
+    from_viewers: list[int] = msgspec.field(default_factory=list)
+    """For a query `with_narrowed`: the ids of the messages of viewers in live rooms."""
 
 
 class HearersQuery(Query["Unreached"], tag=330, frozen=True):
