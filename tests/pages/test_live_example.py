@@ -10,10 +10,12 @@ import runpy
 import shutil
 import threading
 import time
+from base64 import b64decode, b64encode
 from collections.abc import Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 
+import httpx
 import pytest
 from helpers.clients.http_calls import Api
 from helpers.real.axe import serious_faults_of
@@ -65,6 +67,7 @@ class Site:
         self.origin = f"http://127.0.0.1:{ports['8000']}"
         self.address = f"http://127.0.0.1:{ports['5002']}"
         self.api = Api(f"127.0.0.1:{ports['5001']}", cluster.api_key)
+        self.api_port = ports["5001"]
         self.room = "launch"
         self._numbers = itertools.count()
 
@@ -125,7 +128,7 @@ def site(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Site]:
         drawing = example / "static" / "drawn_stream.js"
         drawing.write_text(drawing.read_text().replace("FRAME_MS = 100", "FRAME_MS = 5_000"))
     topology = f"bus_port = {free_port()}\n{(example / 'topology.toml').read_text()}"
-    topology += "[limits]\nreserve_file_bytes = 1_048_576\n"
+    topology += "[limits]\nreserve_file_bytes = 1_048_576\n[files]\n"
     app = runpy.run_path(str(example / "app.py"))["app"]
     with (
         pytest.MonkeyPatch.context() as patch,
@@ -315,6 +318,40 @@ def test_the_app_draws_messages_and_menus_and_a_click_shows_the_file_of_a_host(s
     page.wait("window.chosen === 'own'")
     site.call("/message/delete", message_seqs=[bid["message_seq"]])
     page.wait("!one.textContent.includes('Bid of 7')")
+    assert page.errors == []
+
+
+def test_guests_open_the_private_picture_of_a_host(site, chromium):
+    site.open_room("pictures")
+    named = {"channel_id": "pictures", "channel_type": 9, "from_uid": "ada", "client_msg_no": "p"}
+    stored = httpx.post(
+        f"http://127.0.0.1:{site.api_port}/file/upload",
+        params=named,
+        content=b64decode(PIXEL),
+        headers={"token": site.cluster.api_key},
+        trust_env=False,
+    ).json()
+    picture = json.dumps({"type": 2, "url": stored["url"], "width": 1, "height": 1})
+    site.api.done("/message/send", **named, payload=b64encode(picture.encode()).decode())
+    page = site.visit(chromium)
+
+    def open_picture():
+        page.click(".live-file button")
+        page.wait("deep.querySelector('.attachment img')?.naturalWidth")
+        page.click(".picture")
+        page.wait("[...deep.querySelectorAll('dialog img')].some((it) => it.naturalWidth)")
+        page.press("Escape")
+        return {one for one in page.run("calls()") if not one.startswith("/me/files/")}
+
+    assert open_picture() == set()
+    site.call("/channel/info", watch_without_token=0)
+    page.wait_text("This chat is not open.", "#room-state")
+    now = int(time.time())
+    claims = {"iss": "live", "aud": "chat", "iat": now, "exp": now + 600, "sub": "gus"}
+    page.run(f"one.token = () => {signed_jwt(claims | {'guest': True}, SECRET)!r}; 0")
+    assert open_picture() == {"/me/login", "/me/file/sign"}
+    site.api.done("/channel/info", channel_id="gus", channel_type=1, ban=1)
+    page.wait("one.chat.state === 'ended'")
     assert page.errors == []
 
 

@@ -29,6 +29,7 @@ from zmqim.chat.features.files.model import (
     decode_file,
 )
 from zmqim.chat.features.files.rows import number_in
+from zmqim.chat.features.rooms.model import ANYBODY, WATCHER
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 from zmqim.chat.reading.reader import Reader
@@ -67,7 +68,9 @@ def _may_read(state: Tables, uid: str, row: FileRow, hlc: int) -> bool:
         channel = state.heads.find(to.channel_type, to.channel_id, True)
     elif to.channel_type == ChannelType.TEMPORARY:
         return False  # Users get only the commands of such a channel.
-    reader = Reader(state, channel, uid, hlc)
+    if uid == ANYBODY and not channel.head.is_watched_without_token:
+        return False
+    reader = Reader(state, channel, WATCHER if uid == ANYBODY else uid, hlc)
     return (reader.is_watcher or not reader.is_stranger) and reader.reaches(row.sequence)
 
 

@@ -127,7 +127,8 @@ async def sign_files(
     settings, rows = settings_of(port), file_rows(caller)
     if data.login_uid:
         check_uid(data.login_uid)
-    looks = [rows.look_up(one, data.login_uid) for one in dict.fromkeys(data.file_ids)]
+    look_up = rows.look_up_for_guest if caller.user and caller.user.is_guest else rows.look_up
+    looks = [look_up(one, data.login_uid) for one in dict.fromkeys(data.file_ids)]
     signed = []
     for row in filter(None, await asyncio.gather(*looks)):
         access = signer.access_to(row.file_id, wall_clock_ms() + settings.link_seconds * 1_000)

@@ -24,6 +24,7 @@ from zmqim.formats.json_reader import JsonObject
 from zmqim.formats.jwt_keys import jwk_of
 from zmqim.gateway.api_keys import api_keys_of
 from zmqim.gateway.jwts.checker import FETCH_LOOK_MS, Fetches, NeedsKeys, PortWithJwts, Refused
+from zmqim.gateway.jwts.claims import Accepted
 from zmqim.gateway.jwts.login_writes import writes_of_login
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.gateway.sessions.tokens import token_is_right
@@ -53,6 +54,9 @@ class LoginRequest(JsonObject):
     uid: Text
     token: Annotated[str, msgspec.Meta(max_length=CONNECT_FRAME_BYTES_MAX)]
     device_flag: DeviceFlag = 0
+    as_guest: Annotated[
+        bool, about("Accept a guest's JWT too. Its access token works only for /me/file/sign.")
+    ] = False
 
 
 class LoginAnswer(msgspec.Struct):
@@ -84,6 +88,7 @@ class Claims(msgspec.Struct, frozen=True):
     by_jwt: bool
     login_hash: str
     """Changes with a logout, a ban, an erasure and a new login token."""
+    is_guest: bool = False
 
     @property
     def login(self) -> str:
@@ -122,19 +127,21 @@ class AccessTokens:
         expiry = wall_ms + settings.access_seconds * 1_000
         row = await _row(self._caller, data.uid, data.device_flag)
         by_jwt = not token_is_right(data.token, row.salt, row.token_hash)
+        is_guest = False
         if by_jwt:
-            row, jwt_expiry = await self._accept_jwt(data, row, wall_ms)
-            expiry = min(expiry, jwt_expiry)
+            row, accepted = await self._accept_jwt(data, row, wall_ms)
+            expiry, is_guest = min(expiry, accepted.expiry_ms), accepted.is_guest
         _check_ban(row)
-        if by_jwt and UserFeature.PROFILES in settings.features:
+        if by_jwt and not is_guest and UserFeature.PROFILES in settings.features:
             await fill_profile(self._caller, data.uid, data.token)
         key = self._keys[0]
-        claims = Claims(data.uid, data.device_flag, expiry, by_jwt, _login_hash(key, row, by_jwt))
+        login_hash = _login_hash(key, row, by_jwt, is_guest)
+        claims = Claims(data.uid, data.device_flag, expiry, by_jwt, login_hash, is_guest)
         token = jwt.encode(msgspec.structs.asdict(claims), key, algorithm=_ALGORITHM)
-        self.recent[claims.login] = User(data.uid, data.device_flag, row.send_ban, row.endings)
+        self.recent[claims.login] = _user_of(claims, row)
         seconds = (expiry - wall_ms) // 1_000
         streams: StreamMode = "none"
-        if settings.may_stream(data.uid):
+        if settings.may_stream(data.uid) and not is_guest:
             is_judged = self._context.topology.judges_streams_of(data.uid)
             streams = "snapshots" if is_judged else "deltas"
         there = addresses_of(self._port, gateway_for(self._port, data.uid), None)
@@ -145,7 +152,7 @@ class AccessTokens:
             settings.edit_seconds,
             settings.recall_seconds,
             streams,
-            list(settings.features),
+            [] if is_guest else list(settings.features),
             files=rules_of(self._context.topology.files),
             ws_addr=there.ws_addr,
             wss_addr=there.wss_addr,
@@ -156,8 +163,8 @@ class AccessTokens:
 
     async def _accept_jwt(
         self, data: LoginRequest, row: UserRow, wall_ms: int, *, has_waited: bool = False
-    ) -> tuple[UserRow, int]:
-        """Return the user's present row, and the expiry of the login's JWT. Raise `Problem` if the
+    ) -> tuple[UserRow, Accepted]:
+        """Return the user's present row, and the facts of the login's JWT. Raise `Problem` if the
         JWT is not valid."""
         if self._jwt is None:
             raise _login_failed()
@@ -168,13 +175,12 @@ class AccessTokens:
             return await self._accept_jwt(data, row, wall_ms, has_waited=True)
         if isinstance(verdict, Refused):
             raise _login_failed(verdict.detail)
-        if verdict.is_guest:
-            hint = "connect a socket with this JWT, and subscribe to a live room"
-            raise Problem(403, "guest_only", "a guest can only watch live rooms", hint=hint)
+        if verdict.is_guest and not data.as_guest:
+            raise guest_only()
         for operation in writes_of_login(verdict, row, data.device_flag, wall_ms):
             with suppress(Problem):  # A login also works on a full disk.
                 await self._caller.write(operation)
-        return row, verdict.expiry_ms
+        return row, verdict
 
     def claims_of(self, authorization: bytes, wall_ms: int) -> Claims:
         """Return the content of the header's access token. Raise `Problem` if it is not valid."""
@@ -198,10 +204,14 @@ class AccessTokens:
         lacks_issuer = claims.by_jwt and self._jwt is None
         if lacks_issuer:
             refuse_if_pending(self._context, Pending.LOGINS)
-        hashes = (_login_hash(key, row, claims.by_jwt) for key in self._keys)
+        hashes = (_login_hash(key, row, claims.by_jwt, claims.is_guest) for key in self._keys)
         if lacks_issuer or claims.login_hash not in hashes:
             raise _no_access("belongs to a login that has ended")
-        return User(claims.uid, claims.device_flag, row.send_ban, row.endings)
+        return _user_of(claims, row)
+
+
+def _user_of(claims: Claims, row: UserRow) -> User:
+    return User(claims.uid, claims.device_flag, row.send_ban, row.endings, claims.is_guest)
 
 
 @lru_cache(maxsize=4)
@@ -209,8 +219,10 @@ def _key_of(api_key: str, cluster_id: bytes) -> jwt.PyJWK:
     return jwk_of(signing_key(api_key, b"access tokens" + cluster_id), _ALGORITHM)
 
 
-def _login_hash(key: jwt.PyJWK, row: UserRow, by_jwt: bool) -> str:
+def _login_hash(key: jwt.PyJWK, row: UserRow, by_jwt: bool, is_guest: bool) -> str:
     state = b"%d " % row.endings + (b"jwt" if by_jwt else b"token " + row.salt + row.token_hash)
+    if is_guest:  # So a gateway that does not know guests refuses the access token.
+        state += b" guest"
     return hmac.digest(key.key, state, "sha256")[:12].hex()
 
 
@@ -231,6 +243,12 @@ async def _wait_for_keys(fetches: Fetches, number: int) -> None:
 def _check_ban(row: UserRow) -> None:
     if row.ban:
         raise Problem(403, "banned", "the user is banned", reason=Reason.BANNED)
+
+
+def guest_only() -> Problem:
+    """Return the refusal of a guest's call."""
+    hint = "connect a socket with this JWT, and subscribe to a live room"
+    return Problem(403, "guest_only", "a guest can only watch live rooms", hint=hint)
 
 
 def _login_failed(about_jwt: str = "") -> Problem:

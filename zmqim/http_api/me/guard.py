@@ -19,7 +19,8 @@ from zmqim.http_api.admission.bursts import Bursts
 from zmqim.http_api.calls.problems import Problem, bad_request, refuse_if_pending
 from zmqim.http_api.calls.route import BODY, STEP, Route
 from zmqim.http_api.calls.shapes import OptionalText
-from zmqim.http_api.me.access_tokens import AccessTokens, Claims
+from zmqim.http_api.files.handlers import sign_files
+from zmqim.http_api.me.access_tokens import AccessTokens, Claims, guest_only
 from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
 from zmqim.http_api.me.gate import Gate
 from zmqim.http_api.me.own_calls import OWN_ROUTES, login, renew
@@ -80,6 +81,8 @@ class Guard:
         if call.route is renew:
             return await self._renew(call, request)
         claims = self._tokens.claims_of(header(request.headers, b"authorization"), wall_clock_ms())
+        if claims.is_guest and call.route is not sign_files:
+            raise guest_only()
         try:
             return await self._admit(call, request, claims)
         except Problem as problem:

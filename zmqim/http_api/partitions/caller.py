@@ -58,6 +58,7 @@ class User(NamedTuple):
     send_ban: bool
     endings: int = 0
     """`UserRow.endings` of the login."""
+    is_guest: bool = False
 
 
 class Shared:

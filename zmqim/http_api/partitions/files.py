@@ -27,6 +27,7 @@ from zmqim.chat.features.files.model import (
     UsageQuery,
 )
 from zmqim.chat.features.owners.model import SENDER_ERASED
+from zmqim.chat.features.rooms.model import ROOM_TYPE, WATCHER, RoomUsersQuery
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.calls.problems import Problem
@@ -127,6 +128,15 @@ class FileRows:
         query = FileQuery(file_id, reader, with_held)
         page = await self._caller.read(query)
         return page.rows[0] if page.rows else None
+
+    async def look_up_for_guest(self, file_id: str, uid: str) -> FileRow | None:
+        """Return a stored file of an open room that has not banned the guest. A guest has none of
+        the rights of a user with the same uid."""
+        row = await self.look_up(file_id, WATCHER)
+        if row is None or row.attachment.channel_type != ROOM_TYPE:
+            return None
+        users = await self._caller.read(RoomUsersQuery(ROOM_TYPE, row.attachment.channel_id, [uid]))
+        return None if users.banned else row
 
     async def used_by(self, uid: str) -> int:
         """Return the bytes that count towards a user's quota. A partition without a leader counts

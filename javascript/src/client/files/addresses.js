@@ -48,7 +48,9 @@ export class Addresses {
    */
   known(url, variant) {
     const id = fileIdIn(url);
-    if (!id || !this.#api.files?.isPrivate) return this.plain(url, variant);
+    // A guest with a JWT logs in at the first file. One without a token needs no signature.
+    const { files, isGuest, uid } = this.#api;
+    if (!id || !(files?.isPrivate ?? (isGuest && uid))) return this.plain(url, variant);
     const { query, renewAt = 0, endsAt = 0 } = this.#signatures.get(id) ?? {};
     if (Date.now() >= renewAt && !this.#wanted.has(id)) {
       this.#wanted.add(id);

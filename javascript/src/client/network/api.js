@@ -55,7 +55,7 @@ export class Api {
   hasPrivateProfiles = false;
   /** @type {{bytesMax: number, isPrivate: boolean} | null} */
   files = null;
-  /** A guest only watches live rooms, and makes no calls. */
+  /** A guest only watches live rooms, and only has the addresses of their files signed. */
   isGuest = false;
   /** While this is true, each call fails. */
   hasEnded = false;
@@ -133,7 +133,8 @@ export class Api {
     const token = await this.token();
     try {
       const body = { uid: this.uid, token, device_flag: this.deviceFlag };
-      const found = await this.#request("/login", body, "");
+      const asked = this.isGuest ? { ...body, as_guest: true } : body;
+      const found = await this.#request("/login", asked, "");
       this.features = found.features ?? [];
       this.timeLimits = { edit: found.edit_seconds, recall: found.recall_seconds };
       this.exchangeMessagesMax = found.exchange_messages_max ?? 0;
@@ -157,7 +158,7 @@ export class Api {
    * @returns {Promise<any>}
    */
   call(path, body, patienceMs = PATIENCE_MS) {
-    return this.#repeat((accessToken) => this.#request(path, body, accessToken), patienceMs);
+    return this.#repeat((accessToken) => this.#request(path, body, accessToken), patienceMs, path);
   }
 
   /**
@@ -242,8 +243,9 @@ export class Api {
    * @param {(accessToken: string) => Promise<any>} attempt
    * @param {number} patienceMs
    */
-  async #repeat(attempt, patienceMs) {
-    if (this.isGuest) throw new ChatError("guest", "a guest can only watch", { status: 403 });
+  async #repeat(attempt, patienceMs, path = "") {
+    if (this.isGuest && path !== "/file/sign")
+      throw new ChatError("guest", "a guest can only watch", { status: 403 });
     const start = performance.now();
     let wasRenewed = false;
     for (let failures = 1; !this.hasEnded; failures++) {

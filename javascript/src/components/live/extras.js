@@ -40,7 +40,7 @@ export function extraOf(ui, room, message, isTrusted) {
     const node = content.draw(asConversation(room));
     if (node instanceof HTMLSlotElement) return { node, end: () => content.end() };
   }
-  if (!message.file || !isTrusted || room.restriction === "guest") return null;
+  if (!message.file || !isTrusted) return null;
   // A file loads only at a click, because a whole crowd would ask for it in the same moment.
   /** @type {Attachment | undefined} */
   let attachment;

@@ -4,7 +4,8 @@ import time
 
 import pytest
 from helpers.clients.file_rig import BACKEND, TEAM, FileRig, is_invited, outcome_on, photo
-from helpers.clients.me_rig import outcome
+from helpers.clients.me_rig import ALL_FEATURES, outcome
+from helpers.signed_jwts import signed_jwt
 
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.queries import UserQuery, decode_query
@@ -145,3 +146,75 @@ def test_the_bytes_of_an_upload_cost_its_user_and_nobody_after_it(rig):
     rig.stored(bytes(24_000_000), "bob")
     assert not rig.gateway.core.budgets.is_light(rig.gateway.now, "bob")
     assert outcome(rig.call(rig.tokens["eve"])) == 200  # A proxy reuses the connection.
+
+
+ROOM = {"channel_id": "launch", "channel_type": 9}
+GUESTS = """jwt = { issuer = "app", algorithms = ["HS256"], audience = "chat", \
+secret_env = "SECRET", guests = true }
+"""
+
+
+@pytest.fixture
+def room(file_place, monkeypatch):
+    """ann is the host of a room that needs a token."""
+    monkeypatch.setenv("SECRET", "s" * 32)
+    with FileRig(file_place, ALL_FEATURES + GUESTS, private=True) as found:
+        found.upgraded().done("/channel", **ROOM, open=1, subscribers=["ann"])
+        yield found
+
+
+def posted(rig, number, **fields):
+    """Return the picture of a message of the room, and the message."""
+    stored = rig.stored(photo(), **ROOM, client_msg_no=number)
+    sent = rig.done(
+        "/message/send", **ROOM, from_uid="ann", client_msg_no=number, payload="aGk=", **fields
+    )
+    return stored, {**ROOM, "message_id": str(sent.get("data", sent)["message_id"])}
+
+
+def test_a_file_needs_no_login_only_while_its_message_needs_none(room):
+    def statuses(*files):
+        return [room.client.get(one["url"]).status_code for one in files]
+
+    stored, message = posted(room, "shown")
+    assert statuses(stored) == [401]
+    room.done("/channel/info", **ROOM, watch_without_token=1)
+    assert room.client.get(stored["url"]).content == photo()
+    assert room.client.get(stored["thumbnail_url"]).status_code == 200
+    unsent, command = room.stored(**ROOM), posted(room, "command", header={"sync_once": 1})[0]
+    assert statuses(unsent, command, room.sent_file()[0]) == [401] * 3
+    for flags in ({"open": 0}, {"ban": 1}, {"disband": 1}):
+        room.done("/channel/info", **ROOM, **flags)
+        assert statuses(stored) == [401]
+        room.done("/channel/info", **ROOM, open=1, ban=0, disband=0)
+        assert statuses(stored) == [200]
+    room.done("/message/recall", **message)
+    assert statuses(stored) == [404]
+
+
+def test_a_guest_with_a_jwt_gets_the_files_of_open_rooms_and_nothing_else(room):
+    claims = {"sub": "bob", "iss": "app", "aud": "chat", "iat": 1, "exp": 2**33, "name": "Guest"}
+    body = {"uid": "bob", "token": signed_jwt(claims | {"guest": True}, "s" * 32, "HS256")}
+    stored, of_team = posted(room, "shown")[0], room.sent_file()[0]
+    unsent, index = room.stored(by="bob", **ROOM), room.port.partition.state.applied.index
+    answer = room.client.post("/me/login", json=body | {"as_guest": True}).json()
+    assert (answer["features"], answer["files"]["private"]) == ([], True)
+    room.tokens["guest"] = token = answer["access_token"]
+    assert room.client.get(signed(room, "guest", stored)[0]["url"]).content == photo()
+    assert room.client.get(stored["url"], headers=room.login_of("guest")).status_code == 200
+    assert signed(room, "guest", of_team) == signed(room, "guest", unsent) == []
+    for route in ROUTES:
+        if route.for_users and route.method == "POST" and route.path != "/file/sign":
+            assert outcome(room.call(token, route.path)) == (403, "guest_only"), route.path
+    assert room.port.partition.state.applied.index == index
+
+    for path, fields, count in [
+        ("/room/ban", {"uids": ["bob"]}, 0),
+        ("/room/unban", {"uids": ["bob"]}, 1),
+        ("/channel/info", {"open": 0}, 0),
+        ("/channel/info", {"open": 1}, 1),
+    ]:
+        room.done(path, **ROOM, **fields)
+        assert len(signed(room, "guest", stored)) == count
+    room.done("/channel/info", channel_id="bob", channel_type=1, ban=1)
+    assert outcome(room.call(token, "/file/sign", file_ids=["any"])) == (403, "banned")

@@ -19,6 +19,8 @@ from zmqim.errors import WireError
 ROOM_TYPE: Final = int(ChannelType.LIVE)
 WATCHER: Final = "@watcher"
 """The `login_uid` of a read for all who watch a room. No user can have this uid."""
+ANYBODY: Final = "@anybody"
+"""The `uid` of a `FileQuery` for somebody without a login."""
 
 ENTRY_MESSAGES: Final = 50
 """Number of the newest messages that a viewer gets on entry."""

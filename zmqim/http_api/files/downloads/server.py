@@ -11,6 +11,7 @@ from urllib.parse import parse_qsl
 
 from zmqim.chat.features.files.ids import is_file_id
 from zmqim.chat.features.files.model import FileRow
+from zmqim.chat.features.rooms.model import ANYBODY, ROOM_TYPE
 from zmqim.errors import DeadlinePassed
 from zmqim.files.errors import StoreDown, StoreError
 from zmqim.files.objects import Reading, file_id_of, thumbnail_key
@@ -87,11 +88,18 @@ class WithDownloads:
         is_avatar = not row.attachment.client_msg_no
         if settings.private and not is_avatar and not is_moderator:
             refused = await self._access.refusal_of(request, file_id, query.get("access", ""))
-            if refused is not None:
+            if refused is not None and not await self._is_for_anybody(request, row):
                 return refused
         found = _object_of(row, is_thumbnail=request.path.endswith(THUMBNAIL))
         found = found._replace(is_for_moderator=is_moderator)
         return await self._answer(request, found, is_saved=query.get("download", "0") != "0")
+
+    async def _is_for_anybody(self, request: Request, row: FileRow) -> bool:
+        """Return True if a guest without a token can read the file's message."""
+        if row.attachment.channel_type != ROOM_TYPE:
+            return False
+        async with self._places.turn(self._client_of(request)):
+            return await file_rows(self._caller).look_up(row.file_id, ANYBODY) is not None
 
     async def _answer(self, request: Request, found: _Object, *, is_saved: bool) -> Response:
         etag = f'"{found.key}"'.encode()  # A key never gets other bytes.
