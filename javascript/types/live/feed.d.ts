@@ -11,8 +11,9 @@ export class Feed {
      * A message that stays keeps its object, and a pause keeps its end. Older messages go, because
      * nothing tells whether they were deleted meanwhile.
      * @param {Message[]} messages
+     * @param {number[]} leftOut The sequences of the messages that did not fit into the entry.
      */
-    replace(messages: Message[]): void;
+    replace(messages: Message[], leftOut: number[]): void;
     /** @param {number} count So many messages are missing before the next pushed one. */
     skip(count: number): void;
     /** @param {Message} message A pushed message. */

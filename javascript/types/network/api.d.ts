@@ -27,7 +27,7 @@ export class Api {
         bytesMax: number;
         isPrivate: boolean;
     } | null;
-    /** A guest only watches live rooms, and makes no calls. */
+    /** A guest only watches live rooms, and only has the addresses of their files signed. */
     isGuest: boolean;
     /** While this is true, each call fails. */
     hasEnded: boolean;
