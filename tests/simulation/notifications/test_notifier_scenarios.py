@@ -12,6 +12,7 @@ from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.news.model import NOTIFIER
 from zmqim.chat.features.overview.model import ChangeSettings
 from zmqim.chat.features.profiles.model import Block, ProfilePatch, SetProfile
+from zmqim.chat.features.rooms.model import SetRoom
 from zmqim.chat.operations import AddMembers, ClearToken, MoveCursor, RemoveMembers, SetUser
 
 PERSON, COMMAND = 1, 4
@@ -256,3 +257,21 @@ def test_a_removal_with_recall_lowers_the_badge(stage):
     assert stage.got() == [("phone", "spam", 1)]
     stage.commit(Expel(GROUP, stage.group, "", ["ann"], recall=True))
     assert stage.got() == [("phone", "", 0)]
+
+
+def test_a_room_notifies_only_a_host_who_has_activated_it(stage):
+    host, room = stage.near, (9, "launch")
+
+    def rung(**more):
+        stage.say("wow", "launch", 9, "vic", **more)
+        return [token for token, text, _ in stage.got() if text]
+
+    stage.register(host)
+    stage.register("bob", "viewer")
+    stage.commit(AddMembers(*room, [host]))
+    stage.commit(SetRoom(*room, True))
+    assert rung() == rung(mention={"uids": [host, "bob"]}) == []
+    stage.commit(MoveCursor(host, *room, listed=True))
+    assert rung() == ["phone"]
+    stage.commit(ChangeSettings(host, *room, "mentions"))
+    assert (rung(), rung(mention={"uids": [host]})) == ([], ["phone"])

@@ -10,7 +10,7 @@ from helpers.cores.webhook_gateway import Gateway
 from zmqim.background.webhooks.mutes import BLOCKS_WAIT_SECONDS_MAX, MuteReader, Unanswered
 from zmqim.background.webhooks.transients import Transients
 from zmqim.bus.messages import ItemKind, OutcomeCode
-from zmqim.chat.channels import person_channel_id, route_key_of_user
+from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.controls.model import Expel
 from zmqim.chat.features.deletions.rows import NOW
@@ -18,7 +18,8 @@ from zmqim.chat.features.groups.model import ChangeGroup
 from zmqim.chat.features.overview.model import ChangeSettings, MutesQuery
 from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
 from zmqim.chat.features.profiles.model import Block
-from zmqim.chat.operations import DeleteMessages
+from zmqim.chat.features.rooms.model import SetRoom
+from zmqim.chat.operations import AddMembers, DeleteMessages
 from zmqim.chat.queries import Together, decode_query
 from zmqim.gateway.partitions.asker import Asker
 from zmqim.gateway.plugin import Answer, TransientSent
@@ -79,6 +80,15 @@ def test_a_mention_reaches_only_a_user_who_still_wants_mentions(mention, named):
     mute(gateway, "dan", "none", (2, "other"))
     gateway.world.send(message("ada", "g", "1", json.dumps({"mention": mention}).encode()))
     assert [body["to_uids"] for _, body in told(gateway)] == [named]
+
+
+def test_the_crowd_of_a_room_causes_no_event():
+    gateway = gateway_with("msg.offline")
+    for operation in (AddMembers(9, "launch", ["abe", "ann"]), SetRoom(9, "launch", True)):
+        gateway.world.write(route_key_of_channel(9, "launch"), operation)
+    for number, payload in enumerate([b"{}"] * 20 + [b'{"mention": {"uids": ["ann"]}}']):
+        gateway.world.send(message("vic", "launch", str(number), payload, 9))
+    assert [(body["message_seq"], body["to_uids"]) for _, body in told(gateway)] == [(21, ["ann"])]
 
 
 def test_a_muted_chat_causes_no_event_also_for_an_unstored_message():
