@@ -4,22 +4,17 @@ from __future__ import annotations
 
 import hashlib
 import os
-import struct
 from typing import BinaryIO, Final
 
-from zmqim.files.location.formats.gif import clean_gif
-from zmqim.files.location.formats.heif import clean_heif
-from zmqim.files.location.formats.jpeg import clean_jpeg
 from zmqim.files.location.formats.jpeg_xl import clean_jpeg_xl
 from zmqim.files.location.formats.matroska import clean_matroska
 from zmqim.files.location.formats.movie import clean_movie
 from zmqim.files.location.formats.open_file import whole_file
-from zmqim.files.location.formats.png import clean_png
+from zmqim.files.location.formats.pictures import clean_picture
 from zmqim.files.location.formats.raw_photos import clean_cr3, clean_raf
 from zmqim.files.location.formats.tiff import clean_tiff
-from zmqim.files.location.formats.webp import clean_webp
 from zmqim.files.location.work import Budget, Uncleanable
-from zmqim.files.picture import Cleaned, container_of, format_of
+from zmqim.files.picture import Cleaned, container_of
 from zmqim.files.serving import serve
 from zmqim.limits import KB, MB
 
@@ -30,13 +25,6 @@ CLEANED_VIDEO_BYTES_MAX: Final = 2_048 * MB
 status 400, but without `strict_videos` a video stays as it is."""
 
 _BLOCK_BYTES: Final = 64 * KB
-_CLEANERS: Final = {
-    "jpeg": clean_jpeg,
-    "png": clean_png,
-    "gif": clean_gif,
-    "webp": clean_webp,
-    "heif": clean_heif,
-}
 _CLEANERS_ON_DISK: Final = {
     "tiff": clean_tiff,
     "cr3": clean_cr3,
@@ -49,10 +37,7 @@ _CLEANERS_ON_DISK: Final = {
 def without_location(content: bytearray) -> memoryview:
     """Clean a picture in place, and return the part of it that stays. Raise `Uncleanable`."""
     picture = memoryview(content)
-    try:
-        return picture[: _CLEANERS[format_of(bytes(picture[:12]))](picture, Budget())]
-    except (IndexError, struct.error, RecursionError):
-        raise Uncleanable from None
+    return picture[: clean_picture(picture, Budget())]
 
 
 def _clean(file: BinaryIO) -> Cleaned:

@@ -6,8 +6,8 @@ import re
 from typing import Final
 
 CLEANING_STEPS_MAX: Final = 1_000_000
-"""Maximum work to clean one file. A step is one part of the file, or 16 bytes of its
-metadata. When reached: status 400."""
+"""Maximum work to clean one file. A step is one part of the file, 16 bytes of its
+metadata, or 256 bytes of a maker's note or an attachment. When reached: status 400."""
 
 _BYTES_PER_STEP: Final = 16
 _PLACE_WORDS: Final = re.compile(

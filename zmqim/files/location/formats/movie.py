@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from typing import BinaryIO, Final
 
 from zmqim.files.location.formats.boxes import Box, boxes_in
+from zmqim.files.location.formats.pictures import clean_cover
 from zmqim.files.location.work import Budget, Uncleanable, has_coordinates
 from zmqim.limits import MB
 
@@ -30,6 +31,8 @@ _PICTURES: Final = (b"vide", b"auxv", b"pict")
 _PLAYED_TRACKS: Final = (*_PICTURES, b"soun", b"tmcd", b"hint", b"sdsm", b"odsm", b"clcp", b"subp")
 _SUBTITLES: Final = (b"text", b"sbtl", b"subt")
 _POSITION: Final = re.compile(rb"\xa9xyz|loci\0|\.location|GPS[A-Z][a-z]")
+_COVER: Final = re.compile(rb"data\0\0\0.\0{4}(?=\xff\xd8\xff|\x89PNG)", re.DOTALL)
+"""The header of a tag's value that is a picture. The size of its box stands before it."""
 
 
 def clean_movie(file: BinaryIO, budget: Budget) -> None:
@@ -49,6 +52,7 @@ class _Cleaner:
         self._erased_size = 0
         self._erased: list[tuple[int, int]] = []
         self._freed: list[Box] = []
+        self._covers: list[tuple[int, bytearray]] = []
 
     def clean(self) -> None:
         movies = [one for one in self._top if one.kind == b"moov"]
@@ -131,7 +135,16 @@ class _Cleaner:
         if not is_tags and self._read(box.body, box.body + len(_SPHERICAL)) != _SPHERICAL:
             return False
         content = self._metadata(box.body, box.end)
-        return not (_POSITION.search(content) or has_coordinates(content))
+        if _POSITION.search(content) or has_coordinates(content):
+            return False
+        for found in _COVER.finditer(content, 4):
+            start = found.start() - 4
+            end = start + int.from_bytes(content[start : start + 4])
+            cover = bytearray(content[found.end() : end])
+            self._budget.spend(len(cover) // 16)
+            clean_cover(memoryview(cover), self._budget)
+            self._covers.append((box.body + found.end(), cover))
+        return True
 
     def _children(self, parent: Box) -> list[Box]:
         return list(boxes_in(self._read, parent.body, parent.end, self._budget))
@@ -161,6 +174,9 @@ class _Cleaner:
         self._erased.append((start, end))
 
     def _write(self) -> None:
+        for start, cover in self._covers:
+            self._file.seek(start)
+            self._file.write(cover)
         for box in self._freed:
             self._file.seek(box.start + 4)
             self._file.write(b"free")

@@ -3,11 +3,14 @@
 from __future__ import annotations
 
 import os
-from typing import NamedTuple
+from collections.abc import Callable
+from typing import Final, NamedTuple
 
 from zmqim.files.location.metadata.xmp import clean_xmp
 from zmqim.files.location.work import Budget
 from zmqim.limits import MB
+
+_BULK_DISCOUNT: Final = 16
 
 
 class OpenFile(NamedTuple):
@@ -17,15 +20,21 @@ class OpenFile(NamedTuple):
     budget: Budget
     start: int
     size: int
+    discount: int = 1
+    """So many bytes count as one byte of metadata."""
 
     def part(self, start: int, size: int) -> OpenFile:
         """Return a range as a file of its own."""
         return self._replace(start=self.start + start, size=self._inside(start, size))
 
+    def bulk(self, start: int, size: int) -> OpenFile:
+        """Return a range that is mostly not metadata, such as an embedded picture."""
+        return self.part(start, size)._replace(discount=_BULK_DISCOUNT)
+
     def read(self, start: int, size: int) -> bytes:
         """Return the part of a range that lies inside the file."""
         size = self._inside(start, size)
-        self.budget.spend(size)
+        self.budget.spend(size // self.discount)
         return os.pread(self.fd, size, self.start + start) if size else b""
 
     def between(self, start: int, end: int) -> bytes:
@@ -41,15 +50,19 @@ class OpenFile(NamedTuple):
     def erase(self, start: int, size: int) -> None:
         """Fill a range with zeros."""
         size = self._inside(start, size)
-        self.budget.spend(size)
+        self.budget.spend(size // self.discount)
         for offset in range(0, size, MB):
             self.write(start + offset, bytes(min(MB, size - offset)))
 
     def clean_xmp(self, start: int, size: int) -> None:
         """Clean the XMP packet in a range."""
-        packet = bytearray(self.read(start, size))
-        clean_xmp(memoryview(packet), self.budget)
-        self.write(start, packet)
+        self.part(start, size).clean_with(clean_xmp)
+
+    def clean_with(self, cleaner: Callable[[memoryview, Budget], None]) -> None:
+        """Let a cleaner change all bytes in the memory."""
+        content = bytearray(self.read(0, self.size))
+        cleaner(memoryview(content), self.budget)
+        self.write(0, content)
 
     def _inside(self, start: int, size: int) -> int:
         return max(0, min(size, self.size - start))

@@ -1,17 +1,20 @@
 """Cleans TIFF, BigTIFF, and raw photos with their layout, such as DNG, CR2, NEF, ARW, ORF and RW2.
 
-Each byte keeps its place, and the maker's notes stay, because raw converters need both. So the
-cleaner overwrites only the GPS directory, IPTC, the places in XMP, and those in JPEG previews.
+Each value keeps its place, and the maker's notes stay, because raw converters need both. So the
+cleaner overwrites only the GPS directory, IPTC, embedded originals, and the places in XMP, in the
+maker's notes and in JPEG previews.
 """
 
 from __future__ import annotations
 
 import struct
 from collections.abc import Callable
+from functools import partial
 from typing import Final
 
 from zmqim.files.location.formats.open_file import OpenFile
 from zmqim.files.location.metadata.exif import BYTES_OF_TYPE, clean_exif
+from zmqim.files.location.metadata.maker_notes import clean_maker_note, clean_private_data
 from zmqim.files.location.work import erase
 
 _BYTES_OF_TYPE: Final = BYTES_OF_TYPE | {16: 8, 17: 8, 18: 8}
@@ -20,6 +23,11 @@ _GPS: Final = 0x8825
 _XMP: Final = 0x02BC
 _IPTC: Final = (0x83BB, 0x8649)
 """IPTC, and Photoshop's data with a copy of it."""
+_MAKE: Final = 0x010F
+_MAKER_NOTE: Final = 0x927C
+_PRIVATE_DATA: Final = 0xC634
+_REMOVED: Final = (0xC68C, 0xC71D, 0xCD41)
+"""The compressed original that a DNG can carry, its digest, and C2PA."""
 _DIRECTORIES: Final = (0x014A, 0x8769)
 """The pointers to further pictures, and to the camera's settings."""
 _PREVIEW_OFFSETS: Final = (0x0111, 0x0201)
@@ -53,10 +61,9 @@ def clean_preview(file: OpenFile, offset: int, exif_cleaner: Callable[[OpenFile]
         offset += 2 + size
 
 
-def _keep_harmless_entries(exif: OpenFile) -> None:
-    block = bytearray(exif.read(0, exif.size))
-    clean_exif(memoryview(block), exif.budget, lambda small, _: erase(small))
-    exif.write(0, block)
+def keep_harmless_entries(exif: OpenFile) -> None:
+    """Clean EXIF data that no raw converter needs."""
+    exif.clean_with(partial(clean_exif, clean_thumbnail=lambda small, _: erase(small)))
 
 
 class _Tiff:
@@ -66,6 +73,7 @@ class _Tiff:
         self._order = "<" if head[:2] == b"II" else ">"
         self._width = 8 if head in (b"II+\0", b"MM\0+") else 4
         """The bytes of an offset."""
+        self._make = b""
 
     def clean(self) -> None:
         waiting, seen = self._numbers(self._width, self._width, self._width), set()
@@ -76,6 +84,8 @@ class _Tiff:
                 waiting += self._numbers(end, self._width, self._width)
                 for entry in entries:
                     waiting += self._clean_entry(*entry)
+                if any(tag in _REMOVED for tag, *_ in entries):
+                    self._remove_entries(offset, end, entries)
 
     def _directory(self, offset: int) -> tuple[list[tuple[int, int, int, int]], int]:
         """Return each value's tag, place, size and size of one item, and the end of the entries."""
@@ -104,11 +114,39 @@ class _Tiff:
         elif tag in _IPTC:
             self._file.erase(start, size)
         elif tag == _PREVIEW_OF_PANASONIC:
-            clean_preview(self._file, start, _keep_harmless_entries)
+            clean_preview(self._file, start, keep_harmless_entries)
         elif tag in _PREVIEW_OFFSETS and size == width:
             for offset in self._numbers(start, width, width):
-                clean_preview(self._file, offset, _keep_harmless_entries)
+                clean_preview(self._file, offset, keep_harmless_entries)
+        else:
+            self._clean_makers_data(tag, self._file.bulk(start, size), start)
         return []
+
+    def _clean_makers_data(self, tag: int, value: OpenFile, start: int) -> None:
+        if tag == _MAKE:
+            self._make = value.read(0, 16)
+        elif tag == _MAKER_NOTE:
+            value.clean_with(
+                partial(clean_maker_note, make=self._make, order=self._order, position=start)
+            )
+        elif tag == _PRIVATE_DATA:
+            value.clean_with(partial(clean_private_data, make=self._make))
+        elif tag in _REMOVED:
+            value.erase(0, value.size)
+
+    def _remove_entries(
+        self, offset: int, end: int, entries: list[tuple[int, int, int, int]]
+    ) -> None:
+        """Shorten a directory. A reader would take an erased original for a damaged one."""
+        count_bytes, size = (8, 20) if self._width == 8 else (2, 12)
+        kept = [
+            self._file.read(offset + count_bytes + index * size, size)
+            for index, (tag, *_) in enumerate(entries)
+            if tag not in _REMOVED
+        ]
+        count = len(kept).to_bytes(count_bytes, "little" if self._order == "<" else "big")
+        table = count + b"".join(kept) + self._file.read(end, self._width)
+        self._file.write(offset, table.ljust(end + self._width - offset, b"\0"))
 
     def _empty_directory(self, offset: int) -> None:
         if offset >= 2 * self._width:

@@ -19,7 +19,7 @@ def clean_resources(block: memoryview, budget: Budget) -> None:
         start = 6 + (block[6] + 2) // 2 * 2 + 4  # The name has an even size.
         size = int.from_bytes(block[start - 4 : start])
         if bytes(block[4:6]) == _IPTC_RESOURCE:
-            _clean_datasets(block[start : start + size], budget)
+            clean_datasets(block[start : start + size], budget)
         else:
             erase(block[4:6])
             erase(block[start : start + size])
@@ -27,7 +27,8 @@ def clean_resources(block: memoryview, budget: Budget) -> None:
     erase(block)
 
 
-def _clean_datasets(block: memoryview, budget: Budget) -> None:
+def clean_datasets(block: memoryview, budget: Budget) -> None:
+    """Clean IPTC data."""
     while len(block) >= 5 and block[0] == _DATASET_MARK and block[3] < 0x80:
         end = 5 + int.from_bytes(block[3:5])
         budget.spend(end)
