@@ -135,6 +135,18 @@ const CASES = {
     toBen.discard(failed);
     const last = toBen.sendFile(zeros(6));
     await eventually(() => (last.state === "failed" && toBen.retry(last), assert.equal(last.state, "sent")));
+
+    // A logout frees an unfinished upload while the login still holds.
+    let isHeld = false;
+    globalThis.fetch = (url, options) => (options?.headers?.["upload-offset"] ? new Promise(() => (isHeld = true)) : real(url, options));
+    cy.person(ben.uid).sendFile(zeros(7));
+    await becomes(() => isHeld, true);
+    await cy.logOut();
+    globalThis.fetch = real;
+    const again = await online(cy.uid, { deviceFlag: 2 });
+    const next = again.person(ben.uid).sendFile(zeros(7));
+    await eventually(() => (next.state === "failed" && again.person(ben.uid).retry(next), assert.equal(next.state, "sent")));
+    again.close();
   },
 
   async wukong() {
