@@ -208,8 +208,7 @@ export class Api {
       if (this.#login.upload) return this.#login.upload(target, transfer, accessToken);
       const headers = { authorization: `Bearer ${accessToken}` };
       const url = this.base + target;
-      const isLarge =
-        size > ONE_REQUEST_BYTES_MAX && "slice" in transfer.file && query.client_msg_no;
+      const isLarge = size > ONE_REQUEST_BYTES_MAX && query.client_msg_no;
       const tus = isLarge ? await import("./resumable.js").catch(() => null) : null;
       return (
         (await tus?.resume(url, headers, transfer)) ??

@@ -3,26 +3,34 @@
 import { asChatError, ChatError } from "../errors.js";
 import { pauseAfter, sleep, untilAborted } from "../tasks.js";
 import { jsonOf } from "./api.js";
+import { openPhoneFile } from "./phone_file.js";
 import { postFile } from "./transfer.js";
 
 /** @typedef {import("./transfer.js").Transfer} Transfer */
 /** @typedef {import("../message.js").Json} Json */
+/** @typedef {Pick<Blob, "size" | "type" | "slice">} Bytes */
 
 const VERSION = { "tus-resumable": "1.0.0" };
 const ANSWER_MS_MAX = 20_000;
 /** After this time without progress, the caller gets the error. Its next attempt resumes. */
 const PATIENCE_MS = 30_000;
+/** Android copies the body of each request. */
+const PHONE_REQUEST_BYTES_MAX = 8 * 2 ** 20;
 /** The refusals after which the upload may go on: it has stalled, moved on, or expired. */
 const PASSING = ["upload_too_slow", "wrong_offset", "upload_not_found"];
 
 /**
- * Return the stored file, or null if the server cannot resume uploads.
+ * Return the stored file, or null if the server or the phone cannot resume this upload.
  * @param {string} target The address of /file/upload with its query.
  * @param {Record<string, string>} login The header that has the token.
- * @param {Transfer} transfer Its file is a Blob.
+ * @param {Transfer} transfer
  */
 export async function resume(target, login, transfer) {
-  const upload = new Upload(target.replace("/upload?", "/uploads?"), login, transfer);
+  const { file } = transfer;
+  const opened = "slice" in file ? null : await openPhoneFile(file);
+  const bytes = "slice" in file ? file : opened;
+  if (!bytes) return null;
+  const upload = new Upload(target.replace("/upload?", "/uploads?"), login, transfer, bytes);
   try {
     return await upload.run();
   } catch (error) {
@@ -30,6 +38,8 @@ export async function resume(target, login, transfer) {
     const { isTemporary, status } = asChatError(error);
     if (signal?.aborted || !(isTemporary || status === 401)) upload.drop();
     throw signal?.aborted ? new ChatError("cancelled", "the upload was cancelled") : error;
+  } finally {
+    opened?.close();
   }
 }
 
@@ -39,10 +49,10 @@ export async function resume(target, login, transfer) {
  * @param {string} accessToken
  */
 export async function release(places, accessToken) {
-  for (const [endpoint, address] of Object.entries(places)) {
+  for (const [key, address] of Object.entries(places)) {
     const answer = await ask(address, "DELETE", { authorization: `Bearer ${accessToken}` });
     if (!answer.ok && answer.status !== 404) await jsonOf(answer, address);
-    delete places[endpoint];
+    delete places[key];
   }
 }
 
@@ -68,6 +78,8 @@ async function ask(url, method, headers) {
 
 class Upload {
   #endpoint;
+  /** Names the upload in `places`. A phone's file that has changed its size begins again. */
+  #key;
   #headers;
   #transfer;
   #file;
@@ -81,10 +93,12 @@ class Upload {
    * @param {string} endpoint
    * @param {Record<string, string>} login
    * @param {Transfer} transfer
+   * @param {Bytes} file
    */
-  constructor(endpoint, login, transfer) {
-    this.#file = /** @type {Blob} */ (transfer.file);
+  constructor(endpoint, login, transfer, file) {
+    this.#file = file;
     this.#endpoint = `${endpoint}&filetype=${encodeURIComponent(this.#file.type)}`;
+    this.#key = `${this.#endpoint} ${file.size}`;
     this.#headers = { ...login, ...VERSION };
     this.#transfer = transfer;
     this.#signal = transfer.signal ?? new AbortController().signal;
@@ -92,7 +106,7 @@ class Upload {
   }
 
   get #address() {
-    return this.#addresses[this.#endpoint];
+    return this.#addresses[this.#key];
   }
 
   /** @returns {Promise<Json | null>} */
@@ -107,7 +121,7 @@ class Upload {
         await this.#send();
       } catch (thrown) {
         const error = asChatError(thrown);
-        if (error.code === "upload_not_found") delete this.#addresses[this.#endpoint];
+        if (error.code === "upload_not_found") delete this.#addresses[this.#key];
         if (!error.isTemporary && !PASSING.includes(error.code)) throw error;
         // The first failure after progress is always free, however long the request has run.
         if (!this.#failures++) this.#movedAt = performance.now();
@@ -121,7 +135,7 @@ class Upload {
   /** Free the upload's share of the quota. If this fails, the upload expires. */
   drop() {
     if (this.#address) ask(this.#address, "DELETE", this.#headers).catch(() => {});
-    delete this.#addresses[this.#endpoint];
+    delete this.#addresses[this.#key];
   }
 
   /** Return false for a server without tus, or behind a proxy that hides its headers. */
@@ -137,7 +151,7 @@ class Upload {
     if (!answer.ok) await jsonOf(answer, this.#endpoint);
     const location = answer.headers.get("location")?.replace(/^[^?]*\//, "");
     if (!location) return false;
-    this.#addresses[this.#endpoint] = `${this.#endpoint.split("?")[0]}/${location}`;
+    this.#addresses[this.#key] = `${this.#endpoint.split("?")[0]}/${location}`;
     this.#offset = 0;
     this.#transfer.onPlace?.();
     if (this.#signal.aborted) throw this.#signal;
@@ -156,15 +170,18 @@ class Upload {
 
   async #send() {
     const [offset, { size }] = [this.#offset, this.#file];
+    const isBlob = this.#file === this.#transfer.file;
+    const end = isBlob ? size : Math.min(size, offset + PHONE_REQUEST_BYTES_MAX);
     const override = { "x-http-method-override": "PATCH", "upload-offset": String(offset) };
     const answer = await postFile(
       this.#address,
-      { ...this.#headers, ...override },
+      // The `slice` of an older React Native sets no type.
+      { ...this.#headers, ...override, "content-type": "application/offset+octet-stream" },
       {
-        file: this.#file.slice(offset, size, "application/offset+octet-stream"),
+        file: this.#file.slice(offset, end),
         signal: this.#signal,
         onProgress: (share) =>
-          this.#transfer.onProgress?.((offset + share * (size - offset)) / size),
+          this.#transfer.onProgress?.((offset + share * (end - offset)) / size),
       },
     );
     if (!answer.ok) await jsonOf(answer, this.#address);

@@ -58,15 +58,15 @@ async function post(url, login, transfer) {
   const { file, signal } = transfer;
   // A folder, or a file that has changed on the disk, would look like a fault of the network.
   // React Native's Blob has no `arrayBuffer`.
-  const start = "slice" in file ? file.slice(0, 1) : null;
-  await start?.arrayBuffer?.().catch(() => {
+  const start = "arrayBuffer" in file ? file.slice(0, 1) : null;
+  await start?.arrayBuffer().catch(() => {
     throw new ChatError("unreadable", "the file cannot be read");
   });
   if (signal.aborted) throw signal;
   // The server would read a multipart file, such as a saved web page, as a form.
   const type = file.type?.replace(/^multipart.*/, "") || "application/octet-stream";
   const poster = "XMLHttpRequest" in globalThis ? postAsRequest : postAsStream;
-  return poster(url, { ...login, "content-type": type }, transfer);
+  return poster(url, { "content-type": type, ...login }, transfer);
 }
 
 /** @type {Poster} The `fetch` of browsers and React Native reports no progress. */

@@ -1,5 +1,7 @@
 // node --import ./react_native.mjs phone.mjs [NAME...]: the client in an app on a phone.
 import assert from "node:assert/strict";
+import { randomBytes } from "node:crypto";
+import { writeFile } from "node:fs/promises";
 import { pathToFileURL } from "node:url";
 import { appLifecycle, pageLifecycle, pickedFile, registerDevice } from "zmqim/phone";
 import { Blob, phone } from "./react_native.mjs";
@@ -149,6 +151,18 @@ await runCases({
     friend.retry(silent);
     await isSent(silent);
     await chat.setAvatar(picture);
+
+    // A large picked file goes on where the connection broke, and then leaves the memory.
+    const [content, offsets] = [randomBytes(3e6), []];
+    await writeFile("large.bin", content);
+    phone.takeUpload = ({ url, headers, onerror }, file) => {
+      if (offsets.push(headers["upload-offset"]) > 1 || file.uri) return true;
+      fetch(url, { method: "POST", headers, body: file.text.subarray(0, 1e6) }).then(onerror);
+    };
+    const large = friend.sendFile(pickedFile({ uri: pathToFileURL("large.bin").href, size: 2.5e6 }));
+    await isSent(large);
+    assert.deepEqual([offsets, phone.openBlobs.size], [["0", "1000000"], 0]);
+    assert.ok(content.equals(Buffer.from(await (await chat.download(large.file.url)).arrayBuffer())));
     chat.close();
 
     let calls = 0;

@@ -13,6 +13,8 @@ export const phone = {
   takeUpload: () => true,
   /** The client's running timers, with their lengths. */
   timers: new Map(),
+  /** The views of files that hold the phone's memory. */
+  openBlobs: new Set(),
 };
 
 const stoppable = (set) => (work, ms) => {
@@ -30,8 +32,15 @@ export class Blob {
   constructor(text) {
     Object.assign(this, { text, size: text.length });
   }
-  slice() {
+  slice(start, end) {
+    return new Blob(this.text.slice(start, end)).open();
+  }
+  open() {
+    phone.openBlobs.add(this);
     return this;
+  }
+  close() {
+    phone.openBlobs.delete(this);
   }
 }
 
@@ -50,7 +59,11 @@ class XMLHttpRequest {
   }
   abort() {}
   async send(file) {
-    if (!phone.takeUpload(this)) return;
+    if (this.responseType === "blob") {
+      this.response = await readFile(new URL(this.url)).then((bytes) => new Blob(bytes).open(), () => null);
+      return this.response ? this.onload() : this.onerror();
+    }
+    if (!phone.takeUpload(this, file)) return;
     const body = file.uri ? await readFile(new URL(file.uri)) : file.text;
     this.upload.onprogress({ loaded: body.length, total: body.length });
     this.answer = await fetch(this.url, { method: "POST", headers: this.headers, body }).catch(() => null);
