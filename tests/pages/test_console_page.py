@@ -236,6 +236,21 @@ def test_a_live_room_shows_that_it_is_open_and_its_viewers(two_gateways, page):
     page.wait_text("open to all users", ".facts")
 
 
+def test_the_list_of_channels_is_sorted_as_a_whole_or_says_that_it_is_not(two_gateways, page):
+    names = [f"listed-{number:02}" for number in range(52)]
+    shown = "[...document.querySelectorAll('.table a')].map((one) => one.textContent)"
+    for kind, ids in ((4, names[:8]), (5, names)):
+        for name in ids:
+            post(two_gateways, "/channel", channel_id=name, channel_type=kind)
+    show(page, "channel", "5")
+    page.wait_text("This list is not sorted")
+    first = page.run(shown)
+    assert first != sorted(first)
+    show(page, "channel", "4")
+    page.wait(f"{shown}.join() === {json.dumps(','.join(names[:8]))}")
+    assert "not sorted" not in page.run("document.body.innerText")
+
+
 def test_a_channel_shows_its_threads(two_gateways: RunningCluster, page: Page) -> None:
     for fields in ({}, {"thread": 1}):
         payload = base64.b64encode(json.dumps({"content": "hi", **fields}).encode()).decode()

@@ -20,20 +20,23 @@ export const listUsers = (place, prefix) =>
     return table(["user", "profileName", "flags"], rows);
   });
 
-/** Fill `place` with the channels of one type, or with all for type 0. */
+/** Fill `place` with the channels of one type, or with all for type 0. The storages keep them in the
+ * order of a hash. A sorted page of a longer list would suggest that a channel does not exist. */
 export const listChannels = (place, type) =>
-  showListing(place, "channels", { channel_type: type }, (channels) =>
-    table(
+  showListing(place, "channels", { channel_type: type }, (channels, isWhole) => {
+    if (isWhole) channels.sort((a, b) => a.channel_id.localeCompare(b.channel_id));
+    const shown = table(
       ["channel", "type", "members", "lastSequence", "flags"],
-      channels.toSorted((a, b) => a.channel_id.localeCompare(b.channel_id)).map((one) => [
+      channels.map((one) => [
         link("channel", one.channel_type, one.channel_id),
         String(one.channel_type),
         number(one.channel_type === PERSON ? 2 : one.members_total),
         number(one.last_message_seq),
         flagsOf(one),
       ]),
-    ),
-  );
+    );
+    return isWhole ? shown : element("div", { class: "stack" }, element("p", { class: "hint" }, say("unsorted")), shown);
+  });
 
 function flagsOf(one) {
   const flags = [
@@ -54,7 +57,8 @@ function showListing(place, what, filter, tableOf) {
 }
 
 /** Show a page of a list, and buttons to turn it. `read` gets a cursor and a limit, and returns rows
- * and the next cursor. `cursors` has the cursors of all pages up to this one. */
+ * and the next cursor. `cursors` has the cursors of all pages up to this one. `tableOf` gets the
+ * rows, and true if they are the whole list. */
 export function showPages(place, read, tableOf, size = PAGE_ROWS, cursors = [""]) {
   fill(place, async () => {
     const rows = [];
@@ -66,7 +70,7 @@ export function showPages(place, read, tableOf, size = PAGE_ROWS, cursors = [""]
       if (!cursor) break;
     }
     const turnTo = (page) => showPages(place, read, tableOf, size, [...cursors, cursor].slice(0, page));
-    const shown = cursor && !rows.length ? element("p", { class: "empty" }, say("nothingYet")) : await tableOf(rows);
+    const shown = cursor && !rows.length ? element("p", { class: "empty" }, say("nothingYet")) : await tableOf(rows, !cursor && cursors.length === 1);
     return [...pager(cursors.length, Boolean(cursor), turnTo), shown];
   });
 }

@@ -16,6 +16,7 @@ export const say = textsOf({
   previous: ["Previous", "上一页"],
   next: ["Next", "下一页"],
   nothingYet: ["Nothing on this page. The list goes on.", "本页没有内容，请继续翻页。"],
+  unsorted: ["This list is not sorted. To find a channel, enter its id above.", "此列表未排序。要查找频道，请在上方输入其 ID。"],
   cancel: ["Cancel", "取消"],
   system: ["System", "系统"],
   silent: ["{name} did not answer, so its part is missing.", "{name} 没有响应，因此缺少其数据。"],
