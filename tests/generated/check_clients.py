@@ -18,6 +18,8 @@ FOR_EACH_3_1_FILE = "OpenAPI 3.1 support is still in beta"
 """No document of version 3.1 can avoid this warning."""
 OF_DART = {"Show (reserved word) cannot be used as model name"}
 """WuKongIM has named a parameter of /varz `show`. The generator makes no model of it."""
+OF_TUS = "The media-type 'application/offset+octet-stream' for operation"
+"""tus prescribes this type. Dart's generator warns of it, but its client sends the plain bytes."""
 MODELS = {
     "java": ("src/main/java/**/models/*.java", r"@SerializedName\(|public enum "),
     "kotlin": ("src/main/kotlin/**/models/*.kt", r"@Json\(name"),
@@ -41,6 +43,7 @@ MAIN_CALLS = {
 def test_the_generator_warns_only_of_its_own_support_for_3_1(language, name):
     log = (BUILT / f"{language}-{name}.log").read_text()
     warnings = re.findall(r"\] (?:WARN|ERROR) .*? - (.*)", log)
+    warnings = [one for one in warnings if not (language == "dart" and one.startswith(OF_TUS))]
     expected = {FOR_EACH_3_1_FILE} | (OF_DART if (language, name) == ("dart", "backend") else set())
     assert {warning.partition(". ")[0] for warning in warnings} == expected
 
