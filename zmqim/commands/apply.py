@@ -63,7 +63,7 @@ from zmqim.node.changes.change_sentences import plan_of
 from zmqim.node.changes.process_changes import topology_before
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.folders import CHANGED_API_KEY
-from zmqim.render.next_render import next_render, target_of
+from zmqim.render.next_render import missing_mounts, next_render, target_of
 from zmqim.render.pods import has_pods
 from zmqim.ring.document import ring_of
 from zmqim.store.folder.names import ROWS_NAME, SEGMENTS_NAME
@@ -94,6 +94,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     is_changed = bool(plan) or arguments["--pause"] or arguments["--resume"]
     warnings = warnings_of(running, present, wanted) if is_changed else _old_api_keys(running)
     if plan:
+        warnings += _missing_mounts(running, present, wanted)
         check_own_supervisor(running, present, wanted)
         warnings += check_all_hosts(running, present, wanted)
     if arguments["--undo"] and plan and not (wanted.layout and wanted.layout.is_undo):
@@ -171,8 +172,17 @@ def _wanted(present: Topology, running: Running, arguments: Mapping[str, Any]) -
         load(path, key_needed=False)  # Lists all faults of the file with their lines.
         wanted = next_topology(present, read_saved_text(path, "The topology file"))
     check_hosts(running, present, wanted)  # Without --host, all processes would count as local.
-    check_this_host(running, present, wanted)
+    try:
+        check_this_host(running, present, wanted)
+    except UsageError as error:  # The operator sees the missing file on the machine.
+        notes = [f"Note: {one}." for one in _missing_mounts(running, present, wanted)]
+        error.hint = "\n  ".join(filter(None, [error.hint, *notes]))
+        raise
     return wanted
+
+
+def _missing_mounts(running: Running, present: Topology, wanted: Topology) -> list[str]:
+    return missing_mounts(present, wanted, target_of(present, running.data.resolve()))
 
 
 def _show_last_undo(running: Running, present: Topology, arguments: Mapping[str, Any]) -> None:

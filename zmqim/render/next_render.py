@@ -12,6 +12,7 @@ from zmqim.render.caddy import CADDYFILE, caddyfile
 from zmqim.render.needs import backup_folders, needs_of, site_paths, upload_folders
 from zmqim.render.pods import has_pods
 from zmqim.topology import Topology
+from zmqim.topology.secrets import secrets_in
 
 _UNITS = "/etc/systemd/system"
 
@@ -55,6 +56,19 @@ def next_render(before: Topology, after: Topology, target: str, file: str) -> st
     else:
         lines.append("Run `zmqim render` again, and install its files: docs/operate/deploy.md.")
     return "\n".join(lines)
+
+
+def missing_mounts(before: Topology, after: Topology, target: str) -> list[str]:
+    """Return a warning for each new file of `after` whose folder this container lacks."""
+    if target != "compose":
+        return []
+    known = {one.file for one in secrets_in(before)}
+    return [
+        f"the container lacks the folder of {file}. Render again, run"
+        " `docker compose up -d --wait`, and only then make this change"
+        for file in dict.fromkeys(one.file for one in secrets_in(after))
+        if file not in known and Path(file).is_absolute() and not Path(file).parent.is_dir()
+    ]
 
 
 def _proxy(topology: Topology) -> str:

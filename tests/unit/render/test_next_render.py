@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from zmqim.render.next_render import next_render, target_of
+from zmqim.render.next_render import missing_mounts, next_render, target_of
 from zmqim.render.pods import pod_topology
 from zmqim.sizing.machine import Machine
 from zmqim.sizing.topology_text import NewCluster, topology_text
@@ -53,6 +53,17 @@ def test_a_new_need_restarts_only_the_service(old, new, need):
 @pytest.mark.parametrize(("old", "new"), [("keep = 7", "keep = 9"), (":5001", ":5008")])
 def test_another_change_needs_nothing(old, new):
     assert said(old, new) == []
+
+
+def test_a_container_that_lacks_the_folder_of_a_new_file_needs_a_render_first(tmp_path):
+    words = tmp_path / "lists" / "words.txt"
+    before = read_learned(TEXT)
+    after = read_learned(TEXT.replace("\n[public]", f'\n[public]\nwords_file = "{words}"'))
+    (warning,) = missing_mounts(before, after, "compose")
+    assert f"lacks the folder of {words}. Render again" in warning
+    assert missing_mounts(before, after, "systemd") == missing_mounts(after, after, "compose") == []
+    words.parent.mkdir()
+    assert missing_mounts(before, after, "compose") == []
 
 
 def test_an_undo_asks_for_the_earlier_file():
