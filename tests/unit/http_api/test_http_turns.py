@@ -2,12 +2,17 @@
 
 import asyncio
 from collections import Counter
+from dataclasses import replace
 
 import pytest
 from helpers.cores.http_rig import ORIGIN
 from helpers.cores.sync_rig import SyncRig
 
+from zmqim.bus.replication import LOG_VERSION
+from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.threads.model import ThreadsQuery
 from zmqim.chat.operations import SendMessage
+from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.gateway import stored_message
 from zmqim.http_api.admission.bursts import TURN_CALLS_MAX, Bursts
 from zmqim.http_api.calls.slices import SLICE_BYTES_MAX, SLICE_ITEMS_MAX, Slices
@@ -15,6 +20,7 @@ from zmqim.http_api.conversations import handlers
 from zmqim.http_api.me.access_tokens import AccessTokens
 from zmqim.http_api.wire.exchange import Body, Request
 from zmqim.limits import KB
+from zmqim.storage.reads.slices import in_slices
 
 GROUP = {"channel_id": "g", "channel_type": 2}
 COUNT, SIZE = 20, 60 * KB
@@ -63,6 +69,63 @@ def test_a_turn_converts_one_slice_of_long_messages(path, body, pages, monkeypat
         rig.done(path, login_uid="ada", **body)
     assert turns.sums.total() == pages * COUNT * SIZE
     assert max(turns.sums.values()) <= SLICE_BYTES_MAX
+
+
+def threaded(rig, sizes, replies):
+    """Give ada a root of each size, and return the ids of the roots and the cursor before bob's
+    replies. The order of the last replies differs from that of the roots."""
+    topology = rig.port.context.topology
+    rig.port.context.topology = replace(topology, chat=replace(topology.chat, threads=True))
+    rig.apply(RaiseVersion(LOG_VERSION))
+    rig.done("/channel", **GROUP, subscribers=["ada", "bob"])
+    ids = [str(rig.sent("ada", "g", "x" * size)["message_id"]) for size in sizes]
+    cursor = rig.done("/channel/messageupdates", **GROUP, login_uid="ada")["next_update_cursor"]
+    roots = sorted(range(1, len(sizes) + 1), key=lambda root: root % 3)
+    for number, root in enumerate(roots * replies):
+        reply = SendMessage(2, "g", "bob", str(number), b'{"thread":%d}' % root)
+        rig.apply(marked_if_reply(reply, LOG_VERSION))
+    return ids, cursor
+
+
+@pytest.mark.plain_source
+@pytest.mark.parametrize(
+    "path", ["/thread/list", "/channel/open", "/report/list", "/report/context"]
+)
+def test_a_turn_converts_one_slice_of_roots_updates_or_evidence(path, monkeypatch):
+    turns, shown = Turns(), stored_message._shown
+
+    def counted(row, message, channel_id):
+        turns.add(len(message.payload))
+        return shown(row, message, channel_id)
+
+    with SyncRig() as rig:
+        ids, cursor = threaded(rig, [SIZE] * 11, 1)
+        reports = [
+            rig.done("/report/create", **GROUP, message_id=one, reason="spam") for one in ids
+        ]
+        own = {**GROUP, "login_uid": "ada", "update_cursor": cursor, "limit": 1}
+        monkeypatch.setattr(stored_message, "_shown", counted)
+        rig.done(path, {"/report/list": {}, "/report/context": reports[5]}.get(path, own))
+    assert turns.sums.total() >= 11 * SIZE
+    assert max(turns.sums.values()) <= SLICE_BYTES_MAX
+
+
+@pytest.mark.parametrize(("count", "size", "replies"), [(0, 1, 1), (6, 1, 100), (71, SIZE, 1)])
+def test_a_storage_reads_a_list_of_threads_in_slices(count, size, replies):
+    query, rows, sums = ThreadsQuery(2, "g", "ada"), 200, []
+    with SyncRig() as rig:
+        threaded(rig, [size] * count, replies)
+
+    def ask(some):
+        page = rig.port.partition.query(some)
+        sums.append(sum(one.unread for one in page.threads))
+        return page
+
+    *pauses, joined = in_slices(query, ask, rows)
+    assert joined == rig.port.partition.query(query)
+    assert (sum(sums), len(pauses)) == (count * replies, len(sums) - 1)
+    assert max(sums) <= rows
+    assert (len(joined.roots) < count) == (size == SIZE)
 
 
 def test_a_conversation_in_slices_is_the_same_as_in_one_piece(monkeypatch):

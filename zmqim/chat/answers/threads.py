@@ -37,13 +37,16 @@ def _threads(state: Tables, query: ThreadsQuery, hlc: int) -> ThreadsPage:
     reader = Reader(state, channel, uid, hlc, False, query.blocked)
     first = first_shown(reader)
     followed = UnreadMessages(reader, Counting(), 0, query.deleted, query.joined).threads()
-    lasts = [(last_reply(state, channel, root, hlc), root) for root in followed.follows]
     views: list[ThreadView] = []
-    for last, root in sorted(lasts, reverse=True):
+    for root in sorted(followed.follows, reverse=True):
+        if 0 < query.before <= root or 0 < query.limit <= len(views):
+            continue
+        last = last_reply(state, channel, root, hlc)
         if last >= first and last > query.deleted:
             read, unread = followed.mark(root), followed.count(root)
             mention = followed.last_mention(root) if unread else 0
             views.append(ThreadView(root, last, read, unread, mention))
+    views.sort(key=lambda view: -view.last)
     shown = sorted([view.root for view in views if view.root >= first])
     roots = [state.messages.get(channel, root) for root in shown]
     roots, streams = reader.shown(roots, WITH_SNAPSHOTS, True)

@@ -29,6 +29,7 @@ from zmqim.http_api.messages.history import covered_by, history_query, page_of
 from zmqim.http_api.messages.look_up import find_messages
 from zmqim.http_api.messages.shapes import Covered, DeletedTo, RootsOnly, SyncItem
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.json_cache import ShownMessage
 from zmqim.http_api.partitions.names import channel_read_by
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller, GivenJsonCache
@@ -96,6 +97,7 @@ class _Seen(Struct):
     from_uid: str
     payload: bytes
     is_deleted: int = 0
+    quoted: int = 0
 
 
 class _Reply(Struct):
@@ -106,7 +108,7 @@ class _Replying(Struct):
     reply: _Reply
 
 
-_decode_seen: Final = msgspec.json.Decoder(list[_Seen]).decode
+_decode_seen: Final = msgspec.json.Decoder(_Seen).decode
 _decode_reply: Final = msgspec.json.Decoder(_Replying).decode
 
 
@@ -165,9 +167,9 @@ async def open_channel(
         if feed.cursor is None and not feed.is_removed:
             await start_feed(caller, of_feed)
             feed, first = await caller.read(of_feed, of_history)
-        changes = None if feed.cursor is None else updates_in(of_feed, feed)
+        changes = None if feed.cursor is None else await updates_in(caller, of_feed, feed)
         page, shown = await page_of(caller, json_cache, uid, newest, first=first)
-        seen = _decode_seen(msgspec.json.encode(shown))  # Most of `shown` is cached JSON.
+        seen = await caller.shared.slices.converted(page.messages, _size_of, _seen_in)
         is_member = changes is not None
         pinned = asyncio.create_task(_pins(caller, data, changes))
         quoted = asyncio.create_task(_quoted(caller, channel, uid, seen))
@@ -222,10 +224,19 @@ class _Ticks:
             self._look.cancel()
 
 
+def _size_of(message: ShownMessage) -> int:
+    return len(message.packed)
+
+
+def _seen_in(message: ShownMessage) -> _Seen:
+    seen = _decode_seen(msgspec.json.encode(message.answer))  # The answer is ready JSON.
+    return _Seen(seen.message_seq, seen.from_uid, b"", seen.is_deleted, _quoted_by(seen))
+
+
 async def _quoted(
     caller: Caller, channel: Channel, uid: str, seen: list[_Seen]
 ) -> list[StoredMessage]:
-    wanted = {_quoted_by(one) for one in seen} - {0, *[one.message_seq for one in seen]}
+    wanted = {one.quoted for one in seen} - {0, *[one.message_seq for one in seen]}
     if not wanted:
         return []
     query = MessagesBy(*channel, uid, sorted(wanted), streams=WITH_SNAPSHOTS)

@@ -17,12 +17,13 @@ from zmqim.chat.features.threads.model import (
 from zmqim.chat.views.conversation_list import corrected_for_named_user
 from zmqim.formats.json_reader import JsonObject
 from zmqim.gateway.partitions.asker import request_id
-from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
+from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import DONE, MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem
 from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.shapes import Flag, Ok, SequenceNumber, Text, TypeNumber, about
+from zmqim.http_api.messages.sliced import sliced_messages
 from zmqim.http_api.partitions.names import channel_of, check_uid
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
@@ -101,7 +102,7 @@ async def list_threads(data: ThreadListRequest, caller: GivenCaller) -> ThreadLi
     row = corrected_for_named_user(uid, (await caller.read(SettingsQuery(uid, [channel]))).rows[0])
     query = ThreadsQuery(*channel, uid, row.deleted, joined=row.joined)
     page = await caller.read(await caller.viewer.for_list(query, caller))
-    shown = stored_messages(page.roots, page.streams, channel_shown(*channel, uid), basic=False)
+    shown = await sliced_messages(caller, page.roots, page.streams, channel_shown(*channel, uid))
     roots = {one.message_seq: one for one in shown if one.message_seq > row.deleted}
     threads = [
         FollowedThread(one.root, one.last, one.read, one.unread, one.mention, roots.get(one.root))

@@ -17,7 +17,7 @@ import msgspec
 from zmqim import limits
 from zmqim.chat.codes import Reason
 from zmqim.chat.queries import MessagesQuery
-from zmqim.chat.reading.streams import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS
+from zmqim.chat.reading.streams import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS, size_of
 from zmqim.chat.results import PackedMessages
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.answer_room import AnswerRoom, AnswerTooLarge
@@ -124,7 +124,14 @@ async def page_of(
         first=first,
     )
     is_basic = query.streams == WITHOUT_SNAPSHOTS
-    return page, with_streams(page.messages, page.streams, name, basic=is_basic)
+    if not page.streams:
+        return page, [one.answer for one in page.messages]
+    views = {view.sequence: [view] for view in page.streams}
+    return page, await caller.shared.slices.converted(
+        page.messages,
+        lambda one: sum(len(one.packed) + size_of(view) for view in views.get(one.sequence, ())),
+        lambda one: with_streams([one], views.get(one.sequence, ()), name, basic=is_basic)[0],
+    )
 
 
 def history_query(login_uid: str, wanted: SyncItem) -> MessagesQuery:

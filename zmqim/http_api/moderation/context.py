@@ -10,9 +10,10 @@ from zmqim.chat.features.messages.model import MessagesQuery
 from zmqim.chat.features.reports.model import MESSAGE, Evidence, Report
 from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS
-from zmqim.gateway.stored_message import StoredMessage, stored_messages
+from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.files.addresses import kept_name, url_of
 from zmqim.http_api.messages.expiry import wall_clock_ms
+from zmqim.http_api.messages.sliced import sliced_messages
 from zmqim.http_api.moderation.shapes import KeptFile, ReportContext
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.serving.signer import Signer
@@ -49,7 +50,7 @@ async def _neighbours(caller: Caller, report: Report) -> list[StoredMessage]:
     query = MessagesQuery(*channel, "", start, end, pull_mode=1, streams=WITH_SNAPSHOTS)
     page = await caller.read(query)
     rows = [row for row in page.messages if not has_expired(row, wall_clock_ms())]
-    return stored_messages(rows, page.streams, report.channel_id, basic=False)
+    return await sliced_messages(caller, rows, page.streams, report.channel_id)
 
 
 async def _files(caller: Caller, report: Report, messages: list[StoredMessage]) -> list[FileRow]:

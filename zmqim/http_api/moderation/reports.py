@@ -29,6 +29,7 @@ from zmqim.chat.features.reports.model import (
     report_of,
 )
 from zmqim.chat.features.users.model import UserQuery
+from zmqim.chat.reading.streams import size_of
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.gateway.stored_message import stored_messages
 from zmqim.http_api.calls import example
@@ -135,7 +136,8 @@ async def list_reports(data: ListReportsRequest, caller: GivenCaller) -> Reports
     query = ReportsQuery(uid, *channel, *wanted, data.before, data.limit)
     page = await caller.read(query)
     rows = [row for row in page.reports if row[0] > begun_hlc]
-    reports = [_shown(*row) for row in await _without_private_profiles(caller, rows)]
+    rows = await _without_private_profiles(caller, rows)
+    reports = await caller.shared.slices.converted(rows, _size_of, lambda row: _shown(*row))
     if uid:
         reports = [
             _for_reporter(one, uid) if is_own else _for_admin(one, hidden_upto) for one in reports
@@ -267,6 +269,11 @@ async def _without_private_profiles(
         else (number, report, evidence)
         for number, report, evidence in rows
     ]
+
+
+def _size_of(row: tuple[int, Report, Evidence]) -> int:
+    message, stream = row[2].message, row[2].stream
+    return (len(message.operation) if message else 0) + (size_of(stream) if stream else 0)
 
 
 def _shown(report_id: int, report: Report, evidence: Evidence) -> ShownReport:

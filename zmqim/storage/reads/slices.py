@@ -15,6 +15,12 @@ from zmqim.chat.encoding import Query, Result
 from zmqim.chat.features.conversations.model import HeadsPage, HeadsQuery, HeadView, HeadWanted
 from zmqim.chat.features.history.rows import size_of_messages
 from zmqim.chat.features.messages.model import MessageRow, MessagesPage, MessagesQuery, StreamView
+from zmqim.chat.features.threads.model import (
+    COUNTED_REPLIES_MAX,
+    ThreadsPage,
+    ThreadsQuery,
+    ThreadView,
+)
 from zmqim.chat.reading.streams import size_of
 from zmqim.limits import PULL_BYTES_MAX, PULL_MESSAGES_MAX
 
@@ -30,6 +36,8 @@ def in_slices(query: Query, ask: Ask, rows: int) -> Iterator[Result | None]:
         return _messages(query, ask, rows)
     if isinstance(query, HeadsQuery) and query.channels:
         return _heads(query, ask, rows)
+    if isinstance(query, ThreadsQuery):
+        return _threads(query, ask, rows)
     return iter([ask(query)])
 
 
@@ -106,6 +114,33 @@ def _heads(query: HeadsQuery, ask: Ask, rows: int) -> Iterator[Result | None]:
         if is_full or len(heads) == len(query.channels):
             yield HeadsPage(heads, promise)
             return
+        yield None
+
+
+def _threads(query: ThreadsQuery, ask: Ask, rows: int) -> Iterator[Result | None]:
+    """Go down by root, because a new reply between two slices changes the order of the list."""
+    threads: list[ThreadView] = []
+    roots: list[MessageRow] = []
+    streams: list[StreamView] = []
+    some = replace(query, limit=max(1, rows // COUNTED_REPLIES_MAX))
+    epoch = size = 0
+    while True:
+        page = ask(some)
+        assert isinstance(page, ThreadsPage)
+        if not threads:
+            epoch = page.epoch
+        threads += page.threads
+        for root in page.roots[::-1]:
+            own = [view for view in page.streams if view.sequence == root.sequence]
+            size += size_of_messages([root]) + sum([size_of(view) for view in own])
+            if size <= PULL_BYTES_MAX or not roots:
+                roots.append(root)
+                streams += own
+        if len(page.threads) < some.limit:
+            threads.sort(key=lambda view: -view.last)
+            yield ThreadsPage(threads, roots[::-1], streams[::-1], epoch)
+            return
+        some = replace(some, before=min([view.root for view in page.threads]))
         yield None
 
 

@@ -171,6 +171,9 @@ class ThreadsQuery(Query["ThreadsPage"], tag=230, frozen=True):
     """As in `HeadsQuery`."""
     joined: int = 0
     """As in `HeadWanted`."""
+    before: int = 0
+    limit: int = 0
+    """For a storage's slices: only the `limit` highest roots below `before`. 0 means no bound."""
 
 
 class ThreadView(Value, frozen=True):

@@ -17,7 +17,7 @@ from zmqim.chat.features.changes.model import (
     PinsQuery,
     Refusal,
 )
-from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_messages
+from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem, bad_request
@@ -69,8 +69,7 @@ async def message_updates(data: UpdatesRequest, caller: GivenCaller) -> UpdatesA
     if page.cursor is None and not page.is_removed:
         await start_feed(caller, query)
         page = await caller.read(query)
-    name = channel_shown(query.channel_type, query.channel_id, query.login_uid)
-    return _answer(query, page, await sliced_messages(caller, page.messages, page.streams, name))
+    return await updates_in(caller, query, page)
 
 
 async def start_feed(caller: Caller, query: ChangesQuery) -> None:
@@ -79,17 +78,14 @@ async def start_feed(caller: Caller, query: ChangesQuery) -> None:
     await caller.write(CountChanges().at(partition))
 
 
-def updates_in(query: ChangesQuery, page: ChangesPage) -> UpdatesAnswer:
+async def updates_in(caller: Caller, query: ChangesQuery, page: ChangesPage) -> UpdatesAnswer:
     """Return the answer for a page of the feed. Raise `Problem` for a removed member."""
-    name = channel_shown(query.channel_type, query.channel_id, query.login_uid)
-    return _answer(query, page, stored_messages(page.messages, page.streams, name, basic=False))
-
-
-def _answer(query: ChangesQuery, page: ChangesPage, messages: list[StoredMessage]) -> UpdatesAnswer:
     kind, channel_id, uid = query.channel_type, query.channel_id, query.login_uid
     if page.cursor is None:
         text, hint = "the user was removed from the channel", "the earlier history stays readable"
         raise Problem(403, Refusal.NOT_ACCESSIBLE.value, text, hint=hint)
+    name = channel_shown(kind, channel_id, uid)
+    messages = await sliced_messages(caller, page.messages, page.streams, name)
     cursor = ".".join([_owner_of(kind, channel_id, uid), *map(str, astuple(page.cursor))])
     return UpdatesAnswer([_updated(one) for one in messages], cursor, page.more, page.reset)
 
