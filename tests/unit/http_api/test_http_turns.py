@@ -16,7 +16,7 @@ from zmqim.chat.rules.replies import marked_if_reply
 from zmqim.gateway import stored_message
 from zmqim.http_api.admission.bursts import TURN_CALLS_MAX, Bursts
 from zmqim.http_api.calls.slices import SLICE_BYTES_MAX, SLICE_ITEMS_MAX, Slices
-from zmqim.http_api.conversations import handlers
+from zmqim.http_api.conversations import handlers, opening
 from zmqim.http_api.me.access_tokens import AccessTokens
 from zmqim.http_api.wire.exchange import Body, Request
 from zmqim.limits import KB
@@ -108,6 +108,17 @@ def test_a_turn_converts_one_slice_of_roots_updates_or_evidence(path, monkeypatc
         rig.done(path, {"/report/list": {}, "/report/context": reports[5]}.get(path, own))
     assert turns.sums.total() >= 11 * SIZE
     assert max(turns.sums.values()) <= SLICE_BYTES_MAX
+
+
+@pytest.mark.parametrize("roots_only", [False, True])
+def test_a_large_opening_is_the_same_as_in_one_piece(roots_only, monkeypatch):
+    with SyncRig() as rig:
+        cursor = threaded(rig, [SIZE] * 6, 1)[1]
+        body = {**GROUP, "login_uid": "ada", "update_cursor": cursor, "roots_only": roots_only}
+        sliced = rig.done("/channel/open", body)
+        monkeypatch.setattr(opening, "SLICE_BYTES_MAX", 100 * SLICE_BYTES_MAX)
+        assert rig.done("/channel/open", body) == sliced
+    assert len(sliced["changes"]["updates"]) == 6
 
 
 @pytest.mark.parametrize(("count", "size", "replies"), [(0, 1, 1), (6, 1, 100), (71, SIZE, 1)])

@@ -6,7 +6,8 @@ import asyncio
 from collections.abc import Awaitable, Callable
 from contextlib import closing
 from functools import partial
-from typing import Annotated, Final, TypeVar
+from io import BytesIO
+from typing import Annotated, Final, TypeVar, cast
 
 import msgspec
 from msgspec import Meta, Struct
@@ -18,8 +19,9 @@ from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import MESSAGE, SEEN_BY_ALICE, Example
 from zmqim.http_api.calls.problems import Problem
-from zmqim.http_api.calls.route import post
+from zmqim.http_api.calls.route import Reply, post
 from zmqim.http_api.calls.shapes import Flag, about
+from zmqim.http_api.calls.slices import SLICE_BYTES_MAX
 from zmqim.http_api.conversations.ticks import first_look, read_by_others
 from zmqim.http_api.groups.members import channel_members
 from zmqim.http_api.groups.shapes import ChannelMembers, ChannelMembersRequest
@@ -108,6 +110,7 @@ class _Replying(Struct):
     reply: _Reply
 
 
+_DEFAULTS: Final = {one.name: one.default for one in msgspec.structs.fields(OpenChannelAnswer)}
 _decode_seen: Final = msgspec.json.Decoder(_Seen).decode
 _decode_reply: Final = msgspec.json.Decoder(_Replying).decode
 
@@ -142,7 +145,7 @@ _decode_reply: Final = msgspec.json.Decoder(_Replying).decode
 )
 async def open_channel(
     data: OpenChannelRequest, caller: GivenCaller, json_cache: GivenJsonCache
-) -> OpenChannelAnswer:
+) -> Reply[OpenChannelAnswer]:
     """Return the newest messages of a channel with its changes, pins, quoted messages, read ticks
     and members. One call replaces six."""
     kind, uid = data.channel_type, data.login_uid
@@ -184,7 +187,7 @@ async def open_channel(
         finally:
             for task in (pinned, quoted, read, members):
                 task.cancel()
-    return OpenChannelAnswer(
+    answer = OpenChannelAnswer(
         shown,
         page.more,
         changes,
@@ -196,6 +199,24 @@ async def open_channel(
         covered_by(page, newest),
         page.first_sequence if data.roots_only and page.first_sequence > 1 else 0,
     )
+    others = [*(changes.updates if changes else ()), *(pinned_rows or ()), *quoted_rows]
+    if sum([len(one.payload) + len(one.stream_data) for one in others]) <= SLICE_BYTES_MAX:
+        return Reply(answer)
+    return Reply(cast(OpenChannelAnswer, await _json_of(caller, answer)))
+
+
+async def _json_of(caller: Caller, answer: OpenChannelAnswer) -> bytes:
+    """Return the JSON of a large answer. Each of its four lists can be as large as a page of
+    history, so other work goes first after each."""
+    body = BytesIO()
+    for name, default in _DEFAULTS.items():
+        value = getattr(answer, name)
+        if value != default:
+            body.write(b'%b"%b":' % (b"," if body.tell() else b"{", name.encode()))
+            if body.write(msgspec.json.encode(value)) > SLICE_BYTES_MAX:
+                await caller.shared.slices.pause()
+    body.write(b"}")
+    return body.getvalue()
 
 
 class _Ticks:
