@@ -54,7 +54,7 @@ Options:
                  Leave out the erasure, ban, logouts and removals of this user, as mistakes.
   --bring-back-removed
                  Leave out the removals of members and messages, the blocks and mutes, and the
-                 closings of channels, because they were a mistake.
+                 closings and disbandings of channels, because they were a mistake.
   --as-it-was    Apply none of them again, and only say what comes back.
   --json         For programs. create: {"name", "time", "partitions", "missing", "failed",
                  "segments_copied", "segments_shared", "bytes_copied"}; follow: a line {"until",
@@ -76,13 +76,13 @@ Options:
                  [{"name", "state", "time", "place", "hosts", "copies", "loss"}]. "state" is
                  restored, set_aside (bring a copy to its place), kept (not in the backup) or
                  missing.
-                 restore also has "reapplied" and "brought_back", each {"erased": [uid], "banned":
-                 [uid], "send_banned": [uid], "logins": [uid], "links": [{"channel_id", "link_id"}],
-                 "devices", "keys": [name], "removed": [{"channel_type", "channel_id", "members":
-                 [uid], "messages": [sequence], "cleared", "senders": [uid], "closed",
-                 "needs_token", "banned": [uid on the blacklist], "muted": [uid], "disbanded",
-                 "channel_banned"}]}, and "read_until", the time up to which it could read these
-                 changes.
+                 restore also has "reapplied" and "brought_back", each {"erased": [uid],
+                 "terms_unknown": [erased uid], "banned": [uid], "send_banned": [uid], "logins":
+                 [uid], "links": [{"channel_id", "link_id"}], "devices", "keys": [name], "removed":
+                 [{"channel_type", "channel_id", "members": [uid], "messages": [sequence],
+                 "cleared", "senders": [uid], "closed", "needs_token", "banned": [uid on the
+                 blacklist], "muted": [uid], "disbanded", "channel_banned"}]}, and "read_until", the
+                 time up to which it could read these changes.
                  run: {"ok", "name", "steps": [{"step", "state", "text"}]}, where "state" is done,
                  failed or skipped; fetch: {"snapshot", "source", "time", "backups": [name]};
                  unpack: {"name", "site_files": [path], "variables": [name]}.

@@ -51,7 +51,7 @@ Options for adding to a cluster:
   --old-data OLD      A data folder of the stopped old cluster, from which to read them.
   --bring-back UID    Leave out those of this user.
   --bring-back-removed
-                      Leave out the removals, blocks, mutes and closings.
+                      Leave out the removals, blocks, mutes, closings and disbandings.
   --as-it-was         Apply none of them.
 
 Faults in the input give exit code 2, each with its file and line. So does a stop by --strict.

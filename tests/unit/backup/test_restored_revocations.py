@@ -39,6 +39,7 @@ from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import person_channel_id, route_key_of_channel, route_key_of_user
 from zmqim.chat.codes import ListAction, ListName
 from zmqim.chat.encoding import Query, encode
+from zmqim.chat.features.audit.model import Action, RecordAction
 from zmqim.chat.features.changes.model import EPOCH, RecallMessage
 from zmqim.chat.features.controls.model import Expel, MuteMembers
 from zmqim.chat.features.controls.rows import muted_until
@@ -54,6 +55,7 @@ from zmqim.chat.features.long_changes.model import MEMBERS, ChangeSet, TakeStep,
 from zmqim.chat.features.members.model import ChangeList, ChannelQuery, UpsertChannel
 from zmqim.chat.features.messages.model import MessagesQuery, SendMessage
 from zmqim.chat.features.partition.model import RaiseVersion
+from zmqim.chat.features.reports.model import MODERATION
 from zmqim.chat.features.rooms.model import BanViewers, RoomQuery, SetRoom
 from zmqim.chat.features.users.model import LogOut, SetToken, SetUser, UserQuery
 from zmqim.chat.features.users.rows import EVERY_FLAG
@@ -79,7 +81,7 @@ from zmqim.topology import load
 NEW_PARTITIONS = 2
 KEY = route_key_of_channel(GROUP, "g")
 NOTHING = {"erased": [], "banned": [], "logins": [], "links": [], "devices": 0, "keys": []}
-NOTHING |= {"send_banned": [], "removed": []}
+NOTHING |= {"send_banned": [], "removed": [], "terms_unknown": []}
 
 
 class Site(OldCluster):
@@ -120,9 +122,11 @@ class Site(OldCluster):
     def count(self, counter: str) -> None:
         raise AssertionError(counter)
 
-    def erase(self, uid: str, *, leaves: bool = True) -> None:
+    def erase(self, uid: str, *, leaves: bool = True, unblocks: bool = False) -> None:
         number = asyncio.run(log_out(self.asker, uid))
-        asyncio.run(Eraser(self.asker, uid, write_together, leaves=leaves).erase(number))
+        asyncio.run(
+            Eraser(self.asker, uid, write_together, leaves=leaves, unblocks=unblocks).erase(number)
+        )
 
     def run_job(self, uid: str, *, is_purge: bool) -> None:
         self.write(StartErasureJob(uid, is_purge))
@@ -511,6 +515,81 @@ def test_two_owners_of_a_uid_share_nothing_after_backups_of_two_hosts(
     assert (new.deleted(), new.has_member("bob")) == ([False, True], False)
     assert new.read(UserQuery("bob", 0)).token_hash == b""
     assert new.facts["reapplied"]["erased"] == ["bob"]
+
+
+@pytest.mark.parametrize("older", ["the group", "the user"])
+def test_a_partial_erasure_with_unknown_terms_keeps_the_measures(site: Site, older: str) -> None:
+    number = partition_of(KEY if older == "the group" else route_key_of_user("bob"), OLD_PARTITIONS)
+    site.write(MuteMembers(GROUP, "g", "ann", ["bob"], 86_400), SetUser("bob", False, True))
+    site.back_up("a", number)
+    site.run_job("bob", is_purge=False)
+    site.back_up("b", *(set(ALL) - {number}))
+    new = site.restore()
+    state = new.at(KEY)
+    assert muted_until(state.rows, state.heads.find(GROUP, "g"), "bob", site.now_ms)
+    assert new.read(UserQuery("bob", 0)).send_ban
+    assert new.facts["reapplied"]["terms_unknown"] == ["bob"]
+    assert "repeat that call" in new.warnings
+
+
+@pytest.mark.parametrize("proof", ["audit log", "open job"])
+def test_a_purge_holds_although_the_partition_of_the_user_is_older(site: Site, proof: str) -> None:
+    home = site.asker.partition_of_user("bob")
+    assert home != site.asker.partition_of_user(MODERATION)
+    if proof == "open job":
+        site.write(StartErasureJob("bob", True))
+    site.back_up("a", home)
+    if proof == "audit log":
+        site.write(RecordAction(Action("erase", "/user/purge", "main", uids=["bob"])))
+    site.run_job("bob", is_purge=True)
+    site.back_up("b", *(set(ALL) - {home}))
+    new = site.restore()
+    assert (new.read(UserQuery("bob", 0)).ban, new.facts["reapplied"]["terms_unknown"]) == (
+        True,
+        [],
+    )
+    job = new.read(ErasureJobQuery("bob"))
+    assert (job.is_purge, job.step) == (True, "waiting" if proof == "open job" else "done")
+
+
+def test_the_audit_log_gives_the_terms_for_an_older_partition(site: Site) -> None:
+    older = partition_of(KEY, OLD_PARTITIONS)
+    assert older != site.asker.partition_of_user(MODERATION)
+    site.write(ChangeList(GROUP, "g", ListName.DENY, ListAction.ADD, ["bob"]))
+    site.back_up("a", older)
+    site.erase("bob", leaves=False, unblocks=True)
+    flags = b'{"leave_channels":0,"leave_blacklists":1}'
+    site.write(RecordAction(Action("erase", "/user/erase", "main", uids=["bob"], details=flags)))
+    site.back_up("b", *(set(ALL) - {older}))
+    new = site.restore()
+    assert (new.has_member("bob"), new.facts["reapplied"]["terms_unknown"]) == (True, [])
+    assert new.read(ListQuery(GROUP, "g", ListName.DENY, "", 9)).uids == []
+
+
+@pytest.mark.parametrize(("unblocks", "birth"), [(False, ""), (True, ""), (True, "child")])
+def test_an_erasure_leaves_the_blacklists_again(site: Site, unblocks: bool, birth: str) -> None:
+    owners = "ann", "again", "pardons", "brought back"
+    for owner in owners:
+        site.deny(owner, "bob")
+    site.write(Expel(GROUP, "g", "ann", ["bob"], for_good=True))
+    site.back_up("a")
+    site.note_origin("child", "a")
+    site.erase("brought back")
+    site.erase("bob", unblocks=unblocks)
+    site.deny("again", "bob")
+    site.deny("pardons", "bob", ListAction.REMOVE)
+    site.back_up("b", birth=birth)
+    new = site.restore("--name", "a", "--bring-back", "brought back")
+    lists = [new.read(ListQuery(PERSON, one, ListName.DENY, "", 9)).uids for one in owners]
+    assert list(map(bool, lists)) == [not unblocks, True, not unblocks, True]
+    state = new.at(KEY)
+    assert is_barred(state, state.heads.find(GROUP, "g"), "bob") != unblocks
+
+
+def test_an_import_without_a_backup_refuses_the_options_of_a_restore(site: Site) -> None:
+    _, _, _, topology, data = site.words()
+    assert main(["import", "more.csv", f"--topology={topology}", data, "--reapply"]) == EXIT_USAGE
+    assert "--reapply needs --onto." in site.capsys.readouterr().err
 
 
 def test_the_next_owner_of_a_uid_stays_if_all_backups_have_the_erasure(site: Site) -> None:

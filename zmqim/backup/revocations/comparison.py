@@ -23,22 +23,24 @@ from zmqim.backup.revocations.removals import (
     is_continued,
     removals_between,
 )
-from zmqim.backup.rows_file import Row, read_rows
+from zmqim.backup.revocations.terms import (
+    TRACE_KINDS,
+    Erasure,
+    learn_terms,
+    note_lost_entries,
+    rows_of,
+)
 from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.codes import ChannelType
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.changes.model import EPOCH
 from zmqim.chat.features.devices.model import CLAIM, Claim, ReleaseToken
 from zmqim.chat.features.erasure_jobs.model import LAST_PURGE, OPEN_JOB
 from zmqim.chat.features.erasure_jobs.rows import decode_job
 from zmqim.chat.features.joining.model import ENTRANCE, Entrance, RevokeLink
-from zmqim.chat.features.members.model import ALLOWED, DENIED, HEAD, MEMBER, decode_head_row
-from zmqim.chat.features.members.rows import decode_membership
-from zmqim.chat.features.owners.model import FENCE, FORMER_MEMBER, OWNER, OwnerRow
+from zmqim.chat.features.members.model import HEAD, decode_head_row
+from zmqim.chat.features.owners.model import FENCE, OWNER, OwnerRow
 from zmqim.chat.features.owners.rows import decode_owner
-from zmqim.chat.features.reports.model import REPORT, Report
 from zmqim.chat.features.users.model import ENDINGS, LOGOUT, TOKEN, USER, User
-from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.chat.schema.row_kinds import RowKind
 from zmqim.ids import is_over, ms_of
 from zmqim.ring.partitions import partition_of
@@ -57,29 +59,14 @@ _COMPARED: Final = (
     LAST_PURGE,
 )
 _ERASURES: Final = (OWNER, OPEN_JOB, LAST_PURGE)
-_TRACES: Final = (HEAD, MEMBER, ALLOWED, DENIED, FORMER_MEMBER, REPORT)
-"""The rows that show how a user was erased. The heads come first in a file."""
-READ_KINDS: Final = (*dict.fromkeys((*_COMPARED, *_TRACES, *REMOVAL_KINDS, EPOCH)),)
+READ_KINDS: Final = (*dict.fromkeys((*_COMPARED, *TRACE_KINDS, *REMOVAL_KINDS, EPOCH)),)
 """All kinds of rows that this module reads, with the heads first."""
 _decode_claim: Final = msgspec.msgpack.Decoder(Claim).decode
 _decode_entrance: Final = msgspec.msgpack.Decoder(Entrance).decode
 _decode_fence: Final = msgspec.msgpack.Decoder(int).decode
-_decode_report: Final = msgspec.msgpack.Decoder(Report).decode
 _decode_user: Final = msgspec.msgpack.Decoder(User).decode
 
 _Rows = dict[RowKind, dict[bytes, bytes]]
-
-
-@dataclass
-class Erasure:
-    """An erasure with its terms, as `zmqim.background.erasure` takes them."""
-
-    owner: OwnerRow
-    is_purge: bool = False
-    is_own: bool = False
-    leaves: bool = True
-    is_open: bool = False
-    """True if the old cluster had not finished the job, so that no webhook knows of it."""
 
 
 class LoginRow(NamedTuple):
@@ -122,6 +109,8 @@ class Revocations:
             # The birth that has made an erasure shows its terms best.
             if uid not in self.erasures or self.erasures[uid].owner != erasure.owner:
                 self.erasures[uid] = erasure
+            else:
+                self.erasures[uid].unlisted &= erasure.unlisted
         for uid, rows in later.logins.items():
             self.logins[uid] = [*{one.key: one for one in self.logins.get(uid, []) + rows}.values()]
         self.bans = [*dict.fromkeys(self.bans + later.bans)]
@@ -165,21 +154,28 @@ def revocations_between(
     found = Revocations()
     clocks = [one.partition.clock for one in restored]
     fenced: set[str] = set()
+    jobs: dict[bytes, bytes] = {}
     for before, after in zip(restored, later, strict=True):
         if after is before:
             # The erasures still count, because other partitions can be older than this one.
-            old = new = _read([before], (USER, FENCE, OWNER, LAST_PURGE))
+            old = new = _read([before], (USER, FENCE, *_ERASURES))
         else:
             old, new = _read([before], _COMPARED), _read([after], _COMPARED)
             if is_continued(before, after):
                 found.removals |= removals_between([before], [after], now_ms)
         _compare(found, old, new, clocks, now_ms)
         fenced.update(_erased_elsewhere(new, later))
+        jobs |= new[OPEN_JOB]
         progress(0)
-    found.erasures = {uid: Erasure(OwnerRow()) for uid in sorted(fenced)} | found.erasures
-    for before, after in zip(restored, later, strict=True) if found.erasures else ():
-        _learn_terms(found.erasures, before.partition.applied, after, len(later))
-        progress(0)
+    for uid in sorted(fenced):
+        if (job := jobs.get(OPEN_JOB.key_of(uid))) is not None:
+            found.erasures[uid] = _open_erasure(job)
+        elif uid not in found.erasures or not found.erasures[uid].is_purge:
+            found.erasures[uid] = Erasure(OwnerRow())
+    learn_terms(found.erasures, restored, later, len(later), progress)
+    for before, after in zip(restored, later, strict=True):
+        if after is not before:
+            note_lost_entries(found.erasures, [before], [after])
     return found
 
 
@@ -201,11 +197,9 @@ def revocations_in(
                 _read(before, _ERASURES), _read(after, (*_ERASURES, EPOCH))
             )
         progress(0)
-    highest = max(one.partition.applied for one in restored)
-    for one in birth.sources if found.erasures else ():
-        applied = restored[one.partition.id].partition.applied if is_alike else highest
-        _learn_terms(found.erasures, applied, one, birth.partition_count)
-        progress(0)
+    learn_terms(found.erasures, restored, birth.sources, birth.partition_count, progress)
+    for before, after in pairs if birth.is_comparable else ():
+        note_lost_entries(found.erasures, before, after)
     return found
 
 
@@ -238,17 +232,9 @@ def _sure_erasures(old: _Rows, new: _Rows) -> Iterator[tuple[str, Erasure]]:
 def _read(sources: Sequence[Source], kinds: Sequence[RowKind]) -> _Rows:
     rows: _Rows = defaultdict(dict)
     for source in sources:
-        for kind, (key, body) in _rows_of(source, kinds):
+        for kind, (key, body) in rows_of(source, kinds):
             rows[kind][key] = body
     return rows
-
-
-def _rows_of(source: Source, kinds: Sequence[RowKind]) -> Iterator[tuple[RowKind, Row]]:
-    tags = tuple(one.tag for one in kinds)
-    for rows in read_rows(source.folder, source.partition.rows):
-        for row in rows:
-            if row[0].startswith(tags) and (kind := kind_of_row(row[0])) is not None:
-                yield kind, row
 
 
 def _erasures(old: _Rows, new: _Rows, clocks: Sequence[int]) -> Iterator[tuple[str, Erasure]]:
@@ -267,7 +253,11 @@ def _erasures(old: _Rows, new: _Rows, clocks: Sequence[int]) -> Iterator[tuple[s
         job, known = decode_job(body), old[OPEN_JOB].get(key)
         # The new cluster goes on by itself with a job that the restored rows have.
         if known is None or decode_job(known).started_ms != job.started_ms:
-            yield OPEN_JOB.uid_in(key), Erasure(OwnerRow(), job.is_purge, is_own=True, is_open=True)
+            yield OPEN_JOB.uid_in(key), _open_erasure(body)
+
+
+def _open_erasure(job: bytes) -> Erasure:
+    return Erasure(OwnerRow(), decode_job(job).is_purge, is_own=True, is_open=True)
 
 
 def _is_partial(owner: OwnerRow, clocks: Sequence[int]) -> bool:
@@ -333,42 +323,3 @@ def _devices(old: _Rows, new: _Rows) -> Iterator[ReleaseToken]:
         claim, later = _decode_claim(body), new[CLAIM].get(key)
         if later is None or _decode_claim(later).owner != claim.owner:
             yield ReleaseToken(CLAIM.uid_in(key), claim.serial)
-
-
-def _learn_terms(erasures: dict[str, Erasure], restored: int, later: Source, count: int) -> None:
-    """Set the terms of the erasures from the later rows of one of `count` partitions. `restored` is
-    the last log index of its restored rows.
-
-    No row stores these terms. But only an erasure without `leave_channels` keeps an earlier place
-    in a channel or on a list. And only a user's own erasure leaves notes in groups and reports.
-    """
-    number, applied = later.partition.id, later.partition.applied
-    ends = {
-        uid: one.owner.reported[number]
-        for uid, one in erasures.items()
-        if len(one.owner.reported) == count and one.owner.reported[number] <= applied
-    }
-    """By uid: the log index of the erasure's last step, if the later rows have this step."""
-    list_owners: dict[bytes, str] = {}
-    for kind, (key, body) in _rows_of(later, _TRACES) if ends else ():
-        if kind is HEAD:
-            head = decode_head_row(body)
-            if head.channel_type == ChannelType.PERSON and head.channel_id in ends:
-                list_owners[HEAD.values_of(key)[0]] = head.channel_id
-        elif kind is FORMER_MEMBER or kind is REPORT:
-            for uid in ends.keys() & _erased_by_themselves(kind, key, body):
-                erasures[uid].is_own = True
-        else:
-            chan16, uid = kind.values_of(key)
-            # Every erasure keeps the uid on the blacklists of others.
-            for one in ends.keys() & {list_owners.get(chan16, ""), "" if kind is DENIED else uid}:
-                place = decode_membership(body)
-                if place.present and place.version <= min(restored, ends[one]):
-                    erasures[one].leaves = False
-
-
-def _erased_by_themselves(kind: RowKind, key: bytes, body: bytes) -> set[str]:
-    if kind is FORMER_MEMBER:
-        return {kind.uid_in(key)}
-    report = _decode_report(body)
-    return {report.former_reporter, report.target_uid if report.evidence_until_ms else ""}

@@ -12,11 +12,13 @@ from typing import Final
 from zmqim.background.erasure.eraser import Eraser
 from zmqim.background.erasure.run import JobRun, RunTools
 from zmqim.backup.restoring.new_storages import NewStorages, Position
-from zmqim.backup.revocations.comparison import Erasure, LoginRow, Revocations
+from zmqim.backup.revocations.comparison import LoginRow, Revocations
 from zmqim.backup.revocations.offline_partitions import OfflinePartitions
 from zmqim.backup.revocations.removing import ChannelRemover
-from zmqim.chat.channels import route_key_of_channel, route_key_of_user
+from zmqim.backup.revocations.terms import Erasure
+from zmqim.chat.channels import route_key_of_channel, route_key_of_head, route_key_of_user
 from zmqim.chat.features.erasure_jobs.model import RUNNER_BYTES, StartErasureJob
+from zmqim.chat.features.owners.model import LeaveDenyList
 from zmqim.chat.features.users.model import LOGOUT, ClearToken, SetUser, UserQuery
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.chat.machine.state import ChatState
@@ -53,6 +55,11 @@ def reapply(
     asker = Asker(partitions, len(new.partitions))
     # The erasures come first, because only an erasure tells a group that its member was erased.
     asyncio.run(_erase_and_ban(asker, found, topology))
+    for uid, erasure in found.erasures.items():
+        for name in sorted(erasure.unlisted):
+            state = partitions.at(route_key_of_head(*name))
+            partitions.end_long_changes(state)
+            partitions.write(state, LeaveDenyList(*name, uid, partitions.position.applied))
     for name, removal in found.removals.items():
         ChannelRemover(partitions, name, removal).run()
         progress(0)
@@ -92,9 +99,18 @@ async def _erase_and_ban(asker: Asker, found: Revocations, topology: Topology) -
 
 async def _erase(asker: Asker, uid: str, erasure: Erasure, topology: Topology) -> str:
     """Erase a user as a gateway did. Return the reason of a failure, or an empty string."""
-    if not (erasure.is_purge or erasure.is_own):
+    # In doubt, the measures stay: an operator can end them later, but cannot get them back.
+    may_be_own = erasure.is_unsure and erasure.leaves and not erasure.unlisted
+    if not (erasure.is_purge or erasure.is_own or may_be_own):
         behaviours = topology.behaviours
-        eraser = Eraser(asker, uid, write_together, leaves=erasure.leaves, behaviours=behaviours)
+        eraser = Eraser(
+            asker,
+            uid,
+            write_together,
+            leaves=erasure.leaves,
+            unblocks=erasure.unblocks,
+            behaviours=behaviours,
+        )
         await eraser.erase(await _log_out(asker, uid))
         return ""
     job = StartErasureJob(uid, erasure.is_purge)

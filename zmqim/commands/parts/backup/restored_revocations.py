@@ -131,6 +131,13 @@ class RestoredRevocations:
                 f"Warning: some later erasures and revocations cannot be read. {fault}",
                 file=sys.stderr,
             )
+        if uids := _unsure(self._applied):
+            print(
+                f"Warning: the data does not show the terms of the erasure of {_shown(uids)}. In"
+                " doubt, bans, mutes and blocks stay. If your backend called /user/erase or"
+                " /user/purge, repeat that call after the start.",
+                file=sys.stderr,
+            )
         if words := _words_for(self._back, self._keys_back):
             is_chosen = self._is_refused or self.reapplies
             advice = "" if is_chosen else " To apply them again, repeat the command with --reapply."
@@ -152,7 +159,11 @@ class RestoredRevocations:
         """Print what was applied again, and what can come back unseen."""
         self.print_applied()
         if self._applied.removals:
-            print("If the removals were the mistake, restore again with --bring-back-removed.")
+            print(
+                "If the removals, blocks, mutes, closings or disbandings were the mistake, empty"
+                " the new data folder, and repeat the command with --bring-back-removed. Erased"
+                " users then stay erased."
+            )
         hint = " If you still have the old data folder, add --old-data."
         moment = self._until if self.reapplies else "the restored moment"
         print(
@@ -166,6 +177,7 @@ class RestoredRevocations:
 def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
     return {
         "erased": sorted(found.erasures),
+        "terms_unknown": _unsure(found),
         "banned": sorted(found.bans),
         "send_banned": sorted(found.send_bans),
         "logins": sorted(_logged_out(found)),
@@ -192,10 +204,16 @@ def _facts_of(found: Revocations, keys: Sequence[Secret]) -> dict[str, object]:
     }
 
 
+def _unsure(found: Revocations) -> list[str]:
+    return sorted(uid for uid, one in found.erasures.items() if one.is_unsure)
+
+
+def _shown(uids: Sequence[str]) -> str:
+    return ", ".join(map(repr, uids[:UIDS_SHOWN_MAX])) + (", ..." if uids[UIDS_SHOWN_MAX:] else "")
+
+
 def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
     uids = sorted(found.erasures)
-    shown = ", ".join(map(repr, uids[:UIDS_SHOWN_MAX]))
-    more = ", ..." if uids[UIDS_SHOWN_MAX:] else ""
     logins, links, devices = len(_logged_out(found)), len(found.links), len(found.devices)
     removals = found.removals.values()
     members = sum(len(one.members) for one in removals)
@@ -210,7 +228,7 @@ def _words_for(found: Revocations, keys: Sequence[Secret]) -> str:
     banned = sum(one.channel_banned for one in removals)
     disbanded = sum(one.disbanded for one in removals)
     parts = [
-        (len(uids), f"the erasure of {amount(len(uids), 'user')} ({shown}{more})"),
+        (len(uids), f"the erasure of {amount(len(uids), 'user')} ({_shown(uids)})"),
         (len(found.bans), amount(len(found.bans), "ban")),
         (len(found.send_bans), amount(len(found.send_bans), "send ban")),
         (logins, f"the logout or new token of {amount(logins, 'user')}"),

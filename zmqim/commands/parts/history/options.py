@@ -21,7 +21,14 @@ from zmqim.importing.readers.times import fixed_zone
 def choices_of(arguments: Mapping[str, Any]) -> Choices:
     """Return the choices for the readers. Raise `UsageError` for a wrong option."""
     if not arguments["--onto"]:
-        for option in ("--name", "--also", "--reuse-files", "--apply-changes"):
+        of_restore = (
+            "--reapply",
+            "--old-data",
+            "--bring-back",
+            "--bring-back-removed",
+            "--as-it-was",
+        )
+        for option in ("--name", "--also", "--reuse-files", "--apply-changes", *of_restore):
             if arguments[option]:
                 raise UsageError(f"{option} needs --onto.", hint="Name the folder of backups.")
     return Choices(
