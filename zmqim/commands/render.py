@@ -149,7 +149,9 @@ def _rendered(target: str, topology: Topology, choices: Choices, output: OutputF
 
 def _for_kubernetes(topology: Topology, choices: Choices, output: OutputFolder) -> Rendered:
     files = files_for_kubernetes(topology, choices.image, choices)
-    files[MANIFESTS], notes = with_edits(files[MANIFESTS], output.text_of(MANIFESTS), choices)
+    files[MANIFESTS], notes = with_edits(
+        files[MANIFESTS], output.text_of(MANIFESTS), choices, is_recorded=output.knows(MANIFESTS)
+    )
     if topology.backup and not topology.backup.restic:
         notes.append("each new pod loses its backups. Write `restic = true` in [backup].")
     own = next(filter(output.text_of, KUSTOMIZATIONS), KUSTOMIZATIONS[0])

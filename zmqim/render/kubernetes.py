@@ -99,11 +99,7 @@ def files_for_kubernetes(
     parts = [
         _config_map(name, topology.text),
         _bus_service(name),
-        *[
-            service
-            for side in _SIDES
-            for service in _services(name, topology, side, choices.load_balancer)
-        ],
+        *services_of(name, topology, choices.load_balancer),
         _disruption_budget(name),
         _stateful_set(name, topology, image, choices),
     ]
@@ -166,6 +162,11 @@ spec:
   publishNotReadyAddresses: true
   selector: {{app: {name}}}
 """
+
+
+def services_of(name: str, topology: Topology, load_balancer: bool = False) -> list[str]:
+    """Return the Services for the listeners of a topology whose hosts are pods."""
+    return [one for side in _SIDES for one in _services(name, topology, side, load_balancer)]
 
 
 def _services(name: str, topology: Topology, side: _Side, load_balancer: bool) -> list[str]:

@@ -2,11 +2,13 @@
 
 Up to 0.6, a site could open a Service and size its volumes only by editing `zmqim.yaml`. Without
 the first edit, `kubectl apply` closes the chat. Without the second, Kubernetes refuses the upgrade.
+The file's ConfigMap has the topology of the last run, which tells a deleted port from a new one.
 The edited parts keep their comments. All other parts keep the text that `render` has made.
 """
 
 from __future__ import annotations
 
+from contextlib import suppress
 from io import StringIO
 from typing import Any, Final
 
@@ -14,28 +16,37 @@ from ruamel.yaml import YAML
 from ruamel.yaml.error import YAMLError
 from ruamel.yaml.scalarstring import DoubleQuotedScalarString
 
-from zmqim.errors import UsageError
+from zmqim.errors import UsageError, ZmqimError
 from zmqim.render.choices import Choices
-from zmqim.render.kubernetes import LOAD_BALANCER, MANIFESTS, OPTION_MARK, SEPARATOR
+from zmqim.render.kubernetes import LOAD_BALANCER, MANIFESTS, OPTION_MARK, SEPARATOR, services_of
+from zmqim.topology import read_learned
 
 _CLAIMS: Final = "volumeClaimTemplates"
 _OWN_SELECTORS: Final = ({"app"}, {"statefulset.kubernetes.io/pod-name"})
 _HINT: Final = "Correct the file, or delete it to give up your edits. Nothing was written."
 
 
-def with_edits(new: str, present: str, choices: Choices) -> tuple[str, list[str]]:
+def with_edits(
+    new: str, present: str, choices: Choices, *, is_recorded: bool
+) -> tuple[str, list[str]]:
     """Return the manifests `new` with the edits of `present`, and notes for the operator. Raise
-    UsageError if `present` cannot be read, because its edits would be lost."""
+    UsageError if `present` cannot be read, because its edits would be lost. A file that no
+    record names may be from a release with fewer Services, so it gets those that it lacks."""
     earlier = {_identity(one): one for one in _manifests(_without_option(present))}
+    last = _last_ports(earlier)
     parts, notes = [], []
     for part in new.split(f"\n{SEPARATOR}"):
         kept, note = part.removesuffix("\n") + "\n", ""
         (manifest,) = _manifests(kept)
         kind, name = _identity(manifest)
         old = earlier.get((kind, name))
+        if kind == "Service" and name in last and not old and is_recorded:
+            notes.append(f"the Service {name} stays deleted. To get it back, delete {MANIFESTS}.")
+            continue
         try:
-            if old and kind == "Service":
-                kept, note = _service(kept, manifest, old)
+            if kind == "Service":
+                closed = _closed_ports(manifest, earlier, last)
+                kept, note = _service(kept, manifest, old or _manifests(kept)[0], closed)
             elif old and kind == "StatefulSet":
                 kept, note = _stateful_set(kept, manifest, old, choices)
         except (LookupError, TypeError, AttributeError):
@@ -82,15 +93,58 @@ def _identity(manifest: Any) -> tuple[str, str]:
     )
 
 
-def _service(text: str, new: Any, old: Any) -> tuple[str, str]:
+def _last_ports(earlier: dict[tuple[str, str], Any]) -> dict[str, list[Any]]:
+    """Return the ports that the last run gave each Service, or nothing if they are unknown."""
+    for (kind, name), manifest in earlier.items():
+        if kind == "ConfigMap" and name.endswith("-topology"):
+            with suppress(ZmqimError, LookupError, TypeError):
+                topology = read_learned(str(manifest["data"]["topology.toml"]))
+                text = SEPARATOR.join(services_of(name.removesuffix("-topology"), topology))
+                return {_identity(one)[1]: one["spec"]["ports"] for one in _manifests(text)}
+    return {}
+
+
+def _closed_ports(
+    new: Any, earlier: dict[tuple[str, str], Any], last: dict[str, list[Any]]
+) -> list[Any]:
+    """Return the ports of a new Service that the site has deleted, also if they have moved."""
+    name, ports = _identity(new)[1], new["spec"].get("ports", [])
+    last = last or {name: ports}  # In doubt, a missing port stays closed.
+    # The Services get other names when the listeners of the pods begin or cease to differ.
+    side = name[name.rfind("-") :]
+    names = [name] if name in last else [one for one in last if one.endswith(side)]
+    closed = []
+    for one in (one for one in names if ("Service", one) in earlier):
+        present = _numbers(earlier["Service", one]["spec"].get("ports") or ())
+        deleted = [port for port in last[one] if port["port"] not in present]
+        moved = {_scheme(port) for port in deleted if port["port"] not in _numbers(ports)}
+        closed += [
+            port
+            for port in ports
+            if port["port"] in _numbers(deleted)
+            or (_scheme(port) in moved and port["port"] not in present)
+        ]
+    return [port for port in ports if port in closed]
+
+
+def _numbers(ports: Any) -> set[int]:
+    """Return the ports of the pods to which these ports of a Service lead."""
+    return {one.get("targetPort", one["port"]) for one in ports}
+
+
+def _scheme(port: Any) -> str:
+    return str(port["name"]).partition("-")[0]
+
+
+def _service(text: str, new: Any, old: Any, closed: list[Any]) -> tuple[str, str]:
     """Return an edited Service as it is, but with the new ports unless the site edited them too."""
     spec, ports = old["spec"], new["spec"].get("ports")
-    has_own_ports = not all(map(_is_rendered_port, spec.get("ports", ())))
+    has_own_ports = not all(map(_is_rendered_port, spec.get("ports") or ()))
     is_plain = (
         old["metadata"] == new["metadata"] and set(spec.get("selector", ())) in _OWN_SELECTORS
     )
     is_plain = is_plain and set(spec) <= set(new["spec"]) - {"type"}
-    if is_plain and not has_own_ports:
+    if is_plain and not has_own_ports and not closed:
         return text, ""
     if "type" in new["spec"] and "type" not in spec:
         spec.insert(0, "type", new["spec"]["type"])
@@ -99,8 +153,10 @@ def _service(text: str, new: Any, old: Any) -> tuple[str, str]:
     if ports and has_own_ports:
         numbers = ", ".join(str(one["port"]) for one in ports)
         note += f", also to its ports. Check that it leads only to {numbers}"
-    elif ports and spec.get("ports") != ports:
-        spec["ports"] = ports
+    elif ports and spec.get("ports") != (wanted := [one for one in ports if one not in closed]):
+        spec["ports"] = wanted
+    if closed:
+        note += f". These ports stay closed: {', '.join(one['name'] for one in closed)}"
     # In braces, the mark could not stand at the end of the option's own line.
     old.fa.set_block_style()
     spec.fa.set_block_style()

@@ -70,6 +70,10 @@ class OutputFolder:
                 f"{str(self.path / name)!r} cannot be read: {error.strerror}."
             ) from None
 
+    def knows(self, name: str) -> bool:
+        """Return True if the record says that an earlier run wrote the file."""
+        return name in self._record.get(_CHECKSUMS, {})
+
     def write(self, rendered: Rendered, values: Values) -> list[str]:
         """Write the files and the record. Return a note for each edited file that was replaced."""
         checksums = dict(self._record.get(_CHECKSUMS, {}))

@@ -191,6 +191,64 @@ def test_a_port_that_the_site_has_added_stays(render):
     assert service("clients")["ports"][2] == {"name": "metrics", "port": 5300}
 
 
+def close_port(line="    - {name: wkproto-5100, port: 5100}\n"):
+    head, _, tail = MANIFESTS.read_text().partition(PUBLIC)
+    MANIFESTS.write_text(head + PUBLIC + tail.replace(line, "", 1))
+
+
+def numbers(side="public"):
+    return [one["port"] for one in service(side)["ports"]]
+
+
+@pytest.mark.parametrize("options", [[], ["--load-balancer"]])
+def test_a_deleted_port_stays_closed_while_the_others_follow_the_topology(options, render):
+    render(*options)
+    close_port()
+    assert "stay closed: wkproto-5100." in render()
+    assert (numbers(), numbers("clients")[:2]) == ([5200], [5100, 5200])
+    edit(TOPOLOGY, ":5200", ":5201")
+    edit(TOPOLOGY, ":5100", ":5101")
+    for _ in range(2):
+        assert "stay closed: wkproto-5101." in render()
+        assert (numbers(), "type" in service()) == ([5201], bool(options))
+    edit(
+        MANIFESTS,
+        "ports:\n    - {name: ws-",
+        "ports:\n    - {name: wkproto-5101, port: 5101}\n    - {name: ws-",
+    )
+    assert "closed" not in render()
+    assert numbers() == [5101, 5201]
+
+
+def test_a_deleted_port_stays_closed_without_the_last_topology(render):
+    render()
+    close_port()
+    edit(MANIFESTS, 'cluster = "shop"', "cluster = [")
+    render()
+    assert numbers() == [5200]
+
+
+def test_a_deleted_port_stays_closed_when_each_pod_gets_its_own_service(render):
+    TOPOLOGY.write_text(shipped("three-hosts.toml").read_text().replace('"three-hosts"', '"shop"'))
+    render()
+    close_port()
+    edit(TOPOLOGY, '0:5200", advertise = "ws://chat3', '0:5203", advertise = "ws://chat3')
+    render()
+    assert (numbers("0-public"), numbers("2-public")) == ([5200], [5203])
+
+
+def test_a_deleted_service_stays_deleted_unless_an_old_release_wrote_the_file(render):
+    render("--load-balancer")
+    parts = MANIFESTS.read_text().split("---\n")
+    MANIFESTS.write_text("---\n".join(one for one in parts if PUBLIC not in one))
+    for _ in range(2):
+        assert "shop-public stays deleted" in render()
+        assert PUBLIC not in MANIFESTS.read_text()
+    RECORD.unlink()
+    render()
+    assert numbers() == [5100, 5200]
+
+
 def test_the_options_of_the_volume_leave_a_further_claim(render):
     render()
     logs = "    - {metadata: {name: logs}, spec: {resources: {requests: {storage: 1Gi}}}}\n"
