@@ -230,7 +230,8 @@ V0_8: Final = Release(
         "alerts": "format url_env secret_env heartbeat_env public_url minute_ms url_file "
         "secret_file heartbeat_file",
         "backup": "folder at keep restic restic_days site_files",
-        "notifications": "proxy",
+        "notifications": "proxy proxy_file proxy_env",
+        "webhook": "authorization_file",
         "fcm": "apps",
         "me": "exchange_messages_max",
         "jwt": "guests",

@@ -56,6 +56,7 @@ secret_env = "ALERT_SECRET"
 heartbeat_env = "HEARTBEAT_URL"
 [notifications]
 gateways = ["gateway-1"]
+proxy_file = "keys/proxy"
 webpush = { contact = "mailto:ops@example.com", secret_file = "keys/vapid" }
 apns = { team_id = "TEAM012345", key_id = "KEY0123456", apps = ["a"], secret_file = "keys/apns" }
 fcm = { secret_file = "keys/fcm" }

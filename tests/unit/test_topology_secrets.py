@@ -69,6 +69,7 @@ def test_a_topology_with_everything_has_each_kind_with_its_place_and_hosts():
         ("webpush", "keys/vapid", "", both),
         ("apns", "keys/apns", "", first),
         ("fcm", "keys/fcm", "", first),
+        ("proxy", "keys/proxy", "", first),
         ("notification_webhook", "keys/vendors", "", first),
         ("webhook:im", "keys/im", "", first),
         ("before_send", "", "HOOK_SECRET", both),
@@ -90,8 +91,9 @@ def test_a_topology_with_everything_has_each_kind_with_its_place_and_hosts():
     text = EVERY_SECRET.replace("signed = false", 'signed = false, authorization_file = "a"')
     for table, file in (("before_send", "b"), ("datasource", "c")):
         text = text.replace(f"[{table}]", f'[{table}]\nauthorization_file = "{file}"')
+    text = text.replace('"keys/vendors"', '"keys/vendors", authorization_file = "d"')
     tokens = [one for one in secrets_in(parse(text, "t.toml")) if one not in found]
-    assert {one.file: one.hosts for one in tokens} == {"a": first, "b": both, "c": both}
+    assert {one.file: one.hosts for one in tokens} == {"a": first, "b": both, "c": both, "d": first}
     assert {one.kind for one in found + public + tokens} == set(KINDS)
 
 

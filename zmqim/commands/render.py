@@ -47,6 +47,7 @@ from zmqim.render.former_schedule import former_container, former_units, with_fo
 from zmqim.render.kubernetes import KUSTOMIZATIONS, MANIFESTS, files_for_kubernetes, kustomization
 from zmqim.render.kubernetes_edits import with_edits
 from zmqim.render.needs import (
+    advice_on_password,
     backup_folders,
     keys_with_passwords,
     nightly_folder,
@@ -89,7 +90,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     for note in notes:
         print(f"Note: {note}")
     for key in keys_with_passwords(topology):
-        print(f"Note: the files have the password of {key}. Keep them out of a shared repository.")
+        print(f"Note: the files have the password of {key}. {advice_on_password(key)}.")
     if target == "kubernetes":
         print("Open only the Service *-public to the internet. Backends call *-backends.")
         if any(map(is_keyless, outer_listeners(topology))):

@@ -23,7 +23,13 @@ from zmqim.store.folder.files import sync_name
 from zmqim.system.paths import absolute_path
 from zmqim.topology.file_settings import Credentials, FileSettings
 from zmqim.topology.http_settings import WukongimKey
-from zmqim.topology.notification_settings import ServiceSettings, VendorSettings
+from zmqim.topology.notification_settings import (
+    PROXY_FORMS,
+    ProxyPlace,
+    ServiceSettings,
+    VendorSettings,
+    is_proxy_url,
+)
 from zmqim.topology.user_settings import JwtSettings
 from zmqim.topology.webhook_settings import AuthorizationFile, HookSettings, WebhookSettings
 
@@ -40,6 +46,7 @@ SecretPlace = (
     | FileSettings
     | ServiceSettings
     | AuthorizationFile
+    | ProxyPlace
 )
 """Settings that name the file or the variable with a secret."""
 
@@ -177,6 +184,13 @@ def secret_of(settings: SecretPlace) -> bytes:
             raise UsageError(
                 f"{settings.title} names {source}, which {found}.",
                 hint="Put the value of the header `Authorization` there, such as `Bearer TOKEN`.",
+            )
+    elif isinstance(settings, ProxyPlace):
+        if not is_proxy_url(secret):
+            found = "has another form" if secret else "is empty or missing"
+            raise UsageError(
+                f"{settings.title} needs a URL, but {source} {found}.",
+                hint=f"Put one line there: {PROXY_FORMS}",
             )
     elif isinstance(settings, FileSettings):
         parts = ["ACCESS_KEY_ID", "SECRET_ACCESS_KEY"]

@@ -94,6 +94,15 @@ def keys_with_passwords(topology: Topology) -> list[str]:
     return list(dict.fromkeys(_keys_with_passwords(tomllib.loads(topology.text), "")))
 
 
+def advice_on_password(key: str) -> str:
+    """Return how an operator keeps the password of such a key out of a repository."""
+    if key == "notifications.proxy":
+        return "Use proxy_file or proxy_env instead"
+    if key.endswith((".url", ".listeners")) and not key.startswith("alerts"):
+        return "Use authorization_file instead, with `Basic` and the login in base64"
+    return "Keep them out of a shared repository"
+
+
 def _keys_with_passwords(value: object, key: str) -> Iterator[str]:
     if isinstance(value, dict):
         for name, one in value.items():

@@ -6,8 +6,10 @@ import re
 from collections.abc import Callable
 from dataclasses import dataclass, field, fields, replace
 from typing import ClassVar, Final, TypeVar
+from urllib.parse import urlsplit
 
 from zmqim.formats.toml_tables import Table
+from zmqim.topology.webhook_settings import AuthorizationFile, read_authorization
 
 SERVICE_TABLES_MAX: Final = 32
 """Maximum number of keys for APNs, and of projects for FCM. When reached: the topology is
@@ -24,6 +26,8 @@ _PROXY: Final = re.compile(
     r"http://([\w.~%!$&'()*+,;=:-]+@)?([\w-]{1,63}(\.[\w-]{1,63})*|\[[0-9a-fA-F:]+\]):([0-9]{1,5})/?",
     re.ASCII,
 )
+PROXY_FORMS: Final = "http://HOST:PORT or http://USER:PASSWORD@HOST:PORT"
+_PROXY_KEYS: Final = ("proxy", "proxy_file", "proxy_env")
 
 UrlReader = Callable[[Table, str], str]
 
@@ -90,6 +94,25 @@ class VendorSettings(ServiceSettings):
 
     name: ClassVar[str] = "webhook"
     url: str = field(repr=False)
+    authorization_file: str = ""
+
+    @property
+    def authorization(self) -> AuthorizationFile:
+        """The place of the header `Authorization`."""
+        return AuthorizationFile(self.authorization_file, self.title)
+
+
+@dataclass(frozen=True, slots=True)
+class ProxyPlace:
+    """The file or the variable with the URL of the proxy. Both are empty if there is none."""
+
+    secret_file: str
+    secret_env: str
+
+    @property
+    def title(self) -> str:
+        """The key's name in messages for the operator."""
+        return f"{'proxy_env' if self.secret_env else 'proxy_file'} of [notifications]"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -112,6 +135,13 @@ class NotificationSettings:
     """The tables of APNs and FCM after the first of each."""
     proxy: str = field(default="", repr=False)
     """The URL of an HTTP proxy. It may have a login."""
+    proxy_file: str = ""
+    proxy_env: str = ""
+
+    @property
+    def proxy_place(self) -> ProxyPlace:
+        """The place of the proxy's URL, if that is a secret."""
+        return ProxyPlace(self.proxy_file, self.proxy_env)
 
     @property
     def services(self) -> dict[str, ServiceSettings]:
@@ -160,6 +190,8 @@ def read_notifications(root: Table, read_url: UrlReader) -> NotificationSettings
         webhook=_vendors(table.table("webhook"), read_url) if "webhook" in table else None,
         further=(*apns[1:], *fcm[1:]),
         proxy=_proxy(table),
+        proxy_file=table.text("proxy_file", None) if "proxy_file" in table else "",
+        proxy_env=table.text("proxy_env", None) if "proxy_env" in table else "",
     )
     if not settings.services:
         table.fault("", "names no service: add [notifications.webpush], .apns, .fcm or .webhook")
@@ -187,11 +219,21 @@ def _each_table(parent: Table, name: str, read: Callable[[Table], _TableT]) -> l
     return found
 
 
-def _proxy(table: Table) -> str:
-    url = table.text("proxy", "")
+def is_proxy_url(url: str) -> bool:
+    """Return True if the URL has one of the `PROXY_FORMS`."""
     found = _PROXY.fullmatch(url)
-    if url and not (found and 0 < int(found[4]) < 65_536):  # The sentence must show no password.
-        table.fault("proxy", "must be http://HOST:PORT or http://USER:PASSWORD@HOST:PORT")
+    try:
+        return bool(found and urlsplit(url).port)
+    except ValueError:  # The port is too high, or the brackets have no IPv6 address.
+        return False
+
+
+def _proxy(table: Table) -> str:
+    if sum(key in table for key in _PROXY_KEYS) > 1:
+        table.fault("", "can have only one of proxy, proxy_file and proxy_env")
+    url = table.text("proxy", "")
+    if url and not is_proxy_url(url):  # The sentence must show no password.
+        table.fault("proxy", f"must be {PROXY_FORMS}")
     return url
 
 
@@ -228,7 +270,11 @@ def _fcm(table: Table, read_url: UrlReader) -> FcmSettings:
 
 
 def _vendors(table: Table, read_url: UrlReader) -> VendorSettings:
-    return VendorSettings(url=read_url(table, "url"), **_key_place(table, VendorSettings))
+    return VendorSettings(
+        url=read_url(table, "url"),
+        authorization_file=read_authorization(table),
+        **_key_place(table, VendorSettings),
+    )
 
 
 def _origin(table: Table, read_url: UrlReader) -> str:

@@ -104,6 +104,13 @@ APNS_KEY: Final = SecretKind(
 FCM_KEY: Final = SecretKind(
     "fcm", "FCM key", _keys("fcm"), False, "Android devices get no notifications"
 )
+PROXY_ADDRESS: Final = SecretKind(
+    "proxy",
+    "address of the proxy",
+    ("notifications.proxy_file", "notifications.proxy_env"),
+    False,
+    "browsers and phones get no notifications",
+)
 VENDOR_SECRET: Final = SecretKind(
     "notification_webhook",
     "secret of the notification webhook",
@@ -124,7 +131,10 @@ BEFORE_SEND_SECRET: Final = SecretKind(
 AUTHORIZATION: Final = SecretKind(
     "authorization",
     "token for the application",
-    tuple(f"{table}.authorization_file" for table in ("listeners", "before_send", "datasource")),
+    tuple(
+        f"{table}.authorization_file"
+        for table in ("listeners", "before_send", "datasource", "webhook")
+    ),
     True,
     "the application refuses the gateways' requests",
 )
@@ -173,7 +183,7 @@ HEARTBEAT_ADDRESS: Final = SecretKind(
 
 KINDS: Final = (
     API_KEY, NAMED_KEYS, BUS_KEY, JWT_SECRET, JWT_PUBLIC_KEY, WEB_PUSH_KEY, APNS_KEY, FCM_KEY,
-    VENDOR_SECRET, WEBHOOK_SECRET, BEFORE_SEND_SECRET, AUTHORIZATION, BUCKET_KEYS,
+    PROXY_ADDRESS, VENDOR_SECRET, WEBHOOK_SECRET, BEFORE_SEND_SECRET, AUTHORIZATION, BUCKET_KEYS,
     WUKONGIM_KEY, TLS_CERTIFICATE, TLS_KEY, WORDS, ALERT_ADDRESS, ALERT_SECRET, HEARTBEAT_ADDRESS,
 )  # fmt: skip
 _OF_SERVICES: Final = {
@@ -312,6 +322,11 @@ def _of_gateway(topology: Topology, gateway: Gateway) -> Iterator[Secret]:
         # Each gateway gives browsers the public half of the key for Web Push.
         if gateway.name in topology.notifiers or kind is WEB_PUSH_KEY:
             yield Secret(kind, hosts, one.secret_file, one.secret_env, one.label, one.names_key)
+    if (sending := topology.notifications) and gateway.name in topology.notifiers:
+        if sending.proxy_file or sending.proxy_env:
+            yield Secret(PROXY_ADDRESS, hosts, sending.proxy_file, sending.proxy_env)
+        if sending.webhook and (file := sending.webhook.authorization_file):
+            yield Secret(AUTHORIZATION, hosts, file, label=file)
 
 
 def _of_listener(listener: Listener, hosts: tuple[str, ...]) -> Iterator[Secret]:

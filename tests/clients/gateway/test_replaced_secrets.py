@@ -42,6 +42,8 @@ def test_the_test_below_replaces_each_file_that_a_topology_can_name():
         ("files", "token_file"),  # without_network.py replaces it.
         ("jwt", "secret_file"),
         ("jwt", "public_key_files"),
+        ("notifications", "proxy_file"),  # test_service_proxy.py replaces these two.
+        ("webhook", "authorization_file"),
         ("public", "words_file"),  # test_public_limits_on_the_wire.py replaces it.
         # test_service_requests.py and test_notification_receivers.py replace these.
         *((service, "secret_file") for service in ("webpush", "apns", "fcm", "webhook")),

@@ -266,6 +266,11 @@ def test_a_password_in_a_url_gets_a_warning(target, render):
     said = render(target=target)
     assert "the password of notifications.proxy" in said
     assert "hunter2" not in said
+    assert "Use proxy_file or proxy_env" in said
+    edit(TOPOLOGY, 'proxy = "http://me:hunter2@proxy.example.com:3128"', 'proxy_env = "PUSH_PROXY"')
+    said = render(target=target)
+    assert "password" not in said
+    assert "PUSH_PROXY" in said.partition("needs these secrets")[2]
 
 
 @pytest.mark.parametrize("lines", ["  type: [\n", "  ports: 5\n"])

@@ -15,7 +15,7 @@ from zmqim.gateway.jwts.keys import local_keys, read_local_keys
 from zmqim.gateway.listeners.certificate import check_certificates
 from zmqim.gateway.secret_files import SecretPlace, secret_of
 from zmqim.gateway.words.word_file import WordFile, read_words
-from zmqim.ids import ClusterId
+from zmqim.ids import ClusterId, gateway_of
 from zmqim.node.bus_keys import read_bus_keys
 from zmqim.node.changes.rollout_shell import HostChange
 from zmqim.node.folders import DataFolder, api_key_path, read_api_key
@@ -189,6 +189,12 @@ def hooks_of(topology: Topology, processes: Sequence[Process]) -> list[SecretPla
         if key := wukongim_key_of(dict(listener.settings)):
             hooks.append(key)
     hooks += [one for one in services_of(topology, gateways) if one.names_key]
+    sending = topology.notifications
+    if sending and any(gateway_of(one.name) in topology.notifiers for one in gateways):
+        if sending.proxy_file or sending.proxy_env:
+            hooks.append(sending.proxy_place)
+        if sending.webhook and sending.webhook.authorization_file:
+            hooks.append(sending.webhook.authorization)
     return hooks
 
 

@@ -36,7 +36,9 @@ def tables_of(topology: Topology) -> dict[str, Values | None]:
         source["authorization_file"] = topology.datasource_authorization_file
     if settings := topology.notifications:
         plain = {key: one for key, one in asdict(settings).items() if isinstance(one, int)}
-        proxy = {"proxy": settings.proxy} if settings.proxy else {}
+        proxy = {
+            key: one for key, one in asdict(settings).items() if key.startswith("proxy") and one
+        }
         tables["notifications"] = {"gateways": topology.notifiers, **plain, **proxy}
         for service in settings.tables:
             keys = asdict(service)

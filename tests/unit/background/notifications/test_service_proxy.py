@@ -17,8 +17,9 @@ from tools.bench.parts.http2_server import respond, serve
 from zmqim.background.notifications.services.connections.proxy import Proxy
 from zmqim.background.notifications.services.sender import Sender
 from zmqim.background.notifications.services.values import Outcome
+from zmqim.commands.parts.start_checks import check_hook_secrets, hooks_of
 from zmqim.commands.parts.topology_tables import tables_of
-from zmqim.errors import TopologyError
+from zmqim.errors import TopologyError, UsageError
 
 SERVICES = pytest.mark.parametrize("service", ["apns", "fcm", "webpush"])
 FCM = '[notifications.fcm]\nsecret_file = "fcm"\n'
@@ -47,12 +48,15 @@ def behind_proxy(tmp_path, certificate, monkeypatch):
         return await loop.create_server(web.Server(rig._answer), "127.0.0.1", 0, ssl=tls)
 
     @contextmanager
-    def start(service, url="https://push.test"):
+    def start(service, url="https://push.test", is_secret=False):
         with SenderRig(tmp_path, service, url) as rig:
             rig.tunnels, rig.status = [], 200
             server = rig.run(listen(rig, service))
             rig.proxy = rig.run(asyncio.start_server(partial(tunnel, rig, server), "127.0.0.1", 0))
-            head = f'[notifications]\nproxy = "http://ann:p%40ss@127.0.0.1:{port_of(rig.proxy)}"\n'
+            address = f"http://ann:p%40ss@127.0.0.1:{port_of(rig.proxy)}"
+            (tmp_path / "proxy").write_text(f"{address}\n")
+            line = f'proxy_file = "{tmp_path}/proxy"' if is_secret else f'proxy = "{address}"'
+            head = f"[notifications]\n{line}\n"
             settings = topology_with(head + table_of(service, tmp_path, rig.url)).notifications
             rig.sender = Sender(settings, tmp_path, rig, structlog.get_logger())
             with closing(server), closing(rig.proxy):
@@ -102,6 +106,48 @@ def test_the_status_names_a_proxy_that_refuses_or_is_down(behind_proxy, service)
 
 
 @SERVICES
+def test_the_next_tunnel_takes_a_changed_file_and_a_damaged_one_is_named(behind_proxy, service):
+    with behind_proxy(service, is_secret=True) as rig:
+        rig.status = 407
+        rig.send()
+        rig.replace_key("proxy", f"http://ann:new@127.0.0.1:{port_of(rig.proxy)}")
+        rig.replace_key("proxy", "ann:hunter2@proxy")
+        rig.status = 200
+        assert rig.send().outcome is Outcome.SENT
+    assert "Basic YW5uOnBAc3M=" in rig.tunnels[0]
+    assert "Basic YW5uOm5ldw==" in rig.tunnels[-1]
+    problem = rig.problems["secret of proxy_file of [notifications]"]
+    assert "has another form" in problem
+    assert "hunter2" not in problem
+
+
+def test_a_start_needs_a_url_in_the_variable(monkeypatch):
+    head = '[notifications]\nproxy_env = "PUSH_PROXY"\n'
+    topology = topology_with(head + table_of("webpush", None, "push.test"))
+    hooks = hooks_of(topology, topology.gateways)
+    monkeypatch.setenv("PUSH_PROXY", "")
+    with pytest.raises(UsageError, match="PUSH_PROXY is empty or missing"):
+        check_hook_secrets(hooks)
+    monkeypatch.setenv("PUSH_PROXY", "http://a:secret@proxy.test:1")
+    check_hook_secrets(hooks)
+    assert tables_of(topology)["notifications"]["proxy_env"] == "PUSH_PROXY"
+    with pytest.raises(TopologyError, match="only one of proxy"):
+        topology_with(f'{head}proxy_file = "proxy"\n{FCM}')
+
+
+def test_the_webhook_takes_its_login_from_a_file_and_follows_it(tmp_path):
+    (tmp_path / "token").write_text("Basic YTpi\n")
+    with SenderRig(tmp_path, "webhook") as rig:
+        table = table_of("webhook", tmp_path, rig.url)
+        settings = topology_with(f'{table}authorization_file = "{tmp_path}/token"').notifications
+        rig.sender = Sender(settings, tmp_path, rig, structlog.get_logger())
+        rig.send()
+        rig.replace_key("token", "Bearer new")
+        rig.send()
+    assert [one.headers["Authorization"] for one in rig.requests] == ["Basic YTpi", "Bearer new"]
+
+
+@SERVICES
 def test_a_tunnel_to_a_server_of_another_name_gets_nothing(behind_proxy, service):
     with behind_proxy(service, "https://other.test") as rig:
         assert "TLS handshake failed" in rig.send().said
@@ -123,7 +169,9 @@ def test_only_public_hosts_with_tls_take_the_proxy():
     assert carries("https://push.test/a")
 
 
-@pytest.mark.parametrize("url", ["p:1", "https://a:secret@p:1", "http://p", "http://p:65536"])
+@pytest.mark.parametrize(
+    "url", ["p:1", "https://a:secret@p:1", "http://p", "http://p:65536", "http://[1]:1"]
+)
 def test_a_wrong_proxy_is_explained_without_its_password(url):
     with pytest.raises(TopologyError, match="must be http://HOST:PORT") as caught:
         topology_with(f'[notifications]\nproxy = "{url}"\n{FCM}')

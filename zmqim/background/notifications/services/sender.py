@@ -29,7 +29,8 @@ from zmqim.background.notifications.services.values import (
     Service,
 )
 from zmqim.errors import UsageError, WireError
-from zmqim.gateway.secret_files import LOOK_SECONDS, SecretWatch
+from zmqim.gateway.application.authorization import Authorization
+from zmqim.gateway.secret_files import LOOK_SECONDS, SecretWatch, secret_of, watch_of
 from zmqim.topology.notification_settings import NotificationSettings, ServiceSettings
 
 if TYPE_CHECKING:
@@ -79,6 +80,13 @@ class Sender:
         for service in settings.tables:
             if service.names_key:
                 self._follow_key(service)
+        self._proxy = self._followed_proxy()
+        self._authorization: Authorization | None = None
+        if settings.webhook:
+            place = settings.webhook.authorization
+            self._authorization = Authorization(place)
+            if place.secret_file:
+                self._watches.append(watch_of(place, self._authorization, port, logger))
 
     async def send(self, device: Device, what: Notification | BadgeUpdate) -> Answer:
         """Try once, for at most `timeout_ms`. Each fault becomes an answer."""
@@ -159,10 +167,25 @@ class Sender:
             if title not in self._secrets:
                 self._follow_key(with_key(table, self._data))
             kind = resolve_name(f"{__package__}.protocols.{_CLASSES[table.name]}")
-            # The webhook is the operator's own application, which needs no proxy.
-            proxy = Proxy(settings.proxy) if settings.proxy and table.name != "webhook" else None
-            self._services[title] = kind(table, self._secrets[title], settings.ttl_seconds, proxy)
+            access = self._authorization if table.name == "webhook" else self._proxy
+            self._services[title] = kind(table, self._secrets[title], settings.ttl_seconds, access)
         return self._services[title]
+
+    def _followed_proxy(self) -> Proxy | None:
+        place = self._settings.proxy_place
+
+        def read() -> bytes:
+            return secret_of(place)
+
+        if not (first := read()):
+            return Proxy(self._settings.proxy) if self._settings.proxy else None
+        proxy = Proxy(first.decode())
+
+        def take(url: bytes) -> None:
+            proxy.use(url.decode())
+
+        self._watches.append(SecretWatch(place.title, first, read, take, self._port, self._logger))
+        return proxy
 
     def _follow_key(self, service: ServiceSettings) -> None:
         def read() -> bytes:

@@ -30,6 +30,10 @@ class Proxy:
     """The `proxy` of the table [notifications]."""
 
     def __init__(self, url: str) -> None:
+        self.use(url)
+
+    def use(self, url: str) -> None:
+        """Open each further tunnel with this address and login."""
         parts = urlsplit(url)
         self.host, self.port = parts.hostname or "", parts.port or 80
         self.origin = f"http://{parts.netloc.rpartition('@')[2]}"
@@ -67,5 +71,5 @@ class Proxy:
 
 def refusal(status: int) -> ProxyFault:
     """Return the fault for the status with which the proxy has refused a tunnel."""
-    advice = ": check the login in `proxy`" if status == 407 else ""
+    advice = ": check the login in its URL" if status == 407 else ""
     return ProxyFault(f"the proxy refused the connection with status {status}{advice}")

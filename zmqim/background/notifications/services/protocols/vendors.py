@@ -9,7 +9,6 @@ from yarl import URL
 
 from zmqim.background.notifications.services.bodies import fitted, plain_body
 from zmqim.background.notifications.services.connections.http1 import Http1Client
-from zmqim.background.notifications.services.connections.proxy import Proxy
 from zmqim.background.notifications.services.values import (
     Answer,
     BadgeUpdate,
@@ -18,6 +17,7 @@ from zmqim.background.notifications.services.values import (
     Outcome,
 )
 from zmqim.background.notifications.services.webhook_shapes import BADGE_KIND, PUSH_KIND, PushResult
+from zmqim.gateway.application.authorization import Authorization
 from zmqim.gateway.application.http_post import SIGNATURE_HEADER, TIMESTAMP_HEADER, signature
 from zmqim.topology.notification_settings import VendorSettings
 
@@ -26,11 +26,16 @@ class Vendors:
     """The `Service` with the name "webhook". It signs as the other webhooks do."""
 
     def __init__(
-        self, settings: VendorSettings, secret: bytes, ttl_seconds: int, proxy: Proxy | None = None
+        self,
+        settings: VendorSettings,
+        secret: bytes,
+        ttl_seconds: int,
+        authorization: Authorization,
     ) -> None:
         self._url = URL(settings.url)
         self._ttl_seconds = ttl_seconds
-        self._http = Http1Client(proxy)
+        self._authorization = authorization
+        self._http = Http1Client(None)  # The operator's own application needs no proxy.
         self.use_key(secret)
 
     def use_key(self, secret: bytes) -> None:
@@ -41,6 +46,7 @@ class Vendors:
         body = orjson.dumps(fitted(what, plain_body) | address)
         now = str(int(time.time()))
         headers = {TIMESTAMP_HEADER: now, SIGNATURE_HEADER: signature(self._secret, now, body)}
+        headers |= self._authorization.headers()
         event = BADGE_KIND.name if isinstance(what, BadgeUpdate) else PUSH_KIND.name
         reply = await self._http.post(str(self._url.extend_query(event=event)), headers, body)
         answer = reply.judged(reply.reason, is_general=reply.status in (401, 403, 404))
