@@ -10,7 +10,8 @@ import sys
 import tempfile
 import time
 from base64 import b64encode
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from itertools import product
 from pathlib import Path
@@ -19,7 +20,7 @@ from typing import Any, NamedTuple
 
 from docopt import docopt
 
-from tools.chaos.cluster import HOSTS, Cluster, NotInTime
+from tools.chaos.cluster import HOSTS, Cluster, Host, NotInTime
 from tools.chaos.network import Net
 from tools.chaos.network_namespace import namespace
 from zmqim.client.http import call
@@ -84,8 +85,15 @@ def main() -> int:
     return code
 
 
-def measure(folder: Path, scenario: str, mbit: float, missing: int) -> CatchUp:
-    """Run a scenario on a new cluster. Raise an error if a send fails or the host stays behind."""
+def measure(
+    folder: Path,
+    scenario: str,
+    mbit: float,
+    missing: int,
+    watch: Callable[[Host], None] = lambda _: None,
+) -> CatchUp:
+    """Run a scenario on a new cluster. Raise an error if a send fails or the host stays behind.
+    `watch` runs in a thread while the host catches up."""
     with Net(HOSTS) as net, namespace(net.clients):
         cluster = Cluster(
             folder,
@@ -96,7 +104,7 @@ def measure(folder: Path, scenario: str, mbit: float, missing: int) -> CatchUp:
             small_disk="",
             clock_host="",
         )
-        with closing(cluster):
+        with closing(cluster), ThreadPoolExecutor(1) as threads:
             far = cluster.hosts[-1]
             cluster.up()
             cluster.wait(cluster.is_whole, SPARE_SECONDS, "the cluster is whole")
@@ -111,7 +119,9 @@ def measure(folder: Path, scenario: str, mbit: float, missing: int) -> CatchUp:
             before = net.carried(far.name)[0]
             cluster.start(far)
             cluster.wait(lambda: _is_heard(cluster), SPARE_SECONDS, "storage-3 has started")
+            watching = threads.submit(watch, far)
             seconds, waits = asyncio.run(_chat(cluster, SPARE_SECONDS + missing * 16 / mbit / 1e6))
+            watching.result()
             return CatchUp(mbit, missing, net.carried(far.name)[0] - before, seconds, waits)
 
 
