@@ -126,6 +126,15 @@ class Reader:
         """The number of the change that last cleared the channel, or 0."""
         return self.state.changes.counter(self.channel.chan16).cleared_at
 
+    def deleted_ms(self, sequence: int) -> int:
+        """Return the time at which a deleted message was deleted, or 0 if it is unknown."""
+        changes, chan16 = self.state.changes, self.channel.chan16
+        row, counter = changes.state(chan16, sequence), changes.counter(chan16)
+        if row.is_deleted:
+            return ms_of(row.hlc)
+        # The deletion of many messages counts as one change of the channel.
+        return ms_of(counter.hlc) if counter.cleared_at == counter.change else 0
+
     def reaches(self, sequence: int) -> bool:
         """Return True if the sequence is from the reader's time in the channel. Read no message."""
         return self.hidden_upto < sequence <= self.last

@@ -46,7 +46,7 @@ def deleted_on_screen(
         if not is_deleted(message):
             return None
         # A message that was deleted long ago may have had no notification.
-        if _deleted_ms(reader, sequence) >= earlier.deleted_ms:
+        if reader.deleted_ms(sequence) >= earlier.deleted_ms:
             return message
     return None
 
@@ -60,13 +60,3 @@ def _mentions(reader: Reader, threads: FollowedThreads, floor: int) -> list[int]
         if thread is not None:
             found.extend(thread.mentions_of_all)
     return sorted(found, reverse=True)
-
-
-def _deleted_ms(reader: Reader, sequence: int) -> int:
-    """Return the time of a deletion, or 0 if it is unknown."""
-    changes, chan16 = reader.state.changes, reader.channel.chan16
-    row, counter = changes.state(chan16, sequence), changes.counter(chan16)
-    if row.is_deleted:
-        return ms_of(row.hlc)
-    # The deletion of many messages counts as one change of the channel.
-    return ms_of(counter.hlc) if counter.cleared_at == counter.change else 0
