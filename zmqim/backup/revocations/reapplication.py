@@ -87,7 +87,8 @@ async def _erase_and_ban(asker: Asker, found: Revocations, topology: Topology) -
         if problem:
             raise ZmqimError(
                 f"The user {uid!r} cannot be erased again: {problem}. Nothing was restored.",
-                hint="Restore with --bring-back and this uid, and erase the user after the start.",
+                hint="Add --bring-back with this uid, or --as-it-was for `zmqim recover`. Erase the"
+                " user after the start.",
             )
     for uid in found.bans:
         user = await asker.read(UserQuery(uid, 0))
