@@ -358,13 +358,10 @@ export class Chat {
   /** End all logins of the user with this device flag. */
   async logOut() {
     this.#session.emit("logout", this.uid);
-    const { outbox } = this.#session;
-    // Only a login can end an upload, and so free its share of the quota.
-    const uploads = outbox.waiting.filter((one) => one.job?.places);
-    if (uploads.length) outbox.cancel(uploads);
-    for (const { message } of uploads) outbox.release(message);
     this.#session.copy?.clear(); // The call fails without a network.
-    await this.call("/logout").finally(() => outbox.cancel());
+    await this.#session.api
+      .logOut(this.#session.outbox.waiting.flatMap(({ job }) => (job?.places ? [job.places] : [])))
+      .finally(() => this.#session.outbox.cancel());
     this.close();
     await this.forget();
   }

@@ -9,3 +9,13 @@ export function measure(file: Blob): Promise<{
     cover: Blob | null;
     isSound: boolean;
 } | null>;
+/**
+ * Add the results of `measure` to a payload.
+ * @param {import("../message.js").Payload} payload
+ * @param {boolean} isVoice
+ * @param {NonNullable<Awaited<ReturnType<typeof measure>>>} media
+ * @param {(cover: Blob) => Promise<{url: string} | null>} storeCover
+ */
+export function describe(payload: import("../message.js").Payload, isVoice: boolean, { width, height, seconds, cover }: NonNullable<Awaited<ReturnType<typeof measure>>>, storeCover: (cover: Blob) => Promise<{
+    url: string;
+} | null>): Promise<void>;

@@ -64,7 +64,12 @@ export class Api {
      */
     upload(path: string, query: Record<string, any>, transfer: Transfer): Promise<any>;
     /** @param {Record<string, string>} places Uploads to end. After 10 minutes they just expire. */
-    release(places: Record<string, string>): void;
+    release(places: Record<string, string>): Promise<any>;
+    /**
+     * End the login, also if the app closes the client meanwhile.
+     * @param {Record<string, string>[]} uploads They end first, because that needs the login.
+     */
+    logOut(uploads: Record<string, string>[]): Promise<any>;
     /**
      * Make a call whose answer is a file, without a retry.
      * @param {string} path

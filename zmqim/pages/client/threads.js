@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{S as o}from"./parts/chunk-Q72JBCXA.js";export{o as threads};
+import{S as o}from"./parts/chunk-CUDVCE6C.js";export{o as threads};

@@ -65,3 +65,18 @@ function coverOf(video) {
   canvas.getContext("2d")?.drawImage(video, 0, 0, canvas.width, canvas.height);
   return new Promise((resolve) => canvas.toBlob(resolve, "image/jpeg", 0.8));
 }
+
+/**
+ * Add the results of `measure` to a payload.
+ * @param {import("../message.js").Payload} payload
+ * @param {boolean} isVoice
+ * @param {NonNullable<Awaited<ReturnType<typeof measure>>>} media
+ * @param {(cover: Blob) => Promise<{url: string} | null>} storeCover
+ */
+export async function describe(payload, isVoice, { width, height, seconds, cover }, storeCover) {
+  if (isVoice) payload.timeTrad = seconds;
+  else {
+    const stored = cover && (await storeCover(cover));
+    Object.assign(payload, { width, height, second: seconds, cover: stored?.url ?? "" });
+  }
+}

@@ -114,12 +114,9 @@ export class Uploads {
     const player = isMedia ? await import("./media.js").catch(() => null) : null;
     const media = await player?.measure(/** @type {Blob} */ (file));
     if (media?.isSound) payload = payloadFor(answer, "audio/*");
-    if (media && payload.type === VOICE) payload.timeTrad = media.seconds;
-    else if (media) {
-      const { width, height, seconds, cover } = media;
-      const stored = cover && (await store("cover.jpg", { file: cover }).catch(nullIfRefused));
-      Object.assign(payload, { width, height, second: seconds, cover: stored?.url ?? "" });
-    }
+    /** @param {Blob} file */
+    const storeCover = (file) => store("cover.jpg", { file }).catch(nullIfRefused);
+    if (media) await player?.describe(payload, payload.type === VOICE, media, storeCover);
     return payload;
   }
 

@@ -219,10 +219,21 @@ export class Api {
 
   /** @param {Record<string, string>} places Uploads to end. After 10 minutes they just expire. */
   release(places) {
-    this.#repeat(
+    return this.#repeat(
       async (accessToken) => (await import("./resumable.js")).release(places, accessToken),
       600_000,
     ).catch(() => {});
+  }
+
+  /**
+   * End the login, also if the app closes the client meanwhile.
+   * @param {Record<string, string>[]} uploads They end first, because that needs the login.
+   */
+  logOut(uploads) {
+    return this.#repeat(async (accessToken) => {
+      await within(2_000, Promise.all(uploads.map((places) => this.release(places))));
+      return this.#request("/logout", {}, accessToken);
+    }, PATIENCE_MS);
   }
 
   /**

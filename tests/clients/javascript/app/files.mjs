@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { openAsBlob } from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
 import WebSocket from "ws";
 import { installProviders } from "zmqim/wukong";
 import { address, backend, eventually, jwtOf, online } from "./users.mjs";
@@ -141,6 +142,7 @@ const CASES = {
     globalThis.fetch = (url, options) => (options?.headers?.["upload-offset"] ? new Promise(() => (isHeld = true)) : real(url, options));
     cy.person(ben.uid).sendFile(zeros(7));
     await becomes(() => isHeld, true);
+    globalThis.fetch = async (url, options) => (url.includes("/uploads/") && (await sleep(200)), real(url, options));
     await cy.logOut();
     globalThis.fetch = real;
     const again = await online(cy.uid, { deviceFlag: 2 });
