@@ -41,6 +41,12 @@ def dng(values):
     return b"II*\0\x08\0\0\0" + directory(8, values)
 
 
+def kodak(values):
+    return (
+        b"II*\0\x08\0\0\0" + struct.pack("<HHHIII", 1, 0x8290, 4, 1, 26, 0) + directory(26, values)
+    )
+
+
 def nikon(values):
     return b"Nikon\0\2\x10\0\0MM\0*\0\0\0\x08" + directory(8, {2: KEPT, **values}, ">")
 
@@ -92,6 +98,7 @@ RAWS = {
     "Leica": raw(b"LEICA", panasonic(NOTE_AT, b"LEICA\0\0\0")),
     "Samsung": raw(b"SAMSUNG", directory(0, {0x23: KEPT, 0x31: PLACE})),
     "Samsung with offsets of the file": raw(b"SAMSUNG", directory(NOTE_AT, {2: KEPT, 0x31: PLACE})),
+    "Kodak": kodak({0x0401: KEPT, 0x0402: PLACE}),
     "a preview and XMP in any note": raw(b"other", located("JPEG") + XMP + KEPT),
     "a converted note": dng({PRIVATE: adobe(panasonic(5_000), 5_000)}),
     "an embedded original": dng({MAKE: KEPT, ORIGINAL: PLACE, 0xC68D: KEPT}),

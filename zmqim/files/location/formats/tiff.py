@@ -28,8 +28,9 @@ _MAKER_NOTE: Final = 0x927C
 _PRIVATE_DATA: Final = 0xC634
 _REMOVED: Final = (0xC68C, 0xC71D, 0xCD41)
 """The compressed original that a DNG can carry, its digest, and C2PA."""
-_DIRECTORIES: Final = (0x014A, 0x8769)
-"""The pointers to further pictures, and to the camera's settings."""
+_GPS_OF_KODAK: Final = 0x0402
+_DIRECTORIES: Final = (0x014A, 0x8769, 0x8290)
+"""The pointers to further pictures, to the camera's settings, and to Kodak's own settings."""
 _PREVIEW_OFFSETS: Final = (0x0111, 0x0201)
 _PREVIEW_OF_PANASONIC: Final = 0x002E
 _EXIF: Final = b"Exif\0\0"
@@ -111,7 +112,7 @@ class _Tiff:
                 self._empty_directory(offset)
         elif tag == _XMP:
             self._file.clean_xmp(start, size)
-        elif tag in _IPTC:
+        elif tag in _IPTC or tag == _GPS_OF_KODAK:
             self._file.erase(start, size)
         elif tag == _PREVIEW_OF_PANASONIC:
             clean_preview(self._file, start, keep_harmless_entries)
