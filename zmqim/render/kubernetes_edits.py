@@ -40,7 +40,9 @@ def with_edits(
         (manifest,) = _manifests(kept)
         kind, name = _identity(manifest)
         old = earlier.get((kind, name))
-        if kind == "Service" and name in last and not old and is_recorded:
+        # The Service of the bus has no ports, and keeps its name.
+        former = _former_names(name, last) if "ports" in manifest.get("spec", ()) else []
+        if is_recorded and not old and any(("Service", one) not in earlier for one in former):
             notes.append(f"the Service {name} stays deleted. To get it back, delete {MANIFESTS}.")
             continue
         try:
@@ -53,6 +55,13 @@ def with_edits(
             raise UsageError(f"The {kind} {name} in {MANIFESTS} is invalid.", hint=_HINT) from None
         parts.append(kept)
         notes += [f"{note}."] if note else []
+    written = {_identity(one) for one in _manifests(new)}
+    for (kind, name), old in earlier.items():
+        if kind == "Service" and name in last and (kind, name) not in written and _has_edits(old):
+            notes.append(
+                f"the Service {name} had your edits, but this topology has no Service of that name."
+                f" Repeat the edits that you need in the new Services:\n{_text_of(old).rstrip()}"
+            )
     return SEPARATOR.join(parts), notes
 
 
@@ -104,17 +113,34 @@ def _last_ports(earlier: dict[tuple[str, str], Any]) -> dict[str, list[Any]]:
     return {}
 
 
+def _former_names(name: str, last: dict[str, list[Any]]) -> list[str]:
+    """Return the Services of the last run whose place a Service takes. Services get other names
+    when the listeners of the pods begin or cease to differ."""
+    side = name[name.rfind("-") :]
+    return [name] if name in last else [one for one in last if one.endswith(side)]
+
+
+def _has_edits(service: Any) -> bool:
+    """Return True if the site has changed more of a Service than which ports are closed."""
+    with suppress(LookupError, TypeError, AttributeError):
+        spec = service["spec"]
+        return (
+            set(service["metadata"]) != {"name"}
+            or set(spec) != {"selector", "ports"}
+            or set(spec["selector"]) not in _OWN_SELECTORS
+            or not all(map(_is_rendered_port, spec["ports"] or ()))
+        )
+    return True
+
+
 def _closed_ports(
     new: Any, earlier: dict[tuple[str, str], Any], last: dict[str, list[Any]]
 ) -> list[Any]:
     """Return the ports of a new Service that the site has deleted, also if they have moved."""
     name, ports = _identity(new)[1], new["spec"].get("ports", [])
     last = last or {name: ports}  # In doubt, a missing port stays closed.
-    # The Services get other names when the listeners of the pods begin or cease to differ.
-    side = name[name.rfind("-") :]
-    names = [name] if name in last else [one for one in last if one.endswith(side)]
     closed = []
-    for one in (one for one in names if ("Service", one) in earlier):
+    for one in (one for one in _former_names(name, last) if ("Service", one) in earlier):
         present = _numbers(earlier["Service", one]["spec"].get("ports") or ())
         deleted = [port for port in last[one] if port["port"] not in present]
         moved = {_scheme(port) for port in deleted if port["port"] not in _numbers(ports)}

@@ -229,12 +229,47 @@ def test_a_deleted_port_stays_closed_without_the_last_topology(render):
 
 
 def test_a_deleted_port_stays_closed_when_each_pod_gets_its_own_service(render):
-    TOPOLOGY.write_text(shipped("three-hosts.toml").read_text().replace('"three-hosts"', '"shop"'))
+    three_hosts()
     render()
     close_port()
-    edit(TOPOLOGY, '0:5200", advertise = "ws://chat3', '0:5203", advertise = "ws://chat3')
+    move_last_port()
     render()
     assert (numbers("0-public"), numbers("2-public")) == ([5200], [5203])
+
+
+def three_hosts():
+    TOPOLOGY.write_text(shipped("three-hosts.toml").read_text().replace('"three-hosts"', '"shop"'))
+
+
+def move_last_port(old=5200, new=5203):
+    edit(TOPOLOGY, f'0:{old}", advertise = "ws://chat3', f'0:{new}", advertise = "ws://chat3')
+
+
+def test_a_deleted_service_stays_deleted_under_its_new_names(render):
+    three_hosts()
+    render("--load-balancer")
+    parts = MANIFESTS.read_text().split("---\n")
+    MANIFESTS.write_text("---\n".join(one for one in parts if PUBLIC not in one))
+    render()
+    for ports, name in [((5200, 5203), "shop-2-public"), ((5203, 5200), "shop-public")]:
+        move_last_port(*ports)
+        assert f"{name} stays deleted" in render()
+        assert "-public" not in MANIFESTS.read_text()
+        assert "-backends" in MANIFESTS.read_text()
+
+
+def test_render_prints_the_edits_of_a_service_that_it_no_longer_writes(render):
+    three_hosts()
+    render()
+    edit(MANIFESTS, PUBLIC, f"{PUBLIC}  loadBalancerSourceRanges: [10.1.0.0/16]\n")
+    render()
+    move_last_port()
+    said = render()
+    assert "shop-public had your edits" in said
+    assert "loadBalancerSourceRanges: [10.1.0.0/16]" in said
+    assert "shop-backends" not in said
+    move_last_port(5203, 5200)
+    assert "edits" not in render()
 
 
 def test_a_deleted_service_stays_deleted_unless_an_old_release_wrote_the_file(render):
