@@ -47,6 +47,16 @@ def test_a_room_keeps_its_newest_messages_and_acknowledges_none():
     ]
 
 
+def test_the_state_names_what_the_last_entry_has_left_out():
+    core, state = watching()
+    core.received(0, Suback("1", "launch", 9, 0, 1))
+    core.received(0, event("room.entered", left_out=[2, 3]))
+    core.received(0, event("room.viewers", viewers=5))
+    assert state.left_out == [2, 3]
+    core.received(0, event("room.entered"))
+    assert state.left_out == []
+
+
 def test_a_watch_is_tried_again_until_the_server_decides():
     core, _ = watching()
     core.received(0, Suback("1", "launch", 9, 0, 15))

@@ -36,7 +36,7 @@ class RoomPerson(Struct):
 
 
 Messages = Annotated[list[StoredMessage], Meta(description="Messages, the oldest first.")]
-Pins = Annotated[list[StoredMessage], Meta(description="All pinned messages.")]
+Pins = Annotated[list[StoredMessage], Meta(description="The newest pinned messages that fit.")]
 People = Annotated[list[RoomPerson], Meta(description="The senders of messages.")]
 Hosts = Annotated[list[str], Meta(description="The uids of the hosts.")]
 Settings = Annotated[RoomSettings, Meta(description="The settings of the room.")]

@@ -515,3 +515,15 @@ def test_an_entry_names_the_messages_that_it_leaves_out(stage, end):
     else:
         stage.say("ann", *["short"] * 48)
     assert left_out() == [[], []]
+
+
+def test_long_pins_leave_out_those_of_the_oldest_messages(stage):
+    screen = stage.watch()
+    sent = [stage.say("ann", "x" * 50_000) for _ in range(3)]
+    for one in reversed(sent):
+        stage.done("/message/pin", **one)
+    stage.wait(600)
+    changes = [one for one in screen.events("changed") if "pins" in one]
+    for event in (changes[-1], stage.watch(gateway=0).events("entered")[0]):
+        assert [one["message_seq"] for one in event["pins"]] == [2, 3]
+    assert len(stage.done("/channel/pins", **ROOM, login_uid="ann")["messages"]) == 3
