@@ -2,7 +2,7 @@
 
 import pytest
 from helpers.scenarios.notifier_stage import NotifierStage
-from helpers.scenarios.push_stage import GROUP
+from helpers.scenarios.push_stage import GROUP, Phone
 
 from zmqim.background.notifications import screens
 from zmqim.background.notifications.services.values import Answer, Done, Outcome
@@ -147,6 +147,30 @@ def test_a_new_notifier_replaces_a_recalled_text_once(stage):
     stage.commit(DeleteMessages(PERSON, canonical_channel_id(PERSON, "cy", stage.near), [], 1))
     assert replaced(stage) == [(one, "cy", 1, only.message_id) for one in (BROWSER, "phone")]
     assert Done("cy", PERSON, 1) in [one for token, one in stage.last if token == "phone"][-1].done
+
+
+def test_a_new_notifier_replaces_a_text_that_was_recalled_during_the_outage(stage):
+    stage.register(stage.near, BROWSER, "webpush")
+    sent = write(stage, "ann")
+    assert stage.got() == [(BROWSER, "hello", 1)]
+    stage.plugin.kill()
+    recall(stage, "ann", sent)
+    stage.plugin.start()
+    stage.wait(3)
+    assert replaced(stage) == [(BROWSER, "ann", 1, sent.message_id)]
+
+
+def test_a_wrong_guess_of_a_new_notifier_is_quiet_and_shows_no_text(stage):
+    app = Phone(stage, stage.near)
+    stage.register(stage.near, device_id=f"phone-{app.link.number}")
+    stage.wait(1)
+    sent = write(stage, "ann", "secret")
+    assert (stage.got(8), len(app.texts)) == ([], 1)
+    restart(stage)
+    recall(stage, "ann", sent)
+    assert stage.got() == [("phone", "", 0), ("phone", "Message recalled", 0)]
+    assert all(one.is_quiet for _, one in stage.last if hasattr(one, "body"))
+    assert "secret" not in str(stage.last)
 
 
 def test_a_new_notifier_replaces_only_what_has_notified(stage):
