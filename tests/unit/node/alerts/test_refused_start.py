@@ -17,7 +17,7 @@ TOPOLOGY = """
 cluster = "test"
 insecure_bus = true
 bus_port = {port}
-host = [{{ name = "a", address = "127.0.0.1" }}, {{ name = "b", address = "127.0.0.2" }}]
+host = [{{ name = "a", address = "127.0.0.83" }}, {{ name = "b", address = "127.0.0.2" }}]
 gateway = [{{ name = "gateway-1", host = "b", listeners = ["ws://127.0.0.2:5200"] }}]
 router = [{{ name = "router-1", host = "a" }}]
 storage = [{{ name = "storage-1", host = "b" }}]
@@ -38,7 +38,8 @@ def test_a_host_tells_of_its_refused_start_only_if_no_other_host_would(
     with closing(AlertReceiver()) as receiver:
         monkeypatch.setenv("ALERT_URL", receiver.url)
         up = ["up", str(path), "--host", "b", "--data", str(data)]
-        with socket.create_server(("127.0.0.1", 0)) as other_host:
+        # `up` also tries the neighbouring ports, and on 127.0.0.1 other tests may listen there.
+        with socket.create_server(("127.0.0.83", 0)) as other_host:
             path.write_text(TOPOLOGY.format(port=other_host.getsockname()[1]))
             StateFile(load(path, key_needed=False), DataFolder(data)).save(State())
             assert (main(up), receiver.heard()) == (2, [])
