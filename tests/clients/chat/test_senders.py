@@ -63,7 +63,7 @@ from zmqim.chat.reading import addressing
 from zmqim.gateway.outbound import channel_events
 
 channel_events._hidden_from = lambda event: set()
-addressing._of_streams = lambda state, pushed: pushed.events
+addressing._of_streams = lambda state, pushed: (pushed.events, pushed.events, [])
 recipients.rings_for = lambda *_: True
 """
 
