@@ -245,6 +245,7 @@ class Simulation:
         self.storages: list[StorageNode] = []
         self.idle: list[IdleNode] = []
         self._make_nodes(self.cluster)
+        self._removed: list[Node[Any]] = []
         self.everyone: list[Node[Any]] = [
             *self.storages,
             *self.routers,
@@ -368,6 +369,7 @@ class Simulation:
             self.cluster.removed.add(node.name)
             self.storages.remove(node)
             self.everyone.remove(node)
+            self._removed.append(node)
             self.world.after(1, node.retire)
         for name in sorted(named - known):
             disk = Disk(self.world, self.plan.sync_us)
@@ -1146,7 +1148,8 @@ class Simulation:
 
     def _sample_times(self, *, is_confirmed: bool) -> None:
         """Note how far each log is ahead of the right time, in a run whose clocks leap."""
-        excused = [node.clock.excused_ms for node in self.everyone if node.clock]
+        # The others keep a wrong time after the removal of the storage from which they took it.
+        excused = [node.clock.excused_ms for node in self.everyone + self._removed if node.clock]
         if not excused:
             return
         if is_confirmed:
