@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import resource
 from collections import Counter
 from random import Random
 
@@ -11,9 +12,11 @@ from msgspec.structs import replace
 from zmqim.bench.apps.circle import users_in
 from zmqim.bench.apps.levels import Level, next_level
 from zmqim.bench.apps.report import report_of
+from zmqim.bench.apps.run import connectable_users
 from zmqim.bench.messages import MISSING
 from zmqim.bench.people import People
 from zmqim.bench.result import Result
+from zmqim.system.process_limits import file_shares
 
 
 def search(short: int, long: int, stalls: tuple[int, ...] = (), most: int = 50_000) -> list[Level]:
@@ -75,3 +78,8 @@ def test_above_its_level_a_cluster_may_refuse_but_must_lose_nothing(fault, has_f
     tries = search(300, 300)
     tries[0].actions.faults[fault] = 1
     assert report_of(tries, 120, 0, {}).has_failed == has_failed
+
+
+def test_a_search_tries_no_more_users_than_a_gateway_accepts(monkeypatch):
+    monkeypatch.setattr(resource, "getrlimit", lambda _: (20_000, 20_000))
+    assert 16_000 <= connectable_users() < file_shares(50_000, 20_000).clients

@@ -22,10 +22,13 @@ from zmqim.bench.pace import Pacer
 from zmqim.bench.population import online_max, prepare_process
 from zmqim.bench.target import Target
 from zmqim.limits import MB
+from zmqim.system.process_limits import file_shares
 
 IDLE_SECONDS = 3
 """Time for which the run measures the cluster without apps."""
 PROGRESS_SECONDS = 20
+SET_UP_SOCKETS = 200
+"""Sockets of a gateway that a search leaves free for the greetings of new users."""
 
 
 def measure_apps(search: Search, target: Target, tell: Callable[[str], None]) -> AppsReport:
@@ -39,7 +42,7 @@ def repeat_apps(
     """Return the reports of several searches. They share their users, whose set-up takes long."""
     if search.hold_seconds:  # All levels of a search have whole circles.
         users = ceil(search.users / CIRCLE_SIZE) * CIRCLE_SIZE
-        most = min(search.users_max, online_max()) // CIRCLE_SIZE * CIRCLE_SIZE
+        most = min(search.users_max, connectable_users()) // CIRCLE_SIZE * CIRCLE_SIZE
         search = search._replace(users=users, users_max=max(users, most))
     prepare_process(search.users, search.users)
 
@@ -47,6 +50,11 @@ def repeat_apps(
         return await _Run(search, target, tell).reports(rounds)
 
     return uvloop.run(run())
+
+
+def connectable_users() -> int:
+    """Return the users whose sockets fit into this process, and into a gateway with its limit."""
+    return file_shares(online_max() + SET_UP_SOCKETS).clients - SET_UP_SOCKETS
 
 
 class _Run:
