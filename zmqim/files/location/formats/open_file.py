@@ -21,7 +21,7 @@ class OpenFile(NamedTuple):
     start: int
     size: int
     discount: int = 1
-    """So many bytes count as one byte of metadata."""
+    """Number of bytes that count as one byte of metadata."""
 
     def part(self, start: int, size: int) -> OpenFile:
         """Return a range as a file of its own."""
