@@ -406,6 +406,17 @@ def test_an_answer_shows_markdown_while_it_streams_and_loads_no_picture(shop):
     assert page.errors == []
 
 
+def test_an_answer_shows_as_plain_text_if_the_parser_of_markdown_does_not_load(shop):
+    add = shop.stream("Take the **tram**")
+    shop.page.call("Network.enable")
+    shop.page.call("Network.setBlockedURLs", urls=["*/parts/markdown-*"])
+    page = shop.start('window.one = add("zmqim-conversation", ben)')
+    wait_in(page, "one", "Take the **tram**")
+    add("delta", delta=" or walk")
+    wait_in(page, "one", "Take the **tram** or walk")
+    assert page.run(CODES) == []
+
+
 def test_the_list_shows_an_answer_without_the_marks_of_markdown(shop):
     shop.stream("# Go\n*By* **tram**, ~~bus~~ or [foot](https://example.com): 2*3*4 * 5 km")
     page = shop.start("window.one = add('zmqim-chat')")

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{ha as r,i as o}from"../client/parts/chunk-B2IERY2G.js";import"../client/parts/chunk-CUDVCE6C.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{i as o,ja as r}from"../client/parts/chunk-C24RTN7W.js";import"../client/parts/chunk-CUDVCE6C.js";o("zmqim-conversation",r);export{r as ConversationElement};

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{$ as re,A as ee,B as te,K as oe,L as N,O as ae,S as B,T as M,U as R,X as k,Z as ne,_ as se,a as r,aa as ie,b as L,ba as ce,c as U,e as G,ea as le,f as z,fa as me,ga as q,h as Y,ha as he,i as _,j as J,l as H,m as Q,n as V,o as W,q as F,r as A,s as X,t as K,u as b,w as T,y as Z,z as P}from"../client/parts/chunk-B2IERY2G.js";import{h as O,i as $}from"../client/parts/chunk-CUDVCE6C.js";var de=`
+import{$ as ne,A as ee,B as te,K as oe,L as N,O as ae,U as B,V as M,W as R,Z as k,a as r,aa as se,b as L,ba as re,c as U,ca as ie,da as ce,e as G,f as z,ga as le,h as Y,ha as me,i as _,ia as q,j as J,ja as he,l as H,m as Q,n as V,o as W,q as F,r as A,s as X,t as K,u as b,w as T,y as Z,z as P}from"../client/parts/chunk-C24RTN7W.js";import{h as O,i as $}from"../client/parts/chunk-CUDVCE6C.js";var de=`
 .people {
   display: flex; flex: none; flex-direction: column; width: clamp(240px, 34%, 320px); min-height: 0;
   background: var(--_surface); border-inline-end: 1px solid var(--_line);

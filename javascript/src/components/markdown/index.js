@@ -6,6 +6,8 @@
 import { element } from "../../elements.js";
 import { Blocks } from "./blocks.js";
 
+export { MARKDOWN_STYLES } from "./styles.js";
+
 /** Such a start of a line can still become a list, a rule, a fence or a table. It waits for more. */
 const ONLY_MARKS = /^[\s\d#*+\-.:=>_`|~)]*$/;
 const RIGHT_TO_LEFT = /^\P{L}*[\p{sc=Arabic}\p{sc=Hebrew}\p{sc=Syriac}\p{sc=Thaana}]/u;

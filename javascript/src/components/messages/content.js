@@ -5,7 +5,7 @@ import { element } from "../../elements.js";
 import { arrange } from "../drawing.js";
 import { Attachment } from "../files/attachment.js";
 import { prepareViewer } from "../files/viewer.js";
-import { Markdown } from "../markdown/index.js";
+import { markdownFor } from "../markdown/on_demand.js";
 import { copyText } from "./clipboard.js";
 import { withLinks } from "./links.js";
 import { describe, isNotice, usesMarkdown } from "./summaries.js";
@@ -13,6 +13,7 @@ import { describe, isNotice, usesMarkdown } from "./summaries.js";
 /** @import { Conversation } from "../../client/conversation.js" */
 /** @import { Message } from "../../client/message.js" */
 /** @import { Context } from "../context.js" */
+/** @import { Markdown } from "../markdown/index.js" */
 
 const ONLY_EMOJI =
   /^(?:\p{Extended_Pictographic}[\u{FE0F}\u{1F3FB}-\u{1F3FF}]?(?:\u{200D}\p{Extended_Pictographic}\u{FE0F}?)*){1,3}$/u;
@@ -56,7 +57,9 @@ export class Content {
     const isMarkdown = usesMarkdown(this.#ui, message);
     const text =
       message.text || (stream || message.file ? "" : describe(this.#ui, message, chat.uid));
-    const hooks = [Boolean(renderer), isMarkdown, Boolean(host.markdown)];
+    // Without a network, the parser may not load. The text then shows with its marks.
+    const Parser = isMarkdown ? markdownFor(this.#ui) : undefined;
+    const hooks = [Boolean(renderer), isMarkdown, Boolean(host.markdown), Boolean(Parser)];
     const shows = JSON.stringify([text, version, stream?.isOpen, isDeleted, message.id, hooks]);
     if (shows !== this.#shows) {
       this.#shows = shows;
@@ -69,8 +72,8 @@ export class Content {
         ? this.#slot(own)
         : message.file
           ? null
-          : isMarkdown
-            ? this.#rich(text)
+          : Parser
+            ? this.#rich(text, Parser)
             : this.#plain(text);
     }
     return (
@@ -114,11 +117,14 @@ export class Content {
     return slot;
   }
 
-  /** @param {string} text */
-  #rich(text) {
+  /**
+   * @param {string} text
+   * @param {typeof Markdown} Parser
+   */
+  #rich(text, Parser) {
     const ui = this.#ui;
     const isStreaming = Boolean(this.#message.stream?.isOpen);
-    this.#markdown ??= new Markdown({
+    this.#markdown ??= new Parser({
       copyLabel: ui.say("copyText"),
       copy: (code) => copyText(ui, code),
       withLinks,

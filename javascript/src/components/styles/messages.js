@@ -4,8 +4,6 @@
 // - `.rich:has(> .markdown > p:last-child) > .caret`: While a paragraph grows, its last line shows
 //   the caret.
 
-import { MARKDOWN_STYLES } from "../markdown/styles.js";
-
 export const MESSAGE_STYLE = `
 .day { align-self: center; margin: 16px 0 12px; color: var(--_muted); font-size: calc(0.8125 * var(--_size)); font-weight: 600; }
 .notice { align-self: center; max-width: 90%; margin: 8px 0; color: var(--_muted); font-size: calc(0.875 * var(--_size)); text-align: center; overflow-wrap: anywhere; }
@@ -138,5 +136,4 @@ export const MESSAGE_STYLE = `
 @container talk (max-width: 559px) {
   .message:not(:has(.face)) .bubble { max-width: 85%; }
 }
-${MARKDOWN_STYLES}
 `;

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{J as G,L as b,M,N as y,O as L,U as T,X as Y,a,b as E,e as R,r as U,t as B,u as C}from"./chunk-B2IERY2G.js";import{h as m,i as P}from"./chunk-CUDVCE6C.js";var H=`
+import{J as G,L as b,M,N as y,O as L,W as T,Z as Y,a,b as E,e as R,r as U,t as B,u as C}from"./chunk-C24RTN7W.js";import{h as m,i as P}from"./chunk-CUDVCE6C.js";var H=`
 .members { display: grid; grid-template-columns: minmax(0, 1fr); gap: 8px; padding: 16px 0 0; border-top: 1px solid var(--_line); list-style: none; }
 .members :disabled { visibility: hidden; }
 `;function me(e,t,s){R(e.root,H);let n=a("div",{class:"stack"}),l=a("p",{class:"hint bad",role:"alert"}),o=a("dialog",{class:"dialog details","aria-labelledby":"details-title"},n,l),i=G(n),c="",r=g=>async({target:w})=>{l.textContent="";try{await g(w,o)}catch(O){let p=O;l.textContent=p.code==="last_owner"?e.say("lastOwner"):p.message,c="",h()}};async function d(){await T(e,e.say("deleteChatSure"),e.say("deleteChat"))&&(o.close(),await s?.deleteOpen())}function h(){let{title:g,notify:w,isPinned:O,

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{E as g,a as o,e as f,m as h,u as y}from"./chunk-B2IERY2G.js";import{h as m}from"./chunk-CUDVCE6C.js";var u=`
+import{E as g,a as o,e as f,m as h,u as y}from"./chunk-C24RTN7W.js";import{h as m}from"./chunk-CUDVCE6C.js";var u=`
 .reactor-list { max-height: 55dvh; margin: 12px 0 16px; padding: 0; overflow-y: auto; list-style: none; }
 .reactor-list li { display: flex; align-items: center; gap: 12px; padding: 4px; }
 .reactor-list li > span:last-child { max-width: 50%; margin-inline-start: auto; overflow-wrap: anywhere; }
