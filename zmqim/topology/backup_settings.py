@@ -8,11 +8,13 @@ from pathlib import PurePosixPath
 from typing import Final
 
 from zmqim.base.formats.toml_tables import Table
-from zmqim.releases import V0_8
+from zmqim.releases import V0_8, V0_9
 from zmqim.topology.declarations import flag, number, string, strings
 
 SITE_PATHS_MAX: Final = 64
 """Maximum number of paths in `site_files`. When reached: the topology is rejected."""
+APPEND_ONLY_MINUTES_MIN: Final = 240
+"""The lowest `send_minutes` if no snapshot is ever removed. This gives 2,190 snapshots a year."""
 _AT_DEFAULT: Final = "04:00"
 
 
@@ -92,8 +94,33 @@ class BackupSettings:
     to read them. Pods in Kubernetes ignore this key.
     """
 
+    send_minutes: int = number(V0_9, 0, 0, 720)
+    """The minutes between two snapshots of the log, with the new uploads and keys. With 0, only the
+    nightly backup goes off-site. This key needs `restic = true`.
+
+    While the repository takes snapshots, the loss of the whole site loses at most these minutes,
+    one more minute, and the time to upload one snapshot. A quiet site sends nothing. With
+    `restic_days = 0`, the value must be 0 or at least 240, because many snapshots slow restic down.
+    """
+    minute_ms: int = number(V0_9, 60_000, 200, 60_000, internal=True)
+    """The length of a minute in the sending of the log. Tests shorten it."""
+
+    @property
+    def minute_seconds(self) -> float:
+        """The length of a minute in the sending of the log."""
+        return self.minute_ms / 1_000
+
     def check_rules(self, table: Table) -> None:
-        """Check that no site file overlaps the folder of the backups."""
+        """Check that `send_minutes` fits the repository, and that no site file overlaps the folder
+        of the backups."""
+        if self.send_minutes and not self.restic:
+            table.fault("send_minutes", "needs restic = true: add that key, or remove this one")
+        elif not self.restic_days and 0 < self.send_minutes < APPEND_ONLY_MINUTES_MIN:
+            table.fault(
+                "send_minutes",
+                "would make too many snapshots, because restic_days = 0 removes none: write 0, or"
+                f" at least {APPEND_ONLY_MINUTES_MIN}",
+            )
         for path in filter(None, self.site_files if self.folder else ()):
             site, backups = PurePosixPath(path), PurePosixPath(self.folder)
             if site.is_relative_to(backups) or backups.is_relative_to(site):

@@ -85,6 +85,8 @@ class Record(msgspec.Struct):
     """The steps of a run that have not finished, for example because `zmqim up` has stopped."""
     worked: dict[Step, float] = {}
     faults: dict[Step, Outcome] = {}
+    sends_since: float = 0.0
+    """The time at which this `zmqim up` began to send the log, or 0."""
 
 
 def read_record(data: DataFolder, unsaved: str = "") -> Record | None:

@@ -6,6 +6,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.node.backup_marks import NIGHT_SECONDS, BackupState
+from zmqim.node.nightly.off_site import OffSite
 from zmqim.node.nightly.record import Record, Step
 from zmqim.node.status import kinds
 from zmqim.node.status.problem import Problem
@@ -13,6 +14,9 @@ from zmqim.node.status.problem import Problem
 CATCH_UP_SECONDS_MAX: Final = 6 * 3_600
 """Maximum time for which a running backup excuses the age of the last one, as after a long power
 cut. When reached: the age is a problem."""
+MISSED_SENDS_MAX: Final = 3
+"""Maximum number of intervals of `send_minutes` by which the off-site copy may lag behind the
+archived log. When reached: the alert `backup_behind` begins. Topic: backups."""
 _PAGE: Final = "See docs/operate/backup.md."
 _LACKS: Final = {"made": "made no whole backup", "sent": "sent no backup to restic"}
 _KINDS: Final = {
@@ -65,3 +69,23 @@ def backup_problems(
         )
         problems.append(Problem(kinds.BACKUP_ON_DATA_DISK, f"{description} both. {_PAGE}"))
     return problems
+
+
+def off_site_problems(off_site: OffSite | None, record: Record | None, now: float) -> list[Problem]:
+    """Return a problem if the repository lacks changes that `send_minutes` should have sent.
+
+    The time before the start of `zmqim up` does not count. A cluster that began empty owes nothing
+    before its first backup.
+    """
+    if off_site is None or record is None or not off_site.settings.send_minutes:
+        return []
+    settings, backup, log = off_site
+    lag = now - max(off_site.until_ms / 1_000, record.sends_since or now)
+    # The archived log itself is up to a minute old.
+    is_late = lag > (MISSED_SENDS_MAX * settings.send_minutes + 1) * settings.minute_seconds
+    if not is_late or not (backup or log.lacks_backup_at):
+        return []
+    until = off_site.facts()["complete_until"]
+    what = f"has no changes after {until}" if until else "has no complete backup of this host"
+    why = log.fault or "The sending is slow or hangs. Check the repository and the network."
+    return [Problem(kinds.BACKUP_BEHIND, f"The repository of restic {what}. {why}")]
