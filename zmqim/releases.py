@@ -151,14 +151,30 @@ V0_8: Final = Release(
     disk_mark=10,
     backup_format=6,
     formats={"search index": 3, "exported history": 2},
-    topology_values={"listeners.events": "user.unread"},
+    topology_values={
+        "listeners.events": "user.unread",
+        "alerts.format": "slack discord telegram ntfy feishu dingtalk json",
+    },
 )
-"""`zmqim export` writes format 1, unless you add `--format 2`.
+"""Programs must expect one change:
+
+- `zmqim up quickstart` exits with code 2 if its data folder has had data, and is empty now. In a
+  script that deletes its test data, add `--allow-empty`. The same holds for the other topologies
+  that come with zmqim, and for a topology with a `domain`.
+
+`zmqim export` writes format 1, unless you add `--format 2`.
 
 From this release on, a storage node's folder has the files `SYNCED` and `ORIGIN`, and a folder of
 backups has `origins/`. Both can get files `FORKS`. Data without them opens too.
 """
-V0_9: Final = Release(name="0.9", log_version=9, feature_level=10, disk_mark=11, backup_format=7)
+V0_9: Final = Release(
+    name="0.9",
+    log_version=9,
+    feature_level=10,
+    disk_mark=11,
+    backup_format=7,
+    topology_values={"alerts.format": "wecom"},
+)
 
 RELEASES: Final = (
     V0_1,

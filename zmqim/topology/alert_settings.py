@@ -12,7 +12,7 @@ from zmqim.limits import MINUTE_MS
 from zmqim.releases import V0_8
 from zmqim.topology.declarations import number, string
 
-FORMATS: Final = ("slack", "discord", "telegram", "ntfy", "feishu", "dingtalk", "json")
+FORMATS: Final = ("slack", "discord", "telegram", "ntfy", "feishu", "dingtalk", "wecom", "json")
 _SIGNED_FORMATS: Final = ("feishu", "dingtalk")
 
 
@@ -66,9 +66,11 @@ class AlertSettings:
     | `telegram` | `https://api.telegram.org/botTOKEN/sendMessage?chat_id=NUMBER` |
     | `ntfy` | `https://ntfy.sh/TOPIC`, or `https://USER:PASSWORD@HOST/TOPIC` |
     | `feishu`, `dingtalk` | a custom bot's webhook; give the bot the keyword `zmqim`, or a secret |
+    | `wecom` | a group bot's webhook in WeCom (WeChat Work); since 0.9 |
     | `json` | your own receiver, which gets `{"text", "name", "state", "host"}` |
 
-    In `json`, the `state` is `began`, `lasts` or `ended`. A redirect counts as a failure. No format
+    In `json`, the `state` is `began`, `lasts` or `ended`. A redirect counts as a failure. So does
+    a JSON response whose `errcode` or `code` is not 0, 200 to 299, `ok` or `success`. No format
     was tested against the real service, so run `zmqim doctor --test-alert`.
     """
     url_env: str = string(V0_8, check=_check_variable)

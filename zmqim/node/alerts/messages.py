@@ -37,6 +37,7 @@ from __future__ import annotations
 import base64
 import hmac
 import json
+import re
 from contextlib import suppress
 from typing import Any, Final, NamedTuple
 
@@ -51,6 +52,10 @@ TEST: Final = Message(
     Kind("test", "This is a test by `zmqim doctor`. Alerts reach you.", ""), Stage.ENDED
 )
 _VERBS: Final = {Stage.BEGAN: "has begun", Stage.LASTS: "still lasts", Stage.ENDED: "has ended"}
+_CODE_KEYS: Final = ("errcode", "code", "StatusCode")
+"""The fields of a response with a result code. An earlier API of Feishu has only StatusCode."""
+_SUCCESS: Final = re.compile(r"0+|2\d\d|ok|success", re.IGNORECASE)
+_NUMBER: Final = re.compile(r"-?\d{1,10}")
 
 
 class Receiver(NamedTuple):
@@ -65,8 +70,8 @@ class Receiver(NamedTuple):
 
 def text_of(message: Message, cluster: str, host: str) -> str:
     """Return the text of an alert: the cluster, the host, the problem and its stage. Unless the
-    problem has ended, add the operator's next step. The text stays below Discord's limit of 2,000
-    characters."""
+    problem has ended, add the operator's next step. The text stays below the limits of Discord
+    (2,000 characters) and WeCom (2,048 bytes)."""
     kind, stage, subjects = message
     head = f"zmqim {cluster} on {host}: {kind.name}"
     if message is TEST:
@@ -104,6 +109,8 @@ def request_of(receiver: Receiver, message: Message, wall_ms: int) -> tuple[URL,
         case "feishu":
             signature = _feishu_signature(receiver.secret, wall_ms // 1_000)
             return url, {"msg_type": "text", "content": {"text": text}, **signature}
+        case "wecom":
+            return url, {"msgtype": "text", "text": {"content": text}}
         case "dingtalk":
             signed = url.update_query(_dingtalk_signature(receiver.secret, wall_ms))
             return signed, {"msgtype": "text", "text": {"content": text}}
@@ -136,12 +143,12 @@ def refusal_in(chosen: str, status: int, body: bytes) -> str:
         answer = json.loads(body)
     answer = answer if isinstance(answer, dict) else {}
     refused = f"the answer has status {status}, but is a refusal"
-    if chosen in ("feishu", "dingtalk"):
-        # An earlier version of Feishu's API has only StatusCode.
-        code = next((answer[key] for key in ("errcode", "code", "StatusCode") if key in answer), "")
-        if code == 0:
-            return ""
-        return f"{refused} with the code {code}" if isinstance(code, int) else refused
+    codes = [str(answer[key]) for key in _CODE_KEYS if answer.get(key) is not None]
+    for code in codes:
+        if not _SUCCESS.fullmatch(code):
+            return f"{refused} with the code {code}" if _NUMBER.fullmatch(code) else refused
+    if chosen in ("feishu", "dingtalk", "wecom") and not codes:
+        return refused  # These bots always send a code, so another server has answered.
     if answer.get("ok", chosen != "telegram") is False or answer.get("success") is False:
         return refused
     # This is the answer of healthchecks.io for an unknown check.

@@ -1,5 +1,6 @@
 """The requests for each kind of receiver, and what counts as a failure."""
 
+import json
 import socket
 from contextlib import closing
 
@@ -9,8 +10,9 @@ from helpers.real.alert_receiver import AlertReceiver
 from zmqim.node.alerts import calls
 from zmqim.node.alerts.calls import call_heartbeat, post_message
 from zmqim.node.alerts.core import SUBJECTS_MAX, Message, Stage
-from zmqim.node.alerts.messages import Receiver, request_of, text_of
+from zmqim.node.alerts.messages import Receiver, refusal_in, request_of, text_of
 from zmqim.node.status.kinds import KINDS, PROCESS_DOWN
+from zmqim.topology.alert_settings import FORMATS
 
 MESSAGE = Message(PROCESS_DOWN, Stage.BEGAN, ("storage-1",))
 TEXT = (
@@ -38,6 +40,7 @@ def post(chosen, url):
         ("ntfy", "/?chat_id=-5", {"topic": "key", "message": TEXT}, b'{"id":"1"}'),
         ("feishu", "", {"msg_type": "text", "content": {"text": TEXT}}, b'{"code":0}'),
         ("dingtalk", "", {"msgtype": "text", "text": {"content": TEXT}}, b'{"errcode":0}'),
+        ("wecom", "", {"msgtype": "text", "text": {"content": TEXT}}, b'{"errcode":0}'),
         (
             "json",
             "",
@@ -70,6 +73,19 @@ def test_a_refusal_is_a_failure_whose_words_have_no_secret(server, chosen, statu
     fault = post(chosen, f"{server.url}/SECRET?chat_id=1")
     assert fault.startswith(f"the answer has status {status}")
     assert "SECRET" not in fault
+
+
+@pytest.mark.parametrize("chosen", [*FORMATS, ""])
+def test_a_code_in_the_body_decides_in_each_format(chosen):
+    def fault(**answer):
+        return refusal_in(chosen, 200, json.dumps({"ok": True, **answer}).encode())
+
+    for key in ("errcode", "code"):
+        assert [fault(**{key: code}) for code in (0, "0", 200, 204, "OK")] == [""] * 5
+        for code in (40008, "19002", -1, 500):
+            assert fault(**{key: code}).endswith(f"a refusal with the code {code}")
+        assert fault(**{key: "SECRET"}).endswith("a refusal")
+    assert fault(errcode=0, code=1)
 
 
 @pytest.mark.parametrize("url", ["SECRET", "ftp://SECRET", "http://[SECRET", "http://a:SECRET/"])
