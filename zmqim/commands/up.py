@@ -109,6 +109,11 @@ If a disk dies or a volume is not mounted, zmqim does not start as an empty chat
 After exit code 2, systemd does not restart the service. Docker and Kubernetes retry with growing
 pauses.
 
+With any `defaults`, `zmqim up` also checks each second that its running storage nodes still have
+their folders. If the whole data folder is gone, it kills all processes, sends the alert
+`data_lost`, and exits with code 2. If only the folder of a node is gone, it restarts that node,
+unless this would begin an empty chat.
+
 ### The witness
 
 The *witness* is a file outside of the data folder, which shows that a host has had data. A storage
@@ -221,6 +226,7 @@ from zmqim.node.bus_keys import (
 from zmqim.node.changes.change_descriptions import changed_settings
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import SUPERVISOR
+from zmqim.node.data_marker import advice_to_restore
 from zmqim.node.folders import (
     DataFolder,
     api_key_path,
@@ -419,7 +425,7 @@ def _supervise(
     exit code."""
     logger = file_logger(data.log(SUPERVISOR), SUPERVISOR)
     try:
-        code = Supervisor(
+        supervisor = Supervisor(
             topology.processes(host),
             data,
             lock_fd,
@@ -431,11 +437,20 @@ def _supervise(
             check=check_change,
             host=host,
             before=before,
-        ).run()
+        )
+        code = supervisor.run()
     finally:
         with suppress(OSError):  # The disk may be read-only.
             data.cluster.unlink()
         os.close(lock_fd)
+    if supervisor.has_lost_data:
+        terminal.say(
+            f"Ended, because {data.path} has lost its data.\n  {advice_to_restore(data)}\n"
+            "  With several hosts, see docs/operate/lost-data.md."
+        )
+        # The other hosts may lose their data at this moment too, so do not rely on their alerts.
+        _send_refusal(supervisor.topology, host, data, is_data_lost=True)
+        return code
     terminal.say(
         "Stopped." if code == EXIT_OK else "Ended, because the cluster cannot serve. See above."
     )
@@ -476,7 +491,13 @@ def _tell_refusal(topology: Topology, host: str, data: DataFolder, *, is_data_lo
         with suppress(ZmqimError):  # `zmqim apply` may have added the table from another file.
             topology = load(data.topology, key_needed=False)
     # Other hosts that run send an alert about the missing host themselves.
-    if topology.alerts is None or has_running_peer(topology, host):
+    if topology.alerts is not None and not has_running_peer(topology, host):
+        _send_refusal(topology, host, data, is_data_lost=is_data_lost)
+
+
+def _send_refusal(topology: Topology, host: str, data: DataFolder, *, is_data_lost: bool) -> None:
+    """Send the alert that this host does not serve, if the topology has [alerts]."""
+    if topology.alerts is None:
         return
     # The HTTP client is large, and only a topology with alerts needs it here.
     from zmqim.node.alerts.refused_start import tell_refusal  # noqa: PLC0415

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import os
 import time
 from collections.abc import Collection, Mapping
 from concurrent.futures import ThreadPoolExecutor
@@ -22,6 +23,7 @@ from zmqim.node.bus_keys import QUESTION
 from zmqim.node.changes.board import QUESTION as BOARD_QUESTION
 from zmqim.node.changes.board import Post, View, board_routers, view_in
 from zmqim.node.control import SUPERVISOR, ask
+from zmqim.node.data_marker import SERVICE_DATA, advice_to_restore, has_lost_data
 from zmqim.node.disk_problems import disk_problems
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
 from zmqim.node.nightly.record import UNSAVED, read_record
@@ -268,10 +270,9 @@ def ask_other_hosts(cluster: Running, here: Mapping[str, Any]) -> dict[str, dict
 def running_cluster(data: str | Path) -> Running:
     """Return the cluster that runs on a data folder. Raise NotRunning if there is none."""
     folder = DataFolder(data)
-    hint = "Start one with `zmqim up`, or name its folder with --data."
     if not folder.locked():
         folder.check_access(NotRunning)
-        raise NotRunning(f"No cluster runs on {str(folder.path)!r}.", hint=hint)
+        raise _not_running(folder)
     try:
         found = orjson.loads(folder.cluster.read_bytes())
     except (OSError, orjson.JSONDecodeError):
@@ -287,3 +288,15 @@ def running_cluster(data: str | Path) -> Running:
         tuple(found["gateways"]),
         str(folder.api_key) if found.get("has_own_api_key") else found["api_key_file"],
     )
+
+
+def _not_running(folder: DataFolder) -> NotRunning:
+    """Return the error for a data folder on which no cluster runs, with the likely next step."""
+    what = f"No cluster runs on {str(folder.path)!r}."
+    if has_lost_data(folder):
+        hint = f"{advice_to_restore(folder)}\n  With several hosts, see docs/operate/lost-data.md."
+        return NotRunning(f"{what} This folder has lost its data.", hint=hint)
+    hint = "Start one with `zmqim up`, or name its folder with --data."
+    if str(folder.path) != SERVICE_DATA and os.path.exists(SERVICE_DATA):
+        hint += f" For this machine's service, add --data {SERVICE_DATA}."
+    return NotRunning(what, hint=hint)

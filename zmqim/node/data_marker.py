@@ -11,11 +11,14 @@ The data marker is ``$ZMQIM_WITNESS``, or else a file in ``~/.local/state/zmqim/
 from __future__ import annotations
 
 import os
+from contextlib import suppress
 from hashlib import blake2b
 from pathlib import Path
+from shlex import quote
 from typing import Final
 
 from zmqim.base.disk.files import create_folder, disk_errors, sync_file, sync_folder
+from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME, JOURNAL_NAME, QUARANTINE_NAME
 from zmqim.errors import DiskError
 from zmqim.node.folders import DataFolder
 from zmqim.topology import Topology
@@ -28,6 +31,9 @@ lost together with the data.
 By default, the file is in `zmqim/` of `XDG_STATE_HOME`, or in `~/.local/state/zmqim/`. If zmqim
 cannot create the file, it serves, and prints a warning.
 """
+SERVICE_DATA: Final = "/var/lib/zmqim"
+"""The data folder of the systemd unit that `zmqim render` writes."""
+_SERVICE_MARKER: Final = "/var/lib/zmqim-witness/had-data"
 
 
 class DataMarker:
@@ -75,7 +81,7 @@ class DataMarker:
             return f"{self.path} would be lost with the data folder"
         if self.exists():
             return ""
-        text = b"zmqim has had data in %s\n" % os.fsencode(self._data.path)
+        text = _text_of(self._data)
         try:
             with disk_errors(self.path):
                 create_folder(self.path.parent)
@@ -87,12 +93,57 @@ class DataMarker:
         return ""
 
 
+def has_data(folder: Path) -> bool:
+    """Return True unless a storage node's folder surely lacks a bootstrap record, a journal and
+    quarantined data. One part is enough, because the node itself checks an incomplete folder."""
+    parts = (BOOTSTRAP_RECORD_NAME, JOURNAL_NAME, QUARANTINE_NAME)
+    return not all(is_missing(folder / part) for part in parts)
+
+
+def is_missing(path: Path) -> bool:
+    """Return True if a path does not exist. An error of the disk does not show that."""
+    try:
+        path.stat()
+    except OSError as error:
+        return isinstance(error, FileNotFoundError | NotADirectoryError)
+    return False
+
+
+def has_lost_data(data: DataFolder) -> bool:
+    """Return True if a data marker names this folder, and no storage node has data there. This
+    needs no topology, which is lost with the folder."""
+    with suppress(OSError):
+        if any(has_data(one) for one in data.path.iterdir() if one.name != "lost+found"):
+            return False
+    for path in (os.environ.get(VARIABLE, ""), _SERVICE_MARKER, *_state_folder().glob("*")):
+        with suppress(OSError), open(path, "rb") as file:
+            if file.readline() == _text_of(data):
+                return True
+    return False
+
+
+def advice_to_restore(data: DataFolder) -> str:
+    """Return the advice on how to get the lost data back."""
+    return (
+        "Mount the volume, or restore a backup: zmqim backup restore DIR --data"
+        f" {quote(str(data.path))} --at latest\n  If `one-server` has installed the chat, run"
+        " `one-server restore` instead."
+    )
+
+
+def _text_of(data: DataFolder) -> bytes:
+    return b"zmqim has had data in %s\n" % os.fsencode(data.path)
+
+
+def _state_folder() -> Path:
+    return Path(os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state"), "zmqim")
+
+
 def _path_of(topology: Topology, data: DataFolder) -> Path:
     """Return the path of the data marker. The default name has a hash of the cluster id and the
     data folder, so that several clusters can share a machine."""
     if given := os.environ.get(VARIABLE):
         return Path(given)
-    state = os.environ.get("XDG_STATE_HOME") or os.path.expanduser("~/.local/state")
     # Links are not followed, because a link may be lost together with the data.
     place = topology.cluster_id + os.fsencode(os.path.abspath(data.path))
-    return Path(state, "zmqim", f"{topology.cluster}-{blake2b(place, digest_size=8).hexdigest()}")
+    return _state_folder() / f"{topology.cluster}-{blake2b(place, digest_size=8).hexdigest()}"

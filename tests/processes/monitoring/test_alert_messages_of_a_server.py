@@ -75,3 +75,27 @@ def test_a_paused_storage_a_kill_and_lost_data_are_each_told_once(
         shutil.move(saved, cluster.data)
         cluster.up()
         hears("data_lost ended")
+
+
+def test_data_that_goes_while_the_chat_runs_is_told_and_frees_the_ports(new_cluster, tmp_path):
+    address = tmp_path / "alert_url"
+    cluster = new_cluster(topology_text(extra='defaults = "0.8"\npartitions = 2') + TABLE % address)
+    with closing(AlertReceiver()) as receiver:
+
+        def hears(message):
+            wait_for(lambda: message in receiver.heard(), 60, lambda: str(receiver.heard()))
+            receiver.posts.clear()
+
+        address.write_text(receiver.url)
+        cluster.up()
+        saved = cluster.data.rename(cluster.folder / "saved")
+        hears("data_lost began")
+        assert cluster.signal(0) == 2  # This only waits for the end.
+        assert "has lost its data" in zmqim("status", "--data", str(cluster.data)).stderr
+
+        saved.rename(cluster.data)
+        cluster.up()
+        hears("data_lost ended")
+
+        shutil.rmtree(cluster.data / "storage-1")
+        hears("data_lost began")

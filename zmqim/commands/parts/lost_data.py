@@ -8,12 +8,10 @@ from __future__ import annotations
 
 import os
 from collections.abc import Sequence
-from shlex import quote
 
-from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME, JOURNAL_NAME, QUARANTINE_NAME
 from zmqim.errors import UsageError
 from zmqim.node.bus_keys import given_bus_key
-from zmqim.node.data_marker import VARIABLE, DataMarker
+from zmqim.node.data_marker import VARIABLE, DataMarker, advice_to_restore, has_data
 from zmqim.node.folders import DataFolder, api_key_path
 from zmqim.topology import Process, Storage, Topology
 
@@ -72,7 +70,7 @@ def check_lost_data(
         raise LostData(
             f"The chat has no data in {str(data.path)!r}, but it has had data there. Its topology"
             " has the layout of the old cluster, so no empty chat can start.",
-            hint=f"{_advice_to_restore(data)}\n  To start an empty chat, remove all in"
+            hint=f"{advice_to_restore(data)}\n  To start an empty chat, remove all in"
             f" {data.path} except secrets/, and any table [layout] in your topology file. Then"
             f" {_advice_to_start_empty(data_marker, command, allows_empty=allows_empty)}",
         )
@@ -91,7 +89,7 @@ def check_lost_data(
     raise LostData(
         f"The chat has no data in {str(data.path)!r}, but it has had data there. It was not"
         " started.",
-        hint=f"{_advice_to_restore(data)}\n  See docs/operate/lost-data.md. To start an empty chat,"
+        hint=f"{advice_to_restore(data)}\n  See docs/operate/lost-data.md. To start an empty chat,"
         f" {_advice_to_start_empty(data_marker, command, allows_empty=allows_empty)}",
     )
 
@@ -99,17 +97,7 @@ def check_lost_data(
 def _has_data(data: DataFolder, storages: Sequence[Storage]) -> bool:
     """Return True if any of these storages has a bootstrap record, a journal or quarantined data
     here."""
-    # One part is enough, because the storage itself checks an incomplete folder.
-    parts = (BOOTSTRAP_RECORD_NAME, JOURNAL_NAME, QUARANTINE_NAME)
-    return any(os.path.exists(data.path / one.name / part) for one in storages for part in parts)
-
-
-def _advice_to_restore(data: DataFolder) -> str:
-    """Return the advice on how to get the lost data back."""
-    return (
-        "Mount the volume, or restore a backup: zmqim backup restore DIR --data"
-        f" {quote(str(data.path))} --at latest"
-    )
+    return any(has_data(data.path / one.name) for one in storages)
 
 
 def _advice_to_start_empty(data_marker: DataMarker, command: str, *, allows_empty: bool) -> str:

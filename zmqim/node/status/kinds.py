@@ -87,6 +87,22 @@ These are measurements of three storage nodes under a light load:
 | 2 s | the other nodes lead | nearly all partitions stop | messages wait 14 s, or fail |
 """
 
+DATA_LOST: Final = Kind(
+    "data_lost",
+    "The data folder has lost its data, so zmqim does not serve on this host.",
+    "Stop zmqim. Mount the volume and start again, or else restore a backup, unless other hosts"
+    " have the data: `one-server restore`, or without that script `zmqim backup restore`.",
+    minutes=0,
+    fails_check=always,
+    begins=".* lost data or set damaged data aside, and no other storage",
+)
+"""`zmqim up` found no data, although this host has had data before. It does not start an empty
+chat, unless you run `zmqim up --allow-empty`. zmqim also notices within seconds if the data goes
+while the chat runs. [The data folder is lost](../operate/lost-data.md) has the steps.
+
+You get one alert, however often the service retries the start. The alert ends when the chat serves.
+A host that cannot start stays silent if another host runs, because the running hosts report it.
+"""
 CUT_OFF: Final = Kind(
     "cut_off",
     "This host sees no majority of the hosts: it is cut off, its processes are down, or they are.",
@@ -127,7 +143,7 @@ PROCESS_DOWN: Final = Kind(
     "`zmqim status` on its host says why. Remove the cause, then run `zmqim restart NAME`.",
     minutes=2,
     is_of_cluster=True,
-    causes=(DISK_FULL, DISK_SLOW, HOST_DOWN),
+    causes=(DISK_FULL, DATA_LOST, DISK_SLOW, HOST_DOWN),
     is_partial=True,
     tells_each=True,
     fails_check=always,
@@ -168,20 +184,7 @@ each crash interrupts its clients. After SIGKILL, look for *Out of memory* in `d
 memory limit of the service. Otherwise read the process's log. `zmqim restart NAME` resets the
 count."""
 
-# `zmqim status` cannot show the next three, because they concern a time in which no cluster runs.
-DATA_LOST: Final = Kind(
-    "data_lost",
-    "The data folder has lost its data, so the chat was not started.",
-    "Mount the volume, or restore a backup.",
-    minutes=0,
-    is_in_status=False,
-)
-"""`zmqim up` found no data, although this host has had data before. It does not start an empty
-chat, unless you run `zmqim up --allow-empty`.
-
-You get one alert, however often the service retries the start. The alert ends when the chat serves.
-A host stays silent if another host runs, because the running hosts report it.
-"""
+# `zmqim status` cannot show the next two, because they concern a time in which no cluster runs.
 START_FAILED: Final = Kind(
     "start_failed",
     "`zmqim up` has ended with an error, so the chat does not serve.",
@@ -206,7 +209,7 @@ UNCLEAN_STOP: Final = Kind(
 SUPERVISOR_PROBLEM: Final = Kind(
     "supervisor_problem",
     "`zmqim up` does not answer, or cannot read its files.",
-    _STATUS,
+    f"{_STATUS} If it finds no cluster, restart the service or container.",
     causes=(DISK_FULL,),
     fails_check=always,
 )
@@ -217,6 +220,8 @@ SUPERVISOR_PROBLEM: Final = Kind(
 - *Repair the file: a process that needs it cannot start again*: The file with the bus key or the
   API key is missing or invalid. Running processes keep their keys. Copy the file from another host.
   With one host, remove it and run `zmqim keys bus new` or `zmqim keys new`.
+- *No cluster runs*: The folder `run/` of the data folder is gone. Restart the service or container,
+  or stop `zmqim up` with Ctrl-C and start it again.
 """
 OVERLOADED: Final = Kind(
     "overloaded",
@@ -241,7 +246,7 @@ MEMORY_HIGH: Final = Kind(
 """A gateway or a router takes more than 600 MiB, or a storage node more than 1,200 MiB. Each
 session adds 64 KiB to the limit of a gateway, and 2 KiB to that of a router. The cause is a backlog
 or a bug."""
-_OUTAGES: Final = (DISK_FULL, CUT_OFF, HOST_DOWN, PROCESS_DOWN, PROCESS_DYING)
+_OUTAGES: Final = (DISK_FULL, DATA_LOST, CUT_OFF, HOST_DOWN, PROCESS_DOWN, PROCESS_DYING)
 UNREACHABLE: Final = Kind(
     "unreachable",
     "Some processes do not reach each other.",

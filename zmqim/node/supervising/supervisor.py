@@ -33,7 +33,7 @@ from zmqim.base.system.orphans import reap_orphans
 from zmqim.base.telemetry.logs import readable, tail
 from zmqim.base.version import build_text
 from zmqim.bus.messages import Role
-from zmqim.errors import EXIT_FAILED, ZmqimError
+from zmqim.errors import EXIT_FAILED, EXIT_USAGE, ZmqimError
 from zmqim.ids import Milliseconds, NodeName
 from zmqim.node.alerts.watcher import Watcher
 from zmqim.node.bus_keys import QUESTION, read_bus_keys
@@ -48,6 +48,7 @@ from zmqim.node.learned_topology import RETRY_MS
 from zmqim.node.nightly.runner import QUESTION as BACKUP_QUESTION
 from zmqim.node.nightly.runner import BackupRunner
 from zmqim.node.reports import ReportReader
+from zmqim.node.supervising.data_watch import CHECK_MS_MAX, DataWatch
 from zmqim.node.supervising.hangs import HangWatch
 from zmqim.node.supervising.metrics_port import MetricsPort
 from zmqim.node.supervising.rights import is_port_forbidden, why_unreadable
@@ -157,6 +158,9 @@ class Supervisor:
         self._command = command or self._real_command
         self._children: dict[NodeName, _Running] = {}
         self._hangs = HangWatch()
+        self._folders = DataWatch(data, host)
+        self.has_lost_data = False
+        """True if everything was stopped because the data folder has lost its data."""
         self._started: set[NodeName] = set()
         self._errors: dict[NodeName, str] = {}
         """By process: the last error since the process was ready."""
@@ -239,7 +243,12 @@ class Supervisor:
                 self._data.pid(SUPERVISOR).unlink()
             self._close_pipes()
         self._alerts.stop()
-        return self._core.exit_code
+        return EXIT_USAGE if self.has_lost_data else self._core.exit_code
+
+    @property
+    def topology(self) -> Topology:
+        """The newest topology, which outlasts a lost data folder."""
+        return self._topology
 
     def children(self) -> dict[NodeName, Child]:
         """Return the role and condition of each process. A process that has failed or keeps
@@ -306,6 +315,8 @@ class Supervisor:
             control.serve(self._status)
         if self._signal_fd in ready:
             self._take_signals()
+        if not self._core.stopping:
+            self._check_data()
         for name, child in list(self._children.items()):
             if child.reports.fd in ready:
                 self._read_reports(name, child)
@@ -319,14 +330,29 @@ class Supervisor:
         if self._announce_at is not None and _now() >= self._announce_at:
             self._announce()
 
-    def _poll_ms(self) -> int | None:
-        """Return how long the loop may wait for an event before timed work is due, or None for no
-        limit."""
+    def _check_data(self) -> None:
+        """Kill each storage node that has lost its data, so that it restarts and copies the other
+        replicas. Kill all processes if that cannot help. A node that stops in order would write
+        into a folder that a restore may have filled."""
+        storages = [one.name for one in self.running() if one.role is Role.STORAGE]
+        lost = self._folders.lost_nodes(storages)
+        if self._folders.is_host_lost(self._topology, lost):
+            self.has_lost_data = True
+            self._logger.error("the data folder has lost its data")
+            self._perform([*map(Kill, self._children), *self._core.stop(_now())])
+            return
+        for name in lost:
+            self._audience.say(f"{name} has lost its data. It restarts, and looks for replicas.")
+            self._logger.error("a storage node has lost its data", name=name)
+            self._perform([Kill(name)])
+
+    def _poll_ms(self) -> int:
+        """Return how long the loop may wait for an event before timed work is due."""
         times = (self._core.next_wake(), self._announce_at, *self._follow_at.values())
         wakes = [at for at in (*times, self._backups.next_wake()) if at is not None]
         if self._rollout.core.is_active:
             wakes.append(_now() + POLL_MS)
-        return max(0, min(wakes) - _now()) if wakes else None
+        return max(0, min([CHECK_MS_MAX, *(at - _now() for at in wakes)]))
 
     def _take_signals(self) -> None:
         """Read the numbers of the received signals from the wake-up pipe, and stop the cluster for
@@ -666,6 +692,7 @@ class Supervisor:
         child.reports.close()
         del self._children[name]
         self._hangs.forget(name)
+        self._folders.forget(name)
         try:
             self._data.pid(name).unlink(missing_ok=True)
         except OSError as error:

@@ -1,0 +1,69 @@
+"""What `zmqim up` concludes when folders go, and what the commands then say."""
+
+import shutil
+
+import pytest
+from helpers.real.running_cluster import topology_text
+
+from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME
+from zmqim.errors import NotRunning
+from zmqim.node.cluster import running_cluster
+from zmqim.node.data_marker import DataMarker
+from zmqim.node.folders import DataFolder
+from zmqim.node.supervising.data_watch import DataWatch
+from zmqim.topology import read_learned
+
+NODE = "storage-1"
+
+
+def fill(data):
+    data.create()
+    (data.run / "lock").touch()
+    (data.path / NODE).mkdir(exist_ok=True)
+    (data.path / NODE / BOOTSTRAP_RECORD_NAME).touch()
+
+
+def replace(data):
+    data.path.rename(data.path.with_name("old"))
+    fill(data)
+
+
+@pytest.fixture
+def data(tmp_path, monkeypatch):
+    monkeypatch.delenv("ZMQIM_WITNESS", raising=False)
+    monkeypatch.setenv("XDG_STATE_HOME", str(tmp_path / "state"))
+    fill(folder := DataFolder(tmp_path / "data"))
+    return folder
+
+
+@pytest.mark.parametrize(
+    ("defaults", "fault", "lost", "stops"),
+    [
+        ("0.8", lambda data: shutil.rmtree(data.path), [NODE], True),
+        ("0.8", lambda data: shutil.rmtree(data.run), [], False),
+        ("0.8", lambda data: shutil.rmtree(data.path / NODE), [NODE], False),
+        ("0.7", lambda data: shutil.rmtree(data.path / NODE), [NODE], True),
+        ("0.8", lambda data: (data.path / NODE / BOOTSTRAP_RECORD_NAME).unlink(), [NODE], False),
+        ("0.8", replace, [NODE], False),
+    ],
+)
+def test_a_node_never_goes_on_without_its_folder(data, defaults, fault, lost, stops):
+    topology = read_learned(topology_text(extra=f'defaults = "{defaults}"'))
+    DataMarker(topology, data).create()
+    watch = DataWatch(data, "")
+    assert watch.lost_nodes([NODE]) == watch.lost_nodes([NODE]) == []
+    fault(data)
+    assert (watch.lost_nodes([NODE]), watch.is_host_lost(topology, lost)) == (lost, stops)
+    assert watch.lost_nodes([NODE]) == []
+
+
+def test_commands_speak_of_lost_data_only_if_the_folder_has_had_data(data):
+    def error(folder):
+        with pytest.raises(NotRunning) as raised:
+            running_cluster(folder)
+        return raised.value.what
+
+    DataMarker(read_learned(topology_text()), data).create()
+    assert "lost its" not in error(data.path) + error(data.path.with_name("other"))
+    shutil.rmtree(data.path)
+    assert "has lost its data" in error(data.path)
