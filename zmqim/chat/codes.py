@@ -96,7 +96,7 @@ class Reason(IntEnum):
     """
     CHANNEL_ID_ERROR = 16
     """The channel's id is empty, too long or invalid for its type, or it names a direct chat of two
-    other users. Correct the id."""
+    other users, or a user or channel of another tenant. Correct the id."""
     NODE_MATCH_ERROR = 17
     """Unused. In WuKongIM, the server could not choose a node."""
     NODE_NOT_MATCH = 18

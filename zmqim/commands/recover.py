@@ -225,7 +225,7 @@ def _check_cluster(remains: Remains, topology: Topology) -> None:
     if remains.record.cluster_id != topology.cluster_id:
         raise UsageError(
             f"The storages here do not belong to the cluster {topology.cluster!r}.",
-            hint="Use a topology with the same `cluster` and `id` as before.",
+            hint="Use a topology with the same `cluster`, `id` and `tenant_separator` as before.",
         )
 
 

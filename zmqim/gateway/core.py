@@ -50,6 +50,7 @@ from zmqim.bus.messages import (
     Withdraw,
 )
 from zmqim.chat.features.receipts.model import ReadMark
+from zmqim.chat.tenants import Tenants
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.effects import Effect
@@ -139,12 +140,14 @@ class GatewayCore:
         self._sending = SendPipeline(
             sessions, cluster, budgets, wheel, counters, random, self._serve, friends_only
         )
-        self.rooms = Rooms(sessions, requests, routers, wheel, counters)
+        self.rooms = Rooms(sessions, requests, routers, cluster.system, wheel, counters)
         self._pushing = pushing = PushPipeline(
             sessions, requests, budgets, wheel, counters, self._sending.trail, self.rooms
         )
         readers = pushing.fan_out.channel_events.read_listeners
-        self._marks = MarkGatherer(sessions, requests, routers, wheel, budgets, readers, counters)
+        self._marks = MarkGatherer(
+            sessions, requests, routers, cluster.system, wheel, budgets, readers, counters
+        )
         self.calls = GatewayCalls(routers, wheel, cluster.numbers, pushing.receipts)
         self._gaps = gaps = GapRecovery(sessions, cluster, pushing, wheel, self._gap_read)
         self._lifecycle = SessionLifecycle(
@@ -414,6 +417,10 @@ class GatewayCore:
     def datasource_answered(self, uids: list[str]) -> None:
         """Use the system uids that the application of `[datasource]` has returned."""
         self._cluster.system.take_named(uids)
+
+    def separate_tenants(self, tenants: Tenants) -> None:
+        """From now on, reject each packet that names a user or a channel of another tenant."""
+        self._cluster.system.tenants = tenants._replace(system=self.system_uids)
 
     def send_v2_commands(self) -> None:
         """From now on, tell sessions that have not asked for events about edits, recalls and

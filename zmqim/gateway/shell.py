@@ -37,6 +37,7 @@ from zmqim.bus.messages import ItemKind, Load, OnlineSession, OutcomeCode
 from zmqim.bus.sockets import Sockets
 from zmqim.chat.features.receipts.model import ReadMark
 from zmqim.chat.results import Sent, decode_result
+from zmqim.chat.tenants import tenants_of
 from zmqim.chat.tickets import needs_ticket
 from zmqim.errors import DeadlinePassed, WireError, ZmqimError
 from zmqim.gateway.api_keys import API_KEYS_QUESTION, api_keys_of, digest_of
@@ -195,6 +196,7 @@ class Shell:
             topology.gateway_number(context.me.name),
             friends_only=topology.chat.friends_only,
         )
+        self._core.separate_tenants(tenants_of(topology.chat))
         if offers_presence(topology):  # Only the apps of /me/ can read what has changed.
             self._core.offer_tracking()
         self.budgets = BudgetPort(self._core.budgets, _now, self._want_turn)

@@ -44,6 +44,7 @@ from zmqim.http_api.me.own_calls import PREFIX
 from zmqim.http_api.named_keys import NamedKeys, shown_key
 from zmqim.http_api.not_built import instead_of
 from zmqim.http_api.partitions.caller import Caller, Shared
+from zmqim.http_api.partitions.tenants import check_request
 from zmqim.http_api.scopes import ApiKey, Scope
 from zmqim.http_api.serving.call import ListenerCall, response_of, response_or_refusal
 from zmqim.http_api.wire.exchange import JSON_HEADERS, Headers, HttpRequest, Response, refusal
@@ -150,8 +151,10 @@ class HttpDispatcher:
             )
         values = await call.read(request)
         holding = Holding(backends.memory) if route.scope is Scope.READ else None
+        caller = Caller(backends, holding=holding, key=key)
         try:
-            answer = await call.run(Caller(backends, holding=holding, key=key), request, values)
+            check_request(caller, route, values)
+            answer = await call.run(caller, request, values)
             return backends.memory.counted(
                 _with_content_epoch(response_of(answer), route, backends)
             )

@@ -7,8 +7,18 @@ from dataclasses import astuple, dataclass, fields
 from typing import Final
 
 from zmqim.base.formats.toml_tables import Table
-from zmqim.releases import V0_2, V0_3, V0_4, V0_6, V0_7
-from zmqim.topology.declarations import STORAGES, Advice, flag, number, read_table, strings
+from zmqim.errors import UsageError
+from zmqim.releases import V0_2, V0_3, V0_4, V0_6, V0_7, V0_9
+from zmqim.topology.declarations import (
+    STORAGES,
+    Advice,
+    flag,
+    matches,
+    number,
+    read_table,
+    string,
+    strings,
+)
 
 SEARCH_FIELDS_MAX: Final = 16
 """Maximum number of payload fields in `[search]`. When reached: the topology is rejected."""
@@ -19,6 +29,17 @@ _THREADS: Final = Advice(
     "a message whose payload has the field thread is a reply in that thread",
     needs="chat.unread_needs_red_dot",
 )
+TENANT_SEPARATORS: Final = ":./_+~-"
+"""The possible separators. The ids of channels need `@` and `|` for themselves."""
+_SEPARATOR_CHECK: Final = matches(
+    f"[{TENANT_SEPARATORS}]", f"must be one of the characters {' '.join(TENANT_SEPARATORS)}"
+)
+_SHARING_ENDS: Final = "a uid that is no longer shared keeps its groups: remove it there"
+
+
+def _check_uid(uid: object) -> str:
+    is_valid = isinstance(uid, str) and uid.isprintable() and re.fullmatch(r"[^@#&*]+", uid)
+    return "" if is_valid else f"{uid!r} is no uid: list each uid in quotes, without @ # & *"
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,12 +83,52 @@ class ChatSettings:
     If you switch threads off, stored threads stay. New messages with `thread` are then plain
     messages permanently.
     """
+    tenant_separator: str = string(V0_9, check=_SEPARATOR_CHECK, on_change="")
+    """The character that ends the tenant at the start of a uid or a channel id, such as `":"` in
+    `acme:ada`. A user reaches only the users and channels of the same tenant. Names without the
+    character form one more tenant.
+
+    Choose one of `: . / _ + ~ -` before the cluster's first start. The key is part of the cluster's
+    identity, like `id`: nobody can add, change or remove it later, and a restore needs the same
+    value. To change it, export the history, and import it into a new cluster.
+    """
+    shared_uids: tuple[str, ...] = strings(
+        V0_9,
+        check=_check_uid,
+        on_change=f"[chat] shared_uids becomes {{0}}; {_SHARING_ENDS}",
+        on_removal=f"[chat] shared_uids is removed; {_SHARING_ENDS}",
+    )
+    """The users who belong to no tenant and can talk with each tenant, such as bots and support
+    staff. System uids are shared too. This key needs `tenant_separator`.
+
+    If you remove a uid, it stays in its groups, and nobody can open their direct chat with it. So
+    ban a uid that you no longer need, and keep it in the list.
+    """
 
     def check_rules(self, table: Table) -> None:
-        """Check that replies, which have no red dot, do not count as unread for everybody."""
+        """Check that replies, which have no red dot, do not count as unread for everybody, and that
+        shared uids have tenants to share."""
+        if self.shared_uids and not self.tenant_separator:
+            table.fault("shared_uids", "needs tenant_separator: without tenants, all are shared")
         if self.threads and not self.unread_needs_red_dot:
             complaint = "needs unread_needs_red_dot = true, or each reply counts for all"
             table.fault("threads", complaint)
+
+
+def check_same_tenants(separator: str, wanted: ChatSettings, owner: str) -> None:
+    """Raise UsageError unless `wanted` has the `separator` of the data that `owner` names, such as
+    "The backup"."""
+    if separator != wanted.tenant_separator:
+        old, new = (
+            f'tenant_separator = "{one}"' if one else "no tenant_separator"
+            for one in (separator, wanted.tenant_separator)
+        )
+        raise UsageError(
+            f"{owner} has {old}, and the topology has {new}. The key cannot change, because that"
+            " would lock people out, or let them into another tenant.",
+            hint="Restore the key's old value in [chat]. To change it, export the history, and"
+            " import it into a new cluster: see docs/build/tenants.md.",
+        )
 
 
 def _check_field(name: object) -> str:

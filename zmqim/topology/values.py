@@ -547,9 +547,14 @@ class Topology:
 
     @property
     def cluster_id(self) -> ClusterId:
-        """The cluster's id, 16 bytes. Each frame carries the first 8."""
+        """The cluster's id, 16 bytes. Each frame carries the first 8.
+
+        The id covers the separator of tenants. So a process with another separator can neither open
+        the cluster's data nor join its bus.
+        """
         text = f"{self.cluster}\n{self.id_line}".encode()
-        return ClusterId(blake2b(text, digest_size=16).digest())
+        salt = self.chat.tenant_separator.encode()
+        return ClusterId(blake2b(text, digest_size=16, salt=salt).digest())
 
     def processes(self, host: str = "") -> tuple[Process, ...]:
         """Return all processes in the order in which they start, or only those of `host`."""

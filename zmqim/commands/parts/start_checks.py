@@ -26,6 +26,7 @@ from zmqim.storage.bootstrap_check import check_bootstrap_record
 from zmqim.storage.disk.folder.identity import cluster_of, read_bootstrap_record
 from zmqim.storage.disk.release_checks import check_start
 from zmqim.topology import Gateway, Process, Topology, load
+from zmqim.topology.chat_settings import TENANT_SEPARATORS, check_same_tenants
 from zmqim.topology.http_settings import wukongim_key_of
 from zmqim.topology.notification_settings import ServiceSettings
 from zmqim.topology.ring.document import ring_of
@@ -58,6 +59,7 @@ def check_stored_data(topology: Topology, data: DataFolder, processes: Sequence[
             check_start(folder)
             cluster = cluster_of(folder)
             if cluster not in (None, topology.cluster_id):
+                _check_tenants(topology, data, cluster)
                 owner = _last_cluster(data, cluster)
                 raise UsageError(
                     f"The data folder {str(data.path)!r} belongs to {owner}, "
@@ -165,6 +167,15 @@ def jwt_warnings(topology: Topology, processes: Sequence[Process], data: Path) -
         by_line = topology.behaviours.jwt_secret_per_line
         return list(read_local_keys(settings, by_line=by_line).warnings)
     return []
+
+
+def _check_tenants(topology: Topology, data: DataFolder, cluster: ClusterId | None) -> None:
+    """Raise UsageError if only another `tenant_separator` keeps the topology from being that of
+    this cluster."""
+    for separator in ("", *TENANT_SEPARATORS):
+        chat = replace(topology.chat, tenant_separator=separator)
+        if replace(topology, chat=chat).cluster_id == cluster:
+            check_same_tenants(separator, topology.chat, f"The data folder {str(data.path)!r}")
 
 
 def _last_cluster(data: DataFolder, cluster: ClusterId | None) -> str:

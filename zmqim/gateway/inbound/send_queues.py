@@ -66,6 +66,7 @@ class SendQueue:
         "channel_id",
         "flight",
         "key",
+        "needs_system_uid",
         "needs_welcome",
         "open_count",
         "partition",
@@ -103,6 +104,8 @@ class SendQueue:
         self.reads_receiver = False
         self.addressee = ""
         """The user whose rules the gateway reads before each batch (`addressee_of`), or ""."""
+        self.needs_system_uid = False
+        """True if the rule for tenants allows the channel only while a uid is a system uid."""
         self.needs_welcome = False
         """True until the gateway has read for this batch whether the addressee accepts the
         sender."""

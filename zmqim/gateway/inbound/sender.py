@@ -47,6 +47,7 @@ from zmqim.chat.later_rules import guarded, unguarded
 from zmqim.chat.operations import SendMessage, decode_send
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow, decode_result
+from zmqim.chat.tenants import Tenants
 from zmqim.errors import WireError
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.prices import FIRST_MESSAGE_WORK
@@ -248,7 +249,8 @@ class MessageSender:
         self, now: int, session: GatewaySession, packet: Send, send_queue: SendQueue | None
     ) -> int:
         """Return the reason code with which to reject a SEND, or 0. Charge the session's rate limit
-        1,000 tokens, the price of one SEND. A channel that has a send queue was checked before."""
+        1,000 tokens, the price of one SEND. A channel that has a send queue was checked before,
+        and only a change of the system uids can change that result."""
         inbound = session.inbound
         is_full = len(self._waiting) >= limits.GATEWAY_REQUESTS_MAX
         if is_full or inbound.refused_in == self.turn or not inbound.bucket.take(now, 1_000.0):
@@ -257,7 +259,9 @@ class MessageSender:
             return Reason.PAYLOAD_DECODE_ERROR
         if session.send_ban:
             return Reason.SEND_BANNED
-        return 0 if send_queue is not None else _channel_refusal(packet, session.uid)
+        if send_queue is not None and not send_queue.needs_system_uid:
+            return 0
+        return _channel_refusal(packet, session.uid, self._system.tenants)
 
     def refuse(self, session: GatewaySession, packet: Send | BadSend, reason: int) -> None:
         """Answer a SEND with a refusal."""
@@ -284,6 +288,10 @@ class MessageSender:
             key = route_key_of_channel(channel_type, channel_id)
             send_queue = SendQueue(session.number, channel_id, key, self._routers.partition_of(key))
             send_queue.addressee = addressee_of(channel_type, channel_id, session.uid)
+            lasting = self._system.tenants._replace(system=frozenset())
+            send_queue.needs_system_uid = not lasting.allows(
+                [session.uid], (channel_type, channel_id)
+            )
             inbound.send_queues[(channel_type, channel_id)] = send_queue
         inbound.send_queues[(channel_type, wire_id)] = send_queue
         return send_queue
@@ -704,8 +712,9 @@ class MessageSender:
         inbound.send_queues = {}
 
 
-def _channel_refusal(packet: Send, uid: str) -> int:
-    """Return the reason code if the SEND's channel type or id is invalid for this user, or 0."""
+def _channel_refusal(packet: Send, uid: str, tenants: Tenants) -> int:
+    """Return the reason code if the SEND's channel type or id is invalid for this user, or belongs
+    to another tenant. Otherwise return 0."""
     name, channel_type = packet.channel_id, packet.channel_type
     if not 1 <= channel_type <= CHANNEL_TYPE_MAX:
         return Reason.CHANNEL_TYPE_NOT_SUPPORTED
@@ -713,6 +722,8 @@ def _channel_refusal(packet: Send, uid: str) -> int:
         return Reason.CHANNEL_ID_ERROR
     channel_id = canonical_channel_id(channel_type, name, uid)
     if fault_of_name(channel_type, channel_id):
+        return Reason.CHANNEL_ID_ERROR
+    if not tenants.allows([uid], (channel_type, channel_id)):
         return Reason.CHANNEL_ID_ERROR
     is_others = channel_type == ChannelType.PERSON and uid not in peers_of(channel_id)
     return Reason.CHANNEL_ID_ERROR if is_others else 0

@@ -49,6 +49,7 @@ from zmqim.gateway.partitions.grouping import split_by_channel, split_by_user
 from zmqim.gateway.partitions.refusals import ApiProblem
 from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.sessions.sessions import OPEN, GatewaySession, Sessions
 from zmqim.gateway.wheel import Wheel
 from zmqim.limits import READ_DEADLINE_MS
@@ -93,6 +94,7 @@ class MarkGatherer:
         sessions: Sessions,
         requests: Requests,
         routers: Routers,
+        system: SystemUids,
         wheel: Wheel,
         budgets: Budgets,
         listeners: ReadListeners,
@@ -104,6 +106,7 @@ class MarkGatherer:
         self._sessions = sessions
         self._requests = requests
         self._routers = routers
+        self._system = system
         self._wheel = wheel
         self._budgets = budgets
         self._listeners = listeners
@@ -157,6 +160,8 @@ class MarkGatherer:
         fault = fault_of_name(kind, name)
         if fault:
             raise WireError(fault)
+        if not self._system.tenants.allows([session.uid], (kind, name)):
+            raise WireError("the channel belongs to another tenant")
         return ReadMark(session.uid, kind, name, request.read_seq, session.owner)
 
     def _send_gathered(self, now: int, _: None) -> None:

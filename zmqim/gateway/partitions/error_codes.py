@@ -42,6 +42,10 @@ _AUTHENTICATION: Final = {
     "backend_only": (403, "The request acts as another user, or sets a field for backends."),
     "feature_off": (403, "The topology does not enable this endpoint or field. See `hint`."),
     "channel_not_accessible": (403, "The user is not a member of the channel, or lost access."),
+    "other_tenant": (
+        403,
+        "The request mixes two tenants, and `[chat]` has `tenant_separator`.",
+    ),
 }
 _LIMITS_OF_USERS: Final = {
     "too_many_requests": (429, "The user exceeded a rate limit. Wait for `Retry-After` seconds."),

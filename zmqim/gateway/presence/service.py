@@ -45,6 +45,7 @@ class PresenceService:
             cluster.requests,
             cluster.routers,
             cluster.contact,
+            cluster.system,
             wheel,
             cluster.numbers,
             budgets,

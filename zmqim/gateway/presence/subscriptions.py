@@ -45,6 +45,7 @@ from zmqim.gateway.presence.views import Group, Subscription, View
 from zmqim.gateway.requests.contact import Contact
 from zmqim.gateway.requests.requests import Numbers, Requests
 from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.sessions.sessions import OPEN, GatewaySession, Sessions
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import Channel
@@ -82,6 +83,7 @@ class Subscriptions:
         requests: Requests,
         routers: Routers,
         contact: Contact,
+        system: SystemUids,
         wheel: Wheel,
         numbers: Numbers,
         budgets: Budgets,
@@ -98,6 +100,7 @@ class Subscriptions:
         """Number of views, and of members in groups."""
         self._sessions = sessions
         self._requests = requests
+        self._system = system
         self._wheel = wheel
         self._budgets = budgets
         self._counters = counters
@@ -167,7 +170,10 @@ class Subscriptions:
         """Return the channels of a new subscription, or raise `WireError` with the reason."""
         if not self.is_offered:
             raise WireError("presence needs a listener with me = true, and tokens that are checked")
-        channels = channels_in(data, subscription.session.uid)
+        uid = subscription.session.uid
+        channels = channels_in(data, uid)
+        if not all(self._system.tenants.allows([uid], one) for one in channels):
+            raise WireError("a channel of the subscription belongs to another tenant")
         growth = len(channels) - len(subscription.views)
         if growth > 0 and self.size + growth > WATCHED_MAX:
             raise WireError("this gateway watches too many users: call /me/online instead")

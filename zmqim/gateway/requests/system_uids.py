@@ -15,6 +15,7 @@ from zmqim.chat.channels import SYSTEM_UID, SYSTEM_UIDS, route_key_of_channel
 from zmqim.chat.encoding import encode
 from zmqim.chat.queries import MembersQuery
 from zmqim.chat.results import MembersPage, decode_result
+from zmqim.chat.tenants import NO_TENANTS
 from zmqim.errors import WireError
 from zmqim.gateway.requests.requests import DONE, Requests, is_stopped
 from zmqim.gateway.wheel import Wheel
@@ -30,6 +31,8 @@ class SystemUids:
 
     def __init__(self, requests: Requests, wheel: Wheel) -> None:
         self.uids: frozenset[str] = frozenset((SYSTEM_UID,))
+        self.tenants = NO_TENANTS
+        """The rule for tenants, with these system uids."""
         self.known = False
         self._requests = requests
         self._wheel = wheel
@@ -45,6 +48,7 @@ class SystemUids:
     def _unite(self) -> None:
         """Set `uids` to the system account, the stored uids, and those of the datasource."""
         self.uids = frozenset((SYSTEM_UID, *self._stored, *self._named))
+        self.tenants = self.tenants._replace(system=self.uids)
 
     def read(self, now: int, _: object = None) -> None:
         """Read the system uids now, and then regularly."""

@@ -22,6 +22,7 @@ from zmqim.gateway.counters import Counters
 from zmqim.gateway.effects import Effect
 from zmqim.gateway.requests.requests import Requests
 from zmqim.gateway.requests.routers import Routers
+from zmqim.gateway.requests.system_uids import SystemUids
 from zmqim.gateway.rooms.census import Census
 from zmqim.gateway.rooms.event_schemas import REACTIONS_KIND, RoomReactions
 from zmqim.gateway.rooms.hearts import count_reaction, reaction_in
@@ -74,6 +75,7 @@ class Rooms:
         sessions: Sessions,
         requests: Requests,
         routers: Routers,
+        system: SystemUids,
         wheel: Wheel,
         counters: Counters,
     ) -> None:
@@ -82,6 +84,7 @@ class Rooms:
         self.around = Surroundings(sessions, requests, wheel, counters, people)
         self.spreader = Spreader(sessions, counters)
         self.census = Census(routers, wheel)
+        self._system = system
         self._watchers: dict[int, _Watcher] = {}
         self._new_rooms = TokenBucket(NEW_ROOMS_PER_SECOND, 1_000 * NEW_ROOMS_PER_SECOND)
         self._stirred: dict[Room, None] = {}
@@ -125,9 +128,17 @@ class Rooms:
         elif sub.action == UNSUBSCRIBE:
             self._withdraw(session, sub.channel_id)
             self._answer(session, sub, Reason.SUCCESS)
+        elif not self._may_reach(session, sub.channel_id):
+            self._answer(session, sub, Reason.NOT_ALLOWED)
         elif not self._subscribe(now, session, sub):
             self.around.counters.count("room_subscribes_refused")
             self._answer(session, sub, Reason.RATE_LIMITED)
+
+    def _may_reach(self, session: GatewaySession, name: str) -> bool:
+        """Return True unless the room belongs to another tenant. A guest without a token has no uid
+        and no tenant, so only the room's `watch_without_token` decides."""
+        tenants = self._system.tenants.for_guests() if session.guest else self._system.tenants
+        return tenants.allows([session.uid], (ROOM_TYPE, name))
 
     def _answer(self, session: GatewaySession, sub: Sub, reason: Reason) -> None:
         answer = Suback(sub.sub_no, sub.channel_id, sub.channel_type, sub.action, int(reason))

@@ -21,6 +21,7 @@ from zmqim.http_api.channels.schemas import TemporaryRequest
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_members, check_uids
 from zmqim.http_api.partitions.set_changes import add_members
+from zmqim.http_api.partitions.tenants import check_tenants
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 
@@ -60,13 +61,16 @@ async def set_temporary_subscribers(data: TemporaryRequest, caller: GivenCaller)
 
 async def make_list(caller: Caller, uids: Sequence[str]) -> str:
     """Make `uids` the members of their temporary channel, and return its id. Raise `ApiProblem` if
-    the channel has other members."""
-    channel_id = uid_list_id(uids)
+    the channel has other members, or if the list mixes tenants."""
+    check_tenants(caller, uids)
+    prefix = caller.tenants.prefix_for(uids)
+    channel_id = prefix + uid_list_id(uids)
+    check_members(TEMPORARY, channel_id)
     page = await _members_of(caller, channel_id)
     if "," in "".join(uids) and (page.more or set(page.uids) != set(uids)):
         # The lists ["a,b"] and ["a", "b"] have the same `uid_list_id`. So a list with a comma uses
         # this channel only if the channel already has exactly its members. No uid has a "#".
-        channel_id = uid_list_id([uid.replace(",", "#") for uid in uids])
+        channel_id = prefix + uid_list_id([uid.replace(",", "#") for uid in uids])
         page = await _members_of(caller, channel_id)
     members = set(page.uids)
     if page.more or not members <= set(uids):

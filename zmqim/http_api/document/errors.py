@@ -39,7 +39,7 @@ def errors_named(names: Iterable[str]) -> list[HttpError]:
 
 _OF_ALL: Final = (
     *("bad_request", "too_large", "internal", "unavailable"),
-    *("unknown_outcome", "busy", "disk_full"),
+    *("unknown_outcome", "busy", "disk_full", "other_tenant"),
 )
 COMMON_TO_BACKENDS: Final = errors_named([*_OF_ALL, "no_key", "no_scope"])
 COMMON_TO_USERS: Final = errors_named(
@@ -89,6 +89,8 @@ def _absent(route: HttpRoute, for_users: bool) -> Iterator[str]:
     types = signature_of(route.fn)
     if types.takes_file or (types.body is None and not for_users):
         yield "too_large"
+    if (types.body is None and types.query is None) or route in WITHOUT_ACCESS_TOKEN:
+        yield "other_tenant"
     if not route.needs_key:
         yield from ("no_key", "no_scope")
     if route in WITHOUT_ACCESS_TOKEN:

@@ -66,6 +66,7 @@ from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.messages.send import sender_of
 from zmqim.http_api.partitions.files import file_rows
 from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid
+from zmqim.http_api.partitions.tenants import check_tenants
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller, GivenIncoming, GivenPort, GivenSigner
 
@@ -165,7 +166,8 @@ async def copy_file(
 
     - A message to several channels needs a copy for each channel.
     - A user can copy only from a message that the user may read. A backend may copy any file, even
-      a private one that `from_uid` may not read.
+      a private one that `from_uid` may not read. With tenants, `from_uid` must belong to the
+      file's tenant, or be shared.
     - The copy has its own thumbnail, and counts towards the new sender's quota.
     - The request is not idempotent: a repeat makes a further copy.
     """
@@ -174,6 +176,7 @@ async def copy_file(
     source = await file_rows(caller).look_up(data.file_id, caller.uid)
     if source is None:
         raise file_not_found()
+    check_tenants(caller, [to.uid], (source.attachment.channel_type, source.attachment.channel_id))
     return await receiver.copy(source)
 
 

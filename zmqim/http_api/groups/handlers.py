@@ -146,6 +146,7 @@ from zmqim.http_api.partitions.decisions import ask_application, check_bans, che
 from zmqim.http_api.partitions.known_uids import check_known
 from zmqim.http_api.partitions.names import check_group, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_outbox
+from zmqim.http_api.partitions.tenants import check_tenants
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import patch_of
@@ -195,6 +196,8 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
     - The acting user can name only `members` whom /group/add would allow. If one of them cannot be
       added, no group is created.
     - A user can create 100 groups in 24 hours. The backend itself has no such limit.
+    - With tenants, the id begins with the owner's tenant. If the owner is a shared uid, the group
+      gets the tenant of its first `members`.
 
     The group appears in the members' conversation lists before its first message.
     """
@@ -203,10 +206,11 @@ async def create_group(data: CreateGroupRequest, caller: GivenCaller) -> Channel
     owner, patch = data.login_uid or data.owner, patch_of(data.name, data.avatar, data.extra)
     check_uid(owner)
     change = ChangeGroup(GROUP_TYPE, "", data.login_uid, "create", data.members, patch, owner=owner)
+    prefix = _prefix_for(caller, [owner, *data.members])
     await _check_users(caller, change, data)
     identity = msgspec.json.encode(data.request_id or [patch, sorted(data.members)])
     for _ in range(GROUPS_PER_DAY_MAX):
-        channel_id = await _reserve(caller, data, identity)
+        channel_id = await _reserve(caller, data, identity, prefix)
         change = replace(change, channel_id=channel_id, request_id=request_id())
         await count_first_members(caller, channel_id, change.uids)
         try:
@@ -565,14 +569,28 @@ async def _check_consent(caller: Caller, uid: str, others: list[str]) -> None:
         raise problem_of("cannot_add", f"the user may not add {', '.join(sorted(unwilling))}")
 
 
-async def _reserve(caller: Caller, data: CreateGroupRequest, identity: bytes) -> str:
+def _prefix_for(caller: Caller, uids: list[str]) -> str:
+    """Return the start of the id of a new group with these members. Raise `ApiProblem` if they mix
+    tenants, or if their tenant leaves no room for the rest of the id."""
+    check_tenants(caller, uids)
+    prefix = caller.tenants.prefix_for(uids)
+    check_group(GROUP_TYPE, _new_id(prefix))
+    return prefix
+
+
+def _new_id(prefix: str) -> str:
+    return f"{prefix}g{secrets.token_hex(12)}"
+
+
+async def _reserve(caller: Caller, data: CreateGroupRequest, identity: bytes, prefix: str) -> str:
     """Return a new group id, or the id that an earlier request with this `identity` got, so that a
     retry creates no second group. `identity` is derived from the request's id or content. Raise a
     429 error above a user's daily limit."""
+    # A shared owner can repeat a `request_id` with the members of another tenant.
     reserve = ReserveGroup(
         data.login_uid or data.owner,
-        hashlib.sha256(identity).digest()[:KEY_BYTES],
-        f"g{secrets.token_hex(12)}",
+        hashlib.sha256(prefix.encode() + identity).digest()[:KEY_BYTES],
+        _new_id(prefix),
         repeat_ms=DAY_MS if data.request_id else EQUAL_CALL_MS,
         is_limited=bool(data.login_uid),
         request_id=request_id(),

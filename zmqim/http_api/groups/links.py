@@ -15,6 +15,7 @@ approval. Put the code into the fragment of your URL, which browsers send to no 
 - A link lets nobody in while its creator is banned, has a send ban, is muted, or is on the group's
   blacklist. The same holds while the group is banned or disbanded.
 - All these cases get `link_not_found`. A link that the backend itself created depends on no user.
+- With tenants, a link works only in the tenant of its group. Other users get `link_not_found`.
 - A user who was declined, was removed with `for_good`, or is on the group's blacklist gets
   `cannot_join`. /group/add by an admin lifts a decline or a removal.
 - The server stores only a hash of the code. After a change of the cluster's API key, the links
@@ -42,12 +43,13 @@ from zmqim.chat.features.joining.model import (
 )
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.partitions.client import request_id
+from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.errors import GROUP_ERRORS, ROLE_ERRORS
 from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import bad_request
 from zmqim.http_api.calls.schemas import Ok
-from zmqim.http_api.groups.codes import code_of, read_code
+from zmqim.http_api.groups.codes import Code, code_of, read_code
 from zmqim.http_api.groups.handlers import admit, group_call, wait_for_lists
 from zmqim.http_api.groups.link_bans import check_applicants, working_digest
 from zmqim.http_api.groups.link_schemas import (
@@ -65,7 +67,9 @@ from zmqim.http_api.groups.link_schemas import (
     Standing,
 )
 from zmqim.http_api.groups.schemas import GroupRequest
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.names import check_group, check_uids
+from zmqim.http_api.partitions.tenants import check_tenants
 from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Cost, Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller, GivenSigner
@@ -173,7 +177,7 @@ async def preview_group(data: LinkCodeRequest, caller: GivenCaller) -> GroupPrev
 
     A user who is a member or has asked to join gets the preview even after the link has ended.
     """
-    code = read_code(data.code)
+    code = _code_in(data, caller)
     check_group(GROUP_TYPE, code.channel_id)
     digest = await working_digest(caller, code)
     seen = await caller.read(PreviewQuery(GROUP_TYPE, code.channel_id, data.login_uid, digest))
@@ -207,7 +211,7 @@ async def join_group(data: LinkCodeRequest, caller: GivenCaller) -> JoinAnswer:
     """
     if not data.login_uid:
         raise bad_request("login_uid is missing", "name the user who joins")
-    code = read_code(data.code)
+    code = _code_in(data, caller)
     group = GroupRequest(channel_id=code.channel_id, login_uid=data.login_uid)
     await admit(caller, "/group/join", group)
     use = UseLink(*_named(group), await working_digest(caller, code), request_id())
@@ -233,7 +237,7 @@ async def withdraw_request(data: LinkCodeRequest, caller: GivenCaller) -> Ok:
     """
     if not data.login_uid:
         raise bad_request("login_uid is missing", "name the user who has asked to join")
-    group = GroupRequest(channel_id=read_code(data.code).channel_id, login_uid=data.login_uid)
+    group = GroupRequest(channel_id=_code_in(data, caller).channel_id, login_uid=data.login_uid)
     await admit(caller, "/group/withdraw", group)
     await caller.write(WithdrawRequest(*_named(group), request_id()))
     return Ok()
@@ -305,6 +309,17 @@ async def decide_requests(data: DecideJoinsRequest, caller: GivenCaller) -> Ok:
     if data.accept:
         await wait_for_lists(caller, data.channel_id)
     return Ok()
+
+
+def _code_in(data: LinkCodeRequest, caller: Caller) -> Code:
+    """Return the content of the request's code. For a user, another tenant's code is a wrong one,
+    which an app already knows how to show."""
+    code = read_code(data.code)
+    group = GROUP_TYPE, code.channel_id
+    if caller.user and not caller.tenants.allows([caller.uid], group):
+        raise problem_of("link_not_found", "the code is for the users of another tenant")
+    check_tenants(caller, [data.login_uid], group)
+    return code
 
 
 def _named(data: GroupRequest) -> tuple[int, str, str]:

@@ -118,6 +118,13 @@ class LoginAnswer(msgspec.Struct):
     private_profiles: Annotated[
         bool, about("True if users see only the profiles of their contacts.")
     ] = False
+    tenant_prefix: Annotated[
+        str | msgspec.UnsetType,
+        about("Only with tenants: the start of the names in the user's tenant, such as `acme:`."),
+    ] = msgspec.UNSET
+    shared_uids: Annotated[
+        list[str] | msgspec.UnsetType, about("Only with tenants: `shared_uids` of `[chat]`.")
+    ] = msgspec.UNSET
 
 
 class Claims(msgspec.Struct, frozen=True):
@@ -192,7 +199,7 @@ class AccessTokens:
             is_judged = self._context.topology.judges_streams_of(data.uid)
             streams = "snapshots" if is_judged else "deltas"
         there = addresses_of(self._port, gateway_for(self._port, data.uid), None)
-        return LoginAnswer(
+        answer = LoginAnswer(
             token,
             seconds,
             data.uid,
@@ -207,6 +214,11 @@ class AccessTokens:
             exchange_messages_max=settings.exchange_messages_max,
             private_profiles=settings.private_profiles,
         )
+        tenants = self._caller.tenants
+        if tenants.separator:
+            answer.tenant_prefix = tenants.prefix_for([data.uid])
+            answer.shared_uids = [] if is_guest else sorted(tenants.shared)
+        return answer
 
     async def _accept_jwt(
         self, data: LoginRequest, row: UserRow, wall_ms: int, *, has_waited: bool = False

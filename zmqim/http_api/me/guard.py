@@ -47,6 +47,7 @@ from zmqim.http_api.me.user_caller import UserCaller
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.notifications.renewal import subscriber_of
 from zmqim.http_api.partitions.caller import Caller, CallingUser, Shared
+from zmqim.http_api.partitions.tenants import check_request
 from zmqim.http_api.scopes import Cost, Scope
 from zmqim.http_api.serving.call import ListenerCall, client_of, response_of
 from zmqim.http_api.serving.signature import signature_of
@@ -208,6 +209,7 @@ class Guard:
         values = await call.read(request)
         check_stray_uids(caller.uid, call, values, request.query, text)
         del text  # The call may wait for seconds.
+        check_request(caller, route, values)
         if caller.public is not None:
             if route.user_cost is Cost.MESSAGE:  # A revoked login must not use up the user's limit.
                 await caller.check()

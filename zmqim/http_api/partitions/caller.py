@@ -37,6 +37,7 @@ from zmqim.chat.operations import AppendEvent, Operation, SendMessage
 from zmqim.chat.results import Result, decode_result
 from zmqim.chat.schema.catalog import QUERIES
 from zmqim.chat.schema.routing import Routed
+from zmqim.chat.tenants import Tenants, tenants_of
 from zmqim.gateway.budgets.prices import REQUEST_WORK
 from zmqim.gateway.partitions.bundles import Bundler
 from zmqim.gateway.partitions.client import PartitionClient
@@ -82,6 +83,7 @@ class Shared:
         self.port = port
         self.partition_count = partition_count
         self.chat = chat or ChatSettings()
+        self.tenants = tenants_of(self.chat)
         self.memory = AnswerMemory()
         self.slices = Slices()
         self.long_changes = ChannelQueues()
@@ -133,6 +135,14 @@ class Caller(PartitionClient):
     def system_uids(self) -> frozenset[str]:
         """The uids to which the lists and send bans of channels do not apply."""
         return self.shared.port.system_uids
+
+    @property
+    def tenants(self) -> Tenants:
+        """The rule for tenants that holds for this caller now."""
+        tenants = self.shared.tenants
+        if self.user and self.user.is_guest:
+            return tenants.for_guests()
+        return tenants._replace(system=self.system_uids) if tenants.separator else tenants
 
     def has(self, feature: UserFeature) -> bool:
         """Return True if the caller may use a feature. Only users can lack one."""

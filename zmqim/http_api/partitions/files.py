@@ -27,7 +27,7 @@ from zmqim.chat.features.files.model import (
     UsageQuery,
 )
 from zmqim.chat.features.owners.model import SENDER_ERASED
-from zmqim.chat.features.rooms.model import ROOM_TYPE, WATCHER, RoomUsersQuery
+from zmqim.chat.features.rooms.model import ANYBODY, ROOM_TYPE, WATCHER, RoomUsersQuery
 from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.calls.problems import ApiProblem
@@ -132,14 +132,16 @@ class FileRows:
             return None
         query = FileQuery(file_id, reader, with_held)
         page = await self._caller.read(query)
-        return page.rows[0] if page.rows else None
+        row = page.rows[0] if page.rows else None
+        # The partition shows each reader the files of open rooms, and avatars.
+        return row if row and self._may_reach(reader, row) else None
 
     async def look_up_for_guest(self, file_id: str, uid: str) -> FileRow | None:
         """Return a stored file if it belongs to an open live room that has not banned the guest
         `uid`, or else None. A guest has none of the permissions of a user with the same uid, so the
         read is made as an anonymous viewer."""
         row = await self.look_up(file_id, WATCHER)
-        if row is None or row.attachment.channel_type != ROOM_TYPE:
+        if row is None or row.attachment.channel_type != ROOM_TYPE or not self._may_reach(uid, row):
             return None
         users = await self._caller.read(RoomUsersQuery(ROOM_TYPE, row.attachment.channel_id, [uid]))
         return None if users.banned else row
@@ -149,6 +151,11 @@ class FileRows:
         nothing, so that it stops no uploads in the other partitions."""
         answers = await self._caller.read_each(map(UsageQuery(uid).at, self._caller.partitions))
         return sum(one.size for one in set(answers) if isinstance(one, Usage))
+
+    def _may_reach(self, reader: str, row: FileRow) -> bool:
+        """Return True unless the file belongs to another tenant than `reader`."""
+        channel = row.attachment.channel_type, row.attachment.channel_id
+        return reader in ("", WATCHER, ANYBODY) or self._caller.tenants.allows([reader], channel)
 
     async def _commit_as_owner(self, reserve: ReserveFile) -> None:
         """Commit the reservation. If the uid was erased before, retry with the number of that

@@ -1,4 +1,5 @@
-"""Applies `private_profiles` of `[me]`. Each profile that a user gets passes `shown_profiles`.
+"""Applies `private_profiles` of `[me]`, and tenants. Each profile that a user gets passes
+`shown_profiles`.
 
 No row says who knows whom, because a group of 10,000 members would need 100 million such rows. So
 each request asks the user's channels: first the direct chats, and then the groups.
@@ -41,11 +42,17 @@ _NO_GROUPS: Final = (_PERSON, int(ChannelType.TEMPORARY))
 async def shown_profiles(
     caller: Caller, profiles: Mapping[str, Profile], chats: Iterable[Channel] | None = None
 ) -> dict[str, Profile]:
-    """Return the profiles as the caller sees them: empty for people who share no channel with the
-    user. Leave a person out if a partition that does not answer may have the shared channel.
+    """Return the profiles as the caller sees them: empty for people of another tenant, and for
+    those who share no channel with the user. Leave a person out if a partition that does not answer
+    may have the shared channel.
 
     With `chats`, only these direct chats count.
     """
+    tenants = caller.tenants
+    profiles = {
+        uid: one if tenants.allows((caller.uid, uid)) else NO_PROFILE
+        for uid, one in profiles.items()
+    }
     if caller.user is None or not caller.topology.me.private_profiles:
         return dict(profiles)
     others = {uid for uid, one in profiles.items() if one != NO_PROFILE} - {caller.uid}

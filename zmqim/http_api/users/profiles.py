@@ -175,6 +175,7 @@ async def set_profile(data: ProfileRequest, caller: GivenCaller) -> Ok:
 )
 async def read_profiles(data: ProfilesRequest, caller: GivenCaller) -> list[UserProfile]:
     """Return the profiles of users, in the order of `uids`. An unknown user has an empty profile.
+    For a user, so has each person of another tenant.
 
     With `private_profiles` in `[me]`, a user also gets an empty profile for each person who shares
     no channel with the user:

@@ -16,6 +16,7 @@ from zmqim.errors import UsageError
 from zmqim.ids import NodeName
 from zmqim.replication.meta.record import meta_storages, meta_voters
 from zmqim.topology import read_learned
+from zmqim.topology.chat_settings import check_same_tenants
 from zmqim.topology.layout import UNDONE, Layout, LeavingStorage, joined, parted
 from zmqim.topology.ring.document import first_ring_hash_of, ring_of
 from zmqim.topology.ring.placement import Placement, Share, changed
@@ -194,6 +195,8 @@ def _check(present: Topology, wanted: Topology) -> None:
     """Raise UsageError if the file changes the cluster's id or its number of partitions, or has too
     few storages."""
     if wanted.cluster_id != present.cluster_id:
+        if (wanted.cluster, wanted.id_line) == (present.cluster, present.id_line):
+            check_same_tenants(present.chat.tenant_separator, wanted.chat, "The cluster")
         raise UsageError(
             f"This topology is for another cluster than {present.cluster!r}.",
             hint="`cluster` and `id` cannot change. Name the right data folder with --data.",
