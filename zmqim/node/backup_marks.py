@@ -25,6 +25,7 @@ NIGHT_SECONDS: Final = 30 * 3_600
 """Time in which a host with a nightly backup makes one. The alert rules have the same time."""
 EXTERNAL: Final = "backup.external"
 """The operator creates this file in ``run/`` if another tool saves the host's data or backups."""
+_ONLY_TRIED: Final = b"only tried\n"
 _ON_DATA_DISK: Final = b"on the data disk\n"
 
 
@@ -43,7 +44,7 @@ class BackupState:
 def mark_backup(data: DataFolder, *, is_whole: bool) -> None:
     """Note an attempt to make a backup. `is_whole` is True if it succeeded."""
     if is_whole or not os.path.exists(data.run / "backup.made"):
-        _renew(data, "made")
+        _renew(data, "made", b"" if is_whole else _ONLY_TRIED)
 
 
 def mark_sent(data: DataFolder, *, is_whole: bool, is_data_disk: bool = False) -> None:
@@ -75,6 +76,15 @@ def backup_ages(data: DataFolder) -> dict[str, float]:
     """Return the seconds since the last success of each step that this host has ever tried."""
     ages = {step: _age(data.run / f"backup.{step}") for step in ("made", "sent")}
     return {step: age for step, age in ages.items() if age is not None}
+
+
+def last_backup_time(data: DataFolder) -> str | None:
+    """Return the time in UTC at which this host last finished a complete backup, or None."""
+    path = data.run / "backup.made"
+    with suppress(OSError):
+        if (found := path.stat()).st_size != len(_ONLY_TRIED):
+            return time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(found.st_mtime))
+    return None
 
 
 def backup_state(data: DataFolder, *, has_storages: bool) -> BackupState:
