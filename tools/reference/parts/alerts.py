@@ -43,7 +43,11 @@ def files() -> dict[str, str]:
 
             One fault can cause several problems. Begin with the problem that names a process, a
             disk or a host. Text in *italics* is part of a line of `zmqim status`, with examples for
-            names and numbers."""
+            names and numbers.
+
+            Run each command on the host that the alert names. With systemd, add
+            `--data /var/lib/zmqim`. With Compose, put `docker compose -p CLUSTER exec zmqim` before
+            the command."""
         ),
         markdown.heading(2, "Problems"),
         markdown.prose(
@@ -53,7 +57,8 @@ def files() -> dict[str, str]:
 
             If one of its possible causes explains a problem, only the cause sends an alert. The
             problem gets its own alert if it outlasts the cause by {_minutes(_USUAL_AFTERMATH)}, or
-            by the time in its runbook."""
+            by the time in its runbook. A milder cause never hides a worse effect: its alert names
+            the effect too, and a later effect gets its own alert."""
         ),
         markdown.table(["name", "severity", "meaning"], overview),
         *(block for one in kinds.KINDS.values() for block in _problem(one, runbooks[one.name])),

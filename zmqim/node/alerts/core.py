@@ -5,6 +5,9 @@ message "began", each day "lasts", and finally "ended". No queue holds messages:
 the problems with the *records* of the messages that the receiver has accepted. A problem's
 *subjects* are the processes or hosts that it concerns. So a failed message is simply due again.
 
+A milder cause never hides a worse effect. The message about the cause names the effect too. An
+effect that begins after this message gets its own.
+
 A host reports its own problems alone. Problems of the cluster, and problems that all hosts often
 have at once, are *shared*. For these, each host posts a *notice* with its observations and records
 to the *boards*, which the routers keep in memory. The hosts take turns to send:
@@ -56,6 +59,9 @@ dropped."""
 SUBJECTS_MAX: Final = 20
 """Maximum number of processes or hosts per kind of problem. When reached: further ones are left
 out."""
+EFFECTS_MAX: Final = 3
+"""Maximum number of worse effects in the message about their cause. When reached: the mildest ones
+get their own messages."""
 
 
 class Stage(StrEnum):
@@ -72,6 +78,8 @@ class Message(NamedTuple):
     kind: Kind
     stage: Stage
     subjects: tuple[str, ...] = ()
+    effects: tuple[Kind, ...] = ()
+    """The worse problems that this one explains."""
 
 
 @dataclass(slots=True)
@@ -152,7 +160,11 @@ class Alerter:
                 lasting.append((one, episode))
             episode.seen_at = now
         for one, episode in lasting:
-            causes = [pair for pair in self._causes(one, episode) if pair[1].seen_at == now]
+            causes = [
+                (cause, its)
+                for cause, its in self._causes(one, episode)
+                if its.seen_at == now and self._speaks_for(KINDS[cause.name], its, KINDS[one.name])
+            ]
             if not causes:
                 episode.lasted_ms += elapsed
             elif any(its.had_cause or self._is_ripe(cause, its) for cause, its in causes):
@@ -216,7 +228,7 @@ class Alerter:
         record = self._records.get(kind.name)
         if record and record.is_open:
             return Message(kind, Stage.LASTS) if self._is_day_over(wall_ms, record) else None
-        is_explained = any(self._is_open(cause) for cause in kind.causes)
+        is_explained = any(self._is_open(one) and one.harm >= kind.harm for one in kind.causes)
         return None if is_explained else Message(kind, Stage.BEGAN)
 
     def sent(self, wall_ms: int, message: Message) -> None:
@@ -233,7 +245,8 @@ class Alerter:
             flaps = min(flaps + 1, FLAPS_MAX) if is_back_soon else 0
         is_open = message.stage is not Stage.ENDED
         serial = last.serial + 1 if last else 1
-        self._records[name] = Record(serial, is_open, message.subjects, flaps, wall_ms)
+        effects = tuple(one.name for one in message.effects)
+        self._records[name] = Record(serial, is_open, message.subjects, flaps, wall_ms, effects)
         self._untold.pop(name, None)
         self._retries.pop(name, None)
         if is_open:
@@ -282,6 +295,27 @@ class Alerter:
             is_total = not cause.is_partial and (cause.is_of_cluster or is_same_host)
             if is_total or -1 <= (episode.since - its.since) / self.minute_ms <= ONSET_MINUTES:
                 yield other, its
+
+    def _speaks_for(self, cause: Kind, episode: _Episode, effect: Kind) -> bool:
+        """Return True if the message about a cause makes one about its effect needless. `episode`
+        is that of the cause. A milder cause must have named the effect, or be about to."""
+        if cause.harm >= effect.harm:
+            return True
+        if self._is_open(cause):
+            return effect.name in self._records[cause.name].effects
+        return not episode.had_cause
+
+    def _worse_effects(self, cause: Kind) -> tuple[Kind, ...]:
+        """Return the present problems that `cause` explains, and that are worse, the worst first.
+        Leave out those that have had their own message."""
+        effects = dict.fromkeys(
+            KINDS[one.name]
+            for one, episode in self._episodes.items()
+            if episode.seen_at == self._checked_at and KINDS[one.name].harm > cause.harm
+            if any(other.name == cause.name for other, _ in self._causes(one, episode))
+        )
+        untold = [one for one in effects if not self._is_open(one)]
+        return tuple(sorted(untold, key=lambda one: -one.harm)[:EFFECTS_MAX])
 
     def _may_last(self, kind: Kind, observations: Iterable[Observation]) -> bool:
         """Return True if an already reported problem still exists, or if this host cannot tell.
@@ -395,7 +429,7 @@ class Alerter:
             return Message(kind, Stage.ENDED) if self._is_back(now, wall_ms) else None
         if kind.name in self._untold and not (kind is CUT_OFF and self._is_covered()):
             stage = Stage.LASTS if self._is_open(kind) else Stage.BEGAN
-            return Message(kind, stage, self._untold[kind.name])
+            return Message(kind, stage, self._untold[kind.name], self._worse_effects(kind))
         if record is None or not record.is_open:
             return None
         away_ms = self._checked_at - self._suspected_at.get(kind.name, self._began)
@@ -408,7 +442,7 @@ class Alerter:
         ]
         if present and self._is_day_over(wall_ms, record):
             subjects = tuple(sorted(filter(None, present)))[:SUBJECTS_MAX]
-            return Message(kind, Stage.LASTS, subjects)
+            return Message(kind, Stage.LASTS, subjects, self._worse_effects(kind))
         return None
 
     def _is_back(self, now: int, wall_ms: int) -> bool:

@@ -12,7 +12,8 @@ server and no secret. Run `zmqim status` for the details.
 
 | case | what you get |
 |---|---|
-| one problem causes others | one alert, about the cause |
+| one problem causes others | one alert about the cause, which also names each worse effect |
+| a worse effect begins after that alert | a further alert |
 | a further process or host goes down | an alert that lists all of them |
 | a problem returns soon | an alert; each time, its end waits 4 times longer, up to 256 minutes |
 | `zmqim up` restarts | no repeated alert, and no lost end |
@@ -72,7 +73,7 @@ def text_of(message: Message, cluster: str, host: str) -> str:
     """Return the text of an alert: the cluster, the host, the problem and its stage. Unless the
     problem has ended, add the operator's next step. The text stays below the limits of Discord
     (2,000 characters) and WeCom (2,048 bytes)."""
-    kind, stage, subjects = message
+    kind, stage, subjects, effects = message
     head = f"zmqim {cluster} on {host}: {kind.name}"
     if message is TEST:
         return f"{head}. {kind.what}"
@@ -81,7 +82,8 @@ def text_of(message: Message, cluster: str, host: str) -> str:
     head += f"{f' ({listed(subjects)})' if subjects else ''} {_VERBS[stage]}."
     if stage is Stage.ENDED:
         return f"{head} The problem was: {kind.what}"
-    return f"{head} {kind.what}\nNext step: {kind.step}"
+    worse = "".join(f"\nAlso {one.name}: {one.what}" for one in effects)
+    return f"{head} {kind.what}{worse}\nNext step: {kind.step}"
 
 
 def request_of(receiver: Receiver, message: Message, wall_ms: int) -> tuple[URL, dict[str, Any]]:

@@ -22,6 +22,8 @@ class Record(msgspec.Struct, frozen=True):
     """Number of times in a row that the problem came back soon after its end."""
     wall_ms: int = 0
     """When this host sent the message, or heard of it. So the clocks of the hosts may differ."""
+    effects: tuple[str, ...] = ()
+    """The worse problems that the message has named too."""
 
 
 class State(msgspec.Struct, frozen=True):

@@ -10,7 +10,7 @@ from __future__ import annotations
 import re
 from typing import Final
 
-from zmqim.node.status.problem import Kind, always, never
+from zmqim.node.status.problem import Harm, Kind, always, never
 
 _STATUS: Final = "Run `zmqim status` on that host."
 _BACKUP: Final = "`zmqim status` says why. Remove the cause, then run `zmqim backup run`."
@@ -21,6 +21,7 @@ DISK_FULL: Final = Kind(
     "Free up space on that disk.",
     fails_check=always,
     begins="the disk is nearly full",
+    harm=Harm.OUTAGE,
 )
 """The disk has less than `disk_free_min_bytes` free. A partition rejects each change with reason
 15, unless a majority of its replicas has this space. Users can still log in and read. Deleting
@@ -47,6 +48,7 @@ DISK_FILLING: Final = Kind(
     causes=(DISK_FULL,),
     fails_check=always,
     begins="the disk is filling up",
+    harm=Harm.RISK,
 )
 """The disk has less than `disk_free_warn_bytes` free. The chat still works. Check the inodes too,
 with `df -i`. `disk_full` has the steps."""
@@ -57,6 +59,7 @@ BACKUP_DISK_FILLING: Final = Kind(
     is_common=True,
     causes=(DISK_FULL,),
     is_partial=True,  # Backups can fit on such a disk for months, and fail for other reasons.
+    harm=Harm.RISK,
 )
 """The disk of `folder` in `[backup]` has less than `disk_free_warn_bytes` free."""
 DISK_SLOW: Final = Kind(
@@ -68,6 +71,7 @@ DISK_SLOW: Final = Kind(
     causes=(DISK_FULL,),
     is_partial=True,
     fails_check=always,
+    harm=Harm.RISK,
 )
 """Half of a storage node's writes in the last 20 s took 200 ms or more. `zmqim doctor` measures the
 disk, and `iotop` shows which program keeps it busy.
@@ -95,6 +99,7 @@ DATA_LOST: Final = Kind(
     minutes=0,
     fails_check=always,
     begins=".* lost data or set damaged data aside, and no other storage",
+    harm=Harm.OUTAGE,
 )
 """`zmqim up` found no data, although this host has had data before. It does not start an empty
 chat, unless you run `zmqim up --allow-empty`. zmqim also notices within seconds if the data goes
@@ -111,6 +116,7 @@ CUT_OFF: Final = Kind(
     causes=(DISK_FULL,),
     fails_check=always,
     is_in_status=False,
+    harm=Harm.OUTAGE,
 )
 """A host without a majority cannot know whether it is in a network partition or the other hosts are
 down. It sends this alert only if `[alerts]` has no heartbeat, or if the host still serves.
@@ -192,6 +198,7 @@ START_FAILED: Final = Kind(
     minutes=0,
     causes=(DISK_FULL, DATA_LOST, PROCESS_DOWN),
     is_in_status=False,
+    harm=Harm.OUTAGE,
 )
 """The cause can be an invalid topology. You get one alert, however often the service retries the
 start. The alert ends when the chat serves. A first start and a start in a terminal send no
@@ -232,6 +239,7 @@ OVERLOADED: Final = Kind(
     causes=(DISK_SLOW,),
     is_partial=True,
     fails_check=always,
+    harm=Harm.RISK,
 )
 """The process usually reacts 250 ms or more too late, because it gets too little CPU time. Stop
 other programs on this machine, or add a process or a machine."""
@@ -242,6 +250,7 @@ MEMORY_HIGH: Final = Kind(
     minutes=3,
     is_common=True,
     fails_check=always,
+    harm=Harm.RISK,
 )
 """A gateway or a router takes more than 600 MiB, or a storage node more than 1,200 MiB. Each
 session adds 64 KiB to the limit of a gateway, and 2 KiB to that of a router. The cause is a backlog
@@ -275,6 +284,7 @@ DATA_DAMAGED: Final = Kind(
     tells_each=True,
     fails_check=always,
     begins=r"Partition \d+ refuses all requests|.* It holds ",
+    harm=Harm.NO_GOOD_COPY,
 )
 """Check the disk at once, with `dmesg` and `smartctl`, because more corruption may follow.
 
@@ -347,6 +357,7 @@ NO_LEADER: Final = Kind(
     fails_check=always,
     begins=r"no router is linked|\d+ partitions have no leader|the system uids have not"
     r"|Partitions [-\d, ]+ refuse messages with reason 15",
+    harm=Harm.OUTAGE,
 )
 """A partition needs a majority of its replicas. Without a majority it acknowledges nothing and
 loses nothing.
@@ -401,6 +412,7 @@ TOPOLOGY_DIFFERS: Final = Kind(
     is_of_cluster=True,
     causes=_OUTAGES,
     fails_check=always,
+    harm=Harm.RISK,
 )
 """`zmqim status` has one of these messages:
 
@@ -469,11 +481,12 @@ seconds, new connections get the new certificate."""
 PUBLIC_ADDRESS_DOWN: Final = Kind(
     "public_address_down",
     "The chat does not work through its public address.",
-    "`zmqim doctor` says which part fails: the name, the certificate or the proxy.",
+    "`zmqim doctor --public URL` says which part fails: the name, the certificate or the proxy.",
     minutes=2,
     is_of_cluster=True,
     causes=_FAILURES,
     fails_check=never,  # A script that waits for `status --check` may start the proxy after it.
+    harm=Harm.OUTAGE,
 )
 """With `[alerts]`, and with `domain` or `public_url`, `zmqim up` checks the public address each
 minute. It sends a request without a token, and opens the WebSocket. No user logs in, so nothing is
@@ -488,6 +501,7 @@ PUBLIC_CERTIFICATE_EXPIRING: Final = Kind(
     "See why in the log of Caddy or certbot.",
     causes=(CERTIFICATE_EXPIRING, PUBLIC_ADDRESS_DOWN),
     is_of_cluster=True,
+    harm=Harm.RISK,
 )
 """Less than a tenth of the certificate's lifetime is left. zmqim checks this only together with the
 public address, as for `public_address_down`."""
@@ -689,6 +703,7 @@ BACKUP_FAILED: Final = Kind(
     is_common=True,
     causes=(*_FAILURES, BACKUP_DISK_FILLING),
     aftermath_minutes=35,
+    harm=Harm.NO_NEW_BACKUP,
 )
 """zmqim retries a failed step of a backup after a minute, and then less often. A backup also fails
 if it makes no progress, for example on a dead mount. The last complete backup stays."""
@@ -699,9 +714,30 @@ BACKUP_NOT_SENT: Final = Kind(
     is_common=True,
     causes=(DISK_FULL, BACKUP_DISK_FILLING, BACKUP_FAILED),
     aftermath_minutes=20,
+    harm=Harm.NO_NEW_BACKUP,
 )
 """The backup is still in the local folder. Check the repository, and restic's variables in the
 environment of `zmqim up`."""
+BACKUP_BEHIND: Final = Kind(
+    "backup_behind",
+    "The off-site copy is behind, so the loss of the site would lose more than `send_minutes`.",
+    _BACKUP,
+    is_common=True,
+    causes=(*_FAILURES, BACKUP_FAILED, BACKUP_NOT_SENT),
+    aftermath_minutes=7,
+    harm=Harm.NO_NEW_BACKUP,
+)
+"""The restic repository lacks changes that are older than three times `send_minutes`, plus a
+minute. `zmqim status` says up to which moment the repository is complete.
+
+Check the repository, the network, the backup disk, and restic's variables in the environment of
+`zmqim up`. A long prune or check locks the repository, and delays the sending too. zmqim retries
+each minute. `zmqim backup run` sends everything now, and restarts a sender that hangs.
+
+If another birth of the cluster sends to the repository, this host stops sending. That happens when
+a lost server returns after a restore. Stop that old server. If it has the right data instead, stop
+the other one, and run `zmqim backup run --force`.
+"""
 BACKUP_LACKS_SITE_FILES: Final = Kind(
     "backup_lacks_site_files",
     "The backups have the messages, but lack some of the site's own files.",
@@ -718,6 +754,7 @@ BACKUP_NOT_REMOVED: Final = Kind(
     is_common=True,
     causes=_NO_BACKUP,
     aftermath_minutes=65,
+    harm=Harm.RISK,
 )
 """For an append-only restic repository, set `restic_days = 0`."""
 _DRILL: Final = "`zmqim status` says why. Remove the cause, then run `zmqim backup run --drill`."
@@ -728,6 +765,7 @@ BACKUP_CHECK_FAILED: Final = Kind(
     is_common=True,
     causes=_NO_BACKUP,
     aftermath_minutes=370,
+    harm=Harm.NO_GOOD_COPY,
 )
 """zmqim checks a twelfth of the repository's data each week."""
 BACKUP_DRILL_FAILED: Final = Kind(
@@ -737,6 +775,7 @@ BACKUP_DRILL_FAILED: Final = Kind(
     is_common=True,
     causes=(*_NO_BACKUP, BACKUP_CHECK_FAILED),
     aftermath_minutes=370,
+    harm=Harm.NO_GOOD_COPY,
 )
 """In the first night and then monthly, zmqim restores the newest backup into a scratch folder, and
 compares the data."""
@@ -747,6 +786,7 @@ BACKUP_DRILL_NO_SPACE: Final = Kind(
     is_common=True,
     causes=_NO_BACKUP,
     aftermath_minutes=370,
+    harm=Harm.RISK,
 )
 """A trial restore needs space for about two more copies of the data."""
 BACKUP_OLD: Final = Kind(
@@ -756,6 +796,7 @@ BACKUP_OLD: Final = Kind(
     is_common=True,
     causes=(*BACKUP_FAILED.causes, BACKUP_FAILED, BACKUP_NOT_SENT),
     aftermath_minutes=65,
+    harm=Harm.NO_NEW_BACKUP,
 )
 """The last complete backup is older than 30 hours. If a host needs no more backups, create the
 empty file `<data>/run/backup.external`, and delete `backup.made` and `backup.sent` in that
@@ -767,6 +808,7 @@ BACKUP_MISSING: Final = Kind(
     is_common=True,
     causes=BACKUP_OLD.causes,
     aftermath_minutes=65,
+    harm=Harm.NO_GOOD_COPY,
 )
 """The host has had storage nodes for 30 hours, and has never tried a backup. If another tool saves
 the data, create the empty file `<data>/run/backup.external`, which ends this problem."""
@@ -778,6 +820,7 @@ BACKUP_ON_DATA_DISK: Final = Kind(
     is_common=True,
     causes=BACKUP_OLD.causes,
     fails_check=never,
+    harm=Harm.RISK,
 )
 """A restic repository on the data disk does not end this problem. If another tool copies the
 backups off-site, create the empty file `<data>/run/backup.external`, which ends it."""

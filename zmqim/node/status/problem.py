@@ -9,6 +9,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable
 from dataclasses import KW_ONLY, dataclass
+from enum import IntEnum
 from typing import Any, NamedTuple
 
 from zmqim.topology.behaviours import Behaviours
@@ -32,6 +33,20 @@ def with_new_defaults(behaviours: Behaviours) -> bool:
     return behaviours.dangers_are_problems
 
 
+class Harm(IntEnum):
+    """How bad a problem is. The alert about a cause never hides an effect with more harm."""
+
+    RISK = 0
+    """Everything still works."""
+    FAULT = 1
+    """A part fails."""
+    NO_NEW_BACKUP = 2
+    NO_GOOD_COPY = 3
+    """The existing data or backups may be unusable."""
+    OUTAGE = 4
+    """Users cannot chat."""
+
+
 @dataclass(frozen=True, slots=True)
 class Kind:
     """A row of the list of problems."""
@@ -52,7 +67,9 @@ class Kind:
     """True if a host has this problem by itself, but one cause often gives it to all hosts. Then
     one message names them all."""
     causes: tuple[Kind, ...] = ()
-    """The kinds that can cause this one. While one of them lasts, this one sends no message."""
+    """The kinds that can cause this one. While one of them lasts, this one sends no message. If
+    the cause has less `harm`, this holds only if its message names this kind too."""
+    harm: Harm = Harm.FAULT
     aftermath_minutes: int = 3
     """Time for which the problem must outlast its cause, before it counts on its own."""
     is_partial: bool = False

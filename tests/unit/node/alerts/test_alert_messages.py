@@ -9,7 +9,7 @@ from helpers.real.alert_receiver import AlertReceiver
 
 from zmqim.node.alerts import calls
 from zmqim.node.alerts.calls import call_heartbeat, post_message
-from zmqim.node.alerts.core import SUBJECTS_MAX, Message, Stage
+from zmqim.node.alerts.core import EFFECTS_MAX, SUBJECTS_MAX, Message, Stage
 from zmqim.node.alerts.messages import Receiver, refusal_in, request_of, text_of
 from zmqim.node.status.kinds import KINDS, PROCESS_DOWN
 from zmqim.topology.alert_settings import FORMATS
@@ -127,7 +127,9 @@ def test_signatures_follow_the_time_and_the_secret():
     )
 
 
-def test_the_longest_message_fits_discord():
+def test_the_longest_message_fits_discord_and_wecom():
     subjects = ("x" * 35,) * SUBJECTS_MAX
+    effects = sorted(KINDS.values(), key=lambda one: len(one.name + one.what))[-EFFECTS_MAX:]
     for kind in KINDS.values():
-        assert len(text_of(Message(kind, Stage.LASTS, subjects), "c" * 32, "h" * 253)) < 2_000
+        message = Message(kind, Stage.LASTS, subjects, tuple(effects))
+        assert len(text_of(message, "c" * 32, "h" * 253).encode()) < 2_000

@@ -3,6 +3,7 @@
 import pytest
 
 from zmqim.node.alerts.core import CHECKS_PER_MINUTE, TRIES_MAX, Alerter
+from zmqim.node.alerts.messages import text_of
 from zmqim.node.alerts.records import State
 from zmqim.node.alerts.status_check import Observation, StatusCheck
 from zmqim.node.status.kinds import DATA_LOST, KINDS, START_FAILED
@@ -13,7 +14,7 @@ DAY = 24 * 60
 
 class Host:
     def __init__(self):
-        self.now, self.tries, self.is_heard = 0, 0, True
+        self.now, self.tries, self.is_heard, self.texts = 0, 0, True, []
         self.core = Alerter("", State(), MINUTE, is_unclean=False)
 
     def restart(self, *, is_unclean=False):
@@ -30,6 +31,7 @@ class Host:
                 self.tries += 1
                 if self.is_heard:
                     self.core.sent(self.now, message)
+                    self.texts.append(text_of(message, "shop", "host-1"))
                     heard.append(" ".join((message.kind.name, message.stage, *message.subjects)))
                 else:
                     self.core.failed(self.now, self.now, message)
@@ -101,6 +103,33 @@ def test_a_backup_disk_with_little_space_hides_no_later_failure(host):
     assert host.run(5, filling, "backup_failed") == [f"{filling} began"]
     assert host.run(60, filling) == []
     assert host.run(5, filling, "backup_not_sent") == ["backup_not_sent began"]
+
+
+@pytest.mark.promise("P34")
+@pytest.mark.parametrize("delay", [0, 0.5, 4])
+def test_no_milder_cause_hides_a_worse_effect(delay):
+    pairs = [
+        (cause, one) for one in KINDS.values() for cause in one.causes if cause.harm < one.harm
+    ]
+    assert len(pairs) > 20
+    for cause, effect in pairs:
+        host = Host()
+        host.run(delay, cause.name)
+        host.run(5, cause.name, effect.name, serves=False)
+        assert sum(effect.what in text for text in host.texts) == 1, (cause.name, effect.name)
+        host.restart()
+        assert host.run(10, cause.name, effect.name, serves=False) == []
+
+
+def test_a_chain_of_causes_hides_no_worse_effect(host):
+    chain = ("disk_slow", "process_down storage-1")
+    assert host.run(5, *chain) == ["disk_slow began"]
+    assert host.run(4, *chain, "no_leader") == ["no_leader began"]
+
+
+def test_a_process_that_is_down_does_not_hide_the_end_of_the_server(host):
+    host.run(5, "process_down storage-1")
+    assert host.refuse(START_FAILED) == "began"
 
 
 def test_short_outages_do_not_hide_that_a_process_dies_again_and_again(host):
