@@ -14,8 +14,9 @@ Options:
 TOPOLOGY is a path, or the name of a topology that comes with zmqim. The command prints each error
 with its line and key.
 
-A warning names a secret or certificate because of which `zmqim up` would not start on this machine.
-Warnings do not change the exit code, because the cluster may run on other machines.
+A warning names a secret or certificate because of which `zmqim up` would not start on this machine,
+or could send no alert. Warnings do not change the exit code, because the cluster may run on other
+machines.
 
 Examples:
   zmqim check topology.toml
@@ -66,7 +67,7 @@ JSON:
   defaults               string              The topology's `defaults`, or empty.
   newer_defaults         list[NewerDefault]  What the newest `defaults` would change.
   notes                  list[string]        Remarks that stop no start, such as doubts about the
-                                             JWT secret.
+                                             JWT secret, or a missing address for alerts.
   warnings               list[string]        The reasons why `zmqim up` would not start on this
                                              machine.
 """
@@ -114,14 +115,14 @@ from zmqim.topology import (
 from zmqim.topology.defaults import newer_defaults
 from zmqim.topology.loading import SCHEMA_FILE
 from zmqim.topology.ring.guarantee import guarantee, warnings
-from zmqim.topology.secrets import API_KEY, BUS_KEY, Secret, secrets_in
+from zmqim.topology.secrets import API_KEY, BUS_KEY, Secret, alert_warnings, secrets_in
 
 
 def run(arguments: Mapping[str, Any]) -> int:
     """Read the file, and print its processes, tables and secrets, with notes and warnings.
 
     `refusals` are the reasons why `zmqim up` would not start on this machine. `words` is the word
-    list of [public], and `doubts` are warnings about the JWT secret.
+    list of [public], and `doubts` are warnings about the JWT secret and the alerts.
     """
     if arguments.get("--schema"):
         print(SCHEMA_FILE.read_text("utf-8"), end="")
@@ -146,6 +147,7 @@ def run(arguments: Mapping[str, Any]) -> int:
         refusals.append(error.what)
     notes += words.notes if words else []
     doubts = jwt_warnings(topology, topology.processes(host), data.path)
+    doubts += (unheard := alert_warnings(topology))
     if arguments["--json"]:
         notes += doubts
         notes += words.warnings if words else []
@@ -180,6 +182,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     for refusal in refusals:
         print(f"Warning: {refusal}")
     then = ", but `zmqim up` would refuse to start on this machine" if refusals else ""
+    then = then or (", but no alert can be sent from this machine" if unheard else "")
     print(f"{path}: no faults{then}")
     return EXIT_OK
 

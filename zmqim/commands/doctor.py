@@ -41,7 +41,7 @@ Reference:
 | backups | `zmqim up` can write to the folder of `[backup]`, and has restic and its variables |
 | alerts | `zmqim up` has the addresses of `[alerts]`, and its last message has arrived |
 | versions | all processes run the installed version |
-| cluster | `zmqim status` shows no problem |
+| cluster | `zmqim status` shows no problem; each of its warnings adds a line `warning` |
 
 With `TOPOLOGY`, run the command as the user of the service. The checks of other hosts, versions and
 the cluster need a running cluster.
@@ -113,13 +113,15 @@ from zmqim.node.nightly.readiness import (
 )
 from zmqim.node.nightly.runner import QUESTION as BACKUP_QUESTION
 from zmqim.node.public_address import PublicAddress, check_name, read_address
-from zmqim.node.status.summary import reservation, version_notes
+from zmqim.node.status.summary import reservation, troubles, version_notes
 from zmqim.topology import DATA_FOLDER_DEFAULT, Topology, find, is_loopback, load
 from zmqim.topology.defaults import Difference, newer_defaults
 from zmqim.topology.notification_settings import ServiceSettings
 from zmqim.topology.user_settings import UserFeature
 
 CLOCK: Final = "clock"
+WARNING: Final = "warning"
+"""The name of a check that repeats a warning of `zmqim status`."""
 ROUNDS: Final = 5
 """Number of requests for the time to each other host. The fastest response counts."""
 ANSWER_MS_MAX: Final = 20.0
@@ -196,7 +198,8 @@ def _show(checks: list[Check], newer: list[Difference]) -> None:
     the failed checks."""
     width = max(len(one.name) for one in checks)
     for one in checks:
-        print(f"{'change' if one.change else 'ok':<6}  {one.name:<{width}}  {one.found}")
+        result = "change" if one.change else "note" if one.name == WARNING else "ok"
+        print(f"{result:<6}  {one.name:<{width}}  {one.found}")
     if newer:
         print("", *(f"{one}." for one in newer), sep="\n")
     changes = [one.change for one in checks if one.change]
@@ -204,7 +207,8 @@ def _show(checks: list[Check], newer: list[Difference]) -> None:
     for change in changes:
         print(f"- {change}")
     if not changes:
-        print("Nothing needs a change.")
+        is_warned = any(one.name == WARNING for one in checks)
+        print("The checks pass, but read the warnings." if is_warned else "Nothing needs a change.")
 
 
 def _check_running(cluster: Running, topology: Topology) -> list[Check]:
@@ -227,9 +231,10 @@ def _check_running(cluster: Running, topology: Topology) -> list[Check]:
         *check_alerts(topology, values_of(cluster), cluster.supervisor().get("alert_faults", ())),
         _versions(found["processes"], build_text()),
         *_hosts(cluster, topology),
+        *[Check(WARNING, one) for one in found["warnings"]],
         Check(
             "cluster",
-            f"{len(problems)} problems" if problems else f"nothing is wrong{reservation(found)}",
+            troubles(found) or f"nothing is wrong{reservation(found)}",
             f"`zmqim status` shows problems, the first one: {problems[0]}" if problems else "",
         ),
     ]

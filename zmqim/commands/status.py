@@ -41,8 +41,9 @@ All 32 partitions serve and are fully replicated, with 3 replicas each.
 Add --details to see each process.
 ```
 
-Each problem and each note adds a line. A terminal gets as many of these lines as fit its screen,
-and a pipe gets all.
+Each problem, warning and note adds a line. A terminal gets as many of these lines as fit its
+screen, and a pipe gets all. A *warning* is a note which says that something is wrong. The first
+line counts it, but it does not fail `--check`.
 
 The command waits up to 2 seconds for a storage node of another host, and up to 6 seconds for a
 distant one. If such a node does not respond, a note lists the partitions that it leads. Run the
@@ -123,6 +124,8 @@ JSON:
                                       join.
   problems           list[string]     A description of each problem.
   notes              list[string]     Remarks that do not fail `--check`.
+  warnings           list[string]     The notes which say that something is wrong: those that have
+                                      a name, and those about failing alerts.
   alerts             list[object]     An entry for each problem or note that has a name.
   alerts[].name      string           The name of the alert.
   alerts[].subjects  list[string]     The affected processes or hosts.
@@ -133,6 +136,13 @@ JSON:
   storages           list[Storage]    The share of each storage node.
   partitions         list[Partition]  The partitions, and then the meta group.
   details            map[Report]      The own report of each process of this host, by name.
+  off_site           OffSite?         This host's off-site copy. Null without `restic = true`.
+
+JSON object OffSite:
+  complete_until   string?  The time in UTC up to which the restic repository has all data of this
+                            host. Null before the first complete backup.
+  send_minutes     integer  The value in `[backup]`.
+  separate_follow  boolean  True if `zmqim backup follow` archives the log in place of `zmqim up`.
 
 JSON object Process:
   name     string    The name of the process.
@@ -335,9 +345,10 @@ from zmqim.commands.output.tables import print_table, stdout_console
 from zmqim.errors import EXIT_FAILED, EXIT_OK, UsageError
 from zmqim.limits import LEADERLESS_MS
 from zmqim.node.cluster import Running, ask_all, running_cluster
+from zmqim.node.nightly.off_site import off_site_lines
 from zmqim.node.status.death_problems import DIES_OFTEN
 from zmqim.node.status.partitions import META
-from zmqim.node.status.summary import SEEN_DIFFERENTLY, reservation
+from zmqim.node.status.summary import SEEN_DIFFERENTLY, findings, reservation, troubles
 from zmqim.topology.ring.partitions import ranges
 
 WATCH_PAUSE_S = 1.0
@@ -419,6 +430,9 @@ def _check(cluster: Running) -> int:
     for note in found["notes"]:
         if DIES_OFTEN in note:
             print(f"Warning: {note}", file=sys.stderr)
+    if words := troubles(found):
+        print(f"{cluster.cluster} has {words}, but passes the check. See `zmqim status`.")
+        return EXIT_OK
     words = reservation(found)
     why = " Gateways and routers of other hosts report their problems only there." if words else ""
     print(f"Nothing is wrong with {cluster.cluster}{words}.{why}")
@@ -450,9 +464,7 @@ def shown(found: Mapping[str, Any], every_partition: bool) -> list[Table | str]:
         if every_partition:
             parts += ["", _partitions(found["partitions"])]
         parts += ["", *summary(found)]
-    parts += [f"Problem: {problem}" for problem in found["problems"]]
-    parts += [f"Note: {note}" for note in found["notes"]]
-    return parts
+    return [*parts, *off_site_lines(found.get("off_site")), *findings(found)]
 
 
 def _processes(found: Mapping[str, Any]) -> Table:

@@ -35,6 +35,7 @@ JSON:
   host                            string             This host, or empty if the cluster runs without
                                                      `--host`.
   problems                        list[string]       The problems, as in `zmqim status`.
+  warnings                        list[string]       The warnings, as in `zmqim status`.
   messages_per_second             number             Messages that all gateways receive.
   pushes_per_second               number             Deliveries of all gateways to clients.
   sessions                        integer            Connected clients.
@@ -86,7 +87,7 @@ from zmqim.limits import MB
 from zmqim.node.cluster import Running, ask_all, running_cluster
 from zmqim.node.control import ask
 from zmqim.node.status.load_problems import Loads, loads_of
-from zmqim.node.status.summary import reservation
+from zmqim.node.status.summary import findings, reservation, troubles
 from zmqim.storage.requests.busy_channels import BUSIEST
 
 PAUSE_S: Final = 2.0
@@ -138,6 +139,7 @@ class Meter:
             "cluster": found["cluster"],
             "host": found["host"],
             "problems": found["problems"],
+            "warnings": found["warnings"],
             "messages_per_second": round(sum(row["messages_per_second"] for row in gateways), 1),
             "pushes_per_second": round(sum(row["pushes_per_second"] for row in gateways), 1),
             "sessions": sum(row["sessions"] for row in gateways),
@@ -247,8 +249,8 @@ def shown(found: Mapping[str, Any], width: int, height: int | None = None) -> Gr
     are left out. `height` None means no limit. A table needs 2 lines for its gap and heading, and
     is shown only with space for 2 rows."""
     lines = [_verdict(found), _rates(found)]
-    problems = found["problems"]
-    lines += [Text(f"Problem: {problem}") for problem in problems[:PROBLEMS_SHOWN]]
+    problems = findings(found)
+    lines += [Text(problem) for problem in problems[:PROBLEMS_SHOWN]]
     if len(problems) > PROBLEMS_SHOWN:
         lines.append(Text(f"{len(problems) - PROBLEMS_SHOWN} more: see `zmqim status`."))
     for line in lines:
@@ -282,10 +284,10 @@ def _with_gateways(rows: Sequence[Mapping[str, Any]]) -> list[Mapping[str, Any]]
 
 
 def _verdict(found: Mapping[str, Any]) -> Text:
-    count = len(found["problems"])
-    if not count:
+    words = troubles(found)
+    if not words:
         return Text(f"{found['cluster']}: nothing is wrong{reservation(found)}", style="green")
-    return Text(f"{found['cluster']}: {count} problem{'s' if count > 1 else ''}", style="bold red")
+    return Text(f"{found['cluster']}: {words}", style="bold red" if found["problems"] else "yellow")
 
 
 def _rates(found: Mapping[str, Any]) -> Text:

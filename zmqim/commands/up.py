@@ -264,7 +264,7 @@ from zmqim.topology.layout import joined
 from zmqim.topology.processes import HOSTS_DEFAULT
 from zmqim.topology.ring.document import first_ring_hash_of, key_digests
 from zmqim.topology.ring.guarantee import guarantee, warnings
-from zmqim.topology.secrets import BUS_KEY_VARIABLE
+from zmqim.topology.secrets import BUS_KEY_VARIABLE, alert_warnings
 from zmqim.topology.upgraded_file import (
     QUICKSTART,
     has_newer_defaults,
@@ -360,7 +360,7 @@ def _start(
     terminal.begin()
     for remark in remarks:
         terminal.say(remark)
-    for warning in library_warnings(topology, processes):
+    for warning in (*library_warnings(topology, processes), *alert_warnings(topology)):
         terminal.say(f"Warning: {warning}.")
     if topology.layout is None and is_shipped(wanted) and has_newer_defaults(wanted, topology):
         terminal.say(

@@ -26,11 +26,12 @@ from zmqim.node.control import SUPERVISOR, ask
 from zmqim.node.data_marker import SERVICE_DATA, advice_to_restore, has_lost_data
 from zmqim.node.disk_problems import disk_problems
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
+from zmqim.node.nightly.off_site import read_off_site
 from zmqim.node.nightly.record import UNSAVED, read_record
-from zmqim.node.status.backup_problems import backup_problems
+from zmqim.node.status.backup_problems import backup_problems, off_site_problems
 from zmqim.node.status.problem import add_named, add_problems
 from zmqim.node.status.reach_problems import with_reach_problems
-from zmqim.node.status.summary import merged, seen_alive
+from zmqim.node.status.summary import merged, seen_alive, warnings_of
 from zmqim.node.supervising.supervision import Condition
 from zmqim.topology import Topology, load
 
@@ -253,11 +254,14 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     found = merged(topology, cluster.host, supervisor, answers, silent, elsewhere, board)
     record = read_record(cluster.folder, supervisor.get(UNSAVED, "")) if topology.backup else None
     of_backups = backup_problems(cluster.backups(topology), record, time.time())
+    off_site = read_off_site(cluster.folder, topology.backup)
+    of_backups += off_site_problems(off_site, record, time.time())
+    found["off_site"] = off_site.facts() if off_site else None
     add_problems(found, topology.behaviours, of_backups)
     key = "problems" if topology.behaviours.dangers_are_problems else "notes"
     add_named(found, key, disk_problems(topology, cluster.data, found))
     details = {name: with_reach_problems(name, answer) for name, answer in answers.items()}
-    return {**found, "details": details}
+    return {**found, "warnings": warnings_of(found, supervisor), "details": details}
 
 
 def ask_other_hosts(cluster: Running, here: Mapping[str, Any]) -> dict[str, dict[str, Any]]:

@@ -115,9 +115,12 @@ def has_lost_data(data: DataFolder) -> bool:
     with suppress(OSError):
         if any(has_data(one) for one in data.path.iterdir() if one.name != "lost+found"):
             return False
-    for path in (os.environ.get(VARIABLE, ""), _SERVICE_MARKER, *_state_folder().glob("*")):
+    paths, text = [os.environ.get(VARIABLE, ""), _SERVICE_MARKER], _text_of(data)
+    with suppress(OSError):
+        paths += map(str, _state_folder().iterdir())
+    for path in paths:
         with suppress(OSError), open(path, "rb") as file:
-            if file.readline() == _text_of(data):
+            if file.read(len(text)) == text:
                 return True
     return False
 

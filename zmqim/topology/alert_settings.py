@@ -97,7 +97,8 @@ class AlertSettings:
     secret_file: str = string(V0_8, check=_check_file)
     """The file with the secret that signs alerts for `feishu` or `dingtalk`."""
     heartbeat_file: str = string(V0_8, check=_check_file)
-    """The file with the address for the heartbeat. See `heartbeat_env`."""
+    """The file with the address for the heartbeat. An empty file means no heartbeat. See
+    `heartbeat_env`."""
 
     @property
     def has_messages(self) -> bool:

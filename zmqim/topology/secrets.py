@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import os
 from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Final
@@ -488,6 +489,27 @@ def secrets_of_alerts(topology: Topology) -> Iterator[Secret]:
         ):
             if file or variable:  # The chat must also serve while nobody hears of its problems.
                 yield Secret(kind, hosts, file, variable, is_required=False)
+
+
+def needed_for_alerts(topology: Topology) -> list[Secret]:
+    """Return the secrets without which nobody hears of a problem. The heartbeat is optional, unless
+    it is the only address."""
+    secrets = list(secrets_of_alerts(topology))
+    return secrets[:1] + [one for one in secrets[1:] if one.kind is ALERT_SECRET]
+
+
+def alert_warnings(topology: Topology) -> list[str]:
+    """Return a warning for each needed secret of `[alerts]` that this process does not find."""
+    found = []
+    for secret in needed_for_alerts(topology):
+        with suppress(UsageError):
+            if secret.value(Path()):
+                continue
+        found.append(
+            f"nobody would hear of a problem, because the {secret.title} is missing: put it into"
+            f" {secret.place(Path())}"
+        )
+    return found
 
 
 def _of_cluster(topology: Topology) -> Iterator[Secret]:

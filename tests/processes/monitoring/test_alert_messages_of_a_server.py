@@ -77,6 +77,19 @@ def test_a_paused_storage_a_kill_and_lost_data_are_each_told_once(
         hears("data_lost ended")
 
 
+def test_each_command_begins_with_a_warning_that_it_shows(new_cluster, tmp_path):
+    (beat := tmp_path / "heartbeat").touch()
+    table = f'[alerts]\nformat = "json"\nurl_env = "UNSET"\nheartbeat_file = "{beat}"\n'
+    cluster = new_cluster(topology_text(extra="partitions = 2") + table).up()
+    assert "Warning: nobody would hear of a problem" in cluster.output()
+    [warning] = wait_for(lambda: cluster.status()["warnings"], 30, cluster.output)
+    assert warning.startswith("Alerts fail")  # The empty heartbeat is no failure.
+    for words in (["status"], ["status", "--check"], ["top", "--once"], ["doctor"]):
+        said = zmqim(*words, "--data", str(cluster.data)).stdout
+        assert "nothing is wrong" not in said.lower()
+        assert "1 warning" in said or "Problem" in said  # A busy machine can fail the check.
+
+
 def test_data_that_goes_while_the_chat_runs_is_told_and_frees_the_ports(new_cluster, tmp_path):
     address = tmp_path / "alert_url"
     cluster = new_cluster(topology_text(extra='defaults = "0.8"\npartitions = 2') + TABLE % address)

@@ -113,6 +113,7 @@ def test_its_supervisor_takes_the_tables_whose_code_it_imports_late(
     cluster.topology.write_text(cluster.topology.read_text() + tables)
     done = zmqim("apply", str(cluster.topology), "--yes", "--data", str(cluster.data), timeout=200)
     assert done.returncode == 0, done.stdout + done.stderr + cluster.output()
+    assert "sends no alert until you run `zmqim restart --all`" in done.stdout
 
     def notes_on_alerts():
         return [one for one in cluster.status()["notes"] if "lerts" in one]

@@ -47,6 +47,14 @@ def test_the_quickstart_has_no_warning_and_shows_what_is_off(check):
     assert [one.name for one in Path().iterdir()] == ["t.toml"]
 
 
+def test_alerts_need_their_address_but_no_heartbeat(check):
+    text = shipped("quickstart.toml").read_text()
+    text += '[alerts]\nformat = "wecom"\nurl_file = "url"\nheartbeat_file = "beat"\n'
+    assert "Warning: nobody would hear of a problem" in check(text)
+    Path("url").write_text("https://chat.example.com/hook")
+    assert check(text).endswith("t.toml: no faults\n")
+
+
 def test_each_missing_secret_of_the_list_gets_a_warning(check):
     Path("keys").mkdir()
     facts = check(EVERY_SECRET, "--json")

@@ -41,6 +41,8 @@ SECTIONS: Final = (
             "from the first try.",
             "backup_missing": "1 if this host has had storage nodes for 30 hours, and has never "
             "tried a backup.",
+            "backup_off_site_age_seconds": "Seconds since the moment up to which the restic "
+            "repository has all data of this host.",
             "backup_on_data_disk": "1 if the backups of this host are only on the disk of its "
             "data.",
             "disk_sync_median_seconds": "Median time of the storage node's writes in the last 20 "

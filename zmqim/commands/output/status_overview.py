@@ -12,8 +12,9 @@ from rich.cells import cell_len
 
 from zmqim.base.formats.words import amount, listed
 from zmqim.ids import gateway_of
+from zmqim.node.nightly.off_site import off_site_lines
 from zmqim.node.status.partitions import META
-from zmqim.node.status.summary import reservation
+from zmqim.node.status.summary import findings, reservation, troubles
 
 NAMES_MAX: Final = 3
 """Maximum number of processes that a line names. When reached: it counts the others."""
@@ -26,14 +27,14 @@ def overview(found: Mapping[str, Any], screen: os.terminal_size | None) -> list[
     then the problems and notes. Show only as many of these as fit on `screen`, but at least one.
     `screen` is None outside a terminal."""
     lines = [_verdict(found), _processes(found["processes"]), *_partitions(found["partitions"])]
-    findings = [f"Problem: {problem}" for problem in found["problems"]]
-    findings += [f"Note: {note}" for note in found["notes"]]
-    count = len(findings)
+    lines += off_site_lines(found.get("off_site"))
+    remarks = findings(found)
+    count = len(remarks)
     if screen is not None:
-        count = max(1, _fitting([*lines, *findings], screen) - len(lines))
-    if findings:
-        lines += ["", *findings[:count]]
-    rest = len(findings[count:])
+        count = max(1, _fitting([*lines, *remarks], screen) - len(lines))
+    if remarks:
+        lines += ["", *remarks[:count]]
+    rest = len(remarks[count:])
     more = f"{rest:,} more of these" if rest else "each process"
     return [*lines, "", f"Add --details to see {more}."]
 
@@ -49,9 +50,9 @@ def _fitting(lines: Sequence[str], screen: os.terminal_size) -> int:
 
 
 def _verdict(found: Mapping[str, Any]) -> str:
-    """Return the first line: the number of problems, or that nothing is wrong."""
-    if found["problems"]:
-        return f"{found['cluster']} has {amount(len(found['problems']), 'problem')}."
+    """Return the first line: the number of problems and warnings, or that nothing is wrong."""
+    if words := troubles(found):
+        return f"{found['cluster']} has {words}."
     return f"Nothing is wrong with {found['cluster']}{reservation(found)}."
 
 

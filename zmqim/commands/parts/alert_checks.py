@@ -15,7 +15,7 @@ from zmqim.node.cluster import Running
 from zmqim.node.host_secrets import SECRETS_QUESTION, secrets_in_answer
 from zmqim.node.machine_checks import Check
 from zmqim.topology import Topology
-from zmqim.topology.secrets import ALERT_SECRET, HEARTBEAT_ADDRESS, Secret, secrets_of_alerts
+from zmqim.topology.secrets import HEARTBEAT_ADDRESS, Secret, needed_for_alerts, secrets_of_alerts
 
 _NAME: Final = "alerts"
 _PAGE: Final = "docs/operate/monitor.md"
@@ -48,9 +48,7 @@ def check_alerts(
         return [Check(_NAME, f"nobody would hear of a problem, unless {unless}; see {_PAGE}")]
     if values is None:
         return [Check(_NAME, "not called; `zmqim doctor --test-alert` tries it")]
-    first, *others = secrets_of_alerts(topology)
-    needed = [first, *(one for one in others if one.kind is ALERT_SECRET)]
-    if unset := [one for one in needed if one.kind not in values]:
+    if unset := [one for one in needed_for_alerts(topology) if one.kind not in values]:
         return [Check(_NAME, "nobody would hear of a problem", _set(unset[0]))]
     if faults:
         return [Check(_NAME, "the last try has failed", f"{' '.join(faults)} See {_PAGE}")]

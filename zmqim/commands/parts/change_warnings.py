@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
+from zmqim.base.version import is_before
 from zmqim.commands.parts.notification_checks import library_warnings
 from zmqim.commands.parts.start_checks import hooks_of
 from zmqim.errors import ZmqimError
 from zmqim.node.cluster import Running
+from zmqim.releases import CURRENT
 from zmqim.replication.meta.zone_warnings import zone_warnings
 from zmqim.topology import Gateway, Topology
 from zmqim.topology.ring.document import ring_of
@@ -33,6 +35,11 @@ def warnings_of(running: Running, present: Topology, wanted: Topology) -> list[s
     found += _about_closed_ports(present, wanted)
     if wanted.notifications != present.notifications:
         found += library_warnings(wanted, wanted.processes(running.host))
+    if wanted.alerts and not present.alerts and _is_before_upgrade(running):
+        found.append(
+            "`zmqim up` still runs the earlier release, and sends no alert until you run `zmqim"
+            " restart --all` on each host"
+        )
     if _copies_replicas(present, wanted) and (webhooks := _log_consumers(present)):
         with running.bus() as bus:
             storages = [one.name for one in present.storages]
@@ -62,6 +69,12 @@ def about_webhooks(
             f"{cause}: if replicas move now, the events that wait can get lost (webhook.gap); first"
             " let the application catch up, until this command with --dry-run no longer warns"
         )
+
+
+def _is_before_upgrade(running: Running) -> bool:
+    """Fallback for 0.8: Return True if `zmqim up` cannot load the installed code for alerts."""
+    build = running.supervisor().get("version")
+    return build is not None and is_before(build, CURRENT)
 
 
 def _about_closed_ports(present: Topology, wanted: Topology) -> Iterator[str]:

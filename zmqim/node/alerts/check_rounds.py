@@ -30,7 +30,13 @@ from zmqim.node.folders import DataFolder
 from zmqim.node.status.kinds import PUBLIC_ADDRESS_DOWN, SUPERVISOR_PROBLEM
 from zmqim.node.status.problem import Problem
 from zmqim.topology import Topology
-from zmqim.topology.secrets import ALERT_ADDRESS, HEARTBEAT_ADDRESS, secrets_of_alerts
+from zmqim.topology.secrets import (
+    ALERT_ADDRESS,
+    HEARTBEAT_ADDRESS,
+    Secret,
+    needed_for_alerts,
+    secrets_of_alerts,
+)
 
 if TYPE_CHECKING:
     from zmqim.node.alerts.watcher import Watcher
@@ -117,13 +123,22 @@ class Rounds:
         for secret in secrets_of_alerts(self.topology):
             if secret.kind is ALERT_ADDRESS and secret.kind not in self._values:
                 self._watcher.note("Alerts", lack_of(secret))
-            elif secret.file and secret.kind not in found:
+            elif secret.file and secret.kind not in found and not self._is_left_empty(secret):
                 lacks.append(lack_of(secret))
         self._watcher.note("Reads of the files of [alerts]", "; ".join(lacks))
         self._receiver = receiver_of(self.topology, self._host, self._values)
         self._heartbeat = self._values.get(HEARTBEAT_ADDRESS, "")
         self._core.can_send = self._receiver is not None
         self._core.has_heartbeat = bool(self._heartbeat)
+
+    def _is_left_empty(self, secret: Secret) -> bool:
+        """Return True if an optional secret has never had a value, and its file has no fault."""
+        if secret in needed_for_alerts(self.topology) or secret.kind in self._values:
+            return False
+        try:
+            return not secret.value(self._data.path)
+        except ZmqimError:
+            return False
 
     def _is_reachable(self) -> bool:
         """Return True unless the last probe found the chat's public address down."""

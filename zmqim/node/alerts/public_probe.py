@@ -40,7 +40,8 @@ class PublicProbe:
         probes."""
         url = self._public.url
         if fault := asyncio.run(self._fault()):
-            description = f"The chat does not work at {url}: {fault}. `zmqim doctor` says more."
+            description = f"The chat does not work at {url}: {fault}."
+            description += f" `zmqim doctor --public {url}` says more."
             return [Problem(PUBLIC_ADDRESS_DOWN, description)]
         self._probes_left -= 1
         if self._probes_left <= 0 and (addresses := check_name(self._public)[1]):

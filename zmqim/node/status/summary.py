@@ -12,7 +12,7 @@ from dataclasses import asdict
 from types import MappingProxyType
 from typing import Any
 
-from zmqim.base.formats.words import listed
+from zmqim.base.formats.words import amount, listed
 from zmqim.node.changes.board import View
 from zmqim.node.status import kinds, partition_problems
 from zmqim.node.status.death_problems import death_problems, recent_deaths
@@ -127,6 +127,29 @@ def merged(
         else:
             add_named(found, "notes", [note])
     return found
+
+
+def warnings_of(found: Mapping[str, Any], supervisor: Mapping[str, Any]) -> list[str]:
+    """Return the notes of a status which say that something is wrong: those that send an alert,
+    and those about failing alerts."""
+    wrong = {*(one["text"] for one in found["alerts"]), *supervisor.get("alert_faults", ())}
+    return [note for note in found["notes"] if note in wrong]
+
+
+def troubles(found: Mapping[str, Any]) -> str:
+    """Return words such as "1 problem and 2 warnings", or "" if nothing is wrong."""
+    counts = {"problem": len(found["problems"]), "warning": len(found.get("warnings", ()))}
+    return " and ".join(amount(count, noun) for noun, count in counts.items() if count)
+
+
+def findings(found: Mapping[str, Any]) -> list[str]:
+    """Return a line for each problem, then for each warning, and then for each other note."""
+    warnings = found.get("warnings", ())
+    return [
+        *(f"Problem: {one}" for one in found["problems"]),
+        *(f"Warning: {one}" for one in warnings),
+        *(f"Note: {one}" for one in found.get("notes", ()) if one not in warnings),
+    ]
 
 
 def reservation(found: Mapping[str, Any]) -> str:

@@ -13,6 +13,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Mapping
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime
 from functools import partial
 from threading import Lock, Thread
 from typing import TYPE_CHECKING, Any, Final
@@ -206,6 +207,9 @@ def _facts_of_host(found: Mapping[str, Any]) -> Iterable[Metric]:
         ("problems", len(found["problems"])),
     ):
         yield GaugeMetricFamily(f"zmqim_{name}", HELP[name], value=value)
+    if until := (found.get("off_site") or {}).get("complete_until"):
+        name, since = "backup_off_site_age_seconds", datetime.fromisoformat(until).timestamp()
+        yield GaugeMetricFamily(f"zmqim_{name}", HELP[name], value=time.time() - since)
 
 
 def _facts_of_replicas(found: Mapping[str, Any]) -> Iterable[Metric]:
