@@ -136,6 +136,7 @@ JSON:
   storages           list[Storage]    The share of each storage node.
   partitions         list[Partition]  The partitions, and then the meta group.
   details            map[Report]      The own report of each process of this host, by name.
+  last_backup        string?          The time in UTC of this host's last complete backup.
   off_site           OffSite?         This host's off-site copy. Null without `restic = true`.
 
 JSON object OffSite:

@@ -17,7 +17,7 @@ import orjson
 from zmqim.base.system.resolver import RESOLVER
 from zmqim.errors import DeadlinePassed, NotRunning, ZmqimError
 from zmqim.limits import CONTROL_ANSWER_MS
-from zmqim.node.backup_marks import BackupState, backup_state
+from zmqim.node.backup_marks import BackupState, backup_state, last_backup_time
 from zmqim.node.bus_client import BusClient
 from zmqim.node.bus_keys import QUESTION
 from zmqim.node.changes.board import QUESTION as BOARD_QUESTION
@@ -256,6 +256,7 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     of_backups = backup_problems(cluster.backups(topology), record, time.time())
     off_site = read_off_site(cluster.folder, topology.backup)
     of_backups += off_site_problems(off_site, record, time.time())
+    found["last_backup"] = last_backup_time(cluster.folder)
     found["off_site"] = off_site.facts() if off_site else None
     add_problems(found, topology.behaviours, of_backups)
     key = "problems" if topology.behaviours.dangers_are_problems else "notes"
