@@ -20,6 +20,7 @@ from zmqim.chat.machine.tables import Tables
 from zmqim.chat.schema.row_kinds import RowKind
 from zmqim.ops.exporting.output import Line, Output, place_of
 from zmqim.ops.exporting.people import People
+from zmqim.ops.exporting.selection import EVERYTHING, Selection
 from zmqim.ops.importing import states
 
 _PAGE_ROWS: Final = 1_000
@@ -36,7 +37,9 @@ def rows_of(state: Tables, kind: RowKind, *owner: bytes) -> Iterator[tuple[list[
         after = tuple(rows[-1][0][len(owner) :])
 
 
-def write_users(state: Tables, people: People, output: Output) -> None:
+def write_users(
+    state: Tables, people: People, output: Output, selection: Selection = EVERYTHING
+) -> None:
     """Write the state of each user of one partition: bans, chosen profile, avatar, last-seen time,
     conversation settings, logouts, use of rate limits, and the times of created groups.
 
@@ -44,11 +47,14 @@ def write_users(state: Tables, people: People, output: Output) -> None:
     """
     write = output.write_state
 
+    def selected(kind: RowKind) -> Iterator[tuple[list[Any], bytes]]:
+        return (one for one in rows_of(state, kind) if selection.has_user(one[0][0]))
+
     def current(kind: RowKind) -> Iterator[tuple[list[Any], bytes]]:
-        found = rows_of(state, kind)
+        found = selected(kind)
         return (one for one in found if not people.is_erased_after(one[0][0], state.applied.hlc))
 
-    for (uid,), _ in rows_of(state, USER):
+    for (uid,), _ in selected(USER):
         if user := state.users.find(uid):
             write(states.Account(user.ban, user.send_ban, user.allow_stranger), {"uid": uid})
     for (uid,), body in current(PROFILE):
@@ -65,12 +71,12 @@ def write_users(state: Tables, people: People, output: Output) -> None:
         settings: Any = decode(body, type=Settings)
         place = place_of(channel_type, channel_id, uid) | {"uid": uid}
         write(states.Settings(settings.notify, settings.pinned), place)
-    for (uid, devices), _ in rows_of(state, LOGOUT):
+    for (uid, devices), _ in selected(LOGOUT):
         write(states.Logout(devices, time_of_logout(state, uid, devices)), {"uid": uid})
-    for (uid,), body in rows_of(state, ALLOWANCE):
+    for (uid,), body in selected(ALLOWANCE):
         spent = decode(body, type=AllowanceRow)
         write(states.Allowance(spent.at_ms, spent.waits_ms), {"uid": uid})
-    for (uid,), body in rows_of(state, RESERVATIONS):
+    for (uid,), body in selected(RESERVATIONS):
         times = [one.time_ms for one in decode(body, type=list[Reservation])]
         write(states.MadeGroups(times), {"uid": uid})
 

@@ -26,6 +26,7 @@ from zmqim.chat.features.files.model import FILES_PER_MESSAGE_MAX
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES
 from zmqim.chat.features.profiles.model import NO_PROFILE, ProfilePatch, check_patch
 from zmqim.chat.roles import ADMIN, GROUP_TYPE, MEMBER, OWNER
+from zmqim.chat.tenants import tenants_of
 from zmqim.errors import WireError
 from zmqim.ids import Channel
 from zmqim.limits import DAY_MS, EXPIRE_SECONDS_MAX, STRING_BYTES_MAX, UID_BYTES_MAX
@@ -76,6 +77,7 @@ class RecordChecks:
     ) -> None:
         """`add_uid` gets each allowed uid at least once."""
         self._topology = topology
+        self._tenants = tenants_of(topology.chat)
         self._report = report
         self._add_uid = add_uid
         self._accepts_retention = accepts_retention
@@ -89,12 +91,16 @@ class RecordChecks:
     def channel_of(self, record: Record) -> Channel | None:
         """Return the canonical name of the record's channel, or None after a fault."""
         try:
-            return self._checked(record)
+            name = self._checked(record)
+            if self._tenants.separator:
+                self._check_tenants(record, name)
         except _Fault as fault:
             if fault.args:
                 self._report.fault(record.source, record.line, fault.args[0])
         except UnicodeEncodeError:
             self._report.fault(record.source, record.line, "A text is not valid Unicode.")
+        else:
+            return name
         return None
 
     def _checked(self, record: Record) -> Channel:
@@ -114,6 +120,18 @@ class RecordChecks:
         if isinstance(record, Reaction) and not 0 < len(record.emoji.encode()) <= EMOJI_BYTES_MAX:
             raise _Fault(f"An emoji needs 1 to {EMOJI_BYTES_MAX} bytes.")
         return self._chat(record, record.uid)
+
+    def _check_tenants(self, record: Record, name: Channel) -> None:
+        """Raise `_Fault` if the users and the channel of a record mix tenants. Records come in any
+        order, so only the topology can say which uids are shared."""
+        uids = [getattr(record, field, "") for field in ("uid", "to")]
+        channel = None if name in (NO_CHANNEL, OF_USERS) else name
+        if not self._tenants.allows(uids, channel):
+            names = " and ".join(repr(one[:80]) for one in (*uids, name[1]) if one)
+            raise self._once(
+                f"The record mixes tenants: {names}. Give the ids one prefix with --map FILE. List"
+                " a bot or a system uid in `shared_uids` under [chat]."
+            )
 
     def _group(self, record: Group | Member) -> Channel:
         """Check a group or a member, and return the channel."""

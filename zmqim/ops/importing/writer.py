@@ -48,6 +48,7 @@ from zmqim.ops.backup.restoring.restore import (
     restoring_into,
     write_storages,
 )
+from zmqim.ops.backup.tenants import check_tenants
 from zmqim.ops.importing import notes
 from zmqim.ops.importing.options import Options
 from zmqim.ops.importing.phases import Phase
@@ -88,6 +89,7 @@ def import_history(
     """
     if options.onto is not None:
         check_complete(options.onto.backup)
+        check_tenants(options.onto.backup.main, topology)
     folder = TemporaryDirectory(prefix="zmqim-") if options.is_dry else restoring_into(data)
     with folder as place, disk_errors(Path(place)):
         scratch_path = Path(place, _WORK, "scratch.sqlite")

@@ -150,7 +150,7 @@ from typing import Any, Final
 from zmqim.commands.output.progress import StatusLine, after_interruption
 from zmqim.commands.parts.encodings import check_paths
 from zmqim.commands.parts.first_start import print_first_start
-from zmqim.errors import EXIT_OK, ZmqimError
+from zmqim.errors import EXIT_OK, UsageError, ZmqimError
 from zmqim.node.folders import DataFolder
 from zmqim.ops.wukongim.data.importing import NOTES_NAME, Progress, dry_run, import_cluster
 from zmqim.ops.wukongim.data.nodes import cluster_in
@@ -166,6 +166,7 @@ def run_import(arguments: Mapping[str, Any]) -> int:
     *finding* is a kind of record that the import changes or leaves out."""
     os.umask(0o077)
     topology = without_layout(load(find(arguments["--topology"]), key_needed=False))
+    _check_no_tenants(topology)
     folders = [Path(folder) for folder in arguments["FOLDER"]]
     is_dry = arguments["--dry-run"]
     with _progress() as progress:
@@ -252,6 +253,16 @@ def _print_report(title: str, report: Report, notes: Path | None) -> None:
                 print(f"    {example}")
     if report.findings:
         print(f"{notes or '--notes FILE'} lists each of these records.")
+
+
+def _check_no_tenants(topology: Topology) -> None:
+    """Raise UsageError for a topology with tenants, which WuKongIM has not kept apart."""
+    if topology.chat.tenant_separator:
+        raise UsageError(
+            "The topology has tenant_separator, but WuKongIM's channels may mix tenants.",
+            hint="Import without the key. Then move the history to a cluster with the key, with"
+            " `zmqim export` and `zmqim import`, which checks each record.",
+        )
 
 
 def reserve_bytes(topology: Topology) -> int:
