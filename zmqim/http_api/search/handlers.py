@@ -43,7 +43,7 @@ match is enclosed in `<mark>`. `payload_json` has the unchanged payload, so neve
 
 - An index is being built.
 - A partition has no leader, or has a corrupt segment.
-- The search reached a limit, such as its 3 s for each partition.
+- The search reached a limit, such as its 3 s for each partition, or its 15 s for all channels.
 
 ## The index
 
@@ -95,6 +95,12 @@ from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.ids import Channel
 from zmqim.storage.indexer.text import phrases_of
 
+BATCH_CHANNELS_MAX = 4_000
+"""Maximum number of channels that one request searches at the same time. When reached: the other
+channels follow when these are done."""
+SEARCH_SECONDS_MAX = 15.0
+"""Maximum time for which a request begins to search further channels. When reached: the response
+says `incomplete`. Topic: search."""
 _WORDS: Final = {"payload": {"content": "hi"}, "limit": 20}
 _ANSWER: Final = {
     "total": 1,
@@ -216,13 +222,22 @@ async def _search(
     depth = page * data.limit
     query = SearchQuery(uid, None, filters, depth)
     if channels is None:
-        queries = [query.at(partition) for partition in caller.partitions]
+        batches = [[query.at(partition) for partition in caller.partitions]]
     else:
-        queries = [
-            replace(query, channels=some).at(caller.partition_of_channel(some[0]))
-            for some in caller.split_channels(sorted(channels), SEARCH_CHANNELS_MAX)
-        ]
-    answers = await caller.read_each(queries)
+        # A query's time runs while the query waits for the earlier ones in its storage node.
+        batches, count = [], BATCH_CHANNELS_MAX
+        for some in caller.split_channels(sorted(channels), SEARCH_CHANNELS_MAX):
+            if count + len(some) > BATCH_CHANNELS_MAX:
+                batches.append([])
+                count = 0
+            batches[-1].append(
+                replace(query, channels=some).at(caller.partition_of_channel(some[0]))
+            )
+            count += len(some)
+    answers: list[Hits | ApiProblem] = []
+    for batch in batches:
+        if time.monotonic() - began < SEARCH_SECONDS_MAX:
+            answers += await caller.read_each(batch)
     found = [one for one in answers if isinstance(one, Hits)]
     if answers and not found:
         raise next(one for one in answers if isinstance(one, ApiProblem))
@@ -240,7 +255,7 @@ async def _search(
         page=page,
         limit=data.limit,
         cost=round((time.monotonic() - began) * 1_000),
-        incomplete=lost > 0 or sum(one.is_complete for one in found) < len(answers),
+        incomplete=lost > 0 or sum(one.is_complete for one in found) < sum(map(len, batches)),
         messages=messages,
         not_searched=[],
     )

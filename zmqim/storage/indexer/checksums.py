@@ -19,6 +19,10 @@ import msgspec
 from xxhash import xxh3_64_intdigest
 
 MODULUS: Final = (1 << 61) - 1
+CREATE_TOKENS: Final = (
+    "CREATE VIRTUAL TABLE IF NOT EXISTS temp.tokens USING fts5vocab(main, words, instance)"
+)
+"""SQL for a view of the table `words`, with a row for each token of each message."""
 _PRIME: Final = 1_048_573
 """The weight of a text is a cube modulo this number. With plain row ids, corruption that turns the
 rows 118 and 122 into twice 120 would keep the sum."""
@@ -59,8 +63,7 @@ def of_file(db: sqlite3.Connection, columns: Sequence[str]) -> int:
     for table in ("channels", "messages", "dead"):
         total += of_rows(db.execute(f"SELECT * FROM {table}"))
     numbers = " ".join(f"WHEN '{name}' THEN {number}" for number, name in enumerate(columns))
-    tokens = "temp.tokens USING fts5vocab(main, words, instance)"
-    db.execute(f"CREATE VIRTUAL TABLE IF NOT EXISTS {tokens}")
+    db.execute(CREATE_TOKENS)
     select = f"""
         SELECT CAST(term AS BLOB), sum((1 + text * text * text % {_PRIME}) * (1 + offset))
         FROM (

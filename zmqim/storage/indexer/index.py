@@ -9,6 +9,7 @@ from __future__ import annotations
 
 import sqlite3
 import time
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 from contextlib import closing
 from functools import lru_cache
@@ -42,6 +43,14 @@ INDEX_VERSION: Final = 3
 _STEPS_PER_CHECK: Final = 500
 """Number of SQLite's steps after which a search asks whether it must stop. One step of FTS5 can
 compare a phrase with a whole message, so the number is low."""
+PREFIX_WORDS_MAX: Final = 100
+"""Maximum number of words that a search looks up in the place of its prefixes. When reached: the
+search of a prefix reads its matches in the whole partition."""
+_WORD_BYTES_MAX: Final = 1_000
+"""Maximum size of such a word, because FTS5 can cut a very long word inside of a character. When
+reached: the search keeps the prefix."""
+_CHANNEL_GROUPS: Final = 23
+"""Number of groups into which `_visibility` sorts the channels: about the square root of 500."""
 _MANY_CHANNELS: Final = 16
 _LISTED_PER_CHANNEL: Final = 40
 _PASSED_PER_CHANNEL: Final = 1_000
@@ -356,7 +365,7 @@ class Index:
                 places = f" AND ({' OR '.join(f'c{one}' for one in numbers.values())})"
         values: list[object] = [search.wall_ms]
         if search.filters.texts:
-            expression = self._expression(search.filters.texts)
+            expression = self._expression(search.filters.texts, PREFIX_WORDS_MAX if places else 0)
             if not expression:
                 return Hits([], 0, True)
             tables = "words CROSS JOIN messages ON messages.id = words.rowid"
@@ -416,16 +425,41 @@ class Index:
         hits = msgspec.convert([row[:4] for row in rows], list[Hit])
         return Hits(hits, rows[0][4] if rows else 0, search.is_complete)
 
-    def _expression(self, texts: dict[str, str]) -> str:
+    def _expression(self, texts: dict[str, str], words_max: int) -> str:
         """Return the FTS5 query for `texts`, the searched text by field. A message matches if one
         field has all its phrases; an open phrase matches as a prefix. No token has a quote, so no
-        text becomes syntax."""
+        text becomes syntax.
+
+        FTS5 reads all matches of a prefix before it begins, but skips through those of a word. So
+        up to `words_max` words replace the prefixes, for example "meet" and "meeting" for "meet".
+        """
         choices = []
         for field, column in zip(self.fields, self._columns, strict=False):
-            if phrases := phrases_of(texts.get(field, "")):
-                quoted = [f'"{one.tokens}"{"*" if one.is_open else ""}' for one in phrases]
+            quoted = []
+            for tokens, is_open in phrases_of(texts.get(field, "")):
+                words = self._words(tokens, words_max) if is_open and " " not in tokens else []
+                words_max -= len(words)
+                either = " OR ".join(f'"{one}"' for one in words)
+                quoted.append(f"({either})" if words else f'"{tokens}"{"*" if is_open else ""}')
+            if quoted:
                 choices.append(f"{column} : ({' AND '.join(quoted)})")
         return " OR ".join(choices)
+
+    def _words(self, prefix: str, count_max: int) -> list[str]:
+        """Return the words of the index that begin with `prefix`, or [] if they are too many."""
+        self._db.execute(checksums.CREATE_TOKENS)
+        select = "SELECT CAST(term AS BLOB) FROM tokens WHERE term >= ? LIMIT 1"
+        words: list[str] = []
+        while count_max:
+            # With `>`, SQLite would pass each match of the last word.
+            start = words[-1] + "\x01" if words else prefix
+            (word,) = self._db.execute(select, [start]).fetchone() or (None,)
+            if not word or not word.startswith(prefix.encode()):
+                return words
+            if len(words) == count_max or len(word) > _WORD_BYTES_MAX:
+                break
+            words.append(word.decode())
+        return []
 
 
 def _columns_of(cursor: Cursor) -> tuple[bytes, int, int, bytes, int, int]:
@@ -476,7 +510,8 @@ def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:
     after the user's removal. So are messages of which the user sees an older version, which is
     searched separately.
     """
-    cases = []
+    # SQLite tries the cases one by one for each hit, so two short lists are faster than a long one.
+    groups: dict[int, str] = defaultdict(str)
     for one in channels:
         if one.end.chan16 in numbers:
             case = f"WHEN {numbers[one.end.chan16]:d} THEN sequence <= {one.end.sequence:d}"
@@ -486,8 +521,9 @@ def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:
                 case += f" AND written_at <= {one.removed_at:d}"
             if older := [row.sequence for row in one.older_versions]:
                 case += f" AND sequence NOT IN ({_listed(older)})"
-            cases.append(case)
-    return f"CASE channel {' '.join(cases)} END"
+            groups[numbers[one.end.chan16] % _CHANNEL_GROUPS] += f"{case} "
+    outer = " ".join(f"WHEN {rest:d} THEN CASE channel {cases}END" for rest, cases in groups.items())
+    return f"CASE channel % {_CHANNEL_GROUPS} {outer} END"
 
 
 def _bound(bounds: Bounds) -> str:
