@@ -13,6 +13,7 @@ from __future__ import annotations
 
 import fcntl
 import os
+import resource
 import signal
 import sys
 import time
@@ -28,9 +29,11 @@ FREED_BYTES: Final = 1 * MB
 """Size of the piece that one step frees. This keeps the disk busy for less than 1 ms."""
 PAUSE_SECONDS: Final = 0.01
 """Pause after each step."""
-TABLES_KEPT_MAX: Final = 64
-"""Maximum number of tables that stay open. When reached: the oldest table is closed. LevelDB merges
-new tables soonest, and only new tables are larger than 8 MB."""
+TABLES_KEPT_MAX: Final = 1_024
+"""Maximum number of tables that stay open, and at most an eighth of the process's limit of open
+files. When reached: the oldest table is closed.
+
+A full compaction removes all old tables at once, after it has written as many new ones."""
 THREAD_NAME: Final = "removed files"
 
 
@@ -47,7 +50,8 @@ class RemovedFiles:
 
         `names` are the present files of the folder.
         """
-        wanted = by_age(names, ".log")[:-1] + by_age(names, ".ldb")[-TABLES_KEPT_MAX:]
+        count = min(TABLES_KEPT_MAX, resource.getrlimit(resource.RLIMIT_NOFILE)[0] // 8)
+        wanted = {*by_age(names, ".log")[:-1], *by_age(names, ".ldb")[-count:]}
         gone = [name for name in self._descriptors if name not in wanted]
         _free_later(self._folder, [self._descriptors.pop(name) for name in gone])
         for name in wanted:
