@@ -43,7 +43,7 @@ match is enclosed in `<mark>`. `payload_json` has the unchanged payload, so neve
 
 - An index is being built.
 - A partition has no leader, or has a corrupt segment.
-- The search reached a limit, such as its 3 s for each partition, or its 15 s for all channels.
+- The search reached a limit, such as its 3 s for each partition, or its 12 s for all channels.
 
 ## The index
 
@@ -98,9 +98,11 @@ from zmqim.storage.indexer.text import phrases_of
 BATCH_CHANNELS_MAX = 4_000
 """Maximum number of channels that one request searches at the same time. When reached: the other
 channels follow when these are done."""
-SEARCH_SECONDS_MAX = 15.0
+SEARCH_SECONDS_MAX = 12.0
 """Maximum time for which a request begins to search further channels. When reached: the response
-says `incomplete`. Topic: search."""
+says `incomplete`. Topic: search.
+
+With the last batch, this stays below the time for which an SDK waits (CLIENT_API_MS_MAX)."""
 _WORDS: Final = {"payload": {"content": "hi"}, "limit": 20}
 _ANSWER: Final = {
     "total": 1,

@@ -522,7 +522,9 @@ def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:
             if older := [row.sequence for row in one.older_versions]:
                 case += f" AND sequence NOT IN ({_listed(older)})"
             groups[numbers[one.end.chan16] % _CHANNEL_GROUPS] += f"{case} "
-    outer = " ".join(f"WHEN {rest:d} THEN CASE channel {cases}END" for rest, cases in groups.items())
+    outer = " ".join(
+        f"WHEN {rest:d} THEN CASE channel {cases}END" for rest, cases in groups.items()
+    )
     return f"CASE channel % {_CHANNEL_GROUPS} {outer} END"
 
 

@@ -15,7 +15,9 @@ from helpers.scenarios.searched_chat import SEARCH, USER_SEARCH, content_in, pay
 from zmqim.chat.features.deletions.model import Expire
 from zmqim.chat.features.messages.model import SendMessage
 from zmqim.errors import SegmentDamaged
+from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.search import found as found_rows
+from zmqim.http_api.search import handlers
 from zmqim.storage.indexer import indexer
 from zmqim.storage.search import source
 
@@ -329,3 +331,26 @@ def test_a_long_text_is_compared_and_marked_in_two_turns(rig, monkeypatch):
     noting("highlighted")
     assert found(rig, "word", highlights=["payload.content"]) == [1]
     assert steps[:3] == ["matches", "turn", "highlighted"]
+
+
+def test_many_channels_are_searched_in_batches_until_the_time_is_over(rig, monkeypatch):
+    for name in "abcde":
+        rig.done("/channel", channel_id=name, channel_type=2, subscribers=["ann"])
+        send(rig, "hello", channel_id=name)
+    channels = [{"channel_id": name, "channel_type": 2} for name in "abcde"]
+    batches, read_each = [], Caller.read_each
+
+    async def noting(caller, queries, *more):
+        if queries := list(queries):
+            batches.append(len(queries))
+        if len(batches) == last:
+            monkeypatch.setattr(handlers, "SEARCH_SECONDS_MAX", 0)
+        return await read_each(caller, queries, *more)
+
+    monkeypatch.setattr(handlers, "SEARCH_CHANNELS_MAX", 1)
+    monkeypatch.setattr(handlers, "BATCH_CHANNELS_MAX", 2)
+    monkeypatch.setattr(Caller, "read_each", noting)
+    for last, expected in ((0, (5, False, [2, 2, 1])), (1, (2, True, [2]))):
+        batches.clear()
+        answer = rig.done(SEARCH, channels=channels, payload={"content": "hello"}, page=9)
+        assert (answer["total"], answer["incomplete"], batches) == expected, last
