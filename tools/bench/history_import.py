@@ -68,7 +68,7 @@ def records_of(messages: int, per_channel: int, is_plain: bool) -> Iterator[dict
             yield {"kind": "member", **channel, "uid": uid, "role": role}
         for number in range(first, min(first + per_channel, messages)):
             time = datetime.fromtimestamp(FIRST_SECONDS + number * 7.001, UTC)
-            message = {
+            message: dict[str, object] = {
                 "kind": "message",
                 **channel,
                 "id": str(number),
@@ -117,6 +117,7 @@ def main() -> None:
         command += ["--topology", topology, "--data", data]
         began = monotonic()
         with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+            assert process.stdout is not None
             output = process.stdout.read()
             _, status, usage = os.wait4(process.pid, 0)
         seconds = monotonic() - began

@@ -194,7 +194,7 @@ def run_once(row: str, programs: dict[str, Path], plan: Plan) -> Report:
         elif row in PEERS:
             gather_ms = min(max(GATHER_MS, plan.viewers // WRITES_PER_MS), GATHER_MS_MAX)
             target, venue = start_centrifugo(programs[row], gather_ms, stack)
-            gateways, prepare = list(target.pids), partial(asyncio.sleep, 0, venue)
+            gateways, prepare = list(target.pids), lambda: asyncio.sleep(0, venue)
         elif row == "caddy":
             cluster, caddy_pid, tls = stack.enter_context(running_behind_caddy())
             target, gateways = target_of(cluster), gateways_of(cluster)

@@ -29,8 +29,8 @@ from docopt import docopt
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tests"))
 
-from helpers.wukongim.node_folder import FIRST_ID, NodeFolder, fnv, message_row
-from helpers.wukongim.pebble_files import pieces
+from helpers.wukongim.node_folder import FIRST_ID, NodeFolder, fnv, message_row  # type: ignore[import-not-found]
+from helpers.wukongim.pebble_files import pieces  # type: ignore[import-not-found]
 
 GROUP_MESSAGES = 100
 TABLE_GROUPS = 100
@@ -40,7 +40,7 @@ LARGE_TABLE_GROUPS = 5
 Writes = list[tuple[int, bytes, bytes]]
 
 
-class LargeNode(NodeFolder):
+class LargeNode(NodeFolder):  # type: ignore[misc]
     """A node that makes its messages table by table."""
 
     def __init__(self, node_id: int, nodes: int, groups: int, is_large: bool) -> None:
@@ -107,7 +107,8 @@ def main() -> None:
         command = [sys.executable, "-m", "zmqim", "wukongim", "import", *folders, "--json"]
         command += ["--topology", arguments["--topology"], "--data", data]
         began = monotonic()
-        with subprocess.Popen(command, stdout=subprocess.PIPE) as process:
+        with subprocess.Popen([str(one) for one in command], stdout=subprocess.PIPE) as process:
+            assert process.stdout is not None
             output = process.stdout.read()
             _, status, usage = os.wait4(process.pid, 0)
         if status:

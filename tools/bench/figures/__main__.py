@@ -63,7 +63,8 @@ def results_in(file: Path) -> Saved:
     """Return the results in a file. Raise UsageError if the file has other content."""
     for kind in (HeldApps, Results, Comparison):
         with suppress(msgspec.DecodeError):
-            found: Saved = msgspec.json.decode(file.read_bytes(), type=kind)
+            found = msgspec.json.decode(file.read_bytes(), type=kind)
+            assert isinstance(found, Saved)
             return found
     raise UsageError(f"{file} has no results of `make apps`, `make scale` or `make compare`.")
 

@@ -13,6 +13,7 @@ from pathlib import Path
 
 import zmqim
 from tools.bench.parts.command_line import Arguments, path_of, say
+from zmqim.base.formats.words import amount
 from zmqim.errors import ZmqimError
 
 THIS, OTHER = "this build", "other build"
@@ -73,4 +74,5 @@ def naming(build: str) -> Iterator[None]:
 def machine_text() -> str:
     """Return the cores and the processor of this machine."""
     model = re.search(r"model name\s*: (.*)", Path("/proc/cpuinfo").read_text())
-    return f"{len(os.sched_getaffinity(0))} cores, {model[1] if model else platform.machine()}"
+    cores = amount(len(os.sched_getaffinity(0)), "core")
+    return f"{cores}, {model[1] if model else platform.machine()}"
