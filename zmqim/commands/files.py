@@ -120,7 +120,12 @@ async def _check(running: Running, store: FileStore, arguments: Mapping[str, Any
     if backups:
         manifests(backups)  # Refuse a wrong folder before the long work.
     line = ProgressLine("checked")
-    check = UploadCheck(store, line.add, arguments["--quick"])
+
+    def count(size: int) -> None:
+        line.total = check.listed_bytes
+        line.add(size)
+
+    check: UploadCheck = UploadCheck(store, count, arguments["--quick"])
     try:
         await check.run(running)
     finally:

@@ -544,7 +544,7 @@ def _seal_once(data: DataFolder, names: list[str]) -> dict[str, Mapping[str, Any
                 state = states[name]
                 count = state["partitions_left"]
                 what = f"{count} partitions left" if count else state["step"]
-                if count and state.get("backlog"):
+                if state.get("backlog"):
                     what += f", {state['backlog']}"
                 print(f"{name}: {what}", file=sys.stderr, flush=True)
             faults = [_blocking_damage(data, one, states[one]["partitions_left"]) for one in left]
@@ -692,7 +692,7 @@ def _export(places: list[Place], arguments: Mapping[str, Any]) -> int:
             name = named(_number(arguments, "--type", 255), channel)
             records = _of_channel(messages, name, 0, SEQUENCE_MAX)
         else:
-            records = _all(messages)
+            records = _all(messages, line)
         is_empty = True
         for partition, record in records:
             is_empty = False
@@ -717,11 +717,13 @@ _Found = tuple[int | None, Record]
 """A record, and the partition in which it was found."""
 
 
-def _all(messages: Messages) -> Iterator[_Found]:
-    """Yield all stored messages, each with its partition."""
-    for partition in messages.partitions():
+def _all(messages: Messages, line: ProgressLine) -> Iterator[_Found]:
+    """Yield all stored messages, each with its partition. Estimate the total of `line`."""
+    partitions = messages.partitions()
+    for count, partition in enumerate(partitions, 1):
         for record in messages.read(partition):
             yield partition, record
+        line.extrapolate(count, len(partitions))
 
 
 def _of_channel(messages: Messages, name: ChannelName, first: int, last: int) -> Iterator[_Found]:

@@ -387,6 +387,9 @@ class _Shell:
         stores.sync_mark_and_restore_reserve()
         self._way_back.poll()
         self._full_seal.measure(now)
+        if self._full_seal.is_running:
+            purges = self._search.purges_left() if self._search else 0
+            self._full_seal.measure_last_steps(now, stores.rows.tables(), purges)
         logger = self._context.logger
         for line in self._event_log.poll(core):
             tell = logger.warning if line.is_warning else logger.info

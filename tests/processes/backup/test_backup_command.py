@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 import shutil
 import subprocess
 import sys
@@ -25,6 +26,7 @@ from helpers.real.running_cluster import (
 )
 
 from zmqim.chat.channels import route_key_of_channel
+from zmqim.commands.output.progress import ProgressLine
 from zmqim.errors import ZmqimError
 from zmqim.limits import FAR_BEHIND_ENTRIES, SNAPSHOT_CHUNK_ROWS_MAX
 from zmqim.node.cluster import Running, running_cluster
@@ -302,3 +304,18 @@ def test_a_copy_of_a_stopped_cluster_goes_on_after_it_was_adopted(
     api = Api(new.up().http, new.api_key)
     assert api.history("ann", "bob") == [(1, "before the move")]
     assert api.sent("ann", "bob", "after the move")["message_seq"] == 2
+
+
+def test_a_backup_shows_its_progress_over_the_rows_and_the_segments(
+    cluster: RunningCluster, tmp_path: Path, monkeypatch, capsys
+) -> None:
+    Api(cluster.http, cluster.api_key).sent("saver", "backups", "shown", channel_type=2)
+    assert zmqim("segment", "seal", "--data", str(cluster.data)).returncode == 0
+    monkeypatch.setattr("zmqim.commands.output.progress._LOG_SECONDS", 0)
+    line = ProgressLine("rows: copied")
+    running = running_cluster(cluster.data)
+    create.create_backup(running, tmp_path, line.add, print, with_key=False, phases=line)
+    shown = re.findall(r"(\w+): copied \S+ of \S+ MB \((\d+) %", capsys.readouterr().err)
+    percents = [int(percent) for _, percent in shown]
+    assert (shown[0][0], shown[-1]) == ("rows", ("segments", "99"))
+    assert percents == sorted(percents)

@@ -45,6 +45,14 @@ class ProgressLine:
         self._next = monotonic() + self._pause
         self._is_shown = False
 
+    def weigh(self, weights: Sequence[float]) -> None:
+        """Set the weights of a job that learns its size after its start. Call this before `add`."""
+        self._meter = ProgressMeter(weights)
+
+    def extrapolate(self, parts_done: int, parts: int) -> None:
+        """Estimate the total of a phase with `parts` similar parts, such as partitions."""
+        self.total = self.done * parts // parts_done
+
     def next_phase(self, verb: str, total: int) -> None:
         """Count the present phase as finished, and begin a phase of `total` bytes."""
         self._meter.next_phase()

@@ -14,13 +14,13 @@ from __future__ import annotations
 
 import time
 from base64 import b64decode
-from collections.abc import Callable, Iterable, Mapping
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 from itertools import count
 from pathlib import Path
 from shutil import rmtree
-from typing import Any, Final, NamedTuple
+from typing import Any, Final, NamedTuple, Protocol
 
 import msgspec
 
@@ -31,6 +31,7 @@ from zmqim.base.version import version_text
 from zmqim.chat.features.partition.model import VERSION
 from zmqim.chat.features.partition.rows import version_in
 from zmqim.errors import DamagedData, DeadlinePassed, NotRunning, UsageError, ZmqimError
+from zmqim.gateway.uploads.objects import Expected
 from zmqim.ids import NodeName
 from zmqim.node.cluster import Running
 from zmqim.node.control import ask
@@ -38,7 +39,7 @@ from zmqim.ops.backup.acknowledged import ask_ends
 from zmqim.ops.backup.cluster_epochs import save_origin
 from zmqim.ops.backup.disk_space import BackupSpace, rows_estimate, table_bytes
 from zmqim.ops.backup.files.copier import CopiedFiles, Copier
-from zmqim.ops.backup.files.copies import saved_objects
+from zmqim.ops.backup.files.copies import copy_path, saved_objects
 from zmqim.ops.backup.folder import (
     ROWS,
     SECRETS_SUFFIX,
@@ -90,10 +91,24 @@ _REPAIR: Final = (
     " see docs/operate/damage.md."
 )
 _POLL_SECONDS: Final = 0.05
+_ROWS_COST: Final = 8
+"""Time to copy a byte of rows, relative to a byte of a segment."""
 _decode_rows: Final = msgspec.msgpack.Decoder(list[Row]).decode
 
 Progress = Callable[[int], None]
 """A function that gets the number of bytes that were written."""
+
+
+class Phases(Protocol):
+    """The line of progress that learns the phases of a backup, and their sizes in bytes."""
+
+    total: int
+
+    def weigh(self, weights: Sequence[float]) -> None: ...
+
+    def extrapolate(self, parts_done: int, parts: int) -> None: ...
+
+    def next_phase(self, verb: str, total: int) -> None: ...
 
 
 class Created(NamedTuple):
@@ -121,6 +136,7 @@ def create_backup(
     secrets: Collected | None = None,
     say: Callable[[str], None] | None = None,
     quality: Quality = Quality.WHOLE,
+    phases: Phases | None = None,
 ) -> Created:
     """Make a backup of the running cluster in `folder`.
 
@@ -137,7 +153,7 @@ def create_backup(
         with lock_storages(running.folder, waiting):
             # `zmqim apply` may have changed the topology while this command waited.
             backup = _Backup(running, running.topology(), folder, progress, owner)
-            return backup.make(secrets, say, quality, with_key=with_key)
+            return backup.make(secrets, say, quality, phases, with_key=with_key)
 
 
 def save_only_secrets(
@@ -225,6 +241,7 @@ class _Backup:
         secrets: Collected | None,
         say: Callable[[str], None] | None,
         quality: Quality,
+        phases: Phases | None,
         *,
         with_key: bool,
     ) -> Created:
@@ -249,12 +266,20 @@ class _Backup:
             while (self._folder / (name + SUFFIX)).exists():
                 name = name_of(moment := moment + timedelta(seconds=1), self._running.host)
             self._remove_unfinished()
-            self._check_free_space(held)
-            rows = {
-                number: self._write_rows(one, number, f"{ROWS}/{name}/{number:04d}.rows")
-                for number, one in held.items()
-            }
+            rows_bytes, segment_bytes = self._check_free_space(held)
+            if phases:
+                # Only the rows tell the size of the uploaded files, so their weight is a guess.
+                work = 1 + rows_bytes * _ROWS_COST, segment_bytes
+                phases.weigh([*work, sum(work) / 2 if self._topology.files else 0])
+                phases.total = rows_bytes
+            rows = {}
+            for number, one in held.items():
+                rows[number] = self._write_rows(one, number, f"{ROWS}/{name}/{number:04d}.rows")
+                if phases:
+                    phases.extrapolate(len(rows), len(held))
             self._keep("files")
+            if phases:
+                phases.next_phase("segments: copied", segment_bytes)
             partitions = [
                 StoredPartition(
                     number,
@@ -271,7 +296,8 @@ class _Backup:
             manifest = self._manifest(name, moment, partitions, with_key=with_key)
             self._end(self._storages)
             copier = Copier(self._running, self._folder, self._owner, self._progress, say)
-            files = copier.copy(saved_objects(self._folder, partitions))
+            objects = saved_objects(self._folder, partitions)
+            files = copier.copy(self._counted(objects, phases) if phases else objects)
             if secrets:
                 saved = secrets.as_saved(self._running, name, moment, manifest.cluster_epoch)
                 self._owner.give(write_secrets(self._folder, saved))
@@ -381,8 +407,9 @@ class _Backup:
             with disk_errors(self._folder / ROWS / name):
                 remove_rows(self._folder, name)
 
-    def _check_free_space(self, held: Mapping[int, Held]) -> None:
-        """Raise NotEnoughSpace if the rows and the new segments do not fit.
+    def _check_free_space(self, held: Mapping[int, Held]) -> tuple[int, int]:
+        """Return the size of the rows on the storage nodes, and of the new segments. Raise
+        NotEnoughSpace if they do not fit.
 
         The estimate gives each partition an equal share of its storage node's table files.
         """
@@ -403,6 +430,14 @@ class _Backup:
                         sizes.append(source.stat().st_size)
             self._keep_when_due("rows")
         self._space.check(rows + sum(sizes), len(sizes) + len(held))
+        return sum(on_disk.values()), sum(sizes)
+
+    def _counted(self, objects: Iterator[Expected], phases: Phases) -> Iterator[Expected]:
+        """Begin the last phase, and yield the objects. Add the new objects to the phase's total."""
+        phases.next_phase("uploaded files: copied", 0)
+        for one in objects:
+            phases.total += 0 if copy_path(self._folder, one.key).exists() else one.size
+            yield one
 
     def _write_rows(self, held: Held, number: int, name: str) -> StoredFile:
         """Write the rows of partition `number` into the file `name`. Start over after a timeout."""

@@ -25,8 +25,10 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
+from time import monotonic
 from typing import Final, NamedTuple, TypeVar
 
+from zmqim.base.progress import ProgressMeter
 from zmqim.errors import UsageError
 from zmqim.ops.importing.ledger import Ledger
 from zmqim.ops.importing.notes import Effect, Reason
@@ -66,18 +68,26 @@ class NotAccepted(UsageError):
 
 
 class Steps:
-    """Shows the progress of an import."""
+    """Shows the progress of an import or an export."""
 
     def __init__(self, progress: Callable[[str], None]) -> None:
         self.say = progress
         """Shows a line of progress."""
         self._step = ""
         self._done = self._total = 0
+        self._meter = ProgressMeter()
+        self._span = 0.0, 0.0
+
+    def cover(self, first: float, last: float, part: int = 0, parts: int = 1) -> None:
+        """Say which share of the whole job comes next. Example: `cover(0.2, 1, 3, 8)` is the fourth
+        of eight parts of a phase that takes the last 80 % of the time, so 50 to 60 %."""
+        width = (last - first) / parts
+        self._span = first + part * width, width
 
     def begin(self, step: str, total: int = 0) -> None:
         """Show the next step. `total` is its expected number of records, if that is known."""
         self._step, self._done, self._total = step, 0, total
-        self.say(step)
+        self.say(self._with_share(step))
 
     def advance(self, every: int = _PROGRESS_RECORDS) -> None:
         """Count one record of the present step, and show the count after `every` records."""
@@ -87,7 +97,13 @@ class Steps:
 
     def _text(self) -> str:
         of = f" of {self._total:,}" if self._total and self._total >= self._done else ""
-        return f"{self._step}: {self._done:,}{of}"
+        return self._with_share(f"{self._step}: {self._done:,}{of}")
+
+    def _with_share(self, text: str) -> str:
+        """Return `text` with the progress of the whole job, if `cover` was called."""
+        first, width = self._span
+        share = first + width * (min(self._done / self._total, 1) if self._total else 0)
+        return self._meter.measure(monotonic(), share, 1).after(text) if width else text
 
 
 class Report(Steps):

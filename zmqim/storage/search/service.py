@@ -188,8 +188,12 @@ class SearchService:
     def is_purging(self) -> bool:
         """Return True if an index still has words of deleted or expired messages that have already
         left the segment files."""
+        return self.purges_left() > 0
+
+    def purges_left(self) -> int:
+        """Return the number of indexes for which `is_purging` waits."""
         bounds = {one.partition: one.bounds for one in self._report.indexes}
-        return any(one.is_purge_due(bounds.get(one.state.partition, ())) for one in self._sources())
+        return sum(one.is_purge_due(bounds.get(one.state.partition, ())) for one in self._sources())
 
     def _built(self) -> list[bool]:
         """Return for each replica whether its index was built for the present copy of its rows

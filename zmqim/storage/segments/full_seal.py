@@ -5,9 +5,11 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from enum import Enum
+from pathlib import Path
 from typing import Final
 
-from zmqim.base.progress import Countdown
+from zmqim.base.formats.words import amount
+from zmqim.base.progress import Countdown, ProgressMeter
 from zmqim.storage.core import StorageCore
 from zmqim.storage.segments.sealer import LARGE_BACKLOG_BYTES
 
@@ -49,6 +51,12 @@ class FullSeal:
         """The progress of sealing at the last `measure`, or "" without a backlog."""
         self._is_noted = False
         """True from a backlog of LARGE_BACKLOG_BYTES until its end."""
+        self._meter, self._purges = ProgressMeter(), Countdown()
+        self._tables: set[Path] = set()
+        """The tables of the rows that were seen since the step SPACE began."""
+        self._tables_due = 0
+        self._last_steps: dict[Step, str] = {}
+        """The progress of the step SPACE or INDEX at the last measurement."""
 
     @property
     def is_running(self) -> bool:
@@ -61,6 +69,8 @@ class FullSeal:
         self._core.old_entries.begin()
         self._must_shrink = True
         self.step = Step.MESSAGES
+        self._meter, self._purges, self._tables = ProgressMeter(), Countdown(), set()
+        self._last_steps = {}
         self._wait_for_leaders(now)
 
     def _wait_for_leaders(self, now: int) -> None:
@@ -75,8 +85,26 @@ class FullSeal:
         self._backlog = progress.after(f"{size / 1_000_000:,.1f} MB to seal") if size else ""
         self._is_noted = size >= (1 if self._is_noted else LARGE_BACKLOG_BYTES)
 
+    def measure_last_steps(self, now: int, tables: list[Path], purges: int) -> None:
+        """Note how far the step SPACE or INDEX is. `tables` are the present files of the rows, and
+        `purges` is the number of indexes with deleted words. Call this about once a second."""
+        if self.step is Step.SPACE:
+            if not self._tables:
+                self._tables_due = len(tables)
+            self._tables.update(tables)
+            # LevelDB reports no progress. It writes the rows about twice, into new tables.
+            written = len(self._tables) - self._tables_due
+            progress = self._meter.measure(now / 1_000, written, 2 * self._tables_due)
+            self._last_steps[self.step] = progress.after(f"{amount(written, 'file')} written")
+        elif self.step is Step.INDEX:
+            progress = self._purges.measure(now / 1_000, purges)
+            self._last_steps[self.step] = progress.after(f"{amount(purges, 'file')} left")
+
     def notes(self) -> list[str]:
-        """Return a line for `zmqim status` while a large backlog is being sealed."""
+        """Return a line for `zmqim status` while a large backlog is being sealed, and in the last
+        steps of a request."""
+        if text := self._last_steps.get(self.step):
+            return [f"{self.step.value}: {text}"]
         return [f"messages move into segments: {self._backlog}"] if self._is_noted else []
 
     def state(self) -> dict[str, object]:
@@ -87,7 +115,7 @@ class FullSeal:
         return {
             "step": "the seal waits for a backup" if waits_for_backup else self.step.value,
             "partitions_left": left,
-            "backlog": self._backlog,
+            "backlog": self._last_steps.get(self.step, self._backlog),
             # A leader begins a segment with a log entry, and logs nothing on a full disk.
             "needs_room": core.proposals.is_disk_full and core.led > 0 and left > 0,
             "needs_request": self.step is Step.NO_REQUEST,

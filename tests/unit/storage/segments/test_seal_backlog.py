@@ -72,3 +72,18 @@ def test_the_status_shows_a_backlog_until_its_end(world):
     assert percents[-1] > 90
     seal.measure(world.now)
     assert seal.notes() == []
+
+
+def test_the_last_steps_of_a_seal_have_a_percentage(world):
+    seal = FullSeal(world.core, lambda: True)
+    seal.step = full_seal.Step.SPACE
+    seal.measure_last_steps(0, ["1.ldb", "2.ldb"], 4)
+    seal.measure_last_steps(60_000, ["2.ldb", "3.ldb"], 4)
+    shown = "1 file written (25 %, about 3 minutes left)"
+    assert (seal.notes(), seal.state()["backlog"]) == ([f"{seal.step.value}: {shown}"], shown)
+    seal.step = full_seal.Step.INDEX
+    seal.measure_last_steps(61_000, [], 4)
+    seal.measure_last_steps(62_000, [], 1)
+    assert seal.notes() == ["deleted words leave the search index: 1 file left (75 %)"]
+    seal.step = full_seal.Step.DONE
+    assert seal.notes() == []

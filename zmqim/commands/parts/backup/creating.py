@@ -148,7 +148,7 @@ def _create(running: Running, folder: Path, arguments: Mapping[str, Any]) -> int
     here = running.topology().processes(running.host)
     if secrets and secrets.is_all and not any(isinstance(one, Storage) for one in here):
         return _create_only_secrets(running, folder, secrets, is_json=arguments["--json"])
-    line = ProgressLine("copied")
+    line = ProgressLine("rows: copied")
     with after_interruption(_NOT_MADE):
         try:
             made = create_backup(
@@ -159,6 +159,7 @@ def _create(running: Running, folder: Path, arguments: Mapping[str, Any]) -> int
                 with_key=arguments["--with-key"],
                 secrets=secrets,
                 say=say_between,
+                phases=line,
             )
         finally:
             line.clear()

@@ -34,6 +34,8 @@ class UploadCheck:
     def __init__(self, store: FileStore, progress: Callable[[int], None], is_quick: bool) -> None:
         """With `is_quick`, only sizes are compared."""
         self.files = self.bytes = 0
+        self.listed_bytes = 0
+        """The size of all objects in the store, which is known before the first one is read."""
         self.flaws: list[Flaw] = []
         self.unknown: list[Listed] = []
         """The objects that no row refers to."""
@@ -47,6 +49,7 @@ class UploadCheck:
         """Check the objects of all files, and find the objects without a row. Drop the flaws of
         files that were deleted meanwhile."""
         self._sizes = {key: size async for key, size in self._store.objects()}
+        self.listed_bytes = sum(self._sizes.values())
         with running.bus() as bus:
             await for_each(CurrentFiles(bus, running.topology()).rows(), self._check_file)
             now, suspects = CurrentFiles(bus, running.topology()), self.flaws

@@ -120,6 +120,7 @@ def _run(
             streams = StreamWriter(scratch, target, comparison, report)
             for name, lanes in directory.of_channels(Kind.LANE, Lane):
                 streams.keep(name, lanes)
+            report.cover(0.3, 0.7)
             report.begin("Writing messages", histories.message_count())
             for history in histories.read():
                 name = history.name
@@ -132,6 +133,7 @@ def _run(
                     subject = f"message {message.sequence} of {name}"
                     report.note(Finding.BAD_NAME, subject, [name, message])
             streams.note_the_rest()
+            report.cover(0.7, 0.8)
             report.begin("Writing users, channels and conversations")
             _write_directory(directory, lost, writer)
             target.finish()
@@ -155,7 +157,9 @@ def _read(
     histories = Histories(scratch, nodes, names, report)
     for number, node in enumerate(nodes):
         directory.collect_files(node)
-        for shard in node.shards(ROWS):
+        shards = node.shards(ROWS)
+        for at, shard in enumerate(shards):
+            report.cover(0, 0.3, number * len(shards) + at, len(nodes) * len(shards))
             report.begin(f"Reading {shard}")
             store = node.open(shard)
             if store.torn_log is not None:

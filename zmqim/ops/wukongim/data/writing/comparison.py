@@ -62,6 +62,7 @@ class Comparison:
         difference."""
         ring = ring_of(topology)
         for partition in range(ring.partitions):
+            report.cover(0.8, 1, partition, ring.partitions)
             report.begin(f"Comparing partition {partition + 1} of {ring.partitions}")
             for storage in ring.voters_of(PartitionId(partition)):
                 # LevelDB keeps the files that it has read in memory until it is closed.
