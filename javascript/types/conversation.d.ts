@@ -160,6 +160,8 @@ export class Conversation {
      * @param {Message} [last]
      */
     markRead(last?: Message): void;
+    /** Show the conversation as unread on all devices of the user, until the next `markRead`. */
+    markUnread(): Promise<void>;
     /**
      * Return how many members have read a message, and the first `limit` of them, by default 100.
      * @param {Message} message
@@ -215,7 +217,7 @@ export class Conversation {
     press(message: Message, { text, value }: import("./message.js").Button): import("./message.js").Message & Partial<import("./message.js").Message>;
     /**
      * Send a copy of a stored message from any conversation. The server copies its files, so the copy
-     * outlives a recall of the original.
+     * outlives a recall of the original. Its payload has `forwarded: true`.
      * @param {Message} original
      */
     forward(original: Message): import("./message.js").Message & Partial<import("./message.js").Message>;

@@ -29,6 +29,7 @@ from typing import Final
 import orjson
 import xxhash
 
+from zmqim.http_api.emoji_names import LANGUAGES, emoji_names
 from zmqim.http_api.page_files import page_files
 from zmqim.http_api.wire.exchange import (
     Application,
@@ -43,13 +44,17 @@ _MODULES: Final = ("client/", "components/")
 """The folders that apps import from. javascript/build.js writes them."""
 _PARTS: Final = "client/parts/"
 """The name of each file here has the hash of its content, so a browser never asks for it again."""
+_COMPONENTS: Final = "/me/components/index.js"
+_EMOJI_LANGUAGES: Final = {f"/me/components/emoji/{one}.json": one for one in LANGUAGES}
 _PLAIN_BYTES_MAX: Final = 1_000
 """A file of this size fits into one packet anyway."""
 _TAKES_GZIP: Final = re.compile(rb"\bgzip\b(?!\s*;\s*q=0(\.0*)?\s*(,|$))", re.IGNORECASE)
+_ANY_ORIGIN: Final = (b"access-control-allow-origin", b"*")
 _TYPES: Final = {
     "html": b"text/html; charset=utf-8",
     "css": b"text/css; charset=utf-8",
     "js": b"text/javascript; charset=utf-8",
+    "json": b"application/json",
     "svg": b"image/svg+xml",
     "png": b"image/png",
     "webmanifest": b"application/manifest+json",
@@ -99,7 +104,7 @@ def read_client(*, is_public: bool = False) -> dict[str, Response]:
 
     With `is_public`, a page of any origin may import them. The web components can then tell its
     user and its developer that `cors_origins` lacks the page."""
-    more = ((b"access-control-allow-origin", b"*"),) if is_public else ()
+    more = (_ANY_ORIGIN,) if is_public else ()
     modules = {
         f"/me/{file}": _page(file, body)
         for file, body in page_files().items()
@@ -137,7 +142,7 @@ class WithPages:
     async def __call__(self, request: HttpRequest) -> Response:
         """Serve a GET or HEAD of a page, with 304 for a known ETag and with gzip where it helps.
         Pass any other request to `app`."""
-        page = self._pages.get(request.path)
+        page = self._pages.get(request.path) or self._add_emoji_names(request.path)
         if page is None or request.method not in ("GET", "HEAD"):
             return await self._app(request)
         etag = header(page.headers, b"etag")
@@ -152,6 +157,17 @@ class WithPages:
             self._compressed[request.path] = gzip.compress(page.body, mtime=0)
         headers.append((b"content-encoding", b"gzip"))
         return Response(200, headers, self._compressed[request.path])
+
+    def _add_emoji_names(self, path: str) -> Response | None:
+        """Make the page with the names of emoji in one language, if `path` is its address. The
+        origins that may import the web components may read it."""
+        if path not in _EMOJI_LANGUAGES or _COMPONENTS not in self._pages:
+            return None
+        page = _page(path, emoji_names(_EMOJI_LANGUAGES[path]))
+        if _ANY_ORIGIN in self._pages[_COMPONENTS].headers:
+            page = page._replace(headers=(*page.headers, _ANY_ORIGIN))
+        self._pages[path] = page
+        return page
 
 
 def _is_worth_gzip(page: Response, request: HttpRequest) -> bool:

@@ -10,6 +10,7 @@ import { plainLine } from "./names.js";
 import { checkedFile } from "./network/api.js";
 import { lost } from "./network/connection.js";
 import { encoded } from "./payloads.js";
+import { within } from "./tasks.js";
 
 /** @typedef {import("./message.js").Message} Message */
 /** @typedef {import("./message.js").Payload} Payload */
@@ -26,6 +27,7 @@ import { encoded } from "./payloads.js";
 
 const COMMAND = 99;
 const TYPING_PAUSE_MS = 3_000;
+const MARK_MS_MAX = 15_000;
 
 /**
  * A reply only names its message. A copy of the text or name would outlive an erasure.
@@ -403,6 +405,14 @@ export class Conversation {
     this.#session.start(marks.tell());
   }
 
+  /** Show the conversation as unread on all devices of the user, until the next `markRead`. */
+  async markUnread() {
+    const { marks } = this.#room;
+    // A read mark that is on its way would end the new count.
+    if (marks.isDue) await within(MARK_MS_MAX, marks.tell());
+    await this.#manage("/conversations/setUnread", { unread: this.unread || 1 });
+  }
+
   /**
    * Return how many members have read a message, and the first `limit` of them, by default 100.
    * @param {Message} message
@@ -475,18 +485,19 @@ export class Conversation {
 
   /**
    * Send a copy of a stored message from any conversation. The server copies its files, so the copy
-   * outlives a recall of the original.
+   * outlives a recall of the original. Its payload has `forwarded: true`.
    * @param {Message} original
    */
   forward(original) {
     if (!original.id || original.isDeleted)
       throw new ChatError("not_sent", "only a stored message can be forwarded");
-    if (original.stream) return this.send(original.text);
+    if (original.stream) return this.send({ type: TEXT, content: original.text, forwarded: true });
     /** @type {Payload} */
     const payload = {
       ...original.payload,
       reply: undefined,
       mention: undefined,
+      forwarded: true,
     };
     if (this.#session.hasThreads) delete payload.thread;
     // A press would answer the user who has forwarded the message.

@@ -31,6 +31,8 @@ export class Context {
    * @type {import("../client/conversation.js").Conversation | import("../client/threads/thread.js").Thread | undefined}
    */
   place;
+  /** @type {Map<string, string>} The names from `findPeople`, for people whose profile has none. */
+  foundNames = new Map();
   #frame = element("div", { class: "frame", part: "frame" });
   #toasts = element("div", { class: "toasts", role: "status" });
   #dialogs = element("div", { class: "dialogs" });
@@ -109,7 +111,10 @@ export class Context {
    */
   personName = (uid) => {
     if (!uid || uid === SYSTEM_UID) return this.say("system");
-    return this.host.people?.nameOf?.(uid) || this.chat.nameOf(uid);
+    const { name, isDeleted } = this.chat.profile(uid);
+    if (isDeleted) return this.say("deletedAccount");
+    const given = this.host.people?.nameOf?.(uid) || name || this.foundNames.get(uid);
+    return given || this.chat.nameOf(uid);
   };
 
   /**
@@ -171,14 +176,26 @@ export class Context {
   }
 
   /**
+   * Return the sentence for an action that has failed.
+   * @param {any} error
+   * @returns {string}
+   */
+  errorText(error) {
+    if (error?.code === "message_not_found") return this.say("gone");
+    if (error?.code === "last_owner") return this.say("lastOwner");
+    if (error?.isTemporary)
+      return this.say(error.status === 429 ? "refused_too_many_requests" : "unconfirmed");
+    return error?.message ?? String(error);
+  }
+
+  /**
    * Show an error to the user, and pass it to the app.
    * @param {any} error
    */
   tell = (error) => {
     if (error?.code === "ended" || this.signal.aborted) return;
     if (!(error instanceof ChatError)) console.error(error);
-    const isGone = error?.code === "message_not_found";
-    this.toast(isGone ? this.say("gone") : (error?.message ?? String(error)), "bad");
+    this.toast(this.errorText(error), "bad");
     this.emit("error", { error, code: error?.code ?? "", hint: error?.hint ?? "" });
   };
 

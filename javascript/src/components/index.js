@@ -10,6 +10,7 @@ import { ConversationElement } from "./elements/conversation_element.js";
 /** @typedef {import("./elements/types.js").MessageMenu} MessageMenu */
 /** @typedef {import("./elements/types.js").People} People */
 /** @typedef {import("./elements/types.js").Renderer} Renderer */
+/** @typedef {import("./elements/types.js").Subject} Subject */
 /** @typedef {import("./elements/types.js").Texts} Texts */
 
 export { BadgeElement, ChatElement, ConversationElement };

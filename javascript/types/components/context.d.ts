@@ -15,6 +15,8 @@ export class Context {
      * @type {import("../conversation.js").Conversation | import("../threads/thread.js").Thread | undefined}
      */
     place: import("../conversation.js").Conversation | import("../threads/thread.js").Thread | undefined;
+    /** @type {Map<string, string>} The names from `findPeople`, for people whose profile has none. */
+    foundNames: Map<string, string>;
     host: Host;
     root: ShadowRoot;
     chat: Chat;
@@ -80,6 +82,12 @@ export class Context {
      * @param {object} detail
      */
     emit(name: string, detail: object, cancelable?: boolean): boolean;
+    /**
+     * Return the sentence for an action that has failed.
+     * @param {any} error
+     * @returns {string}
+     */
+    errorText(error: any): string;
     /**
      * Show an error to the user, and pass it to the app.
      * @param {any} error

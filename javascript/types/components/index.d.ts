@@ -3,6 +3,7 @@ export type MenuEntry = import("./elements/types.js").MenuEntry;
 export type MessageMenu = import("./elements/types.js").MessageMenu;
 export type People = import("./elements/types.js").People;
 export type Renderer = import("./elements/types.js").Renderer;
+export type Subject = import("./elements/types.js").Subject;
 export type Texts = import("./elements/types.js").Texts;
 import { BadgeElement } from "./elements/badge_element.js";
 import { ChatElement } from "./elements/chat_element.js";

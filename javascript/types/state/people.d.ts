@@ -34,11 +34,13 @@ export class People {
     #private;
 }
 /**
- * The profile of a user. `extra` has your app's own data.
+ * The profile of a user. `extra` has your app's own data. `isDeleted` is true while the account is
+ * deleted and the uid has no new owner.
  */
 export type Profile = {
     uid: string;
     name: string;
     avatar: string;
     extra: Record<string, unknown>;
+    isDeleted?: boolean;
 };

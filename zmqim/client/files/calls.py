@@ -16,7 +16,7 @@ from zmqim.chat.codes import Reason
 from zmqim.client.files.resumable import RESUMABLE_BYTES_MIN, ResumableUpload
 from zmqim.client.files.shapes import StoredFile, file_id_in, stored_file
 from zmqim.client.files.transfer import Progress, Source, Transfers, opened
-from zmqim.client.messages import MARK_FIELD, Message, Payload, payload_bytes, text_payload, utf8
+from zmqim.client.messages import MARK_FIELD, TEXT_CONTENT, Message, Payload, payload_bytes, utf8
 from zmqim.errors import RefusedByServer, UsageError
 
 _ADDRESS_FIELDS = ("url", "cover")
@@ -83,11 +83,12 @@ class FileCalls(ABC):
         client_msg_no: str,
     ) -> Payload:
         """Return the payload that forwards a message with this `client_msg_no`. It has its own
-        copies of the files, and no quote, mention or thread."""
+        copies of the files, and no quote, mention or thread. A payload with a `type` gets
+        `"forwarded": true`, which the web components show."""
         if message.is_deleted:
             raise UsageError("A deleted or recalled message cannot be forwarded.")
         if message.stream_text:
-            return text_payload(message.stream_text)
+            return {"type": TEXT_CONTENT, "content": message.stream_text, "forwarded": True}
         payload = message.json
         if not payload:
             return message.payload
@@ -100,6 +101,8 @@ class FileCalls(ABC):
             payload.pop("thread", None)
         if message.buttons:  # A press would answer the user who has forwarded the message.
             del payload["buttons"]
+        if "type" in payload:
+            payload["forwarded"] = True
         return {name: value for name, value in payload.items() if name not in ("reply", "mention")}
 
     async def download(

@@ -7,8 +7,10 @@ import { UIDS_PER_CALL } from "../network/api.js";
 import { inTurns } from "../tasks.js";
 
 /**
- * The profile of a user. `extra` has your app's own data.
- * @typedef {{uid: string, name: string, avatar: string, extra: Record<string, unknown>}} Profile
+ * The profile of a user. `extra` has your app's own data. `isDeleted` is true while the account is
+ * deleted and the uid has no new owner.
+ * @typedef {{uid: string, name: string, avatar: string, extra: Record<string, unknown>,
+ *   isDeleted?: boolean}} Profile
  */
 
 const PROFILES_MAX = 20_000;
@@ -46,8 +48,9 @@ export class People {
   profile(uid) {
     const { api, rooms } = this.#session;
     const readAt = this.#fresh.get(uid);
-    const isFresh =
-      readAt && (uid === api.uid || rooms.withPerson(uid) || Date.now() < readAt + STRANGER_MS);
+    const room = rooms.withPerson(uid);
+    if (room) this.#setDeleted(uid, room.row.peer_deleted);
+    const isFresh = readAt && (uid === api.uid || room || Date.now() < readAt + STRANGER_MS);
     if (!isFresh && UID.test(uid) && api.features.includes("profiles")) {
       this.#session.start(this.read(uid));
     }
@@ -79,6 +82,14 @@ export class People {
   }
 
   /**
+   * @param {string} uid
+   * @param {boolean} isDeleted
+   */
+  #setDeleted(uid, isDeleted = false) {
+    if (isDeleted !== Boolean(this.known(uid).isDeleted)) this.put({ uid, isDeleted });
+  }
+
+  /**
    * Return a profile without reading it.
    * @param {string} uid
    * @returns {Profile}
@@ -101,8 +112,9 @@ export class People {
       const uids = this.#wanted.splice(0, UIDS_PER_CALL);
       const rows = await this.#session.api.insist("/user/profiles", { uids }).catch(nullIfRefused);
       const open = this.#session.rooms.all.filter((room) => room.isOpen);
-      for (const row of rows ?? []) {
+      for (const { is_deleted: isDeleted, ...row } of rows ?? []) {
         this.put(row);
+        this.#setDeleted(row.uid, isDeleted);
         for (const { members } of open) members.rename(row);
       }
       this.#session.changed();

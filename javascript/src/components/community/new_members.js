@@ -1,6 +1,7 @@
 // Starts a chat or a group, and adds people to a group.
 
 import { askPeople } from "../dialogs/dialogs.js";
+import { keepFoundName } from "../inbox/found_names.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
 /** @import { Context } from "../context.js" */
@@ -14,7 +15,7 @@ const PEOPLE_ADDED = 1002;
  * @param {Talk} talk
  */
 export async function startConversation(ui, talk) {
-  const asked = await askPeople(ui, { title: ui.say("who"), button: ui.say("start") });
+  const asked = await choosePeople(ui, { title: ui.say("who"), button: ui.say("start") });
   if (!asked) return;
   const people = asked.people.filter((uid) => uid !== ui.chat.uid);
   if (people.length === 1) await talk.choose(ui.chat.person(people[0]));
@@ -30,7 +31,7 @@ export async function startConversation(ui, talk) {
  * @param {Conversation} group
  */
 export async function addMembers(ui, group) {
-  const asked = await askPeople(ui, {
+  const asked = await choosePeople(ui, {
     title: ui.say("addMembers"),
     button: ui.say("add"),
     members: group.members,
@@ -38,6 +39,16 @@ export async function addMembers(ui, group) {
   if (!asked) return;
   await group.add(asked.people);
   tellAdded(ui, group, asked.people, PEOPLE_ADDED);
+}
+
+/** @type {typeof askPeople} */
+async function choosePeople(ui, question) {
+  const asked = await askPeople(ui, question);
+  for (const uid of asked?.people ?? []) {
+    const name = asked?.known.get(uid);
+    if (ui.host.findPeople && name && name !== ui.personName(uid)) keepFoundName(ui, uid, name);
+  }
+  return asked;
 }
 
 /**

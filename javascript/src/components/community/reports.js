@@ -17,27 +17,32 @@ import { showMeasures } from "./measures.js";
 const REASONS = ["spam", "harassment", "inappropriate", "illegal", "other"];
 
 /**
- * Report a message. Without one, report the other person or the group.
+ * Report a message, or the member `uid`. Without both, report the other person or the group.
  * @param {Context} ui
  * @param {Pick<Conversation, "type" | "id" | "report">} conversation
  * @param {Message} [message]
+ * @param {string} [uid]
  */
-export async function askReport(ui, conversation, message) {
-  const kind = message ? "message" : conversation.type === PERSON ? "user" : "group";
+export async function askReport(ui, conversation, message, uid) {
+  const kind = message ? "message" : uid || conversation.type === PERSON ? "user" : "group";
   /** @param {string} one */
   const textOf = (one) => ui.say(`reason_${one}`);
   const reason = choice("reason", REASONS, "spam", textOf);
   const comment = element("input", { id: "comment", maxlength: 1000, autocomplete: "off" });
   const isSure = await ask(ui, {
     title: ui.say(`report_${kind}`, {
-      name: kind === "user" ? ui.personName(conversation.id) : "",
+      name: kind === "user" ? ui.personName(uid ?? conversation.id) : "",
     }),
     button: ui.say("report"),
     fields: [field(ui, "reason", "reason", reason), field(ui, "comment", "comment", comment)],
     read: () => true,
   });
   if (!isSure) return;
-  await conversation.report(REASONS[reason.selectedIndex], { message, comment: comment.value });
+  await conversation.report(REASONS[reason.selectedIndex], {
+    message,
+    uid,
+    comment: comment.value,
+  });
   ui.toast(ui.say("reported"));
 }
 

@@ -7,9 +7,12 @@ import { avatarOf, face, nameOf } from "../faces.js";
 import { addStyle } from "../styles/sheets.js";
 import { askYes } from "./dialogs.js";
 import { button, buttons, choice, fillerOf, setting } from "./panel.js";
+import { isOtherPerson } from "./person_card.js";
+import { personLink } from "./person_link.js";
+
+export { showPerson } from "./person_card.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
-/** @import { ChatError } from "../../client/errors.js" */
 /** @import { Child } from "../../elements.js" */
 /** @import { Context } from "../context.js" */
 /** @import { InboxView } from "../views/inbox_view.js" */
@@ -49,9 +52,8 @@ export function showDetails(ui, conversation, inbox) {
       problem.textContent = "";
       try {
         await work(target, dialog);
-      } catch (thrown) {
-        const error = /** @type {ChatError} */ (thrown);
-        problem.textContent = error.code === "last_owner" ? ui.say("lastOwner") : error.message;
+      } catch (error) {
+        problem.textContent = ui.errorText(error);
         drawn = ""; // The control goes back to its real value.
         draw();
       }
@@ -63,17 +65,24 @@ export function showDetails(ui, conversation, inbox) {
     await inbox?.deleteOpen();
   }
 
+  function markUnread() {
+    dialog.close();
+    return inbox?.markUnread(conversation);
+  }
+
   function draw() {
-    const { title, notify, isPinned, role, members, isDisbanded, isGone, type } = conversation;
+    const { notify, isPinned, role, members, isDisbanded, isGone, type } = conversation;
     if (isGone) dialog.close();
     const people =
       type === PERSON
         ? ui.chat.blocked
         : members.map(({ uid }) => [ui.personName(uid), ui.chat.profile(uid).avatar]);
     const { onlineUids } = conversation;
+    const canMark = Boolean(inbox && conversation.last?.id);
     const dots = type === PERSON ? onlineUids : members.map(({ uid }) => onlineUids.includes(uid));
     const shows = JSON.stringify([
-      title,
+      nameOf(ui, conversation),
+      canMark,
       avatarOf(ui, conversation),
       notify,
       isPinned,
@@ -85,13 +94,16 @@ export function showDetails(ui, conversation, inbox) {
     ]);
     if (shows === drawn) return;
     drawn = shows;
-    const removal = inbox && button(ui, "deleteChat", ui.guarded(removeIfSure), "danger");
+    const ofList = [
+      canMark && button(ui, "markUnread", ui.guarded(markUnread)),
+      inbox && button(ui, "deleteChat", ui.guarded(removeIfSure), "danger"),
+    ];
     const rows = [
       headOf(ui, conversation, () => dialog.close()),
       ...settingsOf(ui, conversation, act),
       ...(type === PERSON
-        ? [blockOf(ui, conversation, act), buttons(reportButton(ui, conversation, act), removal)]
-        : groupOf(ui, conversation, act, inbox, removal)),
+        ? [blockOf(ui, conversation, act), buttons(reportButton(ui, conversation, act), ...ofList)]
+        : groupOf(ui, conversation, act, inbox, ofList)),
     ];
     fill(rows);
   }
@@ -158,7 +170,7 @@ function settingsOf(ui, conversation, act) {
  * @param {Act} act
  */
 function blockOf(ui, { id }, act) {
-  if (!ui.allows("blocks")) return null;
+  if (!ui.allows("blocks") || !isOtherPerson(ui, id)) return null;
   const block = act(({ checked }) => ui.chat.block([id], checked));
   return setting(ui, "block", checkbox("block", ui.chat.blocked.includes(id), block));
 }
@@ -170,6 +182,7 @@ function blockOf(ui, { id }, act) {
  */
 const reportButton = (ui, conversation, act) =>
   ui.allows("reports") &&
+  (conversation.type !== PERSON || isOtherPerson(ui, conversation.id)) &&
   button(
     ui,
     "report",
@@ -181,9 +194,9 @@ const reportButton = (ui, conversation, act) =>
  * @param {Conversation} group
  * @param {Act} act
  * @param {InboxView | null} inbox
- * @param {Child} removal
+ * @param {Child[]} ofList The buttons that change the list of conversations.
  */
-function groupOf(ui, group, act, inbox, removal) {
+function groupOf(ui, group, act, inbox, ofList) {
   const members = group.members.map((member) =>
     memberOf(ui, group, member, inbox?.memberControls(group, member, act)),
   );
@@ -201,7 +214,7 @@ function groupOf(ui, group, act, inbox, removal) {
     buttons(
       more && Object.assign(more, { id: "moreMembers" }),
       ...(first.length ? first : [group.type === GROUP && reportButton(ui, group, act)]),
-      removal,
+      ...ofList,
       ...last,
     ),
   ];
@@ -219,7 +232,7 @@ function memberOf(ui, group, { uid, role }, controls) {
     "li",
     { class: "line" },
     face(ui, { type: PERSON, id: uid, isOnline: group.onlineUids.includes(uid) }),
-    element("span", { class: "truncate grows", title: uid }, ui.personName(uid)),
+    personLink(ui, uid, { id: `member-${uid}`, class: "truncate grows", title: uid }),
     controls?.role || (role !== "member" && element("span", { class: "badge" }, ui.say(role))),
     controls?.buttons,
   );

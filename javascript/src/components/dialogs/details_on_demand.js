@@ -1,4 +1,5 @@
-// Opens the dialog with the details, which loads with the first conversation of a page.
+// Opens the dialog with the details and the card of a person. Both load with the first conversation
+// of a page.
 
 import { PERSON } from "../../client/message.js";
 import { loaded, onDemand } from "../loading.js";
@@ -33,4 +34,15 @@ export function openDetails(ui, conversation, inbox) {
       ui.root.querySelector("dialog[open]") || showDetails(ui, conversation, inbox),
   );
   return loaded(ui, showing);
+}
+
+/**
+ * @param {Context} ui
+ * @param {string} uid
+ */
+export function openPerson(ui, uid) {
+  loaded(
+    ui,
+    withDetails(({ showPerson }) => showPerson(ui, uid)),
+  ).catch(ui.tell);
 }

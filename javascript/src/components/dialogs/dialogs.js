@@ -9,8 +9,8 @@ import { knownPeople, namesIn, peopleOffers, uidFor } from "./known_people.js";
 /** @import { Context } from "../context.js" */
 
 /**
- * Ask for people. Return their uids and the name of a group, or null. Several people need the name
- * of a group, unless they join the given `members`.
+ * Ask for people. Return their uids, the `known` names and the name of a group, or null. Several
+ * people need the name of a group, unless they join the given `members`.
  * @param {Context} ui
  * @param {{title: string, button: string, members?: {uid: string}[]}} question
  */
@@ -39,7 +39,9 @@ export async function askPeople(ui, { title, button, members }) {
     read() {
       const found = [...new Set(names().map((one) => uidFor(ui, one, known)))];
       if (found.length > 1 && !mayNameSeveral) throw new Error(ui.say("onlyOnePerson"));
-      return found.length ? { people: found, name: name.value.trim() || name.placeholder } : null;
+      return found.length
+        ? { people: found, known, name: name.value.trim() || name.placeholder }
+        : null;
     },
   });
 }

@@ -5,6 +5,7 @@ import { UID } from "../../client/state/people.js";
 import { within } from "../../client/tasks.js";
 import { element } from "../../elements.js";
 import { face, fits, folded } from "../faces.js";
+import { mayWrite } from "../permissions.js";
 import { addStyle } from "../styles/sheets.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
@@ -46,12 +47,17 @@ export async function knownPeople(ui, added) {
   const known = new Map();
   /** @param {{uid: string, name?: string}[]} people */
   function add(people) {
-    for (const { uid, name } of people) if (isOffered(ui, uid)) known.set(uid, name || uid);
+    for (const { uid, name } of people)
+      if (isOffered(ui, uid)) known.set(uid, name || ui.foundNames.get(uid) || uid);
     added();
   }
   add(
     conversations.flatMap((one) =>
-      one.type === PERSON ? [{ uid: one.id, name: ui.personName(one.id) }] : one.members,
+      one.type !== PERSON
+        ? one.members
+        : mayWrite(ui, one)
+          ? [{ uid: one.id, name: ui.personName(one.id) }]
+          : [],
     ),
   );
   const groups = conversations.filter(

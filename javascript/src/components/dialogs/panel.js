@@ -46,6 +46,14 @@ export function durationText(ui, seconds) {
 }
 
 /**
+ * Return the sentence for a dialog whose request has failed.
+ * @param {Context} ui
+ * @param {any} error
+ */
+export const refusalOf = (ui, error) =>
+  error.isTemporary ? ui.errorText(error) : problemOf(ui, error);
+
+/**
  * Return a function that gives `content` new children, and keeps the focus. The function waits
  * while a control is pressed, because a new control would not get the click.
  * @param {HTMLElement} content
@@ -91,7 +99,7 @@ export function showPanel(ui, title, read, id = "") {
     problem,
   );
   /** @param {unknown} error */
-  const tell = (error) => (problem.textContent = problemOf(ui, /** @type {Error} */ (error)));
+  const tell = (error) => (problem.textContent = refusalOf(ui, error));
   const fill = fillerOf(content);
   let drawings = 0;
 

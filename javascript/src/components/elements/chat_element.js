@@ -23,6 +23,8 @@ import { TalkElement } from "./talk_element.js";
  * The list of conversations, and the open conversation. Below a width of 720 px, it shows one at a
  * time. Only this element has the search, the profile, and the buttons that create and manage
  * groups. The search in messages needs `[search]` in the topology.
+ *
+ * A right click or a long press on a conversation offers "Mark as unread", and so do its settings.
  * @slot account - Replaces the user's name above the list.
  * @slot footer - Below the list.
  * @csspart list - The side with the list of conversations.
@@ -38,6 +40,7 @@ export class ChatElement extends TalkElement {
     /**
      * Your own search for people. Without it, "New chat" offers the people whom the user knows, and
      * accepts any typed uid. With it, the user chooses among the known people and your results.
+     * If the chosen person's profile has no name, this tab shows the name from your result.
      * @type {((words: string) => Promise<Found> | Found) | undefined}
      */
     this.findPeople;

@@ -7,7 +7,7 @@ import { ClientElement } from "./client_element.js";
 /** @import { Message } from "../../client/message.js" */
 /** @import { Lookup } from "../texts/lookup.js" */
 /** @import { Problem } from "./problems.js" */
-/** @import { MessageMenu, People, Renderer } from "./types.js" */
+/** @import { MessageMenu, People, Renderer, Subject } from "./types.js" */
 
 /**
  * These elements show messages. They are 600 px high until you give them a `height`, and render at
@@ -29,7 +29,14 @@ import { ClientElement } from "./client_element.js";
  * - Up to 100 picked, pasted or dropped files wait above the field. The text becomes the caption of
  *   the first picture, or else of the first file. The browser warns before a reload drops them.
  * - The emoji picker has groups and skin tones. It shows what the device's font has, and has no
- *   search or flags.
+ *   flags. Its search knows the names in English and in each built-in language.
+ * - Tab passes a list of messages or chats at one row, and Arrow Up and Arrow Down move between the
+ *   rows. Enter opens a message's menu, and so does a long press on a touch screen.
+ * - A click on a name or an avatar opens the person's card, to write, block or report.
+ * - A text highlights the names that its payload's `mention` lists. A payload with
+ *   `forwarded: true` gets a mark. Audio with `recorded: true` shows without its file's name.
+ * - A notice says why the user cannot write: the account is deleted, the group is disbanded, only
+ *   admins may write, or the user is muted. The last two need the feature `groups`.
  *
  * # Links and Markdown
  *
@@ -47,12 +54,14 @@ import { ClientElement } from "./client_element.js";
  * @csspart connection - The notice about the connection.
  * @csspart conversation - The open conversation.
  * @csspart header - The header of the conversation.
+ * @csspart subject - The subject card.
  * @csspart messages - The list of messages. In a right-to-left page, `direction: ltr` keeps the
  *   user's own bubbles on the right.
  * @csspart divider - The line before the first unread message.
  * @csspart bubble - Each bubble.
  * @csspart own-bubble - Each bubble of the user.
  * @csspart answer - Each button that a message offers.
+ * @csspart mention - Each mention in a text.
  * @csspart face - Each avatar.
  * @csspart composer - The message field with its buttons.
  * @csspart emoji-button - The button of the emoji picker. `display: none` hides it.
@@ -88,6 +97,19 @@ export class TalkElement extends ClientElement {
      * @type {MessageMenu | undefined}
      */
     this.messageMenu;
+    /**
+     * The card above the messages, or a function that returns the card of a conversation. Without
+     * it, a group shows the `subject` in its `extra`.
+     * @type {Subject | ((conversation: Conversation) => Subject | undefined) | undefined}
+     */
+    this.subject;
+    /**
+     * The folder from which the `subject` in a group's `extra` may load its picture, such as
+     * "https://cdn.example.com/listings/". A group's admins can write `extra`, and a picture on
+     * their own host would tell them who reads. So by default only files of the chat server load.
+     * @type {string | undefined}
+     */
+    this.subjectPictures;
     /**
      * The browser's Back button closes a picture, and a conversation or thread that covers the
      * list. Give this to one element of a page. The entries in the history keep your address and
@@ -136,4 +158,6 @@ ClientElement.addProperties(TalkElement, [
   "usesMarkdown",
   "people",
   "messageMenu",
+  "subject",
+  "subjectPictures",
 ]);

@@ -2,8 +2,10 @@
 
 import { element } from "../../elements.js";
 import { iconButton } from "../drawing.js";
-import { sheetOf } from "../styles/sheets.js";
+import { addStyle } from "../styles/sheets.js";
+import { isComposing } from "../writing/keys.js";
 import { emojiIn, FONT, GROUPS, TONES } from "./groups.js";
+import { emojiNamed, emojiNames } from "./search.js";
 
 /** @import { Context } from "../context.js" */
 
@@ -17,8 +19,10 @@ const STYLE = `
 .picker-emoji { flex: 1; align-content: start; min-height: 0; overflow-y: auto; overscroll-behavior: contain; }
 .menu.picker button { padding: 0; outline-offset: -2px; }
 .picker [aria-selected="true"] { box-shadow: inset 0 -3px var(--_accent); }
-.picker-head { display: flex; align-items: center; gap: 8px; padding-inline-start: 8px; }
-.picker-head strong { flex: 1; }
+.picker-head { display: flex; align-items: center; gap: 4px; padding: 2px; }
+.picker-head input[type="search"] { flex: 1; min-width: 0; min-height: 38px; padding: 6px 14px; border-color: var(--_line); border-radius: min(19px, var(--_radius) * 2); background: var(--_page); }
+.picker-note:not(:empty) { padding: 24px 8px; text-align: center; }
+.picker-note:empty { position: absolute; }
 .picker-head select { width: auto; min-height: 36px; padding: 2px 6px; font-family: ${FONT}; }
 @media (forced-colors: active) { .picker [aria-selected="true"] { text-decoration: underline; } }
 `;
@@ -34,11 +38,23 @@ const last = { group: GROUPS[0], tone: TONES[0] };
  */
 export function showPicker(ui, anchor, take) {
   if (ui.root.querySelector(".picker[open]")) return; // The person has clicked twice during the load.
-  const sheet = sheetOf(STYLE);
-  if (!ui.root.adoptedStyleSheets.includes(sheet))
-    ui.root.adoptedStyleSheets = [...ui.root.adoptedStyleSheets, sheet];
+  addStyle(ui.root, STYLE);
 
-  const title = element("strong", { id: "emoji-group", class: "truncate" });
+  const title = element("strong", { id: "emoji-group", class: "visually-hidden" });
+  const label = ui.say("searchEmoji");
+  const field = element("input", {
+    id: "emoji-search",
+    type: "search",
+    maxlength: 60,
+    autocomplete: "off",
+    placeholder: label,
+    "aria-label": label,
+  });
+  const note = element("p", { class: "picker-note muted small", role: "status" });
+  /** @type {Map<string, string> | undefined} */
+  let names;
+  /** @type {Map<string, string[]>} All emoji by skin tone. The look at the font is slow. */
+  const withTone = new Map();
   const grid = element("div", {
     class: "picker-emoji",
     role: "tabpanel",
@@ -46,9 +62,13 @@ export function showPicker(ui, anchor, take) {
   });
   const tabs = GROUPS.map((group) => {
     const label = ui.say(`emoji_${group.name}`);
-    const show = () => group === last.group || draw({ group });
+    function show() {
+      field.value = "";
+      draw({ group });
+    }
+    const onfocus = () => group === last.group || show();
     const properties = { role: "tab", "aria-label": label, title: label };
-    return element("button", { ...properties, onclick: show, onfocus: show }, group.sign);
+    return element("button", { ...properties, onclick: show, onfocus }, group.sign);
   });
   const tones = element(
     "select",
@@ -60,21 +80,25 @@ export function showPicker(ui, anchor, take) {
   const dialog = element(
     "dialog",
     { class: "menu picker", "aria-label": ui.say("emoji") },
-    element("div", { class: "picker-head" }, title, tones, close),
+    element("div", { class: "picker-head" }, title, field, tones, close),
     bar,
+    note,
     grid,
   );
 
   /** @param {Partial<typeof last>} change */
   function draw(change) {
     const { group, tone } = Object.assign(last, change);
-    title.textContent = ui.say(`emoji_${group.name}`);
-    tones.hidden = group.name !== "people" && group.name !== "leisure";
+    const words = field.value.trim();
+    title.textContent = ui.say(words ? "searchEmoji" : `emoji_${group.name}`);
+    tones.hidden = !words && group.name !== "people" && group.name !== "leisure";
     tabs.forEach((tab, index) => {
-      tab.setAttribute("aria-selected", String(GROUPS[index] === group));
+      tab.setAttribute("aria-selected", String(!words && GROUPS[index] === group));
       tab.tabIndex = GROUPS[index] === group ? 0 : -1;
     });
-    const buttons = emojiIn(group.ranges, tone).map((emoji, index) => {
+    const shown = words ? search(words, tone) : emojiIn(group.ranges, tone);
+    note.textContent = shown.length ? "" : names ? ui.say("noEmoji") : "…";
+    const buttons = shown.map((emoji, index) => {
       const onclick = () => {
         dialog.close();
         take(emoji);
@@ -85,6 +109,41 @@ export function showPicker(ui, anchor, take) {
     grid.scrollTop = 0;
   }
 
+  /**
+   * @param {string} words
+   * @param {string} tone
+   */
+  function search(words, tone) {
+    if (!names) return [];
+    const all = withTone.get(tone) ?? GROUPS.flatMap(({ ranges }) => emojiIn(ranges, tone));
+    withTone.set(tone, all);
+    return emojiNamed(all, names, words);
+  }
+
+  async function takeWords() {
+    draw({});
+    if (names) return;
+    try {
+      names = await emojiNames(ui);
+      draw({});
+    } catch (error) {
+      console.warn(error);
+      if (field.value) note.textContent = ui.say("notLoaded");
+    }
+  }
+
+  field.addEventListener("input", takeWords);
+  field.addEventListener("keydown", (event) => {
+    const first = grid.querySelector("button");
+    if (!first || isComposing(event) || !["Enter", "ArrowDown"].includes(event.key)) return;
+    event.preventDefault();
+    if (event.key === "ArrowDown") first.focus();
+    else if (field.value.trim()) first.click();
+  });
+  // A letter that the person types on an emoji starts a search.
+  grid.addEventListener("keydown", ({ key, ctrlKey, metaKey }) => {
+    if (/^\S$/u.test(key) && !ctrlKey && !metaKey) field.focus();
+  });
   moveWithArrows(bar);
   moveWithArrows(grid);
   tones.addEventListener("change", () => draw({ tone: tones.value }));

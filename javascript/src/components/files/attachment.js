@@ -3,6 +3,7 @@
 
 import { fileIdIn } from "../../client/files/shapes.js";
 import { element, icon } from "../../elements.js";
+import { onDemand } from "../loading.js";
 import { fileName, lengthText, sizeText } from "../texts/formats.js";
 import { pausePlayers } from "./players.js";
 import { showViewer } from "./viewer.js";
@@ -19,6 +20,7 @@ const HEIGHT_MAX = 320;
 const SIDE_MIN = 48;
 /** During an outage, a file that is on the page loads again so often. */
 const RETRY_MS = 5_000;
+const withAudio = onDemand(() => import("./audio_player.js"));
 
 /** The element of a file stays the same, so a reaction does not stop a video. */
 export class Attachment {
@@ -90,7 +92,7 @@ export class Attachment {
     if (form === "upload")
       return upload(this.#ui, message, file, () => this.#actions.discard(message));
     if (form === "picture") return picture(this.#ui, message, file, fail);
-    if (form === "audio" || form === "video") return player(this.#ui, file, fail);
+    if (form === "audio" || form === "video") return player(this.#ui, message, file, fail);
     if (form === "file") return download(this.#ui, file);
     if (form === "unsent")
       return { content: card(this.#ui, "div", "file", file, sizeText(this.#ui, file.size)) };
@@ -252,12 +254,13 @@ function shownPart({ width, height }) {
 
 /**
  * @param {Context} ui
+ * @param {Message} message
  * @param {Described} file
  * @param {() => unknown} fail
  */
-function player(ui, file, fail) {
+function player(ui, message, file, fail) {
   const media = element(file.kind === "video" ? "video" : "audio", {
-    controls: true,
+    controls: file.kind === "video",
     playsinline: true,
     "aria-label": fileName(ui, file),
   });
@@ -300,7 +303,13 @@ function player(ui, file, fail) {
   media.addEventListener("error", () =>
     ui.chat.fileAddress(file.url) === media.src ? fail() : renew(),
   );
-  return { content: element("div", {}, media, link), renew };
+  const content = element("div", { class: file.kind }, media, link);
+  if (!media.controls) {
+    withAudio(({ addPlayer }) => addPlayer(ui, message, media, link)).catch(
+      () => (media.controls = true),
+    );
+  }
+  return { content, renew };
 }
 
 /**

@@ -15,6 +15,7 @@ export class ConversationList {
   #ui;
   #list;
   #choose;
+  #offer;
   /** @type {Map<Conversation, {row: HTMLElement, button: RowButton}>} */
   #rows = new Map();
   /** @type {Conversation | null} */
@@ -30,15 +31,18 @@ export class ConversationList {
   });
 
   /**
-   * `choose` is called with the conversation that the user clicks.
+   * `choose` is called with the conversation that the user clicks, and `offer` with the row whose
+   * menu the user wants.
    * @param {Context} ui
    * @param {HTMLElement} list
    * @param {(conversation: Conversation) => unknown} choose
+   * @param {(row: RowButton) => unknown} offer
    */
-  constructor(ui, list, choose) {
+  constructor(ui, list, choose, offer) {
     this.#ui = ui;
     this.#list = list;
     this.#choose = choose;
+    this.#offer = offer;
     ui.atEnd(() => this.#observer.disconnect());
   }
 
@@ -69,6 +73,10 @@ export class ConversationList {
         onclick: () => this.#choose(conversation),
       });
       const button = Object.assign(plain, { conversation });
+      button.addEventListener("contextmenu", (event) => {
+        event.preventDefault();
+        this.#offer(button);
+      });
       this.#rows.set(conversation, (known = { row: element("li", {}, button), button }));
       this.#observer.observe(button);
     }

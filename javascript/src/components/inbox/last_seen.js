@@ -45,7 +45,7 @@ export function lastSeenRow(ui) {
       problem.textContent = "";
     } catch (error) {
       box.checked = choice === false;
-      problem.textContent = /** @type {Error} */ (error).message;
+      problem.textContent = ui.errorText(error);
     }
     box.disabled = false;
   }

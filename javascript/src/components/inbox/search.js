@@ -30,6 +30,14 @@ export function connectSearch(ui, field, place, show) {
   const named = element("div");
   const messages = element("div");
   place.append(named, messages);
+  /** @type {WeakMap<Element, () => string>} The name of an author can come after the hit. */
+  const authors = new WeakMap();
+  function drawAuthors() {
+    for (const node of messages.querySelectorAll(".hit-author")) {
+      node.textContent = authors.get(node)?.() ?? "";
+    }
+  }
+  ui.on("change", drawAuthors);
   /** @param {string} text */
   const note = (text) => element("p", { class: "hits-note muted small", role: "status" }, text);
 
@@ -53,7 +61,10 @@ export function connectSearch(ui, field, place, show) {
   }
 
   /** @param {PlacedMessage} hit */
-  function hitOf({ conversation, message: { text, file, sequence, time } }) {
+  function hitOf({ conversation, message: { text, file, sender, sequence, time } }) {
+    const words = sender === ui.chat.uid ? "you" : "says";
+    const author = element("span", { class: "hit-author" });
+    authors.set(author, () => ui.say(words, { name: ui.personName(sender), text: "" }));
     return element(
       "button",
       { class: "conversation hit", onclick: () => show(conversation, sequence) },
@@ -62,9 +73,14 @@ export function connectSearch(ui, field, place, show) {
       element("time", { class: "muted", dir: "auto" }, shortTime(ui, time)),
       element(
         "span",
-        { class: "hit-text muted" },
-        file && [fileName(ui, file), file.caption && " · "],
-        highlighted(file?.caption ?? text),
+        { class: "hit-line muted" },
+        author,
+        element(
+          "span",
+          { class: "hit-text" },
+          file && [fileName(ui, file), file.caption && " · "],
+          highlighted(file?.caption ?? text),
+        ),
       ),
     );
   }
@@ -110,6 +126,7 @@ export function connectSearch(ui, field, place, show) {
     const content = field.value.trim() ? await contentOf(page, earlier).catch(problem) : [];
     if (number !== searches) return; // A later search has begun.
     messages.replaceChildren(...content);
+    drawAuthors();
   }
 
   function searchSoon() {

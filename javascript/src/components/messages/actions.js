@@ -5,7 +5,7 @@ import { askTarget } from "../dialogs/dialogs.js";
 import { nameOf } from "../faces.js";
 import { loaded } from "../loading.js";
 import { copyText } from "./clipboard.js";
-import { showMenu } from "./menu.js";
+import { forwardTargets, showMenu } from "./menu.js";
 import { wordsOf } from "./summaries.js";
 
 /** @import { Message } from "../../client/message.js" */
@@ -27,8 +27,7 @@ export function messageActions(ui, talk, composer) {
   async function forward(message) {
     const { open } = talk;
     if (!open) return;
-    const others = ui.chat.conversations.filter((one) => one !== open && !one.isDisbanded);
-    const target = await askTarget(ui, [...others, open]);
+    const target = await askTarget(ui, forwardTargets(ui, open));
     if (!target) return;
     target.forward(message);
     if (talk.hasInbox) await talk.choose(target);

@@ -6,8 +6,9 @@ import { arrange } from "../drawing.js";
 import { Attachment } from "../files/attachment.js";
 import { prepareViewer } from "../files/viewer.js";
 import { markdownFor } from "../markdown/on_demand.js";
+import { uidsMentionedBy } from "../writing/mentions.js";
 import { copyText } from "./clipboard.js";
-import { withLinks } from "./links.js";
+import { withMentions } from "./mention_marks.js";
 import { describe, isNotice, usesMarkdown } from "./summaries.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
@@ -60,7 +61,16 @@ export class Content {
     // Without a network, the parser may not load. The text then shows with its marks.
     const Parser = isMarkdown ? markdownFor(this.#ui) : undefined;
     const hooks = [Boolean(renderer), isMarkdown, Boolean(host.markdown), Boolean(Parser)];
-    const shows = JSON.stringify([text, version, stream?.isOpen, isDeleted, message.id, hooks]);
+    const names = uidsMentionedBy(message).map(this.#ui.personName);
+    const shows = JSON.stringify([
+      text,
+      version,
+      stream?.isOpen,
+      isDeleted,
+      message.id,
+      hooks,
+      names,
+    ]);
     if (shows !== this.#shows) {
       this.#shows = shows;
       const own =
@@ -127,7 +137,7 @@ export class Content {
     this.#markdown ??= new Parser({
       copyLabel: ui.say("copyText"),
       copy: (code) => copyText(ui, code),
-      withLinks,
+      withLinks: (part) => withMentions(ui, this.#message, part),
     });
     const node = this.#markdown.show(text, { isStreaming });
     const around = node.parentElement ?? element("div", { class: "text rich" });
@@ -139,7 +149,12 @@ export class Content {
   #plain(text) {
     if (isNotice(this.#message)) return element("span", {}, text);
     const kind = `text ${ONLY_EMOJI.test(text) ? "emoji" : ""}`;
-    return element("div", { class: kind, dir: "auto" }, withLinks(text), this.#caret());
+    return element(
+      "div",
+      { class: kind, dir: "auto" },
+      withMentions(this.#ui, this.#message, text),
+      this.#caret(),
+    );
   }
 
   #caret() {

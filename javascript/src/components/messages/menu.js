@@ -4,6 +4,7 @@
 import { element, icon } from "../../elements.js";
 import { iconButton } from "../drawing.js";
 import { pickEmoji } from "../emoji/index.js";
+import { hasRight, mayWrite } from "../permissions.js";
 import { wordsOf } from "./summaries.js";
 
 /** @import { Chat } from "../../client/chat.js" */
@@ -37,6 +38,14 @@ export const mayEdit = ({ uid, timeLimits }, message) =>
   isInTime(message, timeLimits.edit);
 
 /**
+ * Return the conversations that can get a copy of a message from `open`.
+ * @param {Context} ui
+ * @param {Conversation} open
+ */
+export const forwardTargets = (ui, open) =>
+  [...ui.chat.conversations.filter((one) => one !== open), open].filter((one) => mayWrite(ui, one));
+
+/**
  * Return the built-in entries.
  * @param {Context} ui
  * @param {{conversation: Conversation, thread: Thread | null}} place
@@ -46,6 +55,7 @@ export const mayEdit = ({ uid, timeLimits }, message) =>
  */
 function entriesOf(ui, { conversation, thread }, message, actions) {
   const isOwn = message.sender === ui.chat.uid;
+  const writes = mayWrite(ui, conversation);
   const mayRecall =
     (conversation.role !== "member" && ui.allows("groups")) ||
     (isOwn && isInTime(message, ui.chat.timeLimits.recall));
@@ -59,17 +69,18 @@ function entriesOf(ui, { conversation, thread }, message, actions) {
     run: () => actions[name](message),
   });
   return [
-    { name: "react" },
-    entry("reply"),
-    ui.chat.hasThreads &&
+    writes && { name: "react" },
+    writes && entry("reply"),
+    writes &&
+      ui.chat.hasThreads &&
       Boolean(conversation.threads) &&
       !thread &&
       entry("thread", "replyInThread"),
     Boolean(wordsOf(message)) && entry("copy", "copyText"),
     message.reactions.length > 0 && entry("reactors", "whoReacted"),
-    entry("forward"),
-    entry("pin", message.isPinned ? "unpin" : "pin"),
-    mayEdit(ui.chat, message) && entry("edit"),
+    forwardTargets(ui, conversation).length > 0 && entry("forward"),
+    writes && hasRight(conversation, "pin") && entry("pin", message.isPinned ? "unpin" : "pin"),
+    writes && mayEdit(ui.chat, message) && entry("edit"),
     mayRecall && entry("recall"),
     !isOwn && ui.allows("reports") && entry("report"),
     isOwn && { name: "readers" },

@@ -3,6 +3,7 @@
 import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
 import { arrange, showIfChanged } from "../drawing.js";
+import { mayWrite } from "../permissions.js";
 import { linkOf, repliesText } from "../threads/links.js";
 import { mayStop } from "./answer.js";
 import { Content } from "./content.js";
@@ -88,6 +89,7 @@ export class MessageList {
   draw(conversation, thread, messages, { start, end, divider }) {
     const ui = this.#ui;
     const me = ui.chat.uid;
+    const writes = mayWrite(ui, conversation);
     const hasOlder = ui.place?.hasOlder;
     const showsStart = thread && !hasOlder && start === 0;
     const root = showsStart ? thread.root : null;
@@ -115,6 +117,7 @@ export class MessageList {
           !message.threadRoot &&
           message.sequence <= conversation.readSequence,
         mayStop: ui.allows("stop") && mayStop(message, conversation, me),
+        writes,
         inGroup: conversation.type !== PERSON,
         isFirst: before === root || message === unread || !areTogether(before, message),
         isLast: message === root || next === unread || !areTogether(message, next),

@@ -2,12 +2,15 @@
 
 import { PERSON } from "../../client/message.js";
 import { element, icon } from "../../elements.js";
+import { openPerson } from "../dialogs/details_on_demand.js";
+import { personLink } from "../dialogs/person_link.js";
 import { arrange, mark } from "../drawing.js";
 import { avatarOf, face, nameOf } from "../faces.js";
 import { CLOCK, problemOf } from "../texts/formats.js";
 import { linkRow } from "../threads/links.js";
+import { uidsMentionedBy } from "../writing/mentions.js";
 import { endOf, sourcesOf, statusOf, stopRow } from "./answer.js";
-import { withLinks } from "./links.js";
+import { withMentions } from "./mention_marks.js";
 import { isNotice, wordsOf } from "./summaries.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
@@ -27,6 +30,7 @@ import { isNotice, wordsOf } from "./summaries.js";
  * @property {Link | null} link
  * @property {boolean} isRead
  * @property {boolean} mayStop
+ * @property {boolean} writes True if the user may write here.
  * @property {boolean} inGroup
  * @property {boolean} isFirst
  * @property {boolean} isLast
@@ -48,6 +52,8 @@ export function fillRow(ui, row, message, place) {
     place.isFirst,
     place.isLast,
     place.mayStop,
+    place.writes,
+    uidsMentionedBy(message).map(ui.personName),
     state,
     problem,
     stream,
@@ -75,22 +81,30 @@ export function fillRow(ui, row, message, place) {
     return;
   }
   const isOwn = message.sender === place.me;
-  const marks = [isOwn && "own", place.isFirst && "first", place.isLast && "last", state];
+  const marks = [
+    isOwn && "own",
+    place.isFirst && "first",
+    place.isLast && "last",
+    !isOwn && message.mentions(place.me) && "for-me",
+    state,
+  ];
   item.className = `message ${marks.filter(Boolean).join(" ")}`;
   item.setAttribute("aria-busy", String(Boolean(stream?.isOpen)));
   bubble.setAttribute("part", isOwn ? "bubble own-bubble" : "bubble");
   const showsName = place.isFirst && !isOwn && place.inGroup;
   const inBubble = [
     showsName
-      ? element("span", { class: "sender" }, nameOf(ui, sender))
+      ? personLink(ui, message.sender, { class: "sender" })
       : element("span", { class: "visually-hidden" }, isOwn ? ui.say("self") : nameOf(ui, sender)),
+    payload.forwarded === true &&
+      element("span", { class: "forwarded" }, icon("forward"), ui.say("forwardedMark")),
     place.quote && quoteButton(place.quote, place.actions),
     statusOf(message),
     content,
-    content.matches(".attachment") && captionOf(message),
+    content.matches(".attachment") && captionOf(ui, message),
     sourcesOf(ui, message),
     endOf(ui, message, place.me),
-    reactionsOf(message, place.actions),
+    reactionsOf(message, place),
     element(
       "span",
       { class: "when" },
@@ -105,12 +119,14 @@ export function fillRow(ui, row, message, place) {
     more,
     !isOwn &&
       place.inGroup &&
-      (place.isLast ? face(ui, sender) : element("span", { class: "face none" })),
+      (place.isLast
+        ? Object.assign(face(ui, sender), { onclick: () => openPerson(ui, sender.id) })
+        : element("span", { class: "face none" })),
     bubble,
     buttonsRow(ui, row, message, place),
     row.link,
     place.mayStop && stopRow(ui, row, message, place.actions),
-    state === "failed" && problem && failure(ui, message, problem, place.actions),
+    state === "failed" && problem && failure(ui, message, problem, place),
   ];
   arrange(item, inRow);
 }
@@ -145,12 +161,13 @@ const quoteButton = ({ sequence, name, text }, { jump }) =>
 
 /**
  * @param {Message} message
- * @param {Actions} actions
+ * @param {Place} place
  */
-function reactionsOf(message, { react }) {
+function reactionsOf(message, { actions, writes }) {
   if (!message.reactions?.length) return null;
   const buttons = message.reactions.map(({ emoji, count, mine = false }) => {
-    const onclick = () => react(message, emoji, !mine);
+    const onclick = () =>
+      writes ? actions.react(message, emoji, !mine) : actions.reactors(message);
     return element(
       "button",
       { class: "reaction", "aria-pressed": String(mine), onclick },
@@ -167,10 +184,10 @@ function reactionsOf(message, { react }) {
  * @param {Message} message
  * @param {Place} place
  */
-function buttonsRow(ui, row, message, { me, actions }) {
+function buttonsRow(ui, row, message, { me, actions, writes }) {
   const { buttons } = message;
   if (!buttons.length) return null;
-  const shows = JSON.stringify(buttons);
+  const shows = JSON.stringify([buttons, writes]);
   if (row.buttons?.shows === shows) return row.buttons.node;
   const nodes = buttons.map((button) => {
     /** @param {MouseEvent} event A double click sends one answer. */
@@ -179,7 +196,7 @@ function buttonsRow(ui, row, message, { me, actions }) {
       class: "button small",
       part: "answer",
       dir: "auto",
-      disabled: message.sender === me,
+      disabled: message.sender === me || !writes,
     };
     return element(
       "button",
@@ -196,10 +213,15 @@ function buttonsRow(ui, row, message, { me, actions }) {
   return node;
 }
 
-/** @param {Message} message */
-function captionOf(message) {
+/**
+ * @param {Context} ui
+ * @param {Message} message
+ */
+function captionOf(ui, message) {
   const text = wordsOf(message);
-  return text ? element("div", { class: "text caption", dir: "auto" }, withLinks(text)) : null;
+  return text
+    ? element("div", { class: "text caption", dir: "auto" }, withMentions(ui, message, text))
+    : null;
 }
 
 /**
@@ -217,9 +239,9 @@ function stateOf(ui, { state }, isRead) {
  * @param {Context} ui
  * @param {Message} message
  * @param {NonNullable<Message["problem"]>} problem
- * @param {Actions} actions
+ * @param {Place} place
  */
-function failure(ui, message, problem, { retry, discard }) {
+function failure(ui, message, problem, { actions: { retry, discard }, writes }) {
   // The second click of a double click would hit the message that has moved to this place.
   /** @type {(act: (message: Message) => unknown) => (event: MouseEvent) => unknown} */
   const once = (act) => (event) => event.detail < 2 && act(message);
@@ -231,7 +253,8 @@ function failure(ui, message, problem, { retry, discard }) {
       {},
       ui.say("failed", { problem: problemOf(ui, problem, ui.chat.files?.bytesMax) }),
     ),
-    !["file_too_large", "file_lost"].includes(problem.code) &&
+    writes &&
+      !["file_too_large", "file_lost", "user_deleted"].includes(problem.code) &&
       element("button", { class: "button quiet small", onclick: once(retry) }, ui.say("retry")),
     element("button", { class: "button quiet small", onclick: once(discard) }, ui.say("discard")),
   );

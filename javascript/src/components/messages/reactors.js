@@ -2,6 +2,7 @@
 
 import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
+import { personLink } from "../dialogs/person_link.js";
 import { showIfChanged } from "../drawing.js";
 import { face } from "../faces.js";
 import { nameFor } from "./summaries.js";
@@ -71,7 +72,11 @@ export async function showReactors(ui, conversation, message) {
         "li",
         {},
         face(ui, { type: PERSON, id: uid }),
-        element("bdi", { class: "truncate" }, nameFor(ui, uid, ui.chat.uid)),
+        element(
+          "bdi",
+          { class: "truncate" },
+          personLink(ui, uid, {}, nameFor(ui, uid, ui.chat.uid)),
+        ),
         element("span", {}, emojis.join(" ")),
       ),
     );

@@ -1,6 +1,6 @@
 // Messages and conversations in a few words.
 
-import { GROUP } from "../../client/message.js";
+import { PERSON } from "../../client/message.js";
 import { fileName } from "../texts/formats.js";
 
 /** @import { Conversation } from "../../client/conversation.js" */
@@ -46,7 +46,7 @@ export function previewOf(ui, { type, last }, me) {
   const text = describe(ui, last, me).slice(0, 200);
   if (isNotice(last)) return text;
   if (last.sender === me) return ui.say("you", { text });
-  return type === GROUP ? ui.say("says", { name: nameFor(ui, last.sender, me), text }) : text;
+  return type !== PERSON ? ui.say("says", { name: nameFor(ui, last.sender, me), text }) : text;
 }
 
 /**

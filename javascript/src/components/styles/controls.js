@@ -29,7 +29,7 @@ img, svg { display: block; max-width: 100%; }
 :focus-visible { outline: 2px solid var(--_accent); outline-offset: 2px; }
 :is(input, select, textarea):focus-visible { outline-offset: -1px; }
 
-:is(#back, #close-thread, .menu-item.reply, .menu-item.forward, .viewer-previous, .viewer-next) svg { scale: var(--_mirror, 1) 1; }
+:is(#back, #close-thread, .menu-item.reply, .menu-item.forward, .forwarded, .viewer-previous, .viewer-next) svg { scale: var(--_mirror, 1) 1; }
 .frame:dir(rtl) { --_mirror: -1; }
 :host-context([dir="rtl"]) .frame { --_mirror: -1; }
 .frame:dir(ltr) { --_mirror: 1 !important; }

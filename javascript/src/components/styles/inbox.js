@@ -24,7 +24,8 @@ export const INBOX_STYLE = `
 .named .face { grid-row: auto; }
 #hits .button { width: 100%; }
 .hits-note { padding: 4px 8px; }
-.hit-text { grid-column: span 2; max-height: 3em; overflow: hidden; overflow-wrap: anywhere; }
+.hit-author { color: var(--_text); }
+.hit-line { grid-column: span 2; max-height: 3em; overflow: hidden; overflow-wrap: anywhere; }
 .hit mark { border-radius: 3px; background: light-dark(#ffe9a3, #5c4a12); color: var(--_text); }
 
 @container frame (max-width: ${NARROW_PX_MAX}px) {

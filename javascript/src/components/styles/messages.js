@@ -23,7 +23,14 @@ export const MESSAGE_STYLE = `
 .message.own .bubble { background: var(--_own); color: var(--_on-own); border-start-end-radius: var(--_joint); border-end-end-radius: var(--_joint); }
 .message.own.first .bubble { border-start-end-radius: var(--_bubble-radius); }
 .message.failed .bubble { background: var(--_bad-soft); color: var(--_text); }
-.sender { display: block; margin-bottom: 2px; color: var(--_accent); font-size: calc(0.8125 * var(--_size)); font-weight: 600; }
+[role="button"], .message .face { cursor: pointer; }
+[role="button"]:hover { text-decoration: underline; }
+.mention { padding: 0 3px; border-radius: 4px; background: var(--_accent-soft); color: var(--_accent); font-weight: 600; }
+.own:not(.failed) .mention { background: #0003; color: inherit; }
+.for-me .bubble { box-shadow: 0 0 0 1.5px var(--_accent); }
+.forwarded { display: flex; align-items: center; gap: 4px; font-size: calc(0.8125 * var(--_size)); font-style: italic; }
+.message:not(.own) .forwarded { color: var(--_muted); }
+.sender { display: block; width: fit-content; margin-bottom: 2px; color: var(--_accent); font-size: calc(0.8125 * var(--_size)); font-weight: 600; }
 .text { display: inline; white-space: pre-wrap; }
 .emoji { display: block; font-size: calc(2.25 * var(--_size)); line-height: 1.2; }
 .when {
@@ -31,7 +38,7 @@ export const MESSAGE_STYLE = `
   font-size: calc(0.75 * var(--_size)); color: var(--_muted); font-variant-numeric: tabular-nums;
 }
 .own:not(.failed) .when { color: inherit; }
-.state svg { width: 14px; height: 14px; }
+.state svg, .forwarded svg { width: 14px; height: 14px; }
 .caret, .rich:has(> .caret) > .markdown > p:last-child::after {
   content: ""; display: inline-block; width: 8px; height: 1em; margin-inline-start: 2px; vertical-align: -0.15em;
   border-radius: 2px; background: var(--_accent); animation: blink 1s steps(2, jump-none) infinite;
@@ -61,12 +68,12 @@ export const MESSAGE_STYLE = `
 .bubble:has(.attachment) .when { margin: 4px 8px -2px; }
 .bubble:has(.attachment) .reactions + .when { margin-top: 10px; }
 .bubble:has(.attachment) .reaction { margin-block: 6px 0; margin-inline: 4px 0; }
-.bubble:has(.attachment) .sender { padding: 4px 8px 2px; }
+.bubble:has(.attachment) :is(.sender, .forwarded) { padding: 4px 8px 2px; }
 .bubble:has(.attachment) .quote { width: 0; min-width: 100%; }
 .attachment :is(img, video, audio) { display: block; max-width: 100%; border-radius: var(--_radius); }
 .attachment img { object-fit: cover; background: var(--_sunken); color: var(--_muted); }
 .attachment video { background: #000; }
-.attachment audio { height: 44px; margin-top: 2px; }
+.audio { width: 300px; max-width: 100%; min-height: 52px; }
 .attachment a, .attachment .icon-button { color: inherit; text-decoration: none; }
 .picture { display: block; max-width: 100%; padding: 0; border: 0; border-radius: var(--_radius); background: none; cursor: zoom-in; }
 .caption { display: block; width: 0; min-width: max(100%, 180px); padding: 6px 8px 0; }

@@ -3,6 +3,9 @@
 export const INBOX_TEXTS = {
   conversations: ["Conversations", "会话"],
   newChat: ["New chat", "新建聊天"],
+  writeTo: ["Message", "发消息"],
+  markUnread: ["Mark as unread", "标为未读"],
+  markRead: ["Mark as read", "标为已读"],
   you: ["You: {text}", "你：{text}"],
   says: ["{name}: {text}", "{name}：{text}"],
   chooseChat: ["Choose a conversation.", "请选择一个会话。"],

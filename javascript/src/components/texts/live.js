@@ -8,6 +8,11 @@ export const LIVE_TEXTS = {
   liveSkipped: ["Messages skipped: {number}", "已跳过 {number} 条消息"],
   liveHeart: ["Send a heart", "点赞"],
   liveClosed: ["This chat is not open.", "此聊天室未开放。"],
+  liveClosedForHost: [
+    "This chat is closed. Only hosts can read it.",
+    "此聊天室已关闭，仅主持人可以查看。",
+  ],
+  liveOlder: ["Show earlier messages", "显示更早的消息"],
   liveBanned: ["You are banned from this chat.", "您已被禁止进入此聊天室。"],
   liveGuest: ["Log in to write.", "登录后即可发言。"],
   liveMuted: ["You are muted until {time}.", "您被禁言至 {time}。"],

@@ -9,8 +9,11 @@ import { communityDialogs } from "../community/on_demand.js";
 import { iconButton, showIfChanged } from "../drawing.js";
 import { face } from "../faces.js";
 import { ConversationList } from "../inbox/conversation_list.js";
+import { readFoundNames } from "../inbox/found_names.js";
 import { hasProfile, showProfile } from "../inbox/profile.js";
 import { connectSearch } from "../inbox/search.js";
+import { loaded } from "../loading.js";
+import { knownRules, mayWrite } from "../permissions.js";
 import { NARROW_PX_MAX } from "../styles/inbox.js";
 import { Frame } from "./frame.js";
 import { Talk } from "./talk.js";
@@ -22,6 +25,7 @@ import { talkLayout } from "./talk_layout.js";
 /** @import { Member } from "../dialogs/details.js" */
 /** @import { Act } from "../dialogs/panel.js" */
 /** @import { Problem } from "../elements/problems.js" */
+/** @import { RowButton } from "../inbox/conversation_list.js" */
 
 /** @typedef {{open: Conversation, root?: number}} Place */
 
@@ -30,6 +34,7 @@ export class InboxView {
   #frame;
   #list;
   #clearSearch;
+  #wasReady = false;
   /** @type {(() => void)[]} The calls of the app that wait until the client is ready. */
   #waiting = [];
 
@@ -47,6 +52,9 @@ export class InboxView {
       ui,
       part("conversations"),
       guarded((/** @type {Conversation} */ one) => talk.choose(one)),
+      guarded(async (/** @type {RowButton} */ row) => {
+        (await loaded(ui, import("../inbox/row_menu.js"))).showRowMenu(ui, this, row);
+      }),
     );
     const showHit = guarded(this.#showHit.bind(this));
     const { searchAgain, clear } = connectSearch(ui, part("search"), part("hits"), showHit);
@@ -101,7 +109,8 @@ export class InboxView {
 
   /** @param {Conversation} group */
   mayAddTo(group) {
-    return roleIn(this.#ui, group) !== "member";
+    const isForAll = knownRules.get(group)?.rights.add === "member" && mayWrite(this.#ui, group);
+    return isForAll || roleIn(this.#ui, group) !== "member";
   }
 
   /**
@@ -119,6 +128,13 @@ export class InboxView {
    */
   memberControls(group, member, act) {
     return memberControls(this.#ui, group, member, act);
+  }
+
+  /** @param {Conversation} conversation */
+  async markUnread(conversation) {
+    // An open conversation would count as read again at once.
+    if (conversation === this.talk.open) this.talk.leave();
+    await conversation.markUnread();
   }
 
   async deleteOpen() {
@@ -173,6 +189,12 @@ export class InboxView {
     const ui = this.#ui;
     const { chat, part, isReady } = ui;
     const { talk } = this;
+    if (isReady && !this.#wasReady) {
+      readFoundNames(ui);
+      // A long press on a row must work before any conversation opens.
+      if (matchMedia("(any-pointer: coarse)").matches) talk.loadExtras();
+    }
+    this.#wasReady = isReady;
     if (isReady) for (const resume of this.#waiting.splice(0)) resume();
     const { isLoggedOut } = ui;
     if (isLoggedOut && this.place) {

@@ -6,11 +6,12 @@ import { hasDetails, openDetails, prepareDetails } from "../dialogs/details_on_d
 import { showIfChanged } from "../drawing.js";
 import { face, nameOf } from "../faces.js";
 import { lastSeenText } from "../inbox/last_seen.js";
-import { loaded } from "../loading.js";
+import { loaded, onDemand } from "../loading.js";
 import { messageActions } from "../messages/actions.js";
 import { MessageList, messagesOf } from "../messages/message_list.js";
 import { pinsBar } from "../messages/pins.js";
 import { nameFor, typingIn } from "../messages/summaries.js";
+import { barrierOf } from "../permissions.js";
 import { problemOf } from "../texts/formats.js";
 import { drawThreadsBar } from "../threads/bar.js";
 import { Composer } from "../writing/composer.js";
@@ -29,6 +30,7 @@ import { watchVisibility } from "./visibility.js";
 const LOAD_AGAIN_MS = 5_000;
 /** @type {WeakSet<Conversation | Thread>} An element shows these. A further one needs a fork. */
 const taken = new WeakSet();
+const withExtras = onDemand(() => import("../extras/index.js"));
 
 export class Talk {
   /** @type {Conversation | null} */
@@ -52,6 +54,8 @@ export class Talk {
   #unseen = 0;
   /** @type {Conversation | Thread | null} The conversation or thread for which a page is on its way. */
   #extending = null;
+  /** @type {(() => void) | undefined} */
+  #drawExtras;
 
   /**
    * The shadow root has the `talkLayout`. `inbox` is the view with the list, or null.
@@ -86,6 +90,7 @@ export class Talk {
     const growth = new ResizeObserver(() => this.#scroller.keepEnd());
     growth.observe(part("messages"));
     ui.listen(document, "fullscreenchange", ui.redraw);
+    ui.listen(ui.root, "focusin", () => this.loadExtras());
     ui.atEnd(() => {
       sizes.disconnect();
       growth.disconnect();
@@ -104,6 +109,13 @@ export class Talk {
 
   get #shown() {
     return this.thread ?? this.open;
+  }
+
+  /** Load the parts that the first view does not need. */
+  loadExtras() {
+    withExtras(({ addExtras }) => (this.#drawExtras ??= addExtras(this.#ui, this))).catch(
+      console.warn,
+    );
   }
 
   #connectButtons() {
@@ -135,9 +147,17 @@ export class Talk {
       if (isNews && !this.#scroller.isFollowing) this.#unseen += 1;
     });
     ui.on("failed", ({ conversation, message }) => {
-      if (conversation === this.open ? isForShown(message) : !this.#inbox) return;
-      if (!message.problem) return;
-      const problem = problemOf(ui, message.problem, ui.chat.files?.bytesMax);
+      const error = message.problem;
+      const isOpen = conversation === this.open;
+      if (!error || !(isOpen || this.#inbox)) return;
+      const { code, hint } = error;
+      // Only the developer can cure an error that has a hint.
+      if (hint) {
+        console.warn(`zmqim: ${code}: ${error.message}. ${hint}`);
+        ui.emit("error", { error, code, hint });
+      }
+      if (isOpen && isForShown(message)) return;
+      const problem = problemOf(ui, error, ui.chat.files?.bytesMax);
       ui.toast(`${nameOf(ui, conversation)} · ${ui.say("failed", { problem })}`, "bad");
     });
   }
@@ -186,6 +206,7 @@ export class Talk {
     if (focus) ui.part(coversMessages ? "talk-name" : "text").focus();
     ui.emit("open", { conversation, thread: this.thread });
     prepareDetails();
+    this.loadExtras();
     await opened;
   }
 
@@ -348,13 +369,16 @@ export class Talk {
     showIfChanged(part("talk-face"), face(ui, open));
     part("add-members").hidden = !this.#inbox?.mayAddTo(open);
     part("show-details").hidden = !this.#inbox && !hasDetails(ui, open);
-    part("composer").hidden = open.isDisbanded || (thread !== null && !chat.hasThreads);
+    // A mute ends, so the user can go on with a draft.
+    const isClosed = !["", "youAreMuted"].includes(barrierOf(ui, open));
+    part("composer").hidden = isClosed || (thread !== null && !chat.hasThreads);
     part("close-thread").hidden = !thread;
     part("follow").hidden = !thread?.isFollowed && !(thread?.root && chat.hasThreads);
     part("follow").textContent = say(thread?.isFollowed ? "unfollow" : "follow");
     part("typing").textContent = typingIn(ui, open);
     drawThreadsBar(ui, part("threads"), thread ? undefined : open.threads);
     this.#drawPins(open.pins);
+    this.#drawExtras?.();
   }
 }
 

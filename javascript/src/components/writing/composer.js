@@ -6,6 +6,7 @@ import { watchFiles } from "../files/intake.js";
 import { loaded } from "../loading.js";
 import { mayEdit } from "../messages/menu.js";
 import { describe, isNotice, nameFor, wordsOf } from "../messages/summaries.js";
+import { mayWrite } from "../permissions.js";
 import { Drafts } from "./drafts.js";
 import { growing } from "./growth.js";
 import { isComposing } from "./keys.js";
@@ -169,7 +170,9 @@ export class Composer {
     const showsNote = this.#showsNote;
     part("note").hidden = part("drop-note").hidden = !showsNote;
     this.#field.hidden = part("add-emoji").hidden = showsNote;
-    const takesFiles = !showsNote && !isEdit;
+    const writes = mayWrite(this.#ui, conversation);
+    part("send").hidden = !writes;
+    const takesFiles = writes && !showsNote && !isEdit;
     const hasWaiting = this.#tray.files.length > 0;
     part("add-file").hidden = part("record").hidden = !takesFiles || !chat.files;
     // Without [files], a picture still fits into its message.

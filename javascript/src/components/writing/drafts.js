@@ -12,8 +12,11 @@ import { tabStorage } from "../storage.js";
 
 /** @typedef {Conversation | Thread} Place What gets the messages. */
 
-/** @param {Chat} chat */
-const prefixOf = ({ meAddress, uid }) => `zmqim draft ${JSON.stringify([meAddress, uid])} `;
+/**
+ * Return the start of the keys that a logout removes from the tab's storage.
+ * @param {Chat} chat
+ */
+export const prefixOf = ({ meAddress, uid }) => `zmqim draft ${JSON.stringify([meAddress, uid])} `;
 
 export class Drafts {
   #chat;

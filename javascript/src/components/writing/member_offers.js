@@ -5,6 +5,7 @@ import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
 import { face, fits } from "../faces.js";
 import { onDemand } from "../loading.js";
+import { hasRight } from "../permissions.js";
 import { isComposing } from "./keys.js";
 import { AT, mentionName } from "./mentions.js";
 
@@ -134,7 +135,8 @@ export class MemberOffers {
     const isEverybody = [this.#ui.say("atAll"), "all"].some((name) =>
       name.startsWith(words.toLowerCase()),
     );
-    return [...offers.slice(0, OFFERS_MAX), ...(isEverybody ? [EVERYBODY] : [])];
+    const mayMentionAll = this.#conversation && hasRight(this.#conversation, "mentionAll");
+    return [...offers.slice(0, OFFERS_MAX), ...(isEverybody && mayMentionAll ? [EVERYBODY] : [])];
   }
 
   /** @param {string} words */

@@ -17,6 +17,8 @@ export const AT = new RegExp(`[@＠](?<!(?:${LETTER}|${ADDRESS}).)`, "gu");
 const GOES_ON = new RegExp(`^(?:-|${LETTER})`, "u");
 /** The server counts no further uids. */
 const MENTIONED_MAX = 50;
+/** Maximum number of at signs of a text that count. A stranger's text can have thousands. */
+const SIGNS_MAX = 200;
 const EVERYBODY = ["all", "所有人"];
 
 /** @type {(ui: Context, uid: string) => string[]} */
@@ -32,23 +34,36 @@ const namesOf = (ui, uid) => [ui.personName(uid), ui.handleOf(uid), uid];
  */
 export function mentionsIn(ui, text, members) {
   if (!members.length) return [];
+  const uids = findMentions(ui, text, members).flatMap((one) => one.uids);
+  return uids.every((uid) => uid !== null) ? [...new Set(uids)] : "all";
+}
+
+/**
+ * Return the place of each mention in a text, and the uids that it means. Null stands for everybody.
+ * @param {Context} ui
+ * @param {string} text
+ * @param {Member[]} members
+ */
+export function findMentions(ui, text, members) {
   /** @type {{uid: string | null, name: string}[]} */
   const names = members.flatMap(({ uid, name: taken = uid }) =>
-    [...namesOf(ui, uid), taken].map((name) => ({ uid, name: name.toLowerCase() })),
+    [...namesOf(ui, uid), taken].map((name) => ({ uid, name })),
   );
-  names.push(...EVERYBODY.map((name) => ({ uid: null, name })));
-  const uids = text
-    .toLowerCase()
-    .split(AT)
-    .slice(1)
-    .flatMap((rest) => {
-      const fitting = names.filter(
-        ({ name }) => rest.startsWith(name) && !GOES_ON.test(rest.slice(name.length)),
-      );
-      const longest = Math.max(...fitting.map(({ name }) => name.length));
-      return fitting.filter(({ name }) => name.length === longest).map(({ uid }) => uid);
-    });
-  return uids.every((uid) => uid !== null) ? [...new Set(uids)] : "all";
+  names.push(...[...EVERYBODY, ui.say("atAll")].map((name) => ({ uid: null, name })));
+  const [first, ...rests] = text.split(AT);
+  let next = first.length;
+  return rests.slice(0, SIGNS_MAX).flatMap((rest) => {
+    const start = next;
+    next += 1 + rest.length;
+    const fitting = names.filter(
+      ({ name }) =>
+        rest.slice(0, name.length).toLowerCase() === name.toLowerCase() &&
+        !GOES_ON.test(rest.slice(name.length)),
+    );
+    const longest = Math.max(...fitting.map(({ name }) => name.length));
+    const uids = fitting.filter(({ name }) => name.length === longest).map(({ uid }) => uid);
+    return uids.length ? [{ start, end: start + 1 + longest, uids }] : [];
+  });
 }
 
 /**

@@ -51,7 +51,7 @@ export class Recorder {
     drafts.setAnswered(place);
     const file = await this.take();
     if (!file?.size) return this.#ui.toast(this.#ui.say("emptyNote"), "bad");
-    place.sendFile(file, { replyTo });
+    place.sendFile(file, { replyTo, fields: { recorded: true } });
     sent();
   }
 

@@ -6,6 +6,7 @@
  * @param {InboxView | null} inbox
  */
 export function showDetails(ui: Context, conversation: Conversation, inbox: InboxView | null): void;
+export { showPerson } from "./person_card.js";
 export type Member = Conversation["members"][number];
 import type { Context } from "../context.js";
 import type { Conversation } from "../../conversation.js";

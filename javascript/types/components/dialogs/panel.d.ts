@@ -29,6 +29,7 @@ export function showPanel(ui: Context, title: string, read: (act: Act) => (Row |
 export const HOUR: 3600;
 export const DAY: number;
 export function timeText(ui: Context, time: number): string;
+export function refusalOf(ui: Context, error: any): string;
 export function button(ui: Context, name: string, onclick: Listener, kind?: string): HTMLButtonElement;
 export function buttons(...children: Child[]): HTMLDivElement;
 export function setting(ui: Context, text: string, control: HTMLElement): HTMLLabelElement;

@@ -9,6 +9,8 @@
  * The list of conversations, and the open conversation. Below a width of 720 px, it shows one at a
  * time. Only this element has the search, the profile, and the buttons that create and manage
  * groups. The search in messages needs `[search]` in the topology.
+ *
+ * A right click or a long press on a conversation offers "Mark as unread", and so do its settings.
  * @slot account - Replaces the user's name above the list.
  * @slot footer - Below the list.
  * @csspart list - The side with the list of conversations.
@@ -19,6 +21,9 @@ export class ChatElement extends TalkElement {
     static builtInTexts: {
         conversations: string[];
         newChat: string[];
+        writeTo: string[];
+        markUnread: string[];
+        markRead: string[];
         you: string[];
         says: string[];
         chooseChat: string[];
@@ -153,6 +158,7 @@ export class ChatElement extends TalkElement {
         reconnect: string[];
         notMember: string[];
         again: string[];
+        unconfirmed: string[];
         elsewhere: string[];
         banned: string[];
         self: string[];
@@ -169,6 +175,7 @@ export class ChatElement extends TalkElement {
         forward: string[];
         forwarded: string[];
         forwardTo: string[];
+        forwardedMark: string[];
         replyTo: string[];
         earlier: string[];
         gone: string[];
@@ -193,6 +200,12 @@ export class ChatElement extends TalkElement {
         mentioned: string[];
         keepOnTop: string[];
         block: string[];
+        blockNow: string[];
+        unblock: string[];
+        youBlocked: string[];
+        deletedAccount: string[];
+        accountGone: string[];
+        onlyAdminsWrite: string[];
         owner: string[];
         admin: string[];
         member: string[];
@@ -213,6 +226,10 @@ export class ChatElement extends TalkElement {
         record: string[];
         recording: string[];
         voiceNote: string[];
+        play: string[];
+        pause: string[];
+        position: string[];
+        speed: string[];
         dropNote: string[];
         emptyNote: string[];
         microphoneDenied: string[];
@@ -240,6 +257,8 @@ export class ChatElement extends TalkElement {
         emoji_objects: string[];
         emoji_symbols: string[];
         skinTone: string[];
+        searchEmoji: string[];
+        noEmoji: string[];
         people: string[];
         cancel: string[];
         change: string[];
@@ -252,6 +271,8 @@ export class ChatElement extends TalkElement {
         refused19: string[];
         refused24: string[];
         refused25: string[];
+        refused_user_deleted: string[];
+        refused_unknown_user: string[];
         refusedLimit: string[];
         refused_limit_reached: string[];
         refused_forbidden_word: string[];
@@ -324,6 +345,7 @@ export class ChatElement extends TalkElement {
     /**
      * Your own search for people. Without it, "New chat" offers the people whom the user knows, and
      * accepts any typed uid. With it, the user chooses among the known people and your results.
+     * If the chosen person's profile has no name, this tab shows the name from your result.
      * @type {((words: string) => Promise<Found> | Found) | undefined}
      */
     findPeople: ((words: string) => Promise<Found> | Found) | undefined;

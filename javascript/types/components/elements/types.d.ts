@@ -32,6 +32,17 @@ export interface People {
   isOffered?(uid: string): boolean;
 }
 
+/** What a chat is about, such as a listing or an order. The card shows each text as plain text. */
+export interface Subject {
+  title: string;
+  /** A second line, such as the price. */
+  text?: string;
+  /** The `http(s)` address or the path of a picture. */
+  picture?: string;
+  /** The `http(s)` address or the path that a click opens in a new tab. */
+  link?: string;
+}
+
 /** An entry of a message's menu. The built-in entries "react" and "readers" have only a name. */
 export interface MenuEntry {
   name?: string;
@@ -58,8 +69,10 @@ export interface ElementEvents {
   "zmqim-unread": CustomEvent<{ count: number }>;
   /** Something has failed. */
   "zmqim-error": CustomEvent<{ error: Error; code: string; hint: string }>;
-  /** The user clicks a link in a message. `preventDefault()` cancels this. */
+  /** The user clicks a link in a message, or the subject card. `preventDefault()` cancels this. */
   "zmqim-link": CustomEvent<{ href: string }>;
+  /** The user clicks a name, and the person's card is about to open. `preventDefault()` cancels this. */
+  "zmqim-person": CustomEvent<{ uid: string }>;
   /** The user clicks a back arrow. `preventDefault()` cancels this. */
   "zmqim-back": CustomEvent<{ conversation: Conversation; thread: Thread | null }>;
   /** The user clicks "Try again" after a rejected login. `preventDefault()` cancels this. */

@@ -4,6 +4,7 @@
 /** @import { Member } from "../dialogs/details.js" */
 /** @import { Act } from "../dialogs/panel.js" */
 /** @import { Problem } from "../elements/problems.js" */
+/** @import { RowButton } from "../inbox/conversation_list.js" */
 /** @typedef {{open: Conversation, root?: number}} Place */
 export class InboxView {
     /**
@@ -37,6 +38,8 @@ export class InboxView {
         role: false | HTMLSelectElement;
         buttons: (false | HTMLButtonElement)[];
     } | null;
+    /** @param {Conversation} conversation */
+    markUnread(conversation: Conversation): Promise<void>;
     deleteOpen(): Promise<void>;
     /**
      * @param {Channel | null} channel

@@ -14,6 +14,8 @@ export class Talk {
     get hasInbox(): boolean;
     /** The open conversation for a send, which ends the jump of only this element. */
     get sender(): Conversation | null | undefined;
+    /** Load the parts that the first view does not need. */
+    loadExtras(): void;
     /**
      * Open a conversation as the user's choice.
      * @param {Conversation} conversation

@@ -1,0 +1,7 @@
+// Built from javascript/src. Do not edit.
+import{H as g,a as t,d as f,fa as w,o as h,x as y}from"./chunk-6W7X52NJ.js";import{h as m}from"./chunk-H22NZOJT.js";var v=`
+.reactor-list { max-height: 55dvh; margin: 12px 0 16px; padding: 0; overflow-y: auto; list-style: none; }
+.reactor-list li { display: flex; align-items: center; gap: 12px; padding: 4px; }
+.reactor-list li > span:last-child { max-width: 50%; margin-inline-start: auto; overflow-wrap: anywhere; }
+`;async function O(o,n,i){let{users:l,next:s}=await n.reactors(i);if(o.host.conversation!==n||o.root.querySelector("dialog[open]"))return;let c=t("ul",{class:"reactor-list",tabindex:0,"aria-labelledby":"reactors-title"}),p=t("button",{class:"button",onclick:o.guarded(x)},o.say("moreReactions")),e=t("dialog",{class:"dialog reactor-names","aria-labelledby":"reactors-title"},t("h2",{id:"reactors-title"},o.say("whoReacted")),c,t("div",{class:"row end"},p,t("button",{class:"button primary",autofocus:!0,
+onclick:()=>e.close()},o.say("close"))));async function x(){let a=s,r=await n.reactors(i,a);a===s&&([l,s]=[[...l,...r.users],r.next],c.focus(),d())}function d(){i.isDeleted&&e.close();let a=l.map(({uid:r,emojis:u})=>t("li",{},y(o,{type:m,id:r}),t("bdi",{class:"truncate"},w(o,r,{},g(o,r,o.chat.uid))),t("span",{},u.join(" "))));h(c,...a.length?a:[t("li",{},o.say("noReactions"))]),p.hidden=!s}let b=o.on("change",d);e.addEventListener("close",()=>{b(),e.remove()}),f(o.root,v),o.showDialog(e),d()}export{O as showReactors};

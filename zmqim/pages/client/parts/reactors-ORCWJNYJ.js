@@ -1,7 +1,0 @@
-// Built from javascript/src. Do not edit.
-import{E as g,a as o,e as f,m as h,u as y}from"./chunk-C24RTN7W.js";import{h as m}from"./chunk-CUDVCE6C.js";var u=`
-.reactor-list { max-height: 55dvh; margin: 12px 0 16px; padding: 0; overflow-y: auto; list-style: none; }
-.reactor-list li { display: flex; align-items: center; gap: 12px; padding: 4px; }
-.reactor-list li > span:last-child { max-width: 50%; margin-inline-start: auto; overflow-wrap: anywhere; }
-`;async function M(t,n,i){let{users:l,next:s}=await n.reactors(i);if(t.host.conversation!==n||t.root.querySelector("dialog[open]"))return;let c=o("ul",{class:"reactor-list",tabindex:0,"aria-labelledby":"reactors-title"}),p=o("button",{class:"button",onclick:t.guarded(w)},t.say("moreReactions")),r=o("dialog",{class:"dialog reactor-names","aria-labelledby":"reactors-title"},o("h2",{id:"reactors-title"},t.say("whoReacted")),c,o("div",{class:"row end"},p,o("button",{class:"button primary",autofocus:!0,
-onclick:()=>r.close()},t.say("close"))));async function w(){let e=s,a=await n.reactors(i,e);e===s&&([l,s]=[[...l,...a.users],a.next],c.focus(),d())}function d(){i.isDeleted&&r.close();let e=l.map(({uid:a,emojis:b})=>o("li",{},y(t,{type:m,id:a}),o("bdi",{class:"truncate"},g(t,a,t.chat.uid)),o("span",{},b.join(" "))));h(c,...e.length?e:[o("li",{},t.say("noReactions"))]),p.hidden=!s}let x=t.on("change",d);r.addEventListener("close",()=>{x(),r.remove()}),f(t.root,u),t.showDialog(r),d()}export{M as showReactors};
