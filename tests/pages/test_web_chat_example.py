@@ -268,6 +268,7 @@ def test_a_buyer_reaches_a_seller_who_has_never_logged_in(
     log_in(sam, "Sam")
     sam.wait_text(question, "#conversations")
     sam.click("text=Red bike (Ada)")
+    sam.wait_text("€120", "#subject-card")
     wait_messages(sam, question)
     say(sam, "Let me look")
     wait_messages(ada, question, "Let me look")
