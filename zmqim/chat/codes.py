@@ -68,6 +68,7 @@ class Reason(IntEnum):
     """A rule forbids the request:
 
     - The receiver accepts no messages from strangers, or the agent channel belongs to other users.
+    - The receiver's account is deleted, or with `known_uids_only` the receiver has never logged in.
     - The group is in slow mode, or only its admins may mention everybody.
     - The sender is a guest. Or a viewer of a live room sent a reply, a command or a message that is
       not stored.
@@ -172,6 +173,9 @@ class Stranger(IntEnum):
     BLOCKED = 5
     """The receiver has blocked the sender. Only channels of other types than person need this
     value (`zmqim.chat.features.messages.addressees`)."""
+    ASK_AS_FRIEND = 6
+    """Under "friends only", the gateway can take `Strangers` for an erased receiver
+    (`zmqim.chat.features.owners.deleted`). The leader replaces this value with FRIENDS_ONLY."""
 
 
 PUBLIC: Final = "public"

@@ -468,6 +468,7 @@ class ClientCore:
                 answer = RefusedByServer(
                     f"{what}: {why.msg}",
                     reason=why.reason,
+                    hint=why.hint,
                     code=why.code,
                     retry_after=why.retry_after,
                 )

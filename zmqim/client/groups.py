@@ -7,7 +7,7 @@ from collections.abc import Iterable
 from secrets import token_hex
 from typing import Any, Literal, NamedTuple
 
-from zmqim.base.formats.named_tuples import tuple_from
+from zmqim.base.formats.named_tuples import tuple_from, with_later_fields
 from zmqim.client.messages import Message, message_of_row
 from zmqim.errors import DeadlinePassed
 
@@ -21,14 +21,20 @@ Notify = Literal["all", "mentions", "none"]
 """The messages of a conversation that notify the user."""
 
 
-class Profile(NamedTuple):
-    """How a user appears to others."""
-
+class _Profile(NamedTuple):
     uid: str
     name: str
     avatar: str
     extra: dict[str, Any]
     """A JSON object of your app."""
+
+
+@with_later_fields
+class Profile(_Profile):
+    """How a user appears to others."""
+
+    is_deleted: bool = False
+    """True if the account is deleted, and the uid has no new owner."""
 
 
 class Member(NamedTuple):

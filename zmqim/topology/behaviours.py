@@ -9,7 +9,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, fields
 from typing import Final
 
-from zmqim.releases import V0_7, V0_8, Release
+from zmqim.releases import V0_7, V0_8, V0_9, Release
 
 
 def _since(release: Release, effect: str) -> bool:
@@ -125,6 +125,10 @@ class Behaviours:
         V0_8, "`zmqim import --onto` removes a member who has left before it adds new messages"
     )
     """The member stays and reads the new messages, unless you add `--apply-changes`."""
+    deleted_accounts_refuse: bool = _since(
+        V0_9, "a user's message to a deleted account is rejected until the uid has a new owner"
+    )
+    """The message is stored, and the next owner of the uid reads it."""
 
 
 NO_BEHAVIOURS: Final = Behaviours()

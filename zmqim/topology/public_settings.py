@@ -100,7 +100,7 @@ class PublicSettings:
     """If true, users can add, block and write to only uids that have had a token or a login with a
     JWT. Otherwise users can invent uids, each of which takes disk space.
 
-    A first message to another uid gets reason code 11, and a request gets the error `unknown_user`.
+    A first message to another uid gets reason code 11 and the error `unknown_user`, like a request.
     So users can tell which uids exist. System uids pass, and so does a uid whose chat with the user
     already has messages. Call `/user/token` for each person whom users must reach before the first
     login. With `check_tokens = false`, a login makes no uid known.

@@ -51,7 +51,7 @@ def _is_chat(state: Tables, channel: Channel, query: ContactsQuery) -> bool:
     the other user must have this user on the allow list.
 
     With `needs_consent`, only a message of the other user counts. Messages from before the erasure
-    of either user never count.
+    of either user never count. With `of_deleted`, only the asking user's own erasure matters.
     """
     head, uid = channel.head, query.uid
     if uid not in named_in(head.channel_type, head.channel_id):
@@ -60,6 +60,8 @@ def _is_chat(state: Tables, channel: Channel, query: ContactsQuery) -> bool:
     # `friends_only` rejects no message to an agent, so the user's own message proves nothing there.
     if query.needs_consent or (head.channel_type == ChannelType.AGENT and query.friends_only):
         last = state.senders.last(channel, peer_of(head.channel_id, uid))
+    if query.of_deleted:
+        return last > head.floors.get(uid, (0, 0))[0]
     return last > earlier_owners_upto(head) or is_friend(head, uid)
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from typing import Final
 
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.owners.deleted import is_deleted_account
 from zmqim.chat.features.profiles.model import (
     ConsentQuery,
     Profile,
@@ -26,8 +27,9 @@ def _profiles(state: Tables, query: ProfilesQuery, hlc: int) -> Profiles:
     fields."""
     rows = [profile_row_of(state, uid) for uid in query.uids]
     if query.names_only:
-        rows = [ProfileRow(Profile(row.profile.name)) for row in rows]
-    return Profiles(rows)
+        return Profiles([ProfileRow(Profile(row.profile.name)) for row in rows])
+    nameless = [uid for uid, row in zip(query.uids, rows, strict=True) if not row.profile.name]
+    return Profiles(rows, tuple([uid for uid in nameless if is_deleted_account(state, uid)]))
 
 
 def _is_willing(state: Tables, query: ConsentQuery, uid: str) -> bool:

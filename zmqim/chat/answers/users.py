@@ -7,6 +7,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from zmqim.chat.features.messages.addressees import welcome_of
+from zmqim.chat.features.owners.deleted import is_deleted_account
 from zmqim.chat.features.users.endings import endings_of, time_of_logout
 from zmqim.chat.features.users.model import (
     ANY_LOGOUT,
@@ -42,7 +43,7 @@ def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
     if endings and not row.version:
         # Without a version, a late notice of a past logout would close the next session.
         row = replace(row, version=state.applied.index)
-    return replace(row, endings=endings)
+    return replace(row, endings=endings, is_deleted=is_deleted_account(state, uid))
 
 
 ANSWERS: Final[QueryRules] = {UserQuery: _user}

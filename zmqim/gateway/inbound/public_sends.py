@@ -9,15 +9,13 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import Final
 
-from msgspec.structs import replace
-
 from zmqim import limits
 from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import MessageFlag, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.allowances.model import FirstAnswerQuery
-from zmqim.chat.features.allowances.refusal import REFUSED_KIND, Refusal
+from zmqim.chat.features.allowances.refusal import Refusal
 from zmqim.chat.features.messages.model import MessageRow, SendMessage, decode_send
 from zmqim.chat.features.reports.model import REPORTS_KEY, server_report
 from zmqim.chat.later_rules import unguarded
@@ -32,7 +30,6 @@ from zmqim.gateway.budgets.allowances import (
     AllowanceClaim,
     Allowances,
 )
-from zmqim.gateway.event_packets import event_packet
 from zmqim.gateway.requests.requests import DONE, Requests
 from zmqim.gateway.sessions.sessions import OPEN, GatewaySession, Sessions
 from zmqim.gateway.words.word_list import FORBIDDEN_WORD, WordFinding
@@ -67,13 +64,14 @@ class PublicSends:
         sessions: Sessions,
         requests: Requests,
         refuse: Callable[[GatewaySession, Send, int], None],
+        explain: Callable[[GatewaySession, int, Refusal], None],
     ) -> None:
-        """`refuse` answers a SEND with a reason."""
+        """`refuse` answers a SEND with a reason, and `explain` tells the cause before."""
         self._allowances = allowances
         self._sessions = sessions
         self._requests = requests
         self._refuse = refuse
-        self.wall_offset_ms = 0
+        self._explain = explain
         self.finding: WordFinding | None = None
         """The words to report in the SEND that `admits` has just admitted."""
 
@@ -153,14 +151,6 @@ class PublicSends:
         claim, then = asked
         then(now, self._allowances.settle(now, claim, code, result))
 
-    def explain(self, session: GatewaySession, client_seq: int, refusal: Refusal) -> None:
-        """Send a client an EVENT that explains the refusal in its next SENDACK, if its protocol
-        version has events."""
-        if session.takes_events:
-            body = replace(refusal, client_seq=client_seq)
-            wall_ms = session.active_at + self.wall_offset_ms
-            self._sessions.tell(session, event_packet(REFUSED_KIND, body, wall_ms))
-
     def _ask_for_first_answer(self, now: int, refused: _RefusedSend, message: SendMessage) -> None:
         """Ask the partition whether a rejected SEND repeats an earlier SEND that has a result."""
         inbound = refused.session.inbound
@@ -205,7 +195,7 @@ class PublicSends:
 
     def _answer(self, refused: _RefusedSend) -> None:
         """Send the client the explanation of a refusal, and then the SENDACK with its reason."""
-        self.explain(refused.session, refused.packet.client_seq, refused.refusal)
+        self._explain(refused.session, refused.packet.client_seq, refused.refusal)
         self._refuse(refused.session, refused.packet, refused.refusal.reason)
 
 

@@ -92,18 +92,18 @@ class SendPipeline:
     def set_wall_offset(self, offset_ms: int) -> None:
         """Set the difference between the wall clock and `now`."""
         self._wall_offset_ms = offset_ms
-        if self.sender.public is not None:
-            self.sender.public.wall_offset_ms = offset_ms
+        self.sender.wall_offset_ms = offset_ms
 
     def limit_users(self, topology: Topology, random: Random) -> None:
-        """Store how many messages bots may exchange with each other, and apply the quotas of
-        `[public]` if that table exists."""
+        """Store how many messages bots may exchange with each other, and whether deleted
+        accounts get messages. Apply the quotas of `[public]` if that table exists."""
+        self.sender.deleted_accounts_refuse = topology.behaviours.deleted_accounts_refuse
         self._exchange_messages_max = topology.me.exchange_messages_max
         if topology.public is not None:
             allowances = Allowances(topology.public, self._requests, self._budgets.slowed, random)
             self._budgets.allowances = allowances
             self.sender.public = PublicSends(
-                allowances, self._sessions, self._requests, self.sender.refuse
+                allowances, self._sessions, self._requests, self.sender.refuse, self.sender.explain
             )
 
     def tell_exchange_bound(self, now: int, session: GatewaySession) -> None:

@@ -8,6 +8,7 @@ from __future__ import annotations
 
 from zmqim import limits
 from zmqim.bus.messages import Item
+from zmqim.chat.features.allowances.refusal import Refusal
 from zmqim.gateway.budgets.token_bucket import TokenBucket
 from zmqim.gateway.requests.routers import ITEM_OVERHEAD_BYTES
 from zmqim.gateway.words.word_list import WordFinding
@@ -63,6 +64,7 @@ class SendQueue:
 
     __slots__ = (
         "addressee",
+        "are_strangers",
         "channel_id",
         "flight",
         "key",
@@ -73,6 +75,7 @@ class SendQueue:
         "pause",
         "reads_receiver",
         "ready",
+        "refusal",
         "retry_at",
         "router",
         "session",
@@ -102,6 +105,10 @@ class SendQueue:
         self.retry_at = 0
         self.timer_at = 0
         self.reads_receiver = False
+        self.are_strangers = True
+        """False if the partition has asked for the receiver's row only because of an erasure."""
+        self.refusal: Refusal | None = None
+        """Set if the last read of the receiver's row has found no account."""
         self.addressee = ""
         """The user whose rules the gateway reads before each batch (`addressee_of`), or ""."""
         self.needs_system_uid = False

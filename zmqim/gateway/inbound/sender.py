@@ -16,6 +16,7 @@ If two users never exchanged a message, the partition answers `Strangers`. Then 
 whether the receiver accepts messages of strangers, and sends the SENDs again with this answer
 (ADR 0010). In other channels whose id names a user, the gateway reads this user's answer first.
 Under `[public]` these channels answer `Strangers` too, so that the gateway can count the contact.
+The same read finds a deleted account (`zmqim.chat.features.owners.deleted`).
 """
 
 from __future__ import annotations
@@ -41,7 +42,8 @@ from zmqim.chat.channels import (
 )
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import encode
-from zmqim.chat.features.allowances.refusal import Refusal
+from zmqim.chat.features.allowances.refusal import REFUSED_KIND, Refusal
+from zmqim.chat.features.owners.deleted import ERASED_RECEIVER
 from zmqim.chat.features.profiles.model import ConsentQuery, Unwilling
 from zmqim.chat.later_rules import guarded, unguarded
 from zmqim.chat.operations import SendMessage, decode_send
@@ -52,7 +54,9 @@ from zmqim.errors import WireError
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.budgets.prices import FIRST_MESSAGE_WORK
 from zmqim.gateway.counters import Counters
+from zmqim.gateway.event_packets import event_packet
 from zmqim.gateway.inbound.public_sends import PublicSends
+from zmqim.gateway.inbound.receivers import UNKNOWN_USER, USER_DELETED
 from zmqim.gateway.inbound.send_queues import PendingSend, SendQueue, batch_of
 from zmqim.gateway.partitions.refusals import ApiProblem
 from zmqim.gateway.plugin import CloseReason, TransientSent
@@ -135,6 +139,8 @@ class MessageSender:
         self.gathered = 0
         """About the number of SENDs that `launch_ready` would send."""
         self.turn = 0
+        self.wall_offset_ms = 0
+        self.deleted_accounts_refuse = False
         self.public: PublicSends | None = None
         self.durations = Durations()
         """Time from each accepted SEND until its SENDACK."""
@@ -222,6 +228,8 @@ class MessageSender:
             session.owner,
         )
         if self._friends_only or packet.channel_type > _GROUP:
+            if self.deleted_accounts_refuse and packet.channel_type == _PERSON:
+                message = replace(message, stranger=int(Stranger.ASK_AS_FRIEND))
             body = guarded(message, self._friends_only, self._system.uids)
         else:
             body = encode(message)
@@ -270,6 +278,14 @@ class MessageSender:
         answer = Sendack(0, packet.client_seq, 0, reason, packet.client_msg_no, packet.flags)
         self._sessions.tell(session, answer)
 
+    def explain(self, session: GatewaySession, client_seq: int, refusal: Refusal) -> None:
+        """Send a client an EVENT that explains the refusal in its next SENDACK, if its protocol
+        version has events."""
+        if session.takes_events:
+            body = replace(refusal, client_seq=client_seq)
+            wall_ms = session.active_at + self.wall_offset_ms
+            self._sessions.tell(session, event_packet(REFUSED_KIND, body, wall_ms))
+
     def _send_queue(self, session: GatewaySession, channel_type: int, wire_id: str) -> SendQueue:
         """Return the session's send queue for the channel that the client calls `wire_id`, and
         create it if needed. If the session has too many queues, first remove the empty ones."""
@@ -310,6 +326,7 @@ class MessageSender:
                 send_queue.pause = limits.NOT_LEADER_RETRY_MS
                 send_queue.timeout_ms = limits.REQUEST_RETRY_MS
                 send_queue.tries = 0
+                send_queue.refusal = None
                 send_queue.needs_welcome = bool(send_queue.addressee)
                 self._launch(now, send_queue)
 
@@ -423,10 +440,17 @@ class MessageSender:
                     self.on_transient(TransientSent(body, done.message_id, without_era(done.hlc)))
             elif type(done) is Strangers:
                 waiting.proposed = False
+                waiting.send_queue.are_strangers = result != ERASED_RECEIVER
                 self._ask_receiver(now, waiting.send_queue)
             else:
                 reason = done.reason if isinstance(done, Rejected) else Reason.SYSTEM_ERROR
-                self._finish(now, waiting, 0, 0, reason)
+                why = waiting.send_queue.refusal
+                # `_receiver_in` has marked the message as BLOCKED or as UNWELCOME.
+                marked = Reason.IN_BLACKLIST if why is USER_DELETED else Reason.NOT_ALLOWED
+                if why is not None and reason == marked:
+                    self._reject(now, waiting, why)
+                else:
+                    self._finish(now, waiting, 0, 0, reason)
         elif waiting.doubtful and (code in (BUSY, DISK_FULL) or is_stopped(code, result)):
             waiting.proposed = False
             self._retry(now, waiting.send_queue, code)
@@ -489,7 +513,14 @@ class MessageSender:
         if row is None:
             self._retry(now, send_queue, code)
             return
-        if row.allow_stranger:
+        if send_queue.refusal is USER_DELETED:
+            # A SEND without an answer may be the retry of a stored message.
+            for waiting in list(send_queue.flight):
+                if waiting.item.request in self._waiting and not waiting.proposed:
+                    self._reject(now, waiting, USER_DELETED)
+        elif not send_queue.are_strangers:
+            self._send_again(now, send_queue, Stranger.WELCOME)
+        elif row.allow_stranger:
             self._count_stranger(now, send_queue)
         else:
             self._send_again(now, send_queue, Stranger.UNWELCOME)
@@ -497,14 +528,20 @@ class MessageSender:
     def _receiver_in(self, send_queue: SendQueue, result: bytes) -> UserRow | None:
         """Return the receiver's row from a response, or None if it is unreadable. With
         `known_uids_only` in `[public]`, a uid that belongs to no user rejects strangers, unless it
-        is a system uid or the sender is exempt."""
-        row, public = user_row(result), self.public
-        if row is None or public is None or not send_queue.flight or row.is_known:
+        is a system uid or the sender is exempt. A deleted account blocks each sender. In both
+        cases, note the cause in the queue."""
+        row, public, send_queue.refusal = user_row(result), self.public, None
+        if row is None or not send_queue.flight:
+            return row
+        if row.is_deleted and self.deleted_accounts_refuse:
+            send_queue.refusal = USER_DELETED
+            return replace(row, welcome=int(Stranger.BLOCKED))
+        if public is None or row.is_known or row.welcome == Stranger.BLOCKED:
             return row
         if row.uid in self._system.uids or public.reaches_any_uid(self._session_of(send_queue).uid):
             return row
-        welcome = row.welcome if row.welcome == Stranger.BLOCKED else int(Stranger.UNWELCOME)
-        return replace(row, allow_stranger=False, welcome=welcome)
+        send_queue.refusal = UNKNOWN_USER
+        return replace(row, allow_stranger=False, welcome=int(Stranger.UNWELCOME))
 
     def _consent_read(self, now: int, send_queue: SendQueue, found: Unwilling | ApiProblem) -> None:
         """Resend the batch. If `found` lists the receiver, the sender is a stranger to this user,
@@ -534,10 +571,14 @@ class MessageSender:
         send_queue.reads_receiver = False
         if send_queue.flight and refusal is None:
             self._send_again(now, send_queue, Stranger.WELCOME)
-        elif self.public is not None and refusal is not None:
+        elif refusal is not None:
             for waiting in [one for one in send_queue.flight if one.item.request in self._waiting]:
-                self.public.explain(self._session_of(send_queue), waiting.client_seq, refusal)
-                self._finish(now, waiting, 0, 0, refusal.reason)
+                self._reject(now, waiting, refusal)
+
+    def _reject(self, now: int, waiting: PendingSend, refusal: Refusal) -> None:
+        """Send the explanation of a refusal, and then the SENDACK with its reason."""
+        self.explain(self._session_of(waiting.send_queue), waiting.client_seq, refusal)
+        self._finish(now, waiting, 0, 0, refusal.reason)
 
     def _send_again(self, now: int, send_queue: SendQueue, says: Stranger) -> None:
         """Resend the batch's unanswered SENDs under new request numbers. `says` tells the partition
@@ -545,9 +586,10 @@ class MessageSender:
         for waiting in send_queue.flight:
             item = waiting.item
             if self._waiting.pop(item.request, None) is not None:
-                send = replace(decode_send(item.body), stranger=int(says))
+                body, friends_only = unguarded(item.body)
+                body = guarded(replace(decode_send(body), stranger=int(says)), friends_only, ())
                 request = self._numbers.take()
-                waiting.item = Item(request, item.key, item.kind, encode(send))
+                waiting.item = Item(request, item.key, item.kind, body)
                 self._waiting[request] = waiting
         self._launch(now, send_queue)
 

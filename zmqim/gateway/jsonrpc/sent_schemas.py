@@ -6,6 +6,8 @@ from typing import Annotated, NotRequired, TypedDict
 
 from msgspec import Meta, Raw
 
+from zmqim.chat.features.allowances.refusal import CODES
+
 EncodedHeader = Annotated[
     Raw, Meta(extra_json_schema={"$ref": "#/components/schemas/PacketHeader"})
 ]
@@ -80,13 +82,14 @@ class SubscribeResult(TypedDict):
 
 
 class LimitReached(TypedDict):
-    """The cause for which `[public]` has rejected a message."""
+    """The cause of a rejected message."""
 
-    code: Annotated[str, Meta(description="limit_reached, channel_type_closed or forbidden_word.")]
+    code: Annotated[str, Meta(description=CODES)]
     limit: Annotated[str, Meta(description="The key of `[public]` that caused the error.")]
     retry_after: Annotated[
         int, Meta(description="Seconds until a retry can succeed. 0 if waiting does not help.")
     ]
+    hint: NotRequired[Annotated[str, Meta(description="What the developer can do.")]]
 
 
 class RpcError(TypedDict):
@@ -95,7 +98,10 @@ class RpcError(TypedDict):
     code: Annotated[int, Meta(description="A reason code, or below 0 an error code of JSON-RPC.")]
     message: Annotated[str, Meta(description="What is wrong, as a sentence.")]
     data: NotRequired[
-        Annotated[LimitReached, Meta(description="Only if `[public]` has rejected a message.")]
+        Annotated[
+            LimitReached,
+            Meta(description="Only if `[public]` or a missing account is the cause."),
+        ]
     ]
 
 

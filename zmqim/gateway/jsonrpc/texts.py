@@ -52,12 +52,14 @@ def error(request_id: Raw, code: int, error_text: str) -> bytes:
 
 
 def refused(request_id: Raw, refusal: Refusal) -> bytes:
-    """Return the response to a send that `[public]` has refused."""
+    """Return the response to a rejected send whose cause is known."""
     data: LimitReached = {
         "code": refusal.code,
         "limit": refusal.limit,
         "retry_after": refusal.retry_after,
     }
+    if refusal.hint:
+        data["hint"] = refusal.hint
     fault: RpcError = {"code": refusal.reason, "message": refusal.msg, "data": data}
     return _encode({"jsonrpc": VERSION, "id": request_id, "error": fault})
 

@@ -72,6 +72,7 @@ _SENDING: Final = {
         "A rule forbids the request, such as the receiver's setting for strangers, slow mode or "
         "the pre-send hook.",
     ),
+    "user_deleted": (400, "The receiver's account is deleted, and the uid has no new owner."),
     "banned": (400, "The user or the channel is banned."),
     "send_banned": (400, "The user or the channel has a send ban, or the user is muted."),
     "disbanded": (400, "The channel is disbanded."),

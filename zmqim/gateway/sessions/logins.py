@@ -25,6 +25,7 @@ from zmqim.bus.messages import ItemKind, Login, LoginAck, PresenceEntry
 from zmqim.chat.channels import is_valid_uid, route_key_of_user
 from zmqim.chat.codes import Reason
 from zmqim.chat.encoding import encode
+from zmqim.chat.features.users.model import AddUser
 from zmqim.chat.results import UserRow
 from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.counters import Counters
@@ -202,6 +203,10 @@ class Logins:
         elif row is None:
             self._sessions.end(session, CloseReason.UNAVAILABLE)
         elif not self._rechecks.checks_tokens:
+            if row.is_deleted:  # Nothing else would tell that the uid has a new owner.
+                self._write(
+                    now, row.uid, encode(AddUser(row.uid, session.device_flag, row.endings))
+                )
             # The device level comes with the token. So without a check it is 0, and no device is a
             # master, as in WuKongIM.
             self._accept_token(now, session, packet, row, 0)
@@ -241,7 +246,7 @@ class Logins:
             self._wheel.add(now + FETCH_POLL_MS, self._wait_for_keys, session)
 
     def _write(self, now: int, uid: str, body: bytes) -> None:
-        """Send an encoded change that a JWT login causes to the user's partition, and ignore the
+        """Send an encoded change that a login causes to the user's partition, and ignore the
         response."""
         # The login does not wait for this write, so that it also works on a full disk.
         self._requests.ask(

@@ -75,6 +75,7 @@ its [reason code](../reason-codes.md). A *system uid* skips the rules from 5 on.
 | 14 | Types 3, 10 and 11: the other user in the id has blocked the sender. | 4 |
 | 15 | Type 1 with `friends_only`: the sender is not on the receiver's whitelist. | 13 |
 | 16 | The sender is a [stranger](#strangers), and the receiver rejects strangers. | 11 |
+| 17 | Types 1, 3, 10 and 11: the receiver's [account is deleted](#deleted-accounts). | 11 |
 
 - A banned user cannot log in. A message to a direct chat of two other users gets reason 16, even
   from a system uid.
@@ -102,6 +103,12 @@ either side. Commands and messages with `no_persist` do not count.
 The setting also applies to a channel of type 3, 10 or 11 whose id contains the user's uid, such as
 `bob|shop`. There a sender is a stranger until the sender or the user has written in that channel.
 The channel's members are never strangers, so your staff can write first.
+
+### Deleted accounts
+
+With the `defaults` of 0.9, a user's message to an erased uid gets the error `user_deleted`. This
+ends when the uid has a new owner: with a token, a login or a profile. Your backend and system uids
+can still write to the uid, and its next owner reads these messages.
 
 ### Friends only
 

@@ -22,7 +22,7 @@ from zmqim.chat.features.overview.model import (
     SettingsQuery,
 )
 from zmqim.chat.features.parking.model import ListsQuery
-from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
+from zmqim.chat.features.profiles.model import DELETED_PROFILE, NO_PROFILE, Profile
 from zmqim.chat.features.threads.model import ThreadBadges
 from zmqim.chat.reading.expiry import has_expired
 from zmqim.chat.results import decode_head
@@ -180,6 +180,9 @@ class OverviewRow(Struct, kw_only=True):
         about("Earlier messages are gone, by retention or with a former group of this id."),
     ] = UNSET
     life: Annotated[int | UnsetType, about("The number of former groups with this id.")] = UNSET
+    peer_deleted: Annotated[
+        bool | UnsetType, about("True in a direct chat whose other user's account is deleted.")
+    ] = UNSET
     tag: Annotated[str | UnsetType, about("With `since`: changes whenever the row does.")] = UNSET
 
 
@@ -355,7 +358,8 @@ async def overview(data: OverviewRequest, caller: GivenCaller) -> Overview:
             tag: str | UnsetType = UNSET
             if data.since is not None:
                 is_over = bool(head.messages) and has_expired(head.messages[-1], wall_ms)
-                tag = xxh3_64_hexdigest(view + encode((row, own, profile, is_over)))
+                mark = b"deleted" if profile is DELETED_PROFILE else b""
+                tag = xxh3_64_hexdigest(view + encode((row, own, profile, is_over)) + mark)
                 # The timestamps only save bytes. If they miss a change, the client sees another
                 # tag.
                 if ms_of(changed_at(row, head)) < data.since:
@@ -454,4 +458,5 @@ def _shown(
         unread_expires_at=summary.falls_at_ms or UNSET,
         kept_from_seq=summary.first_kept if summary.first_kept > 1 else UNSET,
         life=summary.generation or UNSET,
+        peer_deleted=profile is DELETED_PROFILE or UNSET,
     )

@@ -77,7 +77,7 @@ def _of_policy(route: HttpRoute) -> Iterator[str]:
     if right in (Right.WRITE, Right.SEND, Right.STREAM, Right.EDIT):
         yield from ("channel_type_closed", *(f"403 {code}" for code in _CANNOT_WRITE))
     if right is Right.SEND:
-        yield "403 not_allowed"
+        yield from ("403 not_allowed", "403 user_deleted")
     if route.feature:
         yield "feature_off"
     if route.user_cost is not Cost.FREE:

@@ -42,6 +42,7 @@ from zmqim.chat.features.messages.model import (
     decode_send,
 )
 from zmqim.chat.features.users.model import UserQuery
+from zmqim.gateway.inbound.receivers import user_deleted
 from zmqim.http_api.calls.channel_fields import ChannelFields
 from zmqim.http_api.calls.problems import ApiProblem, bad_request, forbidden
 from zmqim.http_api.calls.route import HttpRoute
@@ -49,7 +50,7 @@ from zmqim.http_api.me.user_caller import UserCaller
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
 from zmqim.http_api.partitions.known_uids import check_known_peers
-from zmqim.http_api.partitions.user_reader import is_blocked_in
+from zmqim.http_api.partitions.user_reader import is_blocked_in, takes_no_messages
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
@@ -172,9 +173,13 @@ async def _moderates(caller: Caller, channel: ChannelName) -> bool:
 
 async def _check_welcome(caller: Caller, peer: str) -> None:
     """Raise `ApiProblem` if `peer` accepts no messages from strangers, with whom `peer` has never
-    exchanged a message. System uids are exempt."""
+    exchanged a message, or if the account is deleted. System uids are exempt."""
+    if caller.uid in caller.system_uids:
+        return
     row = await caller.read(UserQuery(peer, 0))
-    if not row.allow_stranger and caller.uid not in caller.system_uids:
+    if takes_no_messages(caller, row):
+        raise user_deleted(403)
+    if not row.allow_stranger:
         raise forbidden(Reason.NOT_ALLOWED)
 
 

@@ -23,6 +23,7 @@ from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
 from zmqim.chat.results import Rejected, Sent, Strangers, UserRow
+from zmqim.gateway.inbound.receivers import user_deleted
 from zmqim.gateway.partitions.refusals import send_again
 from zmqim.http_api.calls.errors import HOOK_ERRORS, SEND_ERRORS
 from zmqim.http_api.calls.example import PAYLOAD, Example
@@ -35,7 +36,7 @@ from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.decisions import approved
 from zmqim.http_api.partitions.names import channel_written_by, check_group, check_uid, check_uids
 from zmqim.http_api.partitions.outbox import wait_for_waking
-from zmqim.http_api.partitions.user_reader import welcome_in
+from zmqim.http_api.partitions.user_reader import addressee_in, takes_no_messages
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 
@@ -55,6 +56,7 @@ _CLOSED: Final = frozenset((Reason.BANNED, Reason.DISBANDED))
     task="Send a message | publish 发送",
     errors=[
         *SEND_ERRORS,
+        "user_deleted",
         "400 idempotency_conflict",
         "bad_thread",
         *HOOK_ERRORS,
@@ -174,16 +176,22 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
     rejections. For a message under the rules for clients, the partition must know whether the
     receiver accepts strangers (people who never exchanged a message). Only the receiver's row says
     so. A direct chat first tries without that fact (`Stranger.ASK`), and sends again with it if the
-    two are `Strangers`.
+    two are `Strangers`. The same row tells of a deleted account.
     """
     channel = operation.channel_type, operation.channel_id
     transient = operation.flags & MessageFlag.NO_PERSIST
     kind = ItemKind.TRANSIENT if transient else ItemKind.WRITE
+    is_deleted = False
     if operation.channel_type == ChannelType.PERSON and not operation.backend:
-        operation = replace(operation, stranger=int(Stranger.ASK))
+        as_friend = caller.topology.behaviours.deleted_accounts_refuse and caller.chat.friends_only
+        asks = Stranger.ASK_AS_FRIEND if as_friend else Stranger.ASK
+        operation = replace(operation, stranger=int(asks))
     elif not operation.backend and (
-        welcome := await welcome_in(caller, channel, operation.from_uid)
+        addressee := await addressee_in(caller, channel, operation.from_uid)
     ):
+        # The partition rejects the message, because only it knows the retry of a stored one.
+        is_deleted = takes_no_messages(caller, addressee)
+        welcome = int(Stranger.BLOCKED) if is_deleted else addressee.welcome
         operation = replace(operation, stranger=welcome)
     result = await caller.send(operation, kind)
     if isinstance(result, Rejected) and result.reason == SENDER_ERASED.reason:
@@ -193,11 +201,15 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
         result = await caller.send(operation, kind)
     if isinstance(result, Strangers):
         receiver = await _user(caller, peer_of(operation.channel_id, operation.from_uid))
+        if takes_no_messages(caller, receiver):
+            raise user_deleted(400)
         says = Stranger.WELCOME if receiver.allow_stranger else Stranger.UNWELCOME
         result = await caller.send(replace(operation, stranger=int(says)), kind)
     if isinstance(result, Rejected):
         if operation.backend and result.reason in _CLOSED:
             return result
+        if is_deleted and result.reason == Reason.IN_BLACKLIST:
+            raise user_deleted(400)
         hint = _END_ERASURE if result.reason == SENDER_ERASED.reason else None
         if result.text and result.reason in _BY_CONTROLS:
             hint = "/group/info shows the rights, the slow mode and the mutes of the group"

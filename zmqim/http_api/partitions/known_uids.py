@@ -10,6 +10,7 @@ from collections.abc import Iterable
 
 from zmqim.chat.channels import named_in, person_channel_id
 from zmqim.chat.codes import ChannelType
+from zmqim.gateway.inbound.receivers import UNKNOWN_USER
 from zmqim.http_api.calls.problems import ApiProblem
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.channel_reader import access_of
@@ -46,5 +47,5 @@ async def check_known_peers(caller: Caller, channels: Iterable[Channel]) -> None
         # A backend can send for a uid without a login, and the receiver must be able to block it.
         is_own_agent = channel[0] == ChannelType.AGENT and access.is_member
         if access.is_stranger or (is_own_agent and not access.has_peer_written):
-            hint = "check the spelling, or wait until this user has logged in once"
-            raise ApiProblem(403, "unknown_user", f"there is no user {peers[channel]!r}", hint=hint)
+            msg = f"there is no user {peers[channel]!r}"
+            raise ApiProblem(403, UNKNOWN_USER.code, msg, hint=UNKNOWN_USER.hint)

@@ -15,7 +15,7 @@ from zmqim.chat.channels import named_in, person_channel_id
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.contacts.model import ContactsQuery
 from zmqim.chat.features.conversations.model import ConversationRow, ConversationsQuery
-from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, NO_PROFILE, Profile
+from zmqim.chat.features.profiles.model import DELETED_PROFILE, NAMED_UIDS_MAX, NO_PROFILE, Profile
 from zmqim.chat.roles import GROUP_TYPE
 from zmqim.gateway.budgets.prices import ROW_WORK
 from zmqim.http_api.calls.problems import ApiProblem
@@ -46,7 +46,8 @@ async def shown_profiles(
     those who share no channel with the user. Leave a person out if a partition that does not answer
     may have the shared channel.
 
-    With `chats`, only these direct chats count.
+    With `chats`, only these direct chats count. A deleted account shows as such to those who could
+    see its profile through a direct chat.
     """
     tenants = caller.tenants
     profiles = {
@@ -56,12 +57,16 @@ async def shown_profiles(
     if caller.user is None or not caller.topology.me.private_profiles:
         return dict(profiles)
     others = {uid for uid, one in profiles.items() if one != NO_PROFILE} - {caller.uid}
-    search = _Search(caller, others)
+    deleted = {uid for uid in others if profiles[uid] is DELETED_PROFILE}
+    search = _Search(caller, others - deleted)
     if chats is not None:
         await search.in_chats(chats)
     else:
-        await search.in_chats((_PERSON, person_channel_id(caller.uid, uid)) for uid in others)
+        await search.in_chats(_direct_chats(caller, search.strangers))
         await search.in_groups()
+    if deleted:
+        search.strangers |= deleted
+        await search.in_chats(_direct_chats(caller, deleted), of_deleted=True)
     if search.has_failed:
         return {uid: one for uid, one in profiles.items() if uid not in search.strangers}
     return {**profiles, **dict.fromkeys(search.strangers, NO_PROFILE)}
@@ -79,6 +84,10 @@ async def shown_members(caller: Caller, channel: Channel, uids: Iterable[str]) -
     queries = [ContactsQuery(caller.uid, [channel], one, False, True) for one in parts if one]
     found = await caller.read_all(queries)
     return {uid for one in found for uid in one.uids} | (members & {caller.uid})
+
+
+def _direct_chats(caller: Caller, uids: Iterable[str]) -> list[Channel]:
+    return [(_PERSON, person_channel_id(caller.uid, uid)) for uid in uids]
 
 
 def _needs_consent(caller: Caller) -> bool:
@@ -99,12 +108,12 @@ class _Search:
         self._caller = caller
         self._rows = 0
 
-    async def in_chats(self, chats: Iterable[Channel]) -> None:
+    async def in_chats(self, chats: Iterable[Channel], *, of_deleted: bool = False) -> None:
         """Remove from `strangers`, the people not found so far, those whose profiles these direct
         chats make visible."""
         parts = self._caller.split_channels(chats, HEADS_PER_QUERY_MAX)
         while parts and self.strangers:
-            parts = await self._ask(parts, [])
+            parts = await self._ask(parts, [], of_deleted=of_deleted)
 
     async def in_groups(self) -> None:
         """Remove from `strangers`, the people not found so far, those found in the user's groups.
@@ -135,12 +144,14 @@ class _Search:
         rows.sort(key=lambda one: one.hlc, reverse=True)
         return [(one.channel_type, one.channel_id) for one in rows]
 
-    async def _ask(self, parts: list[list[Channel]], uids: list[str]) -> list[list[Channel]]:
+    async def _ask(
+        self, parts: list[list[Channel]], uids: list[str], *, of_deleted: bool = False
+    ) -> list[list[Channel]]:
         """Ask the partitions which of `uids` their channels make visible, and remove those from
         `strangers`, the people not found so far. `parts` has one list of channels per query, and
         direct chats need no `uids`. Return the channels that the answers have not covered yet."""
         caller, left = self._caller, []
-        rules = caller.chat.friends_only, _needs_consent(caller)
+        rules = caller.chat.friends_only, _needs_consent(caller), of_deleted
         queries = [ContactsQuery(caller.uid, one, uids, *rules) for one in parts]
         for part, found in zip(parts, await caller.read_each(queries), strict=True):
             if isinstance(found, ApiProblem):

@@ -7,7 +7,13 @@ from typing import Final
 
 from zmqim.chat.channels import addressee_of
 from zmqim.chat.codes import Stranger
-from zmqim.chat.features.profiles.model import NAMED_UIDS_MAX, Profile, Profiles, ProfilesQuery
+from zmqim.chat.features.profiles.model import (
+    DELETED_PROFILE,
+    NAMED_UIDS_MAX,
+    Profile,
+    Profiles,
+    ProfilesQuery,
+)
 from zmqim.chat.features.users.model import UserQuery, UserRow
 from zmqim.http_api.calls.problems import ApiProblem
 from zmqim.http_api.partitions.caller import Caller
@@ -80,23 +86,28 @@ def profiles_in(queries: list[ProfilesQuery], pages: Iterable[object]) -> dict[s
     for query, page in zip(queries, pages, strict=True):
         if isinstance(page, Profiles):
             found.update(zip(query.uids, [row.profile for row in page.rows], strict=True))
+            found.update(dict.fromkeys(page.deleted, DELETED_PROFILE))
     return found
 
 
-async def welcome_in(caller: Caller, channel: Channel, sender: str) -> int:
-    """Return the `Stranger` value that says whether the channel's addressee accepts or blocks the
-    sender. The addressee is the one other user whose uid is part of the channel's id, as in an
-    agent channel. Return 0 if there is none. A direct chat has none, because it stores its users'
-    blocks itself."""
+async def addressee_in(caller: Caller, channel: Channel, sender: str) -> UserRow | None:
+    """Return the row of the channel's addressee, whose `welcome` says whether it accepts or blocks
+    the sender. The addressee is the one other user whose uid is part of the channel's id, as in an
+    agent channel. Return None if there is none. A direct chat has none, because it stores its
+    users' blocks itself."""
     uid = addressee_of(channel[0], channel[1], sender)
-    if not uid:
-        return 0
-    return (await caller.read(UserQuery(uid, 0, sender))).welcome
+    return await caller.read(UserQuery(uid, 0, sender)) if uid else None
+
+
+def takes_no_messages(caller: Caller, receiver: UserRow) -> bool:
+    """Return True if users cannot write to this receiver, because its account is deleted."""
+    return receiver.is_deleted and caller.topology.behaviours.deleted_accounts_refuse
 
 
 async def is_blocked_in(caller: Caller, channel: Channel, sender: str) -> bool:
     """Return True if the one other user whose uid is part of the channel's id, as in an agent
     channel, has blocked the sender. System uids cannot be blocked. A direct chat gives False,
     because it enforces its users' blocks itself."""
-    is_blocked = await welcome_in(caller, channel, sender) == Stranger.BLOCKED
+    addressee = await addressee_in(caller, channel, sender)
+    is_blocked = addressee is not None and addressee.welcome == Stranger.BLOCKED
     return is_blocked and sender not in caller.system_uids

@@ -31,6 +31,7 @@ with `login_uid`.
 | a member of a channel | while both are members |
 | an author in a channel | while the user is a member, and has the message in the history |
 | somebody who asks to join a group | in /group/requests |
+| a deleted account, with `is_deleted` | if a direct chat showed the person's profile |
 
 With the `defaults` of 0.8, only an act of the person or of your backend reveals a profile:
 
@@ -47,12 +48,12 @@ from __future__ import annotations
 
 from typing import Annotated, Final
 
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 
 from zmqim.base.formats.json_reader import JsonObject
 from zmqim.chat.codes import ChannelType, ListName
 from zmqim.chat.features.members.model import ListQuery
-from zmqim.chat.features.profiles.model import Block, SetProfile
+from zmqim.chat.features.profiles.model import DELETED_PROFILE, Block, Profile, SetProfile
 from zmqim.gateway.partitions.client import request_id
 from zmqim.http_api.calls.channel_fields import NO_CHANNEL
 from zmqim.http_api.calls.errors import HOOK_ERRORS
@@ -116,6 +117,9 @@ class UserProfile(Struct):
     name: Name
     avatar: Avatar
     extra: Extra
+    is_deleted: Annotated[
+        bool | UnsetType, about("True if the account is deleted. Otherwise the field is missing.")
+    ] = UNSET
 
 
 class BlockRequest(JsonObject):
@@ -176,6 +180,7 @@ async def set_profile(data: ProfileRequest, caller: GivenCaller) -> Ok:
 async def read_profiles(data: ProfilesRequest, caller: GivenCaller) -> list[UserProfile]:
     """Return the profiles of users, in the order of `uids`. An unknown user has an empty profile.
     For a user, so has each person of another tenant.
+    An erased user has `is_deleted`, until the uid gets a token, a login or a profile.
 
     With `private_profiles` in `[me]`, a user also gets an empty profile for each person who shares
     no channel with the user:
@@ -186,10 +191,12 @@ async def read_profiles(data: ProfilesRequest, caller: GivenCaller) -> list[User
     """
     check_uids(data.uids)
     found = await profiles_of(caller, data.uids)
-    return [
-        UserProfile(uid, found[uid].name, found[uid].avatar, extra_of(found[uid].extra))
-        for uid in data.uids
-    ]
+    return [_shown(uid, found[uid]) for uid in data.uids]
+
+
+def _shown(uid: str, profile: Profile) -> UserProfile:
+    is_deleted = profile is DELETED_PROFILE or UNSET
+    return UserProfile(uid, profile.name, profile.avatar, extra_of(profile.extra), is_deleted)
 
 
 @post(

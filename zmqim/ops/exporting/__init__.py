@@ -21,7 +21,7 @@ No format holds these things. To move a cluster with them, restore a backup.
 
 - Tokens and devices. Users log in again.
 - Reports to moderators, and the audit log.
-- The list of erased uids.
+- The list of erased uids. Format 2 marks only the deleted accounts that have a direct chat.
 - Commands, the messages of temporary channels, and notifications and reminders that are due.
 - The ids and sequence numbers of messages. An import gives new ones, so a quote in a payload no
   longer finds its message.

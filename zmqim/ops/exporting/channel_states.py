@@ -117,7 +117,8 @@ class ChannelStates:
             if uid == DROPPED:
                 self._write(states.Dropped(self._ids.last_upto(sequence)))
             else:
-                self._write(states.Hidden(self._ids.last_upto(sequence)), uid)
+                hidden = states.Hidden(self._ids.last_upto(sequence), self._people.is_deleted(uid))
+                self._write(hidden, uid)
         self._write_former_members()
         self._write_conversations()
         if self._output.version > 1:  # Format 1 only counts lost permissions: these have none.

@@ -11,9 +11,9 @@ uids are known. If you export that cluster again, the two exports differ in thre
 | ids such as `deleted 126` | The id of a deleted message has its sequence number. |
 | the numbers in `order` | They only sort the edits and removals of one channel. |
 
-So users can reach a member who has never logged in, even with `known_uids_only`. An erased uid can
-become known too, through the other user's side of a direct chat. The uid has no profile and no
-messages, but the list of users shows it. To remove the uid from that list, erase it again.
+So users can reach a member who has never logged in, even with `known_uids_only`. In format 1, an
+erased uid can become known too, through the other user's side of a direct chat. The uid has no
+profile and no messages, but it accepts messages, and the list of users shows it. Erase it again.
 """
 
 from __future__ import annotations

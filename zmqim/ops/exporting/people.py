@@ -26,6 +26,7 @@ from zmqim.chat.features.owners.rows import decode_owner
 from zmqim.chat.features.postponed.model import POSTPONED, postponed_in
 from zmqim.chat.features.profiles.model import NO_PROFILE, PROFILE, Profile, ProfileRow
 from zmqim.chat.features.reports.model import REPORT
+from zmqim.chat.features.users.model import USER, UserBans
 from zmqim.chat.schema.catalog import kind_of_row
 from zmqim.ops.backup.folder import Source
 from zmqim.ops.backup.rows_file import read_rows
@@ -43,8 +44,10 @@ _SCHEMA: Final = """
     ) WITHOUT ROWID;
     CREATE TABLE lives (type, channel, number, PRIMARY KEY (type, channel)) WITHOUT ROWID;
     CREATE TABLE erasures (uid, stamp, PRIMARY KEY (uid, stamp)) WITHOUT ROWID;
+    CREATE TABLE next_owners (uid PRIMARY KEY) WITHOUT ROWID;
 """
 _decode_profile: Final = msgspec.msgpack.Decoder(ProfileRow).decode
+_decode_user: Final = msgspec.msgpack.Decoder(UserBans).decode
 
 
 class People:
@@ -90,6 +93,10 @@ class People:
                     self.report_count += 1
                 elif kind is PROFILE:
                     execute("INSERT INTO profiles VALUES (?, ?)", (kind.uid_in(key), body))
+                elif kind is USER:
+                    user = _decode_user(body)
+                    if user.erased and user.version and not (user.ban or user.send_ban):
+                        execute("INSERT INTO next_owners VALUES (?)", (kind.uid_in(key),))
                 elif kind is OWNER or kind is OPEN_JOB:
                     stamps = decode_owner(body).stamps if kind is OWNER else (_UNDER_WAY,)
                     stamp = min(stamps, default=0).to_bytes(_STAMP_BYTES, "big")
@@ -140,6 +147,17 @@ class People:
         A partition may not know of it yet: each host makes its backup at its own time.
         """
         return hlc < self._erased_at(uid)
+
+    def is_deleted(self, uid: str) -> bool:
+        """Return True if the uid was erased, and has no new owner. An export has no logins, so a
+        row with a ban proves no new owner."""
+        query = """
+            SELECT 1 FROM erasures WHERE uid = ?1
+            AND NOT EXISTS (SELECT 1 FROM next_owners WHERE uid = ?1)
+            AND NOT EXISTS (SELECT 1 FROM profiles WHERE uid = ?1)
+        """
+        is_under_way = self._erased_at(uid) == _UNDER_WAY
+        return is_under_way or self._scratch.execute(query, (uid,)).fetchone() is not None
 
     def _read_erasure(self, uid: str) -> int:
         """Return the timestamp of the user's erasure: 0 if there is none, and `_UNDER_WAY` if it is

@@ -360,6 +360,8 @@ class Hidden(Value):
     kind, needs, rights = "hidden", _IN_CHANNEL, "hidden histories"
     upto: str
     """The last message that the user does not see."""
+    deleted: bool = False
+    """In a direct chat: true if the user's account is deleted, and the uid has no new owner."""
 
 
 class Dropped(Value):

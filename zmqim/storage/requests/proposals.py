@@ -24,6 +24,7 @@ from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.files.model import SweepFiles
 from zmqim.chat.features.history.rows import TransientIds
+from zmqim.chat.features.owners.deleted import ERASED_RECEIVER, needs_receiver_check
 from zmqim.chat.features.search.model import SearchQuery
 from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
@@ -236,6 +237,10 @@ class StorageProposals:
         check_route(message, item.partition, self._partition_count)
         if self._has_threads and (plain := unmarked(message)) is not message:
             message, item = plain, replace(item, body=encode(plain))
+        if replica.state.owners.has_fences and self._asks_back(
+            replica, source, item, message, friends_only
+        ):
+            return
         if friends_only:
             message = for_friends_only(message)
         if self.rule_gate.prepare(replica, wall_ms, message):
@@ -329,7 +334,7 @@ class StorageProposals:
         A write gets no entry if it is a retry, exceeds a limit, needs a later log version, is a
         late copy (`Fence`), or changes nothing. Neither does a first message to a stranger whose
         setting the gateway must read first (`early_answer`), or a message over a live room's rate
-        limit (`busy_answer`).
+        limit (`busy_answer`), or one to an erased user (`_asks_back`).
 
         `is_usual` means a message to a direct chat or a group without the friends-only rule, which
         skips the later checks. `look_ahead` reads the segments that applying will need, so that
@@ -354,6 +359,12 @@ class StorageProposals:
             self._refuse_write(replica, source, item, OutcomeCode.BUSY)
             return
         operation = decode_operation(body)
+        if (
+            replica.state.owners.has_fences
+            and type(operation) is SendMessage
+            and self._asks_back(replica, source, item, operation, friends_only)
+        ):
+            return
         if friends_only and (marked := for_friends_only(operation)) is not operation:
             operation, body = marked, encode(marked)
             size = len(body)
@@ -419,6 +430,24 @@ class StorageProposals:
         replica.waiting.append((index, 0, source, item, next_ticket, now))
         self.repeats.note(source, item, (replica.raft.term, index))
         self.touched[item.partition] = replica
+
+    def _asks_back(
+        self,
+        replica: PartitionReplica,
+        source: NodeName,
+        item: RoutedItem,
+        message: SendMessage,
+        friends_only: bool,
+    ) -> bool:
+        """Respond at once and return True if the gateway must first read whether the receiver's
+        account is deleted. The retry of a stored message gets its first result instead."""
+        state = replica.state
+        if not needs_receiver_check(state, message, friends_only):
+            return False
+        first = state.result_before(message) if item.kind == _WRITE else None
+        state.heads.trim()
+        self.answer_with(source, item, _DONE, first or ERASED_RECEIVER)
+        return True
 
     def _needs_no_entry(
         self, replica: PartitionReplica, operation: Operation, has_ticket: bool

@@ -30,7 +30,7 @@ while it serves. Processes that must restart for a change do so in a rolling res
 ```toml
 #:schema ./topology.schema.json
 cluster = "shop"
-defaults = "0.8"
+defaults = "0.9"
 
 [[gateway]]
 name = "gateway-1"

@@ -1,4 +1,5 @@
-"""Tells a client why a rule of the topology's `[public]` table has rejected a message or a request.
+"""Tells a client why a message or a request was rejected: by a rule of the topology's `[public]`
+table, or because the receiver has no account.
 
 A SENDACK has only a reason code. So an EVENT with the `Refusal` comes directly before it.
 """
@@ -13,15 +14,14 @@ from zmqim.chat.schema.event_kinds import EventKind
 
 REFUSED_EVENT: Final = "send.refused"
 LIMIT_REACHED: Final = "limit_reached"
+CODES: Final = "limit_reached, channel_type_closed, forbidden_word, unknown_user or user_deleted."
 
 
 class Refusal(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The cause for which `[public]` has rejected a message. An HTTP error has the same fields."""
+    """The cause of a rejected message. An HTTP error has the same fields."""
 
     reason: Annotated[int, msgspec.Meta(description="The reason code of the SENDACK.")]
-    code: Annotated[
-        str, msgspec.Meta(description="limit_reached, channel_type_closed or forbidden_word.")
-    ]
+    code: Annotated[str, msgspec.Meta(description=CODES)]
     msg: Annotated[str, msgspec.Meta(description="What is wrong, as a sentence.")]
     limit: Annotated[
         str, msgspec.Meta(description="The key of `[public]` that caused the error.")
@@ -33,12 +33,13 @@ class Refusal(msgspec.Struct, frozen=True, omit_defaults=True):
     client_seq: Annotated[
         int, msgspec.Meta(description="The `client_seq` of the rejected SEND.")
     ] = 0
+    hint: Annotated[str, msgspec.Meta(description="What the developer can do.")] = ""
 
 
 REFUSED_KIND: Final = EventKind(
     REFUSED_EVENT,
     Refusal,
-    "A rule of `[public]` has rejected a message. Only WKProto has this event.",
+    "`[public]` has rejected a message, or its receiver has no account. Only for WKProto.",
 )
 """The event comes directly before the SENDACK, which has only a reason code. A JSON-RPC client gets
 the same facts in the `data` of its error.

@@ -24,6 +24,9 @@ class ContactsQuery(Query["Contacts"], tag=310, frozen=True):
     needs_consent: bool = False
     """True if a person counts only after acting in the channel, or if the backend added the
     person."""
+    of_deleted: bool = False
+    """True if the other users of these direct chats are deleted accounts. Their erased messages
+    count then."""
 
 
 class Contacts(Result, tag=310, frozen=True):

@@ -63,7 +63,13 @@ class ProfilePatch(Value, frozen=True):
         )
 
 
+class _DeletedProfile(Profile, frozen=True):
+    """Has the fields of an empty profile, but does not equal one."""
+
+
 NO_PROFILE: Final = Profile()
+DELETED_PROFILE: Final[Profile] = _DeletedProfile()
+"""A gateway's stand-in for the profile of a deleted account. No row has it."""
 NO_PATCH: Final = ProfilePatch()
 
 
@@ -118,6 +124,8 @@ class Profiles(Result, tag=103, frozen=True):
     """A row for each uid of the query."""
 
     rows: list[ProfileRow]
+    deleted: tuple[str, ...] = ()
+    """The uids of the query whose accounts are deleted."""
 
 
 class ConsentQuery(Query["Unwilling"], tag=104, frozen=True):

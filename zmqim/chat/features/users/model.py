@@ -113,7 +113,8 @@ class LogOut(Operation[Done], tag=14, frozen=True):
 
 class NoteJwt(Operation[Done], tag=15, frozen=True):
     """Note a login with a JWT whose `iat` lies in the future. The next `LogOut` then revokes this
-    JWT too, although the clock of its issuer is fast."""
+    JWT too, although the clock of its issuer is fast. The first login after an erasure is noted
+    too, because it proves that the uid has a new owner."""
 
     uid: str
     issued_ms: int
@@ -183,6 +184,8 @@ class UserRow(Result, tag=4, frozen=True):
     """As `logout_ms`, for the last `LogOut` of any device flag."""
     welcome: int = 0
     """The `SendMessage.stranger` for a message of `UserQuery.sender` with this addressee."""
+    is_deleted: bool = False
+    """True if the account is erased, and the uid has no new owner."""
 
     @property
     def is_known(self) -> bool:

@@ -45,6 +45,10 @@ class UserRows:
         user = self._stored(uid)
         return user is not None and _is_gone(user)
 
+    def has_token(self, uid: str) -> bool:
+        """Return True if the person has a login token for any device flag."""
+        return bool(self._view.scan(*self._keys.tokens(uid), limit=1))
+
     def _stored(self, uid: str) -> UserBans | None:
         """Return the stored row, or None. It can be the mere note that the person was erased."""
         body = self._view.get(self._keys.user(uid))

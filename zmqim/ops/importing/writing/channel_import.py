@@ -29,8 +29,9 @@ SCHEMA: Final = """
     CREATE TABLE listed (uid PRIMARY KEY) WITHOUT ROWID;
     CREATE TABLE changes (number, source, line, is_partial, subject, sequence, payload);
     CREATE TABLE marks (uid PRIMARY KEY, sequence) WITHOUT ROWID;
+    CREATE TABLE deleted_accounts (uid PRIMARY KEY) WITHOUT ROWID;
 """
-"""Tables for the channel that is being written."""
+"""Tables for the channel that is being written. Only the last one is for the whole import."""
 
 
 class Job(NamedTuple):

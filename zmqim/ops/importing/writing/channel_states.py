@@ -158,6 +158,9 @@ class StateWriter:
                     uid = DROPPED
                 elif uid not in named_in(*self._work.name):
                     raise _Unfit("needs a group, or a channel whose id names the user")
+                elif value.deleted:
+                    statement = "INSERT OR IGNORE INTO deleted_accounts VALUES (?)"
+                    self._work.job.scratch.execute(statement, (uid,))
                 head.floors = {**head.floors, uid: (self._upto(value.upto), 0)}
             case states.FormerMember():
                 self._write_former_member(channel, uid, value)

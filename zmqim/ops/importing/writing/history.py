@@ -18,6 +18,7 @@ from zmqim.ops.importing.writing.changes import LaterChanges, Leavers
 from zmqim.ops.importing.writing.channel_import import SCHEMA, ChannelImport, Job
 from zmqim.ops.importing.writing.channel_states import StateWriter
 from zmqim.ops.importing.writing.conversations import ConversationWriter
+from zmqim.ops.importing.writing.deleted_accounts import write_deleted_accounts
 from zmqim.ops.importing.writing.files import ImportedFiles
 from zmqim.ops.importing.writing.held_messages import HeldMessages
 from zmqim.ops.importing.writing.members import end_group, write_group, write_members
@@ -50,6 +51,7 @@ def write_history(job: Job, files: ImportedFiles) -> None:
         job.target.store_held(held, report.add)
         report.disk_bytes += held.size
     write_user_states(job, of_users, files, old_index)
+    write_deleted_accounts(job, old_index)
 
 
 def _new_with_files(job: Job) -> Iterator[tuple[Channel, Message | State]]:

@@ -113,6 +113,11 @@ class Target:
         """Estimate of the disk space for the rows that were written so far."""
         return int(self._row_bytes * _DISK_FACTOR)
 
+    @property
+    def partitions(self) -> list[Tables]:
+        """The rows of all partitions."""
+        return self._tables
+
     def at(self, route_key: bytes) -> Tables:
         """Return the rows of the partition that owns this route key."""
         return self._tables[partition_of(route_key, len(self._tables))]

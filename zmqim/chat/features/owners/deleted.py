@@ -1,0 +1,75 @@
+"""Finds the deleted accounts: the erased uids that have no new owner yet.
+
+No row stores this fact, and no rule of the log reads it. The user's partition derives it from the
+rows that an erasure leaves. A direct chat lies in another partition, so its leader only suspects a
+deleted account, and lets the gateway read the receiver's row.
+"""
+
+from __future__ import annotations
+
+from typing import Final
+
+from zmqim.chat.channels import peer_of
+from zmqim.chat.codes import ChannelType, Stranger
+from zmqim.chat.encoding import encode
+from zmqim.chat.features.messages.model import SendMessage, Strangers
+from zmqim.chat.features.messages.permissions import are_strangers
+from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.features.profiles.model import PROFILE
+from zmqim.chat.features.users.endings import time_of_logout
+from zmqim.chat.features.users.model import ANY_LOGOUT, NEWEST_JWT
+from zmqim.chat.machine.tables import Tables
+
+_PERSON: Final = int(ChannelType.PERSON)
+_ASK: Final = int(Stranger.ASK)
+_ASK_AS_FRIEND: Final = int(Stranger.ASK_AS_FRIEND)
+
+
+class _ErasedReceiver(Strangers, tag=30, frozen=True):
+    """A reader of `Strangers` skips the field."""
+
+    is_erased: bool = True
+
+
+ERASED_RECEIVER: Final = encode(_ErasedReceiver())
+"""A `Strangers` for two users who are no strangers, so that the gateway counts no first contact."""
+
+
+def is_deleted_account(state: Tables, uid: str) -> bool:
+    """Return True if a uid of this partition is being erased, or was erased and has no new owner.
+    A token, a login or a profile makes a new owner."""
+    fence = state.owners.fence(uid)
+    if fence == NO_FENCE:
+        return False
+    if fence > state.owners.owner(uid).number:
+        return True
+    if state.rows.get(PROFILE, (uid,)) is not None:
+        return False
+    user = state.users.find(uid)
+    if user is None:
+        return True
+    # Bans outlast a purge and a user's own erasure, so a row with a ban proves no new owner.
+    return (user.ban or user.send_ban) and not _can_log_in(state, uid)
+
+
+def needs_receiver_check(state: Tables, send: SendMessage, friends_only: bool) -> bool:
+    """Return True if a direct message would pass without a read of the receiver's row, although
+    the receiver was erased and has not written here since. Example: the backend has written into
+    the chat after the erasure, so the two are no strangers any more."""
+    asks = _ASK_AS_FRIEND if friends_only else _ASK
+    if send.stranger != asks or send.channel_type != _PERSON or send.privileged or send.backend:
+        return False
+    head = state.heads.find(_PERSON, send.channel_id).head
+    receiver = peer_of(send.channel_id, send.from_uid)
+    start = head.floors.get(receiver, (0, 0))[0]
+    if head.senders.get(receiver, 0) > start or receiver == send.from_uid:
+        return False
+    return (friends_only or not are_strangers(head, send)) and (
+        state.owners.fence(receiver) != NO_FENCE
+    )
+
+
+def _can_log_in(state: Tables, uid: str) -> bool:
+    """Return True if the uid has a token, or has logged in with a JWT since its last logout."""
+    has_jwt = time_of_logout(state, uid, NEWEST_JWT) > time_of_logout(state, uid, ANY_LOGOUT)
+    return has_jwt or state.users.has_token(uid)
