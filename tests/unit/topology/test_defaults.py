@@ -90,6 +90,11 @@ def test_only_the_defaults_of_0_8_let_an_import_remove_members():
     assert found == [False, False, True]
 
 
+def test_the_defaults_of_0_9_add_only_the_rule_for_deleted_accounts():
+    older, newer = (changed_by_the_key(ALL_TABLES, f'defaults = "{one}"\n') for one in (0.8, 0.9))
+    assert newer == older | {"behaviours.deleted_accounts_refuse": True}
+
+
 def test_the_defaults_switch_no_table_on_and_grant_no_feature():
     topology = read_learned(KEY + PLAIN)
     assert (topology.jwt, topology.files, topology.public, topology.notifications) == (None,) * 4

@@ -8,6 +8,8 @@ from __future__ import annotations
 
 from typing import Final
 
+from msgspec.structs import astuple
+
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.files.holds import is_held
 from zmqim.chat.features.files.model import (
@@ -16,6 +18,9 @@ from zmqim.chat.features.files.model import (
     FILE,
     FILES_PAGE_MAX,
     UNFINISHED,
+    UNFINISHED_LISTED_MAX,
+    WAITING,
+    BegunFile,
     CleanUp,
     CleanUpQuery,
     FileQuery,
@@ -125,10 +130,16 @@ def _resumable(state: Tables, query: ResumableQuery, hlc: int) -> ResumablePage:
 
 def _unfinished(state: Tables, query: UnfinishedQuery, hlc: int) -> Unfinished:
     """Return the resumable uploads that the user has begun in this partition and has not completed,
-    at most FILES_PAGE_MAX. Each is a pair: the time in milliseconds at which the upload last grew,
-    and the file's id."""
-    found = state.rows.scan(UNFINISHED, (query.uid,), FILES_PAGE_MAX)
-    return Unfinished([(number_in(body), key[1]) for key, body in found])
+    at most UNFINISHED_LISTED_MAX. Each is a pair: the time in milliseconds at which the upload last
+    grew, and the file's id."""
+    found = state.rows.scan(UNFINISHED, (query.uid,), UNFINISHED_LISTED_MAX)
+    waiting = state.files.listed(WAITING, astuple(query.to)) if found and query.to else []
+    of_message = [
+        BegunFile(row.file_id, upload.name, upload.length)
+        for row in waiting
+        if not row.is_stored and (upload := state.files.resumable(row.file_id))
+    ]
+    return Unfinished([(number_in(body), key[1]) for key, body in found], tuple(of_message))
 
 
 def _usage(state: Tables, query: UsageQuery, hlc: int) -> Usage:

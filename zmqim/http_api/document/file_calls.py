@@ -41,8 +41,9 @@ TUS_STEPS: Final = {
 """For each request of tus: the route that serves it, and the errors of the protocol itself."""
 _TUS_RULES: Final = {
     "createUpload": "This request and the following ones belong to tus 1.0, so use a tus client. "
-    "`Location` is the upload's URL. A repeat creates a further upload.",
-    "findUpload": "Resume at `Upload-Offset`. Only the upload's sender can read it.",
+    "`Location` is the upload's URL. A repeat replaces the unfinished upload.",
+    "findUpload": "Resume at `Upload-Offset`. Only the upload's sender can read it. A finished "
+    "upload gets `upload_not_found` once its message is sent.",
     "appendToUpload": "The last byte completes the file. If the body breaks off, the gateway keeps "
     "the bytes that arrived. After a failure, ask for the offset with HEAD, and resume there.",
     "getUploadedFile": "The response is that of /file/upload. Only the sender can read it.",

@@ -7,7 +7,7 @@ then adds up all partitions. Of two uploads at the same time, at least one sees 
 from __future__ import annotations
 
 import secrets
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager, suppress
 from dataclasses import dataclass
 
@@ -32,6 +32,8 @@ from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.calls.problems import ApiProblem
 from zmqim.http_api.partitions.caller import Caller
+
+FreeQuota = Callable[[], Awaitable[bool]]
 
 
 @dataclass
@@ -63,20 +65,42 @@ class FileRows:
 
     @asynccontextmanager
     async def uploading(
-        self, to: Attachment, size: int, *, quota: int, as_client: bool
+        self,
+        to: Attachment,
+        size: int,
+        *,
+        quota: int,
+        as_client: bool,
+        free: FreeQuota | None = None,
     ) -> AsyncIterator[Upload]:
         """Reserve a file, and abandon it unless the block confirms it."""
-        upload = await self.reserve(to, size, quota=quota, as_client=as_client)
+        upload = await self.reserve(to, size, quota=quota, as_client=as_client, free=free)
         try:
             yield upload
         finally:
             if not upload.is_accepted:
                 await self.abandon(upload)
 
-    async def reserve(self, to: Attachment, size: int, *, quota: int, as_client: bool) -> Upload:
+    async def reserve(
+        self,
+        to: Attachment,
+        size: int,
+        *,
+        quota: int,
+        as_client: bool,
+        free: FreeQuota | None = None,
+    ) -> Upload:
         """Store the row of a new file for the message or avatar `to`, and check its user's quota.
         `size` is 0 if unknown, and `quota` is 0 for no bound. With `as_client`, the partition
-        applies the rules for a client's message."""
+        applies the rules for a client's message. At the quota, try again if `free` returns True."""
+        try:
+            return await self._reserve(to, size, quota, as_client)
+        except ApiProblem as problem:
+            if problem.code != "quota_exceeded" or free is None or not await free():
+                raise
+        return await self._reserve(to, size, quota, as_client)
+
+    async def _reserve(self, to: Attachment, size: int, quota: int, as_client: bool) -> Upload:
         file_id = self.new_id(to)
         upload = Upload(file_id, to.uid, quota, max(size, CHARGED_BYTES_MIN))
         reserve = ReserveFile(

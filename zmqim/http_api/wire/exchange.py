@@ -69,6 +69,11 @@ class RequestBody:
         body.complete()
         return body
 
+    @property
+    def is_unread(self) -> bool:
+        """True if the body still has each byte that has come."""
+        return self._content is not None and len(self._content) == self.size
+
     def add(self, part: bytes) -> None:
         """Take the next bytes from the connection. While a handler waits for the whole body, drop a
         body that exceeds its limit. Otherwise wake a handler that reads in parts, and set `is_full`

@@ -1,6 +1,8 @@
 """Resumable uploads: the protocol of tus, its bounds, and the end of its parts."""
 
 from base64 import b64encode
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from email.utils import parsedate_to_datetime
 from random import Random
 from time import time
@@ -17,7 +19,7 @@ from zmqim.chat.features.files.model import AbandonFile, CleanUpQuery, Resumable
 from zmqim.client import BlockingBackend
 from zmqim.client.files import calls
 from zmqim.gateway.uploads.errors import StoreDown, StoreFull
-from zmqim.http_api.files.uploads import resumable
+from zmqim.http_api.files.uploads import queues, resumable, unfinished
 
 CONTENT = Random(2).randbytes(700_000)
 TUS = {"tus-resumable": "1.0.0"}
@@ -157,6 +159,72 @@ def test_a_new_upload_replaces_only_a_forsaken_one(tight, monkeypatch):
     assert [one.ask("DELETE").status_code for one in (first, second, third)] == [204, 404, 204]
 
 
+def test_a_retry_replaces_its_upload_and_leaves_the_other_files_of_its_message(tight):
+    def begun(length=9, **name):
+        return Upload(tight, length, client_msg_no="album", **name)
+
+    uploads = [begun(name="a"), begun(name="b"), begun(10, name="a"), begun(), begun()]
+    uploads.append(begun(name="a"))
+    assert [one.ask("DELETE").status_code for one in uploads] == [404, 204, 204, 204, 204, 204]
+
+
+def test_at_the_quota_a_retry_replaces_its_upload_of_another_length(tight):
+    first = Upload(tight, 100_000, client_msg_no="video", name="a")
+    other = Upload(tight, 90_000, client_msg_no="video", name="b")
+    assert outcome(other.created) == (413, "quota_exceeded")
+    second = Upload(tight, 90_000, client_msg_no="video", name="a")
+    assert [one.ask("HEAD").status_code for one in (first, second)] == [404, 200]
+    plain = tight.stored(bytes(80_000), client_msg_no="video")
+    assert second.ask("HEAD").status_code == 404
+    tight.run(tight.port.partition.apply, AbandonFile(plain["file_id"]))
+
+
+def test_at_the_quota_only_as_many_rested_uploads_give_way_as_help(tight, monkeypatch):
+    first, second = Upload(tight, 30_000), Upload(tight, 30_000)
+    first.patch(0, b"1")
+    finished = Upload(tight, 60_000)
+    finished.patch(0, bytes(60_000))
+    monkeypatch.setattr(unfinished, "FORSAKEN_MS", -60_000)
+    assert outcome(Upload(tight, 100_000).created) == (413, "quota_exceeded")
+    assert [one.ask("HEAD").status_code for one in (first, second)] == [200, 200]
+    uploads = [first, second, finished, Upload(tight, 50_000)]
+    assert [one.ask("DELETE").status_code for one in uploads] == [204, 404, 204, 204]
+
+
+def test_a_finished_upload_is_found_until_its_message_is_sent(rig):
+    upload = Upload(rig, 3)
+    upload.patch(0, b"abc")
+    assert upload.offset == 3
+    rig.sent("ann", "team", "the file", upload.number)
+    assert [upload.ask(one).status_code for one in ("HEAD", "GET")] == [404, 200]
+
+
+def test_requests_wait_for_the_limits_of_their_user(tmp_path):
+    def send(number):
+        upload = Upload(slow, 3)
+        return upload.patch(0, b"%03d" % number).status_code, upload.ask("GET").json()["size"]
+
+    with FileRig(FilePlace(tmp_path)) as slow, ThreadPoolExecutor(40) as pool:
+        context = slow.upgraded().port.context
+        # The burst has 110 requests.
+        me = replace(context.topology.me, calls_per_second=11)
+        context.topology = replace(context.topology, me=me)
+        slow.client = slow.listen(me="yes")
+        slow.tokens["ann"] = slow.log_in("ann")
+        assert list(pool.map(send, range(40))) == [(204, 3)] * 40
+
+
+def test_a_request_that_waits_too_long_gets_a_status_that_clients_retry(rig, monkeypatch):
+    monkeypatch.setattr(queues, "USER_RESUMABLE_UPLOADS_MAX", 1)
+    monkeypatch.setattr(queues, "TUS_WAIT_SECONDS_MAX", 0.1)
+    first, second = Upload(rig, by="bob"), Upload(rig, 3, "bob")
+    with first.begin(0, CONTENT[:1_000]):
+        wait_for(lambda: first.parts, 10, "the first part")
+        assert outcome(second.patch(0, b"abc")) == (503, "unavailable")
+    wait_for(lambda: second.patch(0, b"abc").status_code == 204, 10, "the place is free")
+    assert [one.ask("DELETE").status_code for one in (first, second)] == [204, 204]
+
+
 def test_only_its_user_reaches_an_upload_and_needs_the_right_to_send(rig):
     assert Upload(rig, by="eve").created.status_code == rig.upload(by="eve").status_code == 403
     upload = Upload(rig, 4, "bob")
@@ -174,6 +242,15 @@ def test_the_address_of_an_upload_stays_below_the_path_of_a_proxy(rig):
     public = "https://example.com/chat/me/file/uploads"
     assert urljoin(public, upload.created.headers["location"]).startswith(f"{public}/{upload.id}?")
     assert upload.ask("DELETE").status_code == 204
+
+
+@pytest.mark.parametrize(
+    ("prefix", "start"),
+    [("/", "/me/"), ("/a/b/", "/a/b/me/"), ("//other.example", "../../me/"), ("", "../../me/")],
+)
+def test_a_proxy_can_tell_its_path(rig, prefix, start):
+    upload = Upload(rig, 0, headers={"x-forwarded-prefix": prefix})
+    assert upload.created.headers["location"].startswith(f"{start}file/uploads/{upload.id}?")
 
 
 def test_a_ban_stops_the_bytes_of_a_running_request(rig):

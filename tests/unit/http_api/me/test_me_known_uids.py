@@ -29,9 +29,15 @@ def outcomes(rig):
 def test_no_call_and_no_message_stores_an_invented_uid():
     types = ["person", "group", "customer_service", "agent"]
     with PublicRig(known_uids_only=True, channel_types=types) as rig:
-        assert outcomes(rig) == ({"unknown_user"}, Reason.NOT_ALLOWED)
+        calls, why = outcomes(rig)
+        assert (calls, why.code, why.reason) == (
+            {"unknown_user"},
+            "unknown_user",
+            Reason.NOT_ALLOWED,
+        )
+        assert "/user/token" in why.hint
         for name, kind in (("ghost|shop", 3), ("owner@ghost", 11)):
-            assert rig.write(rig.connect("owner"), name, channel_type=kind) == Reason.NOT_ALLOWED
+            assert rig.write(rig.connect("owner"), name, channel_type=kind).code == why.code
         rig.port.partition.turn()
         rows = rig.port.partition.store.scan(b"", b"\xff" * 8)
         assert [key for key, body in rows if b"ghost" in key + body] == []

@@ -54,7 +54,7 @@ def test_a_status_check_has_none_of_the_words_of_an_application():
 
 @pytest.mark.parametrize(("defaults", "key"), [("0.7", "notes"), ("0.8", "problems")])
 def test_the_public_certificate_fails_the_check_only_with_new_defaults(defaults, key):
-    topology = read_learned(PLAIN.replace('defaults = "0.8"', f'defaults = "{defaults}"'))
+    topology = read_learned(PLAIN.replace('defaults = "0.9"', f'defaults = "{defaults}"'))
     supervisor = {"processes": READY, "probed": [("public_certificate_expiring", "It expires.")]}
     assert "It expires." in merged(topology, "", supervisor, {}, {})[key]
 

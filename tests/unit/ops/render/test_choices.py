@@ -79,7 +79,7 @@ def test_a_deleted_line_drops_its_option(render):
 
 
 def test_options_of_0_6_last_for_one_run_without_newer_defaults(render):
-    edit(TOPOLOGY, 'defaults = "0.8"', "")
+    edit(TOPOLOGY, 'defaults = "0.9"', "")
     render("--image", "im:1", "--load-balancer")
     assert "lacks --image im:1." in render()
     assert "image: zmqim:latest" in MANIFESTS.read_text()

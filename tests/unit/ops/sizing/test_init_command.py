@@ -42,7 +42,7 @@ def test_one_public_server_has_all_that_a_public_app_needs_and_listens_on_loopba
     origins = ["--origin", "https://WWW.example.com:443/", "--origin", "http://localhost:8000"]
     assert cli.main(["init", "--domain", "Chat.example.com.", *origins]) == 0
     topology = load("topology.toml")
-    assert (topology.domain, topology.defaults) == ("chat.example.com", "0.8")
+    assert (topology.domain, topology.defaults) == ("chat.example.com", "0.9")
     assert all((topology.public, topology.files, topology.notifications.webpush))
     assert topology.jwt.generate_secret
     assert {one.host for one in topology.gateways[0].listeners} == {"127.0.0.1"}

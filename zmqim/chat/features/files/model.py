@@ -57,6 +57,9 @@ When reached: HTTP 409. Topic: files."""
 FILES_PAGE_MAX: Final = 128
 """Maximum number of files per page of a list, and per step of the clean-up. When reached: another
 page or step follows."""
+UNFINISHED_LISTED_MAX: Final = 512
+"""Maximum number of a user's unfinished uploads that a partition lists. When reached: it leaves
+the others out."""
 CHARGED_BYTES_MIN: Final = 4_096
 """Minimum size with which a file counts towards a quota. So a quota bounds empty files too."""
 PARTS_MAX: Final = 96
@@ -395,6 +398,8 @@ class UnfinishedQuery(Query["Unfinished"], tag=441, frozen=True):
     """List the unfinished resumable uploads of a user in a partition."""
 
     uid: str
+    to: Attachment | None = None
+    """The message for `Unfinished.of_message`."""
 
 
 class CleanUpQuery(Query["CleanUp"], tag=14, frozen=True):
@@ -414,10 +419,20 @@ class ResumablePage(Result, tag=440, frozen=True):
     rows: tuple[FileRow, Resumable] | None
 
 
+class BegunFile(Value, frozen=True):
+    """An unfinished resumable upload."""
+
+    file_id: str
+    name: str
+    length: int
+
+
 class Unfinished(Result, tag=441, frozen=True):
     """For each upload, the time in milliseconds at which it last grew, and its id."""
 
     uploads: list[tuple[int, str]]
+    of_message: tuple[BegunFile, ...] = ()
+    """Those for the query's message, while that is not stored."""
 
 
 class Usage(Result, tag=13, frozen=True):
@@ -505,6 +520,14 @@ def _check_uploads(query: UploadsQuery) -> None:
     check_ids(query)
     if query.after and not re.fullmatch("[0-9]{1,19}:[0-9a-z]{1,64}", query.after):
         raise WireError("`after` is not the `next_after` of a page")
+
+
+def _check_unfinished(query: UnfinishedQuery) -> None:
+    check_ids(query)
+    if query.to is not None:
+        check_ids(query.to)
+        check_channel_type(query.to.channel_type)
+        check_count(query.to.client_msg_no.encode(), FILE_NAME_BYTES_MAX, "bytes in client_msg_no")
 
 
 def _check_message(request: HoldFiles | MessageFilesQuery) -> None:
@@ -622,7 +645,7 @@ FEATURE: Final = Feature(
     ],
     queries=[
         QueryKind(ResumableQuery, RequestRoute.FILE, check_ids, is_small=True),
-        QueryKind(UnfinishedQuery, RequestRoute.ANY, check_ids, is_small=True),
+        QueryKind(UnfinishedQuery, RequestRoute.ANY, _check_unfinished, is_small=True),
         QueryKind(FileQuery, RequestRoute.FILE, check_ids, is_small=True),
         QueryKind(MessageFilesQuery, RequestRoute.CHANNEL, _check_message, is_small=True),
         QueryKind(FilesQuery, RequestRoute.ANY, no_check),

@@ -18,6 +18,12 @@ When reached: HTTP 503. Topic: files."""
 USER_UPLOADS_MAX: Final = 4
 """Maximum number of open uploads per user and listener. It is one while the listener has half of
 UPLOADS_MAX open. When reached: HTTP 429. Topic: files."""
+USER_RESUMABLE_UPLOADS_MAX: Final = 20
+"""Maximum number of open uploads per user and listener, for a request of tus. It is one while the
+listener has half of UPLOADS_MAX open. When reached: the request waits. Topic: files.
+
+Uppy sends 20 files at once.
+"""
 
 
 class UploadPlaces:
@@ -35,12 +41,12 @@ class UploadPlaces:
             await asyncio.sleep(0)
 
     @contextmanager
-    def taken_by(self, uid: str) -> Iterator[None]:
+    def taken_by(self, uid: str, user_uploads_max: int = USER_UPLOADS_MAX) -> Iterator[None]:
         """Count an open upload during the block. Raise a 429 error if the user has too many, or a
         503 error if the listener has. `uid` is empty for a backend, which has no limit of its
         own."""
         is_crowded = len(self._uids) >= self._places // 2
-        if uid and self._uids.count(uid) >= (1 if is_crowded else USER_UPLOADS_MAX):
+        if uid and self._uids.count(uid) >= (1 if is_crowded else user_uploads_max):
             raise TooManyRequests("uploads of this user at once", 1)
         if len(self._uids) >= self._places:
             raise too_many("uploads")

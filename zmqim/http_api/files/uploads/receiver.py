@@ -9,6 +9,7 @@ from __future__ import annotations
 import hashlib
 from collections.abc import AsyncIterator, Iterator
 from contextlib import aclosing, asynccontextmanager, contextmanager
+from functools import partial
 from typing import Final, cast
 
 from zmqim.base.formats.names import plain_file_name
@@ -25,7 +26,8 @@ from zmqim.http_api.files.media_types import media_type_of
 from zmqim.http_api.files.port import PortWithFiles
 from zmqim.http_api.files.problems import file_too_large, settings_of, store_refusals, too_many
 from zmqim.http_api.files.schemas import StoredFile
-from zmqim.http_api.files.uploads.places import UploadPlaces
+from zmqim.http_api.files.uploads.places import USER_UPLOADS_MAX, UploadPlaces
+from zmqim.http_api.files.uploads.unfinished import free_quota
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.files import Upload, file_rows, quota_exceeded
 from zmqim.http_api.serving.incoming import IncomingFile
@@ -41,6 +43,8 @@ user."""
 class Receiver:
     """Serves one request that stores a file for the message or avatar `to`. Each method can raise
     `ApiProblem`."""
+
+    _user_uploads_max = USER_UPLOADS_MAX
 
     def __init__(
         self, caller: Caller, port: GatewayPort, places: UploadPlaces, to: Attachment
@@ -123,7 +127,10 @@ class Receiver:
         """Take an upload slot for the block. Turn store errors into `ApiProblem`, and count failed
         uploads."""
         try:
-            with self._places.taken_by(self._caller.uid), store_refusals(self._port):
+            with (
+                self._places.taken_by(self._caller.uid, self._user_uploads_max),
+                store_refusals(self._port),
+            ):
                 yield
         except ApiProblem:
             self._port.count("file_uploads_failed")
@@ -134,7 +141,10 @@ class Receiver:
         """Take an upload slot, reserve the file's row and `size` bytes of quota, and yield the
         upload."""
         is_user = bool(self._caller.uid)
-        uploading = self._rows.uploading(self._to, size, quota=self._quota, as_client=is_user)
+        free = partial(free_quota, self._caller, self._to, "", size, self._quota)
+        uploading = self._rows.uploading(
+            self._to, size, quota=self._quota, as_client=is_user, free=free
+        )
         with self._running():
             async with uploading as upload:
                 await self._count(size)

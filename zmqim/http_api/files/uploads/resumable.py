@@ -10,6 +10,7 @@ from __future__ import annotations
 import asyncio
 from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager, suppress
+from functools import partial
 from typing import Final
 
 from msgspec import Struct
@@ -27,8 +28,6 @@ from zmqim.chat.features.files.model import (
     ReservePart,
     Resumable,
     ResumableQuery,
-    Unfinished,
-    UnfinishedQuery,
 )
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.gateway.uploads.errors import ObjectMissing
@@ -37,7 +36,9 @@ from zmqim.http_api.admission.rates import TooManyRequests
 from zmqim.http_api.calls.problems import ApiProblem, refuse_if_pending
 from zmqim.http_api.files.problems import file_too_large, upload_not_found
 from zmqim.http_api.files.schemas import StoredFile
+from zmqim.http_api.files.uploads.places import USER_RESUMABLE_UPLOADS_MAX
 from zmqim.http_api.files.uploads.receiver import Receiver
+from zmqim.http_api.files.uploads.unfinished import FORSAKEN_MS, free_quota, unfinished_of
 from zmqim.http_api.messages.expiry import wall_clock_ms
 from zmqim.http_api.partitions.files import Upload
 from zmqim.http_api.serving.incoming import IncomingFile
@@ -45,10 +46,12 @@ from zmqim.ids import ms_of
 from zmqim.limits import MB
 from zmqim.topology.pending import Pending
 
-UNFINISHED_UPLOADS_MAX: Final = 32
+UNFINISHED_UPLOADS_MAX: Final = 500
 """Maximum number of unfinished resumable uploads per user. When reached: a new upload replaces one
-that has not grown for 5 minutes, or gets HTTP 429. Topic: files."""
-FORSAKEN_MS: Final = 300_000
+that has not grown for 5 minutes, or gets HTTP 429. Topic: files.
+
+A browser creates the uploads of all picked files before it sends the first byte.
+"""
 PART_BYTES_MIN: Final = 4 * MB
 """Size of a full part, unless the file has more than _FULL_PARTS of them. A gateway that dies loses
 less than one part of an upload."""
@@ -69,10 +72,14 @@ class UploadState(Struct):
     metadata: str
     expires_ms: int
     file: StoredFile | None = None
+    is_sent: bool = False
+    """True if the upload has finished, and its message is stored."""
 
 
 class ResumableReceiver(Receiver):
     """Serves one request about a resumable upload. Each method can raise `ApiProblem`."""
+
+    _user_uploads_max = USER_RESUMABLE_UPLOADS_MAX
 
     async def create(self, length: int, name: str, media_type: str, metadata: str) -> UploadState:
         """Begin a resumable upload of `length` bytes, and return its state. Run all checks that
@@ -80,15 +87,15 @@ class ResumableReceiver(Receiver):
         if length > self._settings.file_bytes_max:
             self._port.count("file_uploads_failed")
             raise file_too_large(self._settings.file_bytes_max)
+        name = plain_file_name(name)
+        free = partial(free_quota, self._caller, self._to, name, length, self._quota)
         with self._running():
             await self._check_store(length)
             upload = await self._rows.reserve(
-                self._to, length, quota=self._quota, as_client=bool(self._caller.uid)
+                self._to, length, quota=self._quota, as_client=bool(self._caller.uid), free=free
             )
             try:
-                await self._open(
-                    OpenUpload(upload.file_id, plain_file_name(name), media_type, metadata)
-                )
+                await self._open(OpenUpload(upload.file_id, name, media_type, metadata), length)
                 await self._count(length)
                 row, found = await self._look_up(upload.file_id)
                 if not length:
@@ -156,19 +163,29 @@ class ResumableReceiver(Receiver):
             if not await files.has_free_space(length + parts):
                 raise _resuming_off("the disk has room for the file, but not also for its parts")
 
-    async def _open(self, request: OpenUpload) -> None:
-        """Register the upload. Above UNFINISHED_UPLOADS_MAX, cancel the user's stalest uploads, or
-        reject this upload if they are still active.
+    async def _open(self, request: OpenUpload, length: int) -> None:
+        """Register the upload, and cancel earlier tries of it. Above UNFINISHED_UPLOADS_MAX, cancel
+        the user's stalest uploads, or reject this upload if they are still active.
 
         Count after the write, so that of two concurrent uploads at least one sees the other.
         """
         await self._caller.write(request)
-        if not self._caller.uid:
-            return
-        queries = map(UnfinishedQuery(self._to.uid).at, self._caller.partitions)
-        pages = await self._caller.read_each(queries)
-        found = {one for page in pages if isinstance(page, Unfinished) for one in page.uploads}
-        for grown_ms, upload_id in sorted(found)[:-UNFINISHED_UPLOADS_MAX]:
+        is_user = bool(self._caller.uid)
+        found = await unfinished_of(self._caller, self._to, everywhere=is_user)
+        # A message can have several files. Without a name, they could not be told from a retry.
+        same = {
+            one.file_id
+            for one in found.of_message
+            if one.name and (one.name, one.length) == (request.name, length)
+        }
+        # Of two concurrent tries, only the later one cancels the other.
+        grown = {upload_id: grown_ms for grown_ms, upload_id in found.uploads}
+        own_ms = grown.pop(request.file_id, 0)
+        tries = [one for one in grown if one in same and grown[one] <= own_ms]
+        for upload_id in tries:
+            await self._caller.write(CancelUpload(upload_id))
+        kept = [one for one in found.uploads if one[1] not in tries] if is_user else []
+        for grown_ms, upload_id in kept[:-UNFINISHED_UPLOADS_MAX]:
             if wall_clock_ms() - grown_ms < FORSAKEN_MS:
                 raise TooManyRequests("unfinished uploads of this user", 10)
             await self._caller.write(CancelUpload(upload_id))
@@ -187,7 +204,8 @@ class ResumableReceiver(Receiver):
         offset and its expiry time."""
         state = UploadState(row.file_id, upload.length, upload.length, upload.metadata, 0)
         if row.is_stored:
-            return replace(state, file=self._stored_file(row.file_id, row.info))
+            file = self._stored_file(row.file_id, row.info)
+            return replace(state, file=file, is_sent=bool(row.bound))
         return replace(state, offset=upload.offset, expires_ms=ms_of(row.ends))
 
     async def _gather(self, incoming: IncomingFile, upload: Resumable, spool: Spool) -> bool:

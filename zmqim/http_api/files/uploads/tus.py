@@ -26,9 +26,19 @@ upload.start();
 - Each request needs the access token or the API key. All checks of /file/upload apply.
 - The fields of the message go into the query or the metadata of the first request. Send the later
   requests to the whole URL in `Location`, which is relative and has these fields.
+- If `endpoint` is only a path, tus-js-client and Uppy resolve `Location` against the page's URL.
+  So let your proxy send the header `X-Forwarded-Prefix`: `/`, or the path that it removes, such as
+  `/chat`. `Location` then begins with this path.
+- Uppy remembers an upload by its file and its `endpoint`. Once the message is sent, HEAD gets
+  status 404, so the same file gets a new upload. If users can pick a file again before that, put
+  the message's fields into the query of `endpoint`.
+- Start all files at once. A user's requests wait for their turn and for the rate limit. After 50
+  seconds they get status 503, which clients retry.
 - An unfinished upload counts towards the quota with its whole length. It expires after
   `unsent_seconds`, by default a day.
-- A user can have 32 unfinished uploads. A further upload replaces one that has not grown for 5
+- A new upload replaces an unfinished one with the same `client_msg_no`, name and length. At the
+  quota, the length may differ, and uploads that have not grown for 5 minutes give way too.
+- A user can have 500 unfinished uploads. A further upload replaces one that has not grown for 5
   minutes, or gets status 429.
 - After `upload_not_found`, for example because of a restore, create a new upload. After
   `resuming_off`, use /file/upload, which needs less free disk space.
@@ -49,7 +59,8 @@ from zmqim.chat.features.files.model import MEDIA_TYPE_BYTES_MAX, UPLOAD_METADAT
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import ApiProblem, bad_request
 from zmqim.http_api.calls.route import STEP, UPLOADS_PATH, HttpRoute
-from zmqim.http_api.files.problems import settings_of
+from zmqim.http_api.files.problems import settings_of, upload_not_found
+from zmqim.http_api.files.uploads.queues import TusQueues
 from zmqim.http_api.files.uploads.resumable import UploadState
 from zmqim.http_api.files.uploads.steps import append_to_upload, create_upload, find_upload
 from zmqim.http_api.wire.exchange import (
@@ -65,6 +76,7 @@ _VERSION: Final = b"1.0.0"
 _PATH: Final = re.compile(rf"(/me)?{UPLOADS_PATH}(?:/([^/]*))?")
 _NUMBER: Final = re.compile(rb"[0-9]{1,18}")
 _PAIR: Final = re.compile(rb" *([!-~]+)(?: ([A-Za-z0-9+/=]*))? *")
+_PROXY_PATH: Final = re.compile(rb"(?=/)((?:/[-\w.~%]{1,100}){0,10})/?")
 _BYTES_TYPE: Final = b"application/offset+octet-stream"
 _MESSAGE_FIELDS: Final = ("channel_id", "channel_type", "client_msg_no", "from_uid")
 _COMMON_HEADERS: Final = {
@@ -84,6 +96,7 @@ class WithTus:
         self, app: Application, port: GatewayPort, *, serves_users: bool, serves_backends: bool
     ) -> None:
         self._app = app
+        self._queues = TusQueues(app)
         self._port = port
         self._is_served = {"/me": serves_users, None: serves_backends}
 
@@ -124,16 +137,28 @@ class WithTus:
         route, fields = _step_of(method, request, given)
         query = urlencode({**message, **fields, "upload_id": upload_id}).encode()
         call = replace(request, method=STEP, path=prefix + route.path, query=query)
-        answer = await self._app(call)
+        if prefix:
+            answer = await self._queues.serve(call, has_bytes=method == "PATCH")
+        else:
+            answer = await self._app(call)
         if answer.status != 200:
             return answer
         state = _decode_state(answer.body)
         if method != "POST":
             return _response_of(method, state)
-        # A relative URL is correct behind each proxy, also below a further path.
-        folder = "" if request.path.endswith("/") else "uploads/"
-        location = f"{folder}{state.upload_id}?{urlencode(message, quote_via=quote)}"
+        folder = _root_of(request) + request.path.strip("/")
+        location = f"{folder}/{state.upload_id}?{urlencode(message, quote_via=quote)}"
         return Response(201, [(b"location", location.encode()), *_progress_of(state)])
+
+
+def _root_of(request: HttpRequest) -> str:
+    """Return a URL of the listener's root, as the client sees it. Each caller may send the header,
+    because it changes only the caller's own response."""
+    if given := _PROXY_PATH.fullmatch(header(request.headers, b"x-forwarded-prefix")):
+        return f"{given[1].decode()}/"
+    # This is correct below any path of a proxy. Without such a path, it also serves the clients
+    # that resolve it against the host.
+    return "../" * (request.path.count("/") - 1)
 
 
 def _step_of(
@@ -208,6 +233,8 @@ def _response_of(method: str, state: UploadState) -> Response:
     if method == "PATCH":
         return Response(204, headers)
     if method == "HEAD":
+        if state.is_sent:  # A client would take this file for its next message.
+            raise upload_not_found()
         metadata = [(b"upload-metadata", state.metadata.encode())] if state.metadata else []
         return Response(200, [*headers, (b"upload-length", b"%d" % state.length), *metadata])
     if state.file is None:
