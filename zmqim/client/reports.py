@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
+from collections.abc import Sequence
 from typing import Any, Literal, NamedTuple
 
-from zmqim.base.formats.named_tuples import tuple_from
+from zmqim.base.formats.named_tuples import tuple_from, with_later_fields
 from zmqim.client.messages import Message, message_of_row
 
 ReportReason = Literal["spam", "harassment", "inappropriate", "illegal", "other"]
@@ -52,10 +53,7 @@ class Report(NamedTuple):
     """The present name of the group. Only an API key gets it."""
 
 
-class AuditEntry(NamedTuple):
-    """An entry of the audit log: a request that deleted, banned, muted, removed, erased or changed
-    a role."""
-
+class _AuditEntry(NamedTuple):
     time_ms: int
     """Milliseconds since 1970."""
     action: str
@@ -76,6 +74,15 @@ class AuditEntry(NamedTuple):
     """False if the request may not have taken effect."""
     channel_name: str = ""
     """The present name of the group. Only an API key gets it."""
+
+
+@with_later_fields
+class AuditEntry(_AuditEntry):
+    """An entry of the audit log: a request that deleted, banned, muted, removed, erased or changed
+    a role."""
+
+    effects: Sequence[str] = ()
+    """What the request did, such as "unban" or "open_room"."""
 
 
 class ReportCalls(ABC):

@@ -53,6 +53,7 @@ _PAGE_ORDER: Final = (
     "cluster.usage",
     "cluster.trace",
     "cluster.listings",
+    "cluster.names",
     "cluster.details",
     "cluster.dead_letters",
     "server.bench",

@@ -4,21 +4,29 @@ from __future__ import annotations
 
 from typing import Final
 
+import msgspec
+
 from zmqim.chat.channels import SYSTEM_UIDS
 from zmqim.chat.codes import ChannelType
+from zmqim.chat.features.groups.model import GROUP, GroupRow
 from zmqim.chat.features.listings.model import (
     LISTING_ROWS_MAX,
     MEMBER_LISTING_ROWS_MAX,
     ChannelsQuery,
     Listed,
     Listing,
+    NamesQuery,
     UsersQuery,
 )
 from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
+from zmqim.chat.features.profiles.model import PROFILE, ProfileRow
 from zmqim.chat.features.users.model import USER
 from zmqim.chat.machine.rows.keys import MEMBER_TAG, key_above
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
+
+_decode_profile: Final = msgspec.msgpack.Decoder(ProfileRow).decode
+_decode_group: Final = msgspec.msgpack.Decoder(GroupRow).decode
 
 
 def _scan(
@@ -88,4 +96,27 @@ def _channels(state: Tables, query: ChannelsQuery, hlc: int) -> Listing:
     return Listing(listed, read_upto)
 
 
-ANSWERS: Final[QueryRules] = {UsersQuery: _users, ChannelsQuery: _channels}
+def _names(state: Tables, query: NamesQuery, hlc: int) -> Listing:
+    """Return a page of the users or groups that have a name."""
+    count = min(query.rows, LISTING_ROWS_MAX)
+    listed = []
+    if query.of_groups:
+        rows, read_upto = _scan(state, GROUP.tag, b"", query.after, count)
+        for key, body in rows:
+            if head_body := state.view.get(state.keys.prefix + HEAD.tag + key):
+                head, title = decode_head_row(head_body), _decode_group(body).profile.name
+                listed.append(_named(key, head.channel_type, head.channel_id, title))
+    else:
+        rows, read_upto = _scan(state, PROFILE.tag, query.prefix.encode(), query.after, count)
+        for key, body in rows:
+            title = _decode_profile(body).profile.name
+            listed.append(_named(key, int(ChannelType.PERSON), key.decode(), title))
+    kept = [one for one in listed if one.title and one.name.startswith(query.prefix)]
+    return Listing(kept, read_upto)
+
+
+def _named(key: bytes, channel_type: int, name: str, title: str) -> Listed:
+    return Listed(key, name, False, False, channel_type, title=title)
+
+
+ANSWERS: Final[QueryRules] = {UsersQuery: _users, ChannelsQuery: _channels, NamesQuery: _names}

@@ -6,12 +6,14 @@ a page does not grow with the number of users and channels.
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Annotated, Final
 
 from msgspec import Meta, Struct
 
 from zmqim.chat.encoding import Query
 from zmqim.chat.features.listings.model import ChannelsQuery, Listed, Listing, UsersQuery
+from zmqim.gateway.budgets.prices import ROW_WORK
 from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.route import get
 from zmqim.http_api.calls.schemas import OptionalText, about
@@ -36,7 +38,7 @@ NextCursor = Annotated[
     str, about("`cursor` of the next page, or empty at the end. A short page need not be the last.")
 ]
 PageSize = Annotated[int, Meta(ge=1, le=200, description="Maximum number of rows in the page.")]
-Prefix = Annotated[OptionalText, about("Only uids that begin with this text.")]
+Prefix = Annotated[OptionalText, about("Only ids that begin with this text.")]
 TypeFilter = Annotated[int, Meta(ge=0, le=255, description="Only this type. 0 means all types.")]
 
 
@@ -93,8 +95,8 @@ async def list_users(
     For the next page, send `next_cursor` as `cursor`, until it is empty. The request fails while a
     partition is down.
     """
-    query = UsersQuery(bytes.fromhex(cursor), _share(caller, 2 * limit), prefix)
-    rows, next_cursor = await _page(caller, query, limit)
+    query = UsersQuery(bytes.fromhex(cursor), share_of(caller, 2 * limit), prefix)
+    rows, next_cursor = await page_of(caller, query, limit)
     users = [ListedUser(row.name, int(row.ban), int(row.send_ban)) for row in rows]
     return UserList(users, next_cursor)
 
@@ -129,9 +131,9 @@ async def list_channels(
     wanted type, a page can be short or empty although further pages follow. The request fails while
     a partition is down.
     """
-    share = _share(caller, FILTERED_ROWS if channel_type else 4 * limit)
+    share = share_of(caller, FILTERED_ROWS if channel_type else 4 * limit)
     query = ChannelsQuery(bytes.fromhex(cursor), share, channel_type)
-    rows, next_cursor = await _page(caller, query, limit)
+    rows, next_cursor = await page_of(caller, query, limit)
     return ChannelList([_channel_of(row) for row in rows], next_cursor)
 
 
@@ -140,21 +142,26 @@ def _channel_of(row: Listed) -> ListedChannel:
     return ListedChannel(row.name, row.channel_type, *flags, row.members, row.last_sequence)
 
 
-def _share(caller: Caller, rows: int) -> int:
+def share_of(caller: Caller, rows: int) -> int:
     """Return the number of rows that each partition reads, so that all together read a few more
     than `rows`."""
     return rows // caller.partition_count + SPARE_ROWS
 
 
-async def _page(caller: Caller, query: Query[Listing], limit: int) -> tuple[list[Listed], str]:
-    """Run `query` in all partitions, and merge their rows by key. Return at most `limit` rows, and
-    the next cursor, which is empty at the end. Raise `ApiProblem` if a partition does not
+async def page_of(
+    caller: Caller, query: Query[Listing], limit: int, is_wanted: Callable[[Listed], bool] = bool
+) -> tuple[list[Listed], str]:
+    """Run `query` in all partitions, and merge their wanted rows by key. Return at most `limit`
+    rows, and the next cursor, which is empty at the end. Raise `ApiProblem` if a partition does not
     answer."""
     listings = await caller.read_all(map(query.at, caller.partitions))
     # The page ends where the first partition stopped reading, or it would skip that partition's
     # rows.
     end = min((one.read_upto for one in listings if one.read_upto), default=b"")
-    rows = [row for one in listings for row in one.rows if not end or row.key <= end]
+    rows: list[Listed] = []
+    for one in listings:
+        rows += [row for row in one.rows if (not end or row.key <= end) and is_wanted(row)]
+        await caller.pause(len(one.rows) * ROW_WORK)
     rows.sort(key=lambda row: row.key)
     if len(rows) > limit:
         end = rows[limit - 1].key

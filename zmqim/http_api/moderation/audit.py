@@ -18,8 +18,23 @@ each moderator their own API key with the scope `moderate`, because the entries 
 | `disband` | /group/disband, /channel/delete |
 | `erase` | /user/erase, /user/purge |
 
-- `details` has the numbers and flags of the request. So the end of a ban is a `ban` with `"ban":
-  0`.
+`action` names only the kind of endpoint, so the end of a ban is a `ban` too. `effects` says what
+the request did:
+
+| `effects` | the request |
+|---|---|
+| `ban`, `unban` | set or lifted a ban of a user, of a channel, or of `uids` in a channel |
+| `unban_all`, `replace_bans` | emptied or replaced a channel's blacklist |
+| `mute`, `unmute` | set or lifted a mute or a send ban |
+| `disband`, `reopen` | disbanded a channel, or opened it again |
+| `open_room`, `close_room` | set a live room's `open` |
+| `admit_guests`, `exclude_guests` | set a live room's `watch_without_token` |
+| `delete`, `clear` | deleted messages, or a channel's history |
+| `remove`, `role`, `erase`, `purge` | removed members, changed roles, erased or purged a user |
+| `configure` | set the flags of a channel or user that had no ban and got none |
+| `lift_all` | cleared `ban`, `send_ban` and `disband`, whose earlier values are unknown |
+
+- `details` has the numbers and flags of the request.
 - A rejected request gets no entry. Nor does a request under /me/ that changes nothing.
 - With the [defaults](../defaults.md) of 0.8, a request runs only after its entry is stored as
   uncertain. It fails with `unavailable` while the partition of the audit log has no leader. Without
@@ -40,11 +55,13 @@ from zmqim.http_api.calls.audit import ActionName
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
 from zmqim.http_api.calls.example import TEAM, Example
 from zmqim.http_api.calls.route import get, post
+from zmqim.http_api.moderation.effects import effects_of
 from zmqim.http_api.moderation.group_names import with_group_names
 from zmqim.http_api.moderation.rights import moderated_channel
 from zmqim.http_api.moderation.schemas import AuditEntries, AuditEntry, AuditRequest, ShownKey
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
+from zmqim.http_api.serving.recorder import BEFORE
 from zmqim.ids import ms_of
 from zmqim.topology.user_settings import UserFeature
 
@@ -61,6 +78,7 @@ _ENTRY: Final = {
     "details": {"message_seqs": [17]},
     "is_certain": True,
     "channel_name": "Team",
+    "effects": ["delete"],
 }
 
 
@@ -116,6 +134,8 @@ async def show_key(caller: GivenCaller) -> ShownKey:
 def _shown(stamp: int, action: Action, *, for_user: bool) -> AuditEntry:
     """Return an audit entry for the response. `stamp` is the entry's timestamp, which is also its
     id. A user does not learn the name of an API key."""
+    details = msgspec.json.decode(action.details)
+    before = details.pop(BEFORE, None)
     return AuditEntry(
         str(stamp),
         ms_of(stamp),
@@ -127,7 +147,8 @@ def _shown(stamp: int, action: Action, *, for_user: bool) -> AuditEntry:
         action.channel_type,
         action.uids,
         action.uid_count,
-        msgspec.json.decode(action.details),
+        details,
         action.is_certain,
         channel_name="",
+        effects=effects_of(action, details, before),
     )

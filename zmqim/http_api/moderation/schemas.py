@@ -210,6 +210,9 @@ class AuditEntry(Struct):
     details: Annotated[dict[str, Any], about("The numbers, flags and the role in the request.")]
     is_certain: Annotated[bool, about("False if the outcome is unknown, as after status 503.")]
     channel_name: ChannelName
+    effects: Annotated[
+        list[str], about("What the request did, such as `unban` or `open_room`. Show this field.")
+    ]
 
 
 class AuditEntries(Struct):

@@ -16,7 +16,7 @@ from typing import Any, Final
 import msgspec
 from msgspec.structs import replace
 
-from zmqim.chat.channels import canonical_channel_id
+from zmqim.chat.channels import canonical_channel_id, fault_of_name, is_valid_uid
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.audit.model import (
     AUDIT_LIST_MAX,
@@ -25,7 +25,9 @@ from zmqim.chat.features.audit.model import (
     RecordAction,
     SettleAction,
 )
+from zmqim.chat.features.members.model import ChannelQuery
 from zmqim.chat.features.messages.model import MessagesBy, decode_send
+from zmqim.chat.features.users.model import UserQuery
 from zmqim.gateway.partitions.client import request_id
 from zmqim.gateway.partitions.refusals import Decided
 from zmqim.gateway.plugin import GatewayPort
@@ -36,6 +38,9 @@ from zmqim.http_api.partitions.caller import Caller, Shared
 ENTRY_WAIT_MS_MAX = 1_000
 """Maximum time for which a call waits for its audit entry. When reached: the call returns, and the
 gateway keeps trying."""
+
+BEFORE: Final = "before"
+"""The key in an entry's stored details that has the flags before the request."""
 
 _CHOICES: Final = ("role",)
 """The fields whose text is one of a few fixed words."""
@@ -76,6 +81,9 @@ async def audited(
         data = route.audit.completed(data)
     fields = values if data is None else msgspec.structs.asdict(data)
     action = _action_of(caller, route.audit.action, route.path, fields)
+    if fields.get("ban") is not None and (before := await _flags_of(caller, fields)):
+        details = msgspec.json.decode(action.details) | {BEFORE: before}
+        action = replace(action, details=msgspec.json.encode(details))
     message_id = int(fields.get("message_id") or 0)
     if message_id and (author := await _author_of(caller, action, message_id)):
         if author == action.actor:
@@ -168,6 +176,22 @@ async def _author_of(caller: Caller, action: Action, message_id: int) -> str:
     query = MessagesBy(*channel, message_ids=[message_id])
     found = await caller.try_read(query, ENTRY_WAIT_MS_MAX)
     return decode_send(found.messages[0].operation).from_uid if found and found.messages else ""
+
+
+async def _flags_of(caller: Caller, fields: Mapping[str, Any]) -> dict[str, int] | None:
+    """Return the present flags of the request's user or channel, or None if they cannot be read.
+    Only they show whether a request with three zeros lifts a ban or reopens a channel."""
+    kind, name = fields["channel_type"], fields["channel_id"]
+    if kind == ChannelType.PERSON:
+        if is_valid_uid(name) and (
+            user := await caller.try_read(UserQuery(name, 0), ENTRY_WAIT_MS_MAX)
+        ):
+            return {"ban": int(user.ban), "send_ban": int(user.send_ban)}
+    elif not fault_of_name(kind, name) and (
+        row := await caller.try_read(ChannelQuery(kind, name), ENTRY_WAIT_MS_MAX)
+    ):
+        return {"ban": int(row.ban), "send_ban": int(row.send_ban), "disband": int(row.disband)}
+    return None
 
 
 def _log(port: GatewayPort, action: Action) -> None:

@@ -1,6 +1,7 @@
 """The lists of users and channels have each row once, and a page reads few rows."""
 
 from dataclasses import replace
+from itertools import count
 
 import pytest
 from helpers.cores.chat_partition import Partition
@@ -11,6 +12,8 @@ from zmqim.chat.encoding import decoder_for
 from zmqim.chat.features.listings.model import LISTING_ROWS_MAX, UsersQuery
 from zmqim.chat.operations import SetUser
 from zmqim.http_api.app import make_app
+from zmqim.http_api.cluster import names
+from zmqim.http_api.cluster.listings import SPARE_ROWS
 from zmqim.topology.ring.partitions import partition_of
 
 
@@ -92,3 +95,39 @@ def test_a_storage_that_lacks_the_query_is_named(rig, monkeypatch):
     status, refusal = rig.get("/cluster/channels")
     assert status == 503
     assert "still runs with an earlier version" in refusal["msg"]
+
+
+def search_names(rig, text, **fields):
+    """Return the ids that a whole search finds, and the number of its requests."""
+    ids, cursor = [], ""
+    for requests in count(1):
+        page = rig.done("/cluster/name_search", text=text, cursor=cursor, **fields)
+        ids += [one["channel_id"] for one in page["found"]]
+        if not (cursor := page["next_cursor"]):
+            return ids, requests
+
+
+def test_a_search_by_name_reads_few_profiles_at_a_time_and_misses_nobody(rig, monkeypatch):
+    monkeypatch.setattr(names, "SEARCHED_NAMES_MAX", 4)
+    uids = [f"u{number:02}" for number in range(80)]
+    for number, uid in enumerate(uids):
+        rig.done("/user/profile_set", uid=uid, name="Bob" if number % 10 else "Zoë Quill")
+    rig.done("/user/erase", uid="u30")
+    found, requests = search_names(rig, "qu zo")
+    assert found == [uid for uid in uids[::10] if uid != "u30"]
+    assert requests >= len(uids) / (4 * (1 + SPARE_ROWS))
+    assert search_names(rig, "bob", prefix="u7", limit=2)[0] == uids[71:]
+    assert search_names(rig, "uill")[0] == search_names(rig, "?")[0] == []
+
+
+def test_groups_are_found_by_name_and_their_names_are_read(rig):
+    rig.done("/user/profile_set", uid="ada", name="Bike Ada")
+    for name, title in (("a-1", "Bike sellers"), ("b-1", "Bike buyers"), ("b-2", "Cars")):
+        rig.done("/channel", channel_id=name, channel_type=2)
+        rig.done("/group/update", channel_id=name, name=title)
+    assert sorted(search_names(rig, "bike", groups=1)[0]) == ["a-1", "b-1"]
+    assert search_names(rig, "bike", groups=1, prefix="b-")[0] == ["b-1"]
+    asked = [("b-2", 2), ("b-2", 4), ("ada", 1), ("no # id", 2), ("a-1", 2)]
+    channels = [{"channel_id": name, "channel_type": kind} for name, kind in asked]
+    rows = rig.done("/cluster/group_names", channels=channels)
+    assert [one["name"] for one in rows] == ["Cars", "", "", "", "Bike sellers"]

@@ -34,9 +34,19 @@ class ChannelsQuery(Query["Listing"], tag=71, frozen=True):
     """Keep only the channels in which this user is or was a member."""
 
 
+class NamesQuery(Query["Listing"], tag=72, frozen=True):
+    """Read `rows` profiles of users or of groups after the key `after`. Keep those with a name
+    whose ids begin with `prefix`."""
+
+    after: bytes
+    rows: int
+    of_groups: bool = False
+    prefix: str = ""
+
+
 class Listed(Value, frozen=True):
-    """A user or a channel. `key` is the uid or the `chan16`. A user has no further fields after
-    the bans."""
+    """A user or a channel. `key` is the uid or the `chan16`, and `name` is the id. A user has no
+    further fields after the bans. A `NamesQuery` fills only the type and `title`."""
 
     key: bytes
     name: str
@@ -46,6 +56,8 @@ class Listed(Value, frozen=True):
     disband: bool = False
     members: int = 0
     last_sequence: int = 0
+    title: str = ""
+    """The name in the profile."""
 
 
 class Listing(Result, tag=70, frozen=True):
@@ -62,6 +74,7 @@ FEATURE: Final = Feature(
     queries=[
         QueryKind(UsersQuery, RequestRoute.ANY, no_check),
         QueryKind(ChannelsQuery, RequestRoute.ANY, no_check),
+        QueryKind(NamesQuery, RequestRoute.ANY, no_check),
     ],
     results=[Listing],
 )
