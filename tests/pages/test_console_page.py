@@ -16,6 +16,7 @@ from urllib.request import Request, urlopen
 
 import pytest
 from helpers.clients.file_rig import photo
+from helpers.real.axe import serious_faults_of
 from helpers.real.chromium import Chromium, Page
 from helpers.real.running_cluster import RunningCluster, topology_text, wait_for, zmqim
 from helpers.real.webhook_application import Application, hooked
@@ -234,6 +235,10 @@ def test_a_live_room_shows_that_it_is_open_and_its_viewers(two_gateways, page):
     page.wait_text("closed", ".facts")
     confirm(page, "Lift the ban")
     page.wait_text("open to all users", ".facts")
+    post(two_gateways, "/channel/info", channel_id="launch", channel_type=9, open=1)
+    show(page, "audit", "", "launch", "9")
+    measures = "[...document.querySelectorAll('td:nth-child(3)')].map(one => one.innerText).join()"
+    page.wait(f"{measures} === 'room opened,ban lifted,ban'")
 
 
 def test_the_list_of_channels_is_sorted_as_a_whole_or_says_that_it_is_not(two_gateways, page):
@@ -307,6 +312,7 @@ def test_a_ban_keeps_the_flags_that_changed_while_the_view_was_open(
     confirm(page, "Ban the channel")
     page.wait_text("Lift the ban")
     assert post(two_gateways, "/cluster/channel", channel_id="club")["disband"] == 1
+    post(two_gateways, "/user/token", uid="mia", token="secret")
     show(page, "user", "mia")
     page.wait_text("offline", ".badge")
     post(two_gateways, "/channel/info", channel_id="mia", channel_type=1, send_ban=1)
@@ -478,8 +484,9 @@ def test_a_channel_shows_each_kind_of_payload_as_it_is(
     assert texts[::-1] == [*shown.values(), "Hi"]
 
 
-def test_a_channel_that_does_not_exist_cannot_be_banned(page: Page) -> None:
-    show(page, "channel", "2", "a typo")
+@pytest.mark.parametrize("kind", ["2", "9"])
+def test_a_channel_that_does_not_exist_cannot_be_banned(page: Page, kind: str) -> None:
+    show(page, "channel", kind, "a typo")
     page.wait_text("does not exist", "#view")
     assert page.run("document.querySelector('#view .danger')") is None
 
@@ -597,6 +604,37 @@ def test_lists_show_names_and_roles(two_gateways, page):
     show(page, "channel", "2", "named")
     page.wait_text("<b>Ada</b>", ".badge q")
     page.wait_text("owner", ".badge strong")
+
+
+@pytest.mark.needs_node
+def test_a_name_finds_its_user_or_group_and_passes_for_no_uid(two_gateways, page):
+    name = f"u1001 {HARMFUL}"
+    post(two_gateways, "/user/profile_set", uid="u1005", name=name)
+    group = post(two_gateways, "/group/create", owner="u1005", name="Bike sellers")
+    report = {"target_uid": "u1005", "login_uid": "bob", "reason": "spam"}
+    report = post(two_gateways, "/report/create", **report)
+    page.reload()
+    page.wait("document.querySelector('.overview a')?.textContent === '1'")
+    post(two_gateways, "/report/resolve", outcome="dismissed", **report)
+    show(page, "user")
+    page.write("#field-uid", "u1001")
+    page.press("Enter")
+    page.wait_text("Matching names: 1.")
+    page.wait_text("No user has the uid u1001.")
+    assert page.run("document.querySelector('#view .danger')") is None
+    parts = "[...document.querySelector('{} .label').children].map(one => one.textContent)"
+    assert page.run(parts.format(".matches")) == ["u1005", name]
+    assert serious_faults_of(page) == []
+    page.click(".matches a")
+    page.click("text=Ban")
+    page.wait_text(name, "dialog q")
+    assert page.run(parts.format("dialog")) == ["u1005", name]
+    show(page, "channel")
+    page.write("#field-channel", "sell bi")
+    page.click("text=Find by name")
+    page.click(".matches a")
+    page.wait_text("Bike sellers", "h2")
+    assert page.run(parts.format("h2")) == [group["channel_id"], "Bike sellers"]
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { showPages } from "./lists.js";
 import { say } from "./texts.js";
-import { badge, field, go, link, namedLink, number, table, time } from "./tools.js";
+import { badge, channelLink, channelOf, field, go, number, table, time, userLink } from "./tools.js";
 
 const UIDS_SHOWN = 5;
 
@@ -38,10 +38,10 @@ function rowOf(entry) {
   const details = Object.entries(entry.details).map(([name, value]) => `${name}=${value}`);
   return [
     time(entry.time_ms),
-    element("div", { class: "row" }, entry.login_uid ? link("user", entry.login_uid) : null, entry.key ? badge("", entry.key) : null),
-    element("div", { class: "row" }, say(`audit_${entry.action}`), entry.is_certain ? null : badge("warn", say("uncertain"))),
-    element("div", { class: "row" }, uids.map((one) => link("user", one)), others > 0 && `+${number(others)}`),
-    entry.channel_id ? namedLink(entry.channel_name, "channel", entry.channel_type, entry.channel_id) : "–",
+    element("div", { class: "row" }, entry.login_uid ? userLink(entry.login_uid) : null, entry.key ? badge("", entry.key) : null),
+    element("div", { class: "row" }, entry.effects.map((one) => say(`audit_${one}`)).join(", "), entry.is_certain ? null : badge("warn", say("uncertain"))),
+    element("div", { class: "row" }, uids.map((one) => userLink(one)), others > 0 && `+${number(others)}`),
+    entry.channel_id ? channelLink(channelOf(entry)) : "–",
     element("span", { class: "text mono small" }, [entry.call, ...details].join(" ")),
   ];
 }

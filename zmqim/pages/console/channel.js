@@ -5,15 +5,18 @@ import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { listChannels } from "./lists.js";
 import { deleteButton, disbandButton } from "./measures.js";
+import { findButton, nameSearch, orByName } from "./name_search.js";
+import { channelLabel, sentence } from "./names.js";
 import { sendButton, shortText, wayLink } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, facts, field, fill, go, link, number, section, table, time } from "./tools.js";
+import { action, attempt, facts, field, fill, go, number, section, table, time, userLink } from "./tools.js";
 
 const PERSON = 1;
 const GROUP = 2;
 const MESSAGES_SHOWN = 50;
 
-export function showChannel(place, [type, id]) {
+export function showChannel(place, [type, id, text], signal) {
+  const asked = field("channel", { required: true, value: text ?? id ?? "" }, "idOrName");
   const form = element(
     "form",
     {
@@ -24,13 +27,16 @@ export function showChannel(place, [type, id]) {
         go("channel", given.get("type"), given.get("channel").trim());
       },
     },
-    field("channel", { required: true, value: id ?? "" }),
+    asked,
     field("type", { type: "number", min: 1, max: 255, required: true, value: Number(type) || GROUP }),
     element("button", { class: "button primary" }, say("show")),
+    findButton(asked, "channel", GROUP, ""),
   );
   const found = element("div", { class: "stack" });
   place.append(form, element("p", { class: "hint" }, say("aboutTypes")), found);
-  const again = () => fill(found, () => read({ type: Number(type), id }, again));
+  const byName = () => nameSearch(text || id, signal, { groups: true });
+  const again = () => fill(found, () => read({ type: Number(type), id }, again, byName).catch(orByName(byName)));
+  if (text) return found.append(byName());
   if (id) return again();
   const listed = Number(type) || 0;
   const choice = ([name, one]) =>
@@ -39,13 +45,18 @@ export function showChannel(place, [type, id]) {
   return listChannels(found, listed);
 }
 
-async function read(channel, again) {
+async function read(channel, again, byName) {
   const key = { channel_id: channel.id, channel_type: channel.type };
   const [state, messages] = await Promise.all([
     channel.type === PERSON ? null : call("/cluster/channel", key),
     newest(key),
   ]);
+  // A ban would create the channel.
+  if (state && !state.exists && !state.last_message_seq && !state.members_total) {
+    return [element("p", { class: "card" }, say("unknownChannel")), byName()];
+  }
   return [
+    element("h2", {}, channelLabel(channel)),
     ...(state ? stateOf(channel, state, again) : []),
     section(say("messages"), tableOfMessages(channel, messages, again)),
   ];
@@ -63,18 +74,14 @@ async function newest(key) {
 }
 
 function stateOf(channel, state, again) {
-  // A ban would create the channel.
-  if (!state.exists && !state.last_message_seq && channel.type === GROUP) {
-    return [element("p", { class: "card" }, say("unknownGroup"))];
-  }
   const members = element("div", { class: "row" });
   const more = element("button", { class: "button small", onclick: addMembers, hidden: !state.more }, say("more"));
   let after_uid = "";
   function add(uids) {
     if (!uids.length) return;
-    const badges = new Map(uids.map((uid) => [uid, element("span", { class: "badge" }, link("user", uid))]));
+    const badges = new Map(uids.map((uid) => [uid, element("span", { class: "badge" }, userLink(uid))]));
     members.append(...badges.values());
-    addNames(channel, after_uid, badges);
+    addRoles(channel, after_uid, badges);
     after_uid = uids.at(-1);
   }
   add(state.members);
@@ -104,12 +111,11 @@ function stateOf(channel, state, again) {
   ];
 }
 
-/** Add names and roles to the badges of the members after `cursor`. The view also works without them. */
-async function addNames(channel, cursor, badges) {
+/** Add roles to the badges of the members after `cursor`. The view also works without them. */
+async function addRoles(channel, cursor, badges) {
   const body = { channel_id: channel.id, channel_type: channel.type, cursor, limit: badges.size };
   const page = await call("/channel/members", body).catch(() => ({ members: [] }));
-  for (const { uid, name, role } of page.members) {
-    if (name) badges.get(uid)?.append(" ", element("q", {}, name));
+  for (const { uid, role } of page.members) {
     if (role !== "member") badges.get(uid)?.append(" ", element("strong", {}, say(role)));
   }
 }
@@ -119,7 +125,7 @@ function banButton(channel, state, then) {
   const key = { channel_id: channel.id, channel_type: channel.type };
   return action(
     ban ? "banChannel" : "unbanChannel",
-    element("p", {}, say(ban ? "aboutBanChannel" : "aboutUnbanChannel", channel)),
+    sentence(ban ? "aboutBanChannel" : "aboutUnbanChannel", { channel }),
     async () => {
       // The call sets all flags, and the others may have changed since the view was drawn.
       const now = await attempt("/cluster/channel", key);
@@ -143,7 +149,7 @@ const tableOfMessages = (channel, messages, again) =>
     messages.toReversed().map((one) => [
       number(one.message_seq),
       time(1_000 * one.timestamp),
-      one.from_uid ? link("user", one.from_uid) : say("system"),
+      one.from_uid ? userLink(one.from_uid) : say("system"),
       element("span", { class: "text" }, shortText(one), ...threadNote(one)),
       wayLink(one, channel),
       deleteButton(one, channel, again),

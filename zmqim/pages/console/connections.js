@@ -2,7 +2,7 @@
 
 import { element } from "../elements.js";
 import { say } from "./texts.js";
-import { attempt, cutOf, device, duration, field, link, number, regularly, table } from "./tools.js";
+import { attempt, cutOf, device, duration, field, number, regularly, table, userLink } from "./tools.js";
 
 const LOOK_MS = 5_000;
 
@@ -32,7 +32,7 @@ export function showConnections(place, _words, signal) {
 function slowedOf(users) {
   if (!users.length) return [];
   const rows = users.map((one) => [
-    link("user", one.uid),
+    userLink(one.uid),
     say(`slowed_${one.cause}`),
     one.gateway,
     number(one.times),
@@ -46,7 +46,7 @@ export const tableOf = (connections) =>
   table(
     ["user", "device", "gateway", "address", "since", "idle", "sent", "received"],
     connections.map((one) => [
-      link("user", one.uid),
+      userLink(one.uid),
       device(one.device_flag),
       one.gateway,
       one.address,

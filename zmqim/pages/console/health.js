@@ -3,6 +3,7 @@
 import { call, isAway } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { Chart } from "./chart.js";
+import { overview } from "./overview.js";
 import { say } from "./texts.js";
 import { duration, failure, number, regularly, section, table } from "./tools.js";
 
@@ -17,6 +18,7 @@ const rounded = (value) => number(Number(value.toFixed(value < 100 ? 1 : 0)));
 export function showHealth(place, _words, signal) {
   const verdict = element("section", { class: "card verdict", role: "status" }, say("loading"));
   const problems = element("ul", { class: "problems" });
+  const [daily, showDaily] = overview(signal);
   const charts = {
     sends: new Chart(say("sends"), 1, rounded, say("perSecond")),
     pushes: new Chart(say("pushes"), 2, rounded, say("perSecond")),
@@ -28,6 +30,7 @@ export function showHealth(place, _words, signal) {
   place.append(
     verdict,
     problems,
+    daily,
     element("div", { class: "charts" }, Object.values(charts).map((chart) => chart.element)),
     section(say("processes"), processes),
     section(say("partitions"), partitions),
@@ -35,6 +38,7 @@ export function showHealth(place, _words, signal) {
   regularly(STATUS_MS, signal, async () => {
     const status = await call("/cluster/status").catch((refusal) => ({ refusal }));
     showVerdict(verdict, problems, status);
+    showDaily(status);
     partitions.replaceChildren(...(status.partitions ?? []).map(partition));
   });
   regularly(STATUS_MS, signal, async () => {
@@ -66,10 +70,10 @@ function showVerdict(verdict, problems, status) {
       element("p", { class: "muted" }, status.refusal ? "" : say("running", { running, total: status.processes.length, cluster: status.cluster })),
     ),
   );
-  problems.replaceChildren(
-    ...found.map((text) => element("li", { class: "problem" }, text)),
-    ...notes.map((text) => element("li", { class: "note" }, text)),
-  );
+  // An alert's name leads to its runbook in the manual.
+  const alerts = new Map((status.alerts ?? []).map((one) => [one.text, one.name]));
+  const line = (kind, text) => element("li", { class: kind }, alerts.has(text) && [element("code", {}, alerts.get(text)), " "], text);
+  problems.replaceChildren(...found.map((text) => line("problem", text)), ...notes.map((text) => line("note", text)));
 }
 
 /** Return one partition as a small box. Its colour says whether it serves and has all copies. */

@@ -3,7 +3,7 @@
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { say } from "./texts.js";
-import { badge, fill, link, number, pager, table } from "./tools.js";
+import { badge, channelLink, channelOf, fill, number, pager, table, userLink } from "./tools.js";
 
 const PAGE_ROWS = 50;
 /** Maximum number of calls for one page. When reached: the page stays short. */
@@ -12,12 +12,9 @@ const PERSON = 1;
 
 /** Fill `place` with the users whose uids begin with `prefix`. */
 export const listUsers = (place, prefix) =>
-  showListing(place, "users", { prefix }, async (users) => {
-    // The list also works without the names, for example during an upgrade.
-    const profiles = await call("/user/profiles", { uids: users.map((one) => one.uid) }).catch(() => []);
-    const names = new Map(profiles.map((one) => [one.uid, one.name]));
-    const rows = users.map((one) => [link("user", one.uid), names.get(one.uid) || "–", flagsOf(one)]);
-    return table(["user", "profileName", "flags"], rows);
+  showListing(place, "users", { prefix }, (users) => {
+    if (prefix && !users.length) return element("p", { class: "empty" }, say("noSuchPrefix"));
+    return table(["user", "flags"], users.map((one) => [userLink(one.uid), flagsOf(one)]));
   });
 
 /** Fill `place` with the channels of one type, or with all for type 0. The storages keep them in the
@@ -28,7 +25,7 @@ export const listChannels = (place, type) =>
     const shown = table(
       ["channel", "type", "members", "lastSequence", "flags"],
       channels.map((one) => [
-        link("channel", one.channel_type, one.channel_id),
+        channelLink(channelOf(one)),
         String(one.channel_type),
         number(one.channel_type === PERSON ? 2 : one.members_total),
         number(one.last_message_seq),
@@ -61,16 +58,21 @@ function showListing(place, what, filter, tableOf) {
  * rows, and true if they are the whole list. */
 export function showPages(place, read, tableOf, size = PAGE_ROWS, cursors = [""]) {
   fill(place, async () => {
-    const rows = [];
-    let cursor = cursors.at(-1);
-    for (let calls = 0; calls < CALLS_MAX && rows.length < size; calls++) {
-      const [found, next] = await read(cursor, size - rows.length);
-      rows.push(...found);
-      cursor = next;
-      if (!cursor) break;
-    }
+    const [rows, cursor] = await readRows(read, cursors.at(-1), size);
     const turnTo = (page) => showPages(place, read, tableOf, size, [...cursors, cursor].slice(0, page));
-    const shown = cursor && !rows.length ? element("p", { class: "empty" }, say("nothingYet")) : await tableOf(rows, !cursor && cursors.length === 1);
+    const shown = cursor && !rows.length ? element("p", { class: "empty" }, say("nothingYet")) : tableOf(rows, !cursor && cursors.length === 1);
     return [...pager(cursors.length, Boolean(cursor), turnTo), shown];
   });
+}
+
+/** Return at most `size` rows after `cursor`, and the next cursor. */
+export async function readRows(read, cursor, size) {
+  const rows = [];
+  for (let calls = 0; calls < CALLS_MAX && rows.length < size; calls++) {
+    const [found, next] = await read(cursor, size - rows.length);
+    rows.push(...found);
+    cursor = next;
+    if (!cursor) break;
+  }
+  return [rows, cursor];
 }

@@ -1,6 +1,7 @@
 // The buttons of measures, such as a ban or a deletion. Each asks first, and calls `then` afterwards.
 
 import { element, toast } from "../elements.js";
+import { sentence } from "./names.js";
 import { say } from "./texts.js";
 import { shortText } from "./texts_of_messages.js";
 import { action, attempt, duration, field } from "./tools.js";
@@ -20,11 +21,6 @@ function measure(name, explanation, path, bodyOf, then, options = { scopes: MODE
   return action(name, element("div", { class: "stack" }, explanation), act, options);
 }
 
-const sentence = (name, values) => element("p", {}, say(name, values));
-
-/** Two groups can have the same name, so a dialog shows the id too. */
-const titleOf = (id, name) => (name ? `${name} (${id})` : id);
-
 const choice = (name, checked = false) =>
   element("label", { class: "choice" }, element("input", { type: "checkbox", name, checked }), say(name));
 
@@ -36,10 +32,11 @@ export function deleteButton(message, { id, type }, then) {
   return measure("deleteMessage", explanation, "/message/delete", () => body, then);
 }
 
-export function disbandButton({ id, type, name }, then) {
+export function disbandButton(channel, then) {
+  const { id, type } = channel;
   // Only the first call also tells the members' apps.
   const path = type === GROUP ? "/group/disband" : "/channel/delete";
-  return measure("disband", sentence("aboutDisband", { id: titleOf(id, name) }), path, () => ({ channel_id: id, channel_type: type }), then);
+  return measure("disband", sentence("aboutDisband", { channel }), path, () => ({ channel_id: id, channel_type: type }), then);
 }
 
 export function banButton(state, then) {
@@ -47,7 +44,7 @@ export function banButton(state, then) {
   const name = ban ? "banUser" : "unbanUser";
   return action(
     name,
-    element("p", {}, say(ban ? "aboutBanUser" : "aboutUnbanUser", state)),
+    sentence(ban ? "aboutBanUser" : "aboutUnbanUser", state),
     async () => {
       // The call sets all flags, and the others may have changed since the view was drawn.
       const now = await attempt("/cluster/user", { uid: state.uid });
@@ -60,15 +57,15 @@ export function banButton(state, then) {
   );
 }
 
-export function muteButton(uid, { id, name }, then) {
+export function muteButton(uid, channel, then) {
   const options = MUTE_SECONDS.map((one) => element("option", { value: one }, duration(1_000 * one)));
-  const explanation = [sentence("aboutMute", { uid, id: titleOf(id, name) }), element("select", { name: "seconds", "aria-label": say("muteTime") }, options)];
-  return measure("muteMember", explanation, "/group/mute", (form) => ({ channel_id: id, uids: [uid], seconds: Number(form.get("seconds")) }), then);
+  const explanation = [sentence("aboutMute", { uid, channel }), element("select", { name: "seconds", "aria-label": say("muteTime") }, options)];
+  return measure("muteMember", explanation, "/group/mute", (form) => ({ channel_id: channel.id, uids: [uid], seconds: Number(form.get("seconds")) }), then);
 }
 
-export function removeButton(uid, { id, name }, then) {
-  const explanation = [sentence("aboutRemove", { uid, id: titleOf(id, name) }), choice("forGood", true), choice("recallAll")];
-  const bodyOf = (form) => ({ channel_id: id, uids: [uid], for_good: form.has("forGood"), recall: form.has("recallAll") });
+export function removeButton(uid, channel, then) {
+  const explanation = [sentence("aboutRemove", { uid, channel }), choice("forGood", true), choice("recallAll")];
+  const bodyOf = (form) => ({ channel_id: channel.id, uids: [uid], for_good: form.has("forGood"), recall: form.has("recallAll") });
   return measure("removeMember", explanation, "/group/remove", bodyOf, then);
 }
 

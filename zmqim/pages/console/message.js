@@ -3,8 +3,9 @@
 import { call } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { lookOf, tableOfReports } from "./notifications.js";
+import { labelled, sentence, userLabel } from "./names.js";
 import { say } from "./texts.js";
-import { cutOf, device, field, fill, go, link, silentOf, table, time } from "./tools.js";
+import { channelLink, channelOf, cutOf, device, field, fill, go, silentOf, table, time, userLink } from "./tools.js";
 
 const SUCCESS = 1;
 const LOOKS = { acknowledged: "good", waiting: "warn", behind: "warn" };
@@ -55,14 +56,14 @@ const step = (kind, mark, title, ...children) =>
   element("li", { class: kind }, element("span", { class: "step" }, icon(mark)), element("h3", {}, title), ...children);
 
 function sent(found) {
-  if (!found.sends.length) return step("", "send", say("sender", { uid: found.from_uid || "–" }), element("p", { class: "muted" }, say("sentUnknown")));
+  if (!found.sends.length) return step("", "send", labelled("sender", { uid: found.from_uid || "–" }), element("p", { class: "muted" }, say("sentUnknown")));
   return found.sends.map((one) => {
     const isGood = one.reason === SUCCESS;
     const took = one.answered_ms - one.received_ms;
     return step(
       isGood ? "good" : "bad",
       "send",
-      say("sender", { uid: one.uid }),
+      labelled("sender", { uid: one.uid }),
       element("p", {}, say("took", { gateway: one.gateway, time: time(one.received_ms), device: device(one.device_flag) })),
       element("p", { class: "muted" }, isGood ? say("answered", { ms: took }) : say("refused", { reason: one.reason, text: one.text })),
     );
@@ -82,7 +83,7 @@ function stored(found) {
     "disk",
     say("stored", { time: time(found.stored_ms) }),
     gone && element("p", {}, say(gone)),
-    element("p", {}, link("channel", found.channel_type, found.channel_id), ` · ${say("sequence")} ${found.message_seq}`),
+    element("p", {}, channelLink(channelOf(found)), ` · ${say("sequence")} ${found.message_seq}`),
     element("p", { class: "muted" }, say("storedBy", { partition: found.partition, storages: found.storages.join(", ") || "?", leader: found.leader || "–" })),
     found.storages_in_doubt.map((name) => element("p", {}, say("inDoubt", { name }))),
   );
@@ -90,7 +91,7 @@ function stored(found) {
 
 function pushed(found) {
   const waiting = found.is_expired || found.is_deleted ? [] : found.offline;
-  const offline = waiting.map((uid) => element("p", {}, say("isOffline", { uid })));
+  const offline = waiting.map((uid) => sentence("isOffline", { uid }));
   if (!found.pushes.length) {
     const about = say(found.message_seq ? "aboutNotPushed" : "aboutUnknownPushes");
     return step(offline.length ? "warn" : "", "chat", say("notPushed"), offline.length ? offline : element("p", { class: "muted" }, about));
@@ -105,7 +106,7 @@ function pushed(found) {
     table(
       ["user", "device", "gateway", "state", "pushedAt", "acknowledgedAt"],
       found.pushes.map((one) => [
-        link("user", one.uid),
+        userLink(one.uid),
         device(one.device_flag),
         one.gateway,
         element("span", { class: `badge ${LOOKS[one.state]}` }, say(one.state)),
@@ -124,7 +125,7 @@ function reminded({ reminders = [], reminders_note: note }) {
     "send",
     say("reminders"),
     note ? element("p", { class: "muted" }, note) : null,
-    reminders.map((one) => element("p", {}, say(REMINDERS[one.state], { uid: one.uid, time: time(one.time_ms) }))),
+    reminders.map((one) => sentence(REMINDERS[one.state], { uid: one.uid, time: time(one.time_ms) })),
   );
 }
 
@@ -137,7 +138,7 @@ function notified({ notifications: reports = [], notifications_note: note }) {
     "send",
     say("notifications"),
     note ? element("p", { class: "muted" }, note) : null,
-    others.length ? element("p", {}, say("haveNoDevices", { uids: others.join(", ") })) : null,
+    others.length ? element("p", {}, say("haveNoDevices"), others.flatMap((uid, at) => [at > 0 && ", ", userLabel(uid)])) : null,
     devices.length ? tableOfReports(devices) : null,
   );
 }

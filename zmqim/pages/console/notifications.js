@@ -3,8 +3,9 @@
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { textsOf } from "../words.js";
+import { sentence } from "./names.js";
 import { say } from "./texts.js";
-import { action, badge, device, fill, link, section, table, time } from "./tools.js";
+import { action, badge, device, fill, section, table, time, userLink } from "./tools.js";
 
 const STATES = {
   sent: ["sent", "已发送"],
@@ -37,7 +38,7 @@ export const tableOfReports = (reports) =>
   table(
     ["user", "device", "state", "notifiedAnswer"],
     reports.map((one) => [
-      link("user", one.uid),
+      userLink(one.uid),
       one.service ? lines(`${device(one.device_flag)} · ${one.service}`, one.device_id) : "–",
       badge(LOOKS[one.state] ?? "", one.state in STATES ? sayState(one.state) : one.state),
       lines(one.text, one.title && say("notifiedTitle", one), one.badge >= 0 && say("notifiedBadge", one), one.at_ms && time(one.at_ms)),
@@ -54,7 +55,7 @@ export function notificationsOf(uid) {
   const read = async (path) => {
     const { devices } = await call(path, { uid });
     if (!devices.length) return [element("p", { class: "empty" }, say("noDevices"))];
-    const button = action("testDevices", element("p", {}, say("aboutTestDevices", { uid })), test, { isDangerous: false, scopes: ["send"] });
+    const button = action("testDevices", sentence("aboutTestDevices", { uid }), test, { isDangerous: false, scopes: ["send"] });
     return [tableOfReports(devices), element("div", { class: "row" }, button)];
   };
   fill(place, () => read("/notifications/devices"));

@@ -5,9 +5,10 @@ import { element } from "../elements.js";
 import { filesOf, keptFile, namedFile, otherFields } from "./evidence.js";
 import { showPages } from "./lists.js";
 import { banButton, deleteButton, disbandButton, muteButton, purgeButton, removeButton, resolveButton } from "./measures.js";
+import { userLabel } from "./names.js";
 import { say } from "./texts.js";
 import { wholeText } from "./texts_of_messages.js";
-import { badge, bytes, facts, fill, go, link, namedLink, time } from "./tools.js";
+import { badge, channelLink, channelOf, facts, fill, go, time, userLink } from "./tools.js";
 
 const PAGE_REPORTS = 10;
 const GROUP = 2;
@@ -32,7 +33,7 @@ export function showReports(place, [asked]) {
 function cardOf(report, then) {
   const isOpen = report.status === "open";
   const canDecide = isOpen || Boolean(report.resolved_by);
-  const channel = { id: report.channel_id, type: report.channel_type, name: report.channel_name };
+  const channel = channelOf(report);
   const context = element("div", { class: "stack" });
   const hasContext = report.kind === "message" || Boolean(report.profile?.avatar);
   const readContext = () => hasContext && fill(context, () => contextOf(report, channel, readContext));
@@ -52,16 +53,17 @@ function cardOf(report, then) {
 
 function factsOf(report) {
   const isResolved = report.status === "resolved";
+  const resolver = () => (report.resolved_by ? userLink(report.resolved_by) : null);
   return [
-    report.target_uid && ["user", link("user", report.target_uid)],
-    report.channel_id && ["channel", namedLink(report.channel_name, "channel", report.channel_type, report.channel_id)],
-    report.profile?.name && ["profileName", report.profile.name],
-    ["reporter", report.reporter ? link("user", report.reporter) : "–"],
+    report.target_uid && ["user", userLink(report.target_uid)],
+    report.channel_id && ["channel", channelLink(channelOf(report))],
+    report.profile?.name && ["reportedName", element("q", { dir: "auto" }, report.profile.name)],
+    ["reporter", report.reporter ? userLink(report.reporter) : "–"],
     ["time", time(report.created_at_ms)],
     report.evidence_until_ms && ["evidenceUntil", time(report.evidence_until_ms)],
-    report.group_outcome && ["groupOutcome", `${say(`outcome_${report.group_outcome}`)} (${report.resolved_by || "–"})`],
+    report.group_outcome && ["groupOutcome", element("span", {}, say(`outcome_${report.group_outcome}`), " (", resolver() ?? "–", ")")],
     isResolved && ["outcome", say(`outcome_${report.outcome}`)],
-    isResolved && ["resolvedBy", report.resolved_by || report.resolved_with_key || "–"],
+    isResolved && ["resolvedBy", resolver() ?? (report.resolved_with_key || "–")],
     report.note && ["note", report.note],
   ].filter(Boolean);
 }
@@ -90,7 +92,7 @@ async function contextOf(report, channel, then) {
     return element(
       "li",
       { "aria-current": isReported && "true" },
-      element("div", { class: "text" }, element("strong", {}, one.from_uid || say("system")), " ", wholeText(one), rest),
+      element("div", { class: "text" }, element("strong", {}, one.from_uid ? userLabel(one.from_uid) : say("system")), " ", wholeText(one), rest),
       isReported && deleteButton(one, channel, then),
     );
   }

@@ -7,7 +7,7 @@ import { decoded } from "../client/internal.js";
 import { deleteButton } from "./measures.js";
 import { say } from "./texts.js";
 import { editMark, wayLink } from "./texts_of_messages.js";
-import { field, fill, go, link, number, pager, table, time } from "./tools.js";
+import { channelLink, channelOf, field, fill, go, number, pager, table, time, userLink } from "./tools.js";
 
 const PAGE_ROWS = 20;
 /** The API serves no later page. */
@@ -60,8 +60,8 @@ function rowOf(message, payloadField) {
   const button = deleteButton(message, channel, () => button.closest("tr")?.remove());
   return [
     element("span", { class: "text hit" }, editMark(message), highlighted(String(html ?? ""), LEAD_LENGTH)),
-    message.from_uid ? link("user", message.from_uid) : say("system"),
-    link("channel", message.channel_type, message.channel_id),
+    message.from_uid ? userLink(message.from_uid) : say("system"),
+    channelLink(channelOf(message)),
     time(1_000 * message.timestamp),
     wayLink(message, channel),
     button,

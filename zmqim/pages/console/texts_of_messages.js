@@ -2,6 +2,7 @@
 
 import { element, toast } from "../elements.js";
 import { attachmentIn, bytesOf, decoded, encoded, stringOf } from "../client/internal.js";
+import { sentence } from "./names.js";
 import { say } from "./texts.js";
 import { action, attempt } from "./tools.js";
 
@@ -43,7 +44,7 @@ export const wayLink = (message, { id, type }) =>
 /** Return a button that sends a text to a user or group as the system. */
 export function sendButton({ id, type }, then = () => {}) {
   const text = element("textarea", { name: "text", rows: 3, required: true, "aria-label": say("text") });
-  const about = element("div", { class: "stack" }, element("p", {}, say("aboutSend", { id })), text);
+  const about = element("div", { class: "stack" }, sentence("aboutSend", { channel: { id, type } }), text);
   const send = async (form) => {
     const payload = encoded({ type: 1, content: form.get("text") });
     const header = { red_dot: 1 };

@@ -5,6 +5,7 @@ import { call } from "../calls.js";
 import { element, toast } from "../elements.js";
 import { language } from "../words.js";
 import { hasScope } from "./key.js";
+import { channelLabel, namesRead, userLabel } from "./names.js";
 import { say } from "./texts.js";
 
 const DEVICES = { 0: "App", 1: "Web", 2: "PC" };
@@ -64,6 +65,7 @@ export async function fill(place, read) {
   const reading = read().catch(failure);
   readings.set(place, reading);
   const found = await reading;
+  await namesRead();
   if (readings.get(place) === reading) place.replaceChildren(...[found].flat());
 }
 
@@ -110,12 +112,14 @@ export const section = (heading, ...children) =>
 
 const addressOf = (words) => `#/${words.map(encodeURIComponent).join("/")}`;
 
-/** Return a link to another view, with the text `name` if there is one. For a moderator's key,
- * which opens no such view, return only the text. */
-export const namedLink = (name, ...words) => element("a", { href: hasScope("read") && addressOf(words) }, name || words.at(-1));
+/** Return a link to another view. For a moderator's key, which opens no such view, return only the label. */
+const link = (label, ...words) => element("a", { href: hasScope("read") && addressOf(words) }, label);
 
-/** Return a link to another view. */
-export const link = (...words) => namedLink("", ...words);
+export const userLink = (uid, name) => link(userLabel(uid, name), "user", uid);
+export const channelLink = (channel) => link(channelLabel(channel), "channel", channel.type, channel.id);
+
+/** Return the channel of a row of the API, as `channelLink` takes it. */
+export const channelOf = (row, name = row.channel_name) => ({ type: row.channel_type, id: row.channel_id, name });
 
 /** Open a view. If the view is open already, it reads everything again. */
 export function go(...words) {
@@ -125,9 +129,9 @@ export function go(...words) {
 }
 
 /** Return a field with its label. `properties` are those of the input. */
-export function field(name, properties = {}) {
+export function field(name, properties = {}, label = name) {
   const id = `field-${name}`;
-  return element("div", { class: "field" }, element("label", { for: id }, say(name)), element("input", { id, name, autocomplete: "off", ...properties }));
+  return element("div", { class: "field" }, element("label", { for: id }, say(label)), element("input", { id, name, autocomplete: "off", ...properties }));
 }
 
 /** Return a button that explains in a dialog what it does, and then does it. Return null unless

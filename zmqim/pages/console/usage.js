@@ -3,7 +3,7 @@
 import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { say } from "./texts.js";
-import { bytes, duration, fill, go, link, number, section, silentOf, table } from "./tools.js";
+import { bytes, duration, fill, go, number, section, silentOf, table, userLink } from "./tools.js";
 
 const SPANS = [15, 60, 1_440];
 const ROWS = 10;
@@ -22,7 +22,7 @@ export function showUsage(place, [asked]) {
 
 function mostOf(users, count) {
   const most = users.filter((one) => one[count]).sort((a, b) => b[count] - a[count]).slice(0, ROWS);
-  const rows = most.map((one) => [link("user", one.uid), number(one.sent), bytes(one.stored_bytes), number(one.refused)]);
+  const rows = most.map((one) => [userLink(one.uid), number(one.sent), bytes(one.stored_bytes), number(one.refused)]);
   const part = section(say(`most_${count}`), table(["user", "sent", "storedBytes", "refusals"], rows));
   part.classList.add("most");
   return part;

@@ -5,11 +5,13 @@ import { element } from "../elements.js";
 import { tableOf } from "./connections.js";
 import { listUsers } from "./lists.js";
 import { banButton, eraseButton, purgeButton } from "./measures.js";
+import { findButton, nameSearch, orByName } from "./name_search.js";
+import { sentence, userLabel } from "./names.js";
 import { notificationsOf } from "./notifications.js";
 import { progressOf, purgeCard } from "./purge.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
 import { say } from "./texts.js";
-import { action, attempt, badge, bytes, device, facts, failure, field, fill, go, namedLink, number, section, silentOf, table, time } from "./tools.js";
+import { action, attempt, badge, bytes, channelLink, channelOf, device, facts, failure, field, fill, go, number, section, silentOf, table, time } from "./tools.js";
 
 const TYPING_MS = 250;
 const DAY_MINUTES = 1_440;
@@ -17,7 +19,8 @@ const CONVERSATIONS_SHOWN = 500;
 const PERSON = 1;
 const GROUP = 2;
 
-export function showUser(place, [uid]) {
+export function showUser(place, [uid, text], signal) {
+  const asked = field("uid", { required: true, value: text ?? uid ?? "" }, "uidOrName");
   const form = element(
     "form",
     {
@@ -27,12 +30,15 @@ export function showUser(place, [uid]) {
         go("user", new FormData(form).get("uid").trim());
       },
     },
-    field("uid", { required: true, value: uid ?? "" }),
+    asked,
     element("button", { class: "button primary" }, say("show")),
+    findButton(asked, "user", ""),
   );
   const found = element("div", { class: "stack" });
   place.append(form, found);
-  const again = () => fill(found, () => read(uid, again));
+  const byName = () => nameSearch(text || uid, signal);
+  const again = () => fill(found, () => read(uid, again, byName).catch(orByName(byName)));
+  if (text) return found.append(byName());
   if (uid) return again();
   form.after(element("p", { class: "hint" }, say("aboutUsers")));
   let timer = 0;
@@ -43,25 +49,37 @@ export function showUser(place, [uid]) {
   return listUsers(found, "");
 }
 
-async function read(uid, again) {
-  const [state, online, usage, conversations, purge] = await Promise.all([
+async function read(uid, again, byName) {
+  const [state, online, usage, page, purge, name] = await Promise.all([
     call("/cluster/user", { uid }),
     call("/cluster/connections", { uid, whole_uid: 1, limit: 200 }),
     // The next two calls need many partitions. The buttons also work without them.
-    call("/cluster/usage", { uid, minutes: DAY_MINUTES }).then(factsOf, failure),
-    call("/conversation/overview", { uid, limit: CONVERSATIONS_SHOWN }).then((page) => sectionsOf(uid, page), (refusal) => [failure(refusal)]),
+    call("/cluster/usage", { uid, minutes: DAY_MINUTES }).catch((refusal) => ({ refusal })),
+    call("/conversation/overview", { uid, limit: CONVERSATIONS_SHOWN }).catch((refusal) => ({ refusal })),
     progressOf(uid),
+    call("/user/profiles", { uids: [uid] }).then(([one]) => one.name, () => ""),
   ]);
   const connections = online.connections.filter((one) => one.uid === uid);
+  const isErased = !state.exists && (await wasErased(uid));
+  const badges = element(
+    "div",
+    { class: "row" },
+    connections.length ? badge("good", say("online")) : badge("", say(online.silent.length ? "perhapsOnline" : "offline")),
+    state.ban ? badge("bad", say("banned")) : null,
+    state.send_ban ? badge("warn", say("mute")) : null,
+    state.exists ? null : badge("warn", say(isErased ? "erasedUser" : "unknownUser")),
+  );
+  const purges = purge && purge.step !== "none" ? [purgeCard(uid, purge, again)] : [];
+  // A backend can add a user to a group, or write in the user's name, before the first login.
+  const hasTraces = name || connections.length || page.conversations?.length || usage.file_bytes || (usage.users?.length && !isErased);
+  if (!state.exists && !hasTraces) {
+    const refusal = page.refusal ?? usage.refusal;
+    const answer = refusal ? failure(refusal) : element("section", { class: "card stack" }, sentence("noSuchUser", { uid }), badges);
+    return [answer, ...silentOf(online), ...purges, ...(isErased ? [] : [byName()])];
+  }
   return [
-    element(
-      "div",
-      { class: "row" },
-      connections.length ? badge("good", say("online")) : badge("", say(online.silent.length ? "perhapsOnline" : "offline")),
-      state.ban ? badge("bad", say("banned")) : null,
-      state.send_ban ? badge("warn", say("mute")) : null,
-      state.exists ? null : badge("warn", say((await wasErased(uid)) ? "erasedUser" : "unknownUser")),
-    ),
+    element("h2", {}, userLabel(uid, name)),
+    badges,
     element(
       "div",
       { class: "row" },
@@ -71,10 +89,10 @@ async function read(uid, again) {
       eraseButton(uid, again),
       purgeButton(uid, again),
     ),
-    ...(purge && purge.step !== "none" ? [purgeCard(uid, purge, again)] : []),
-    usage,
+    ...purges,
+    usage.refusal ? failure(usage.refusal) : factsOf(usage),
     section(say("connections"), tableOf(connections), ...silentOf(online)),
-    ...conversations,
+    ...(page.refusal ? [failure(page.refusal)] : sectionsOf(uid, page)),
     notificationsOf(uid),
   ];
 }
@@ -88,7 +106,7 @@ function logoutButton(uid, flag, then) {
     await attempt("/user/device_quit", { uid, device_flag: flag });
     setTimeout(then, 500);
   };
-  return action("logout", element("p", {}, say("aboutLogout", values)), logOut, { label: say("logout", values) });
+  return action("logout", sentence("aboutLogout", values), logOut, { label: say("logout", values) });
 }
 
 function factsOf({ users: [day = { sent: 0, stored_bytes: 0, refused: 0 }], file_bytes }) {
@@ -105,8 +123,7 @@ function factsOf({ users: [day = { sent: 0, stored_bytes: 0, refused: 0 }], file
 function sectionsOf(uid, page) {
   const rows = page.conversations.toSorted((a, b) => b.active_at - a.active_at);
   const isCut = page.next_cursor || page.unresolved.length;
-  const nameOf = (one) =>
-    namedLink(one.title, "channel", one.channel_type, one.channel_type === PERSON ? pair(uid, one.channel_id) : one.channel_id);
+  const nameOf = (one) => channelLink(one.channel_type === PERSON ? { type: PERSON, id: pair(uid, one.channel_id) } : channelOf(one, one.title));
   const newsOf = (one) => [
     number(one.unread),
     time(one.active_at),
@@ -122,7 +139,7 @@ function sectionsOf(uid, page) {
   const others = rows.filter((one) => one.channel_type !== GROUP).map((one) => [nameOf(one), ...newsOf(one)]);
   return [
     ...(isCut ? [element("p", { class: "hint" }, say("someConversations"))] : []),
-    section(say("groups"), table(["profileName", "role", "members", "unread", "last", "text"], groups)),
+    section(say("groups"), table(["channel", "role", "members", "unread", "last", "text"], groups)),
     section(say("conversations"), table(["channel", "unread", "last", "text"], others)),
   ];
 }
