@@ -22,7 +22,8 @@ from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 
 FILTERED_ROWS: Final = 2_048
-"""Number of channel rows that all partitions together read to find the channels of one type."""
+"""Number of channel rows that all partitions together read to find the channels of one type or
+tenant."""
 SPARE_ROWS: Final = 4
 """Rows that a partition reads beyond its share, because keys are not spread evenly."""
 
@@ -39,6 +40,7 @@ NextCursor = Annotated[
 ]
 PageSize = Annotated[int, Meta(ge=1, le=200, description="Maximum number of rows in the page.")]
 Prefix = Annotated[OptionalText, about("Only ids that begin with this text.")]
+Tenant = Annotated[OptionalText, about("With `tenant_separator`: only channels of this tenant.")]
 TypeFilter = Annotated[int, Meta(ge=0, le=255, description="Only this type. 0 means all types.")]
 
 
@@ -123,17 +125,22 @@ async def list_channels(
     channel_type: TypeFilter = 0,
     cursor: Cursor = "",
     limit: PageSize = 50,
+    tenant: Tenant = "",
 ) -> ChannelList:
     """List all channels, or those of one type. The id of a direct chat has both uids, joined by
     `@`.
 
     For the next page, send `next_cursor` as `cursor`, until it is empty. If few channels have the
-    wanted type, a page can be short or empty although further pages follow. The request fails while
-    a partition is down.
+    wanted type and tenant, a page can be short or empty although further pages follow. The request
+    fails while a partition is down.
     """
-    share = share_of(caller, FILTERED_ROWS if channel_type else 4 * limit)
+    share = share_of(caller, FILTERED_ROWS if channel_type or tenant else 4 * limit)
     query = ChannelsQuery(bytes.fromhex(cursor), share, channel_type)
-    rows, next_cursor = await page_of(caller, query, limit)
+
+    def is_wanted(row: Listed) -> bool:
+        return not tenant or caller.tenants.of_channel((row.channel_type, row.name)) == {tenant}
+
+    rows, next_cursor = await page_of(caller, query, limit, is_wanted)
     return ChannelList([_channel_of(row) for row in rows], next_cursor)
 
 

@@ -128,7 +128,8 @@ async def list_audit(data: AuditRequest, caller: GivenCaller) -> AuditEntries:
 async def show_key(caller: GivenCaller) -> ShownKey:
     """Return the name and the scopes of the API key that this request uses."""
     assert caller.key is not None
-    return ShownKey(caller.key.name, list(caller.key.scopes))
+    separator = caller.chat.tenant_separator or msgspec.UNSET
+    return ShownKey(caller.key.name, list(caller.key.scopes), separator)
 
 
 def _shown(stamp: int, action: Action, *, for_user: bool) -> AuditEntry:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Annotated, Any, Literal
 
-from msgspec import Meta, Struct
+from msgspec import UNSET, Meta, Struct, UnsetType
 
 from zmqim.base.formats.json_reader import JsonObject
 from zmqim.chat.features.reports.model import COMMENT_CHARACTERS_MAX, PAGE_ROWS_MAX
@@ -233,3 +233,4 @@ class ShownKey(Struct):
         ),
     ]
     scopes: Annotated[list[str], about("The scopes of the key.")]
+    tenant_separator: Annotated[str, about("As in `[chat]`, if it is set.")] | UnsetType = UNSET

@@ -1,8 +1,8 @@
 // Who has deleted, banned, muted, removed, erased or changed a role, newest first.
 
-import { call } from "../calls.js";
 import { element } from "../elements.js";
-import { showPages } from "./lists.js";
+import { recordsOf, showPages } from "./lists.js";
+import { showsRow } from "./tenant.js";
 import { say } from "./texts.js";
 import { badge, channelLink, channelOf, field, go, number, table, time, userLink } from "./tools.js";
 
@@ -25,10 +25,8 @@ export function showAudit(place, [uid = "", channel = "", type = "2"]) {
   );
   const found = element("div", { class: "stack" });
   place.append(form, found);
-  async function read(cursor, limit) {
-    const page = await call("/audit/list", { uid, channel_id: channel, channel_type: Number(type), cursor, limit });
-    return [page.entries, page.next_cursor];
-  }
+  const filter = { uid, channel_id: channel, channel_type: Number(type) };
+  const read = recordsOf("/audit/list", "entries", filter, (one) => showsRow(one, ...one.uids));
   showPages(found, read, (entries) => table(["time", "actor", "measure", "users", "channel", "details"], entries.map(rowOf)));
 }
 

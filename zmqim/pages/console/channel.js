@@ -8,6 +8,7 @@ import { deleteButton, disbandButton } from "./measures.js";
 import { findButton, nameSearch, orByName } from "./name_search.js";
 import { channelLabel, sentence } from "./names.js";
 import { sendButton, shortText, wayLink } from "./texts_of_messages.js";
+import { notOfTenant, showsChannel } from "./tenant.js";
 import { say } from "./texts.js";
 import { action, attempt, facts, field, fill, go, number, section, table, time, userLink } from "./tools.js";
 
@@ -37,7 +38,7 @@ export function showChannel(place, [type, id, text], signal) {
   const byName = () => nameSearch(text || id, signal, { groups: true });
   const again = () => fill(found, () => read({ type: Number(type), id }, again, byName).catch(orByName(byName)));
   if (text) return found.append(byName());
-  if (id) return again();
+  if (id) return showsChannel(type, id) ? again() : found.append(notOfTenant(), byName());
   const listed = Number(type) || 0;
   const choice = ([name, one]) =>
     element("button", { class: `button small ${one === listed ? "primary" : ""}`, "aria-pressed": String(one === listed), onclick: () => go("channel", one) }, say(name));

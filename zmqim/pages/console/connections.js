@@ -1,6 +1,7 @@
 // Who is connected, at all gateways.
 
 import { element } from "../elements.js";
+import { showsUser, tenant, tenantPrefix } from "./tenant.js";
 import { say } from "./texts.js";
 import { attempt, cutOf, device, duration, field, number, regularly, table, userLink } from "./tools.js";
 
@@ -15,15 +16,18 @@ export function showConnections(place, _words, signal) {
 
   async function look() {
     const part = search.querySelector("input").value.trim();
-    const found = await attempt("/cluster/connections", { uid: part, limit: 200 });
+    const found = await attempt("/cluster/connections", { uid: part || tenantPrefix(), limit: 200 });
     if (!found || signal.aborted || part !== search.querySelector("input").value.trim()) return;
+    const [connections, throttled] = [found.connections, found.slowed ?? []].map((all) => all.filter((one) => showsUser(one.uid)));
+    // The API's total also has other tenants' uids that contain the text.
+    const total = tenant() ? number(connections.length) + (found.connections.length < found.total ? "+" : "") : number(found.total);
     count.textContent = [
-      say("connected", { count: number(found.total) }),
+      say("connected", { count: total }),
       ...found.silent.map((name) => say("silent", { name })),
     ].join(" ");
     // A new table would lose a click that has just begun.
-    if (!slowed.matches(":active")) slowed.replaceChildren(...slowedOf(found.slowed ?? []));
-    if (!rows.matches(":active")) rows.replaceChildren(...cutOf(found.connections, found.total), tableOf(found.connections));
+    if (!slowed.matches(":active")) slowed.replaceChildren(...slowedOf(throttled));
+    if (!rows.matches(":active")) rows.replaceChildren(...(tenant() ? [] : cutOf(connections, found.total)), tableOf(connections));
   }
   regularly(LOOK_MS, signal, look);
 }

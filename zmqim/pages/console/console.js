@@ -12,6 +12,7 @@ import { showLetters } from "./letters.js";
 import { showMessage } from "./message.js";
 import { showReports } from "./reports.js";
 import { showSearch } from "./search.js";
+import { tenant, tenantField } from "./tenant.js";
 import { say } from "./texts.js";
 import { showUsage } from "./usage.js";
 import { showUser } from "./user.js";
@@ -32,6 +33,8 @@ const ALL_VIEWS = {
   letters: ["warning", showLetters],
 };
 const VIEWS = hasScope("read") ? ALL_VIEWS : { reports: ALL_VIEWS.reports, audit: ALL_VIEWS.audit };
+/** The views that a chosen tenant does not limit. */
+const OF_CLUSTER = ["health", "letters"];
 const titleOf = (name) => say(VIEWS[name][2] ?? name);
 const place = document.querySelector("#view");
 const links = Object.entries(VIEWS).map(([name, [mark]]) =>
@@ -41,7 +44,7 @@ let ending = new AbortController();
 
 translate(say);
 document.title = say("console");
-document.querySelector(".views").append(...links);
+document.querySelector(".views").append(...[tenantField(show), ...links].filter(Boolean));
 addEventListener("hashchange", show);
 show();
 
@@ -57,7 +60,7 @@ function show() {
       link.scrollIntoView({ block: "nearest", inline: "center" }); // On a phone the row is too wide.
     } else link.removeAttribute("aria-current");
   }
-  place.replaceChildren(element("h1", {}, titleOf(name)));
+  place.replaceChildren(element("h1", {}, titleOf(name), tenant() && !OF_CLUSTER.includes(name) ? ` · ${tenant()}` : null));
   place.focus({ preventScroll: true });
   VIEWS[name][1](place, words, ending.signal);
 }

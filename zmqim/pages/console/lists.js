@@ -2,17 +2,22 @@
 
 import { call } from "../calls.js";
 import { element } from "../elements.js";
+import { tenant, tenantPrefix } from "./tenant.js";
 import { say } from "./texts.js";
 import { badge, channelLink, channelOf, fill, number, pager, table, userLink } from "./tools.js";
 
 const PAGE_ROWS = 50;
 /** Maximum number of calls for one page. When reached: the page stays short. */
 const CALLS_MAX = 5;
+/** The same with a chosen tenant, whose rows can be rare. */
+const TENANT_CALLS_MAX = 20;
+/** Maximum number of reports or audit entries in one call, as the API has it. */
+const RECORDS_MAX = 100;
 const PERSON = 1;
 
 /** Fill `place` with the users whose uids begin with `prefix`. */
 export const listUsers = (place, prefix) =>
-  showListing(place, "users", { prefix }, (users) => {
+  showListing(place, "users", { prefix: prefix.startsWith(tenantPrefix()) ? prefix : tenantPrefix() + prefix }, (users) => {
     if (prefix && !users.length) return element("p", { class: "empty" }, say("noSuchPrefix"));
     return table(["user", "flags"], users.map((one) => [userLink(one.uid), flagsOf(one)]));
   });
@@ -20,7 +25,7 @@ export const listUsers = (place, prefix) =>
 /** Fill `place` with the channels of one type, or with all for type 0. The storages keep them in the
  * order of a hash. A sorted page of a longer list would suggest that a channel does not exist. */
 export const listChannels = (place, type) =>
-  showListing(place, "channels", { channel_type: type }, (channels, isWhole) => {
+  showListing(place, "channels", { channel_type: type, tenant: tenant() }, (channels, isWhole) => {
     if (isWhole) channels.sort((a, b) => a.channel_id.localeCompare(b.channel_id));
     const shown = table(
       ["channel", "type", "members", "lastSequence", "flags"],
@@ -65,10 +70,10 @@ export function showPages(place, read, tableOf, size = PAGE_ROWS, cursors = [""]
   });
 }
 
-/** Return at most `size` rows after `cursor`, and the next cursor. */
+/** Return about `size` rows after `cursor`, and the next cursor. */
 export async function readRows(read, cursor, size) {
   const rows = [];
-  for (let calls = 0; calls < CALLS_MAX && rows.length < size; calls++) {
+  for (let calls = 0; calls < (tenant() ? TENANT_CALLS_MAX : CALLS_MAX) && rows.length < size; calls++) {
     const [found, next] = await read(cursor, size - rows.length);
     rows.push(...found);
     cursor = next;
@@ -76,3 +81,9 @@ export async function readRows(read, cursor, size) {
   }
   return [rows, cursor];
 }
+
+/** Return a `read` for the reports or audit entries (`what`) of `path` that pass `isShown`. */
+export const recordsOf = (path, what, body, isShown) => async (cursor, limit) => {
+  const page = await call(path, { ...body, cursor, limit: tenant() ? RECORDS_MAX : Math.min(limit, RECORDS_MAX) });
+  return [page[what].filter(isShown), page.next_cursor];
+};

@@ -4,6 +4,7 @@ import { call } from "../calls.js";
 import { element, icon } from "../elements.js";
 import { lookOf, tableOfReports } from "./notifications.js";
 import { labelled, sentence, userLabel } from "./names.js";
+import { notOfTenant, showsRow } from "./tenant.js";
 import { say } from "./texts.js";
 import { channelLink, channelOf, cutOf, device, field, fill, go, silentOf, table, time, userLink } from "./tools.js";
 
@@ -46,6 +47,7 @@ async function wayOf(id, where) {
 async function read(id, type, channel, receiver) {
   const found = await wayOf(id, channel ? { channel_id: channel, channel_type: type, receiver } : { receiver });
   if (!found.channel_id) return [element("p", { class: "card" }, say("needsChannel")), ...silentOf(found)];
+  if (!showsRow(found)) return notOfTenant();
   return [
     element("ol", { class: "way card" }, sent(found), stored(found), pushed(found), notified(found), reminded(found)),
     ...silentOf(found),

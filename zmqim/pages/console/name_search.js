@@ -3,6 +3,7 @@
 
 import { call } from "../calls.js";
 import { element } from "../elements.js";
+import { tenantPrefix } from "./tenant.js";
 import { say } from "./texts.js";
 import { channelLink, failure, go, number, table, userLink } from "./tools.js";
 
@@ -38,7 +39,7 @@ export function nameSearch(text, signal, { groups = false } = {}) {
     tell("namesSearching");
     try {
       for (let calls = 0; calls < CALLS_MAX && found.length < enough; calls++) {
-        const page = await call("/cluster/name_search", { text: text.slice(0, NAME_CHARACTERS_MAX), groups, cursor, limit: enough - found.length });
+        const page = await call("/cluster/name_search", { text: text.slice(0, NAME_CHARACTERS_MAX), groups, prefix: tenantPrefix(), cursor, limit: enough - found.length });
         if (signal.aborted) return;
         cursor = page.next_cursor;
         if (page.found.length) {

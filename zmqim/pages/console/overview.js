@@ -1,8 +1,9 @@
 // The facts on the first page that an operator checks each day: backups, alerts and reports.
 
-import { call } from "../calls.js";
 import { element } from "../elements.js";
 import { readRows } from "./lists.js";
+import { reportsOf } from "./reports.js";
+import { tenant } from "./tenant.js";
 import { say } from "./texts.js";
 import { facts, number, regularly, time } from "./tools.js";
 
@@ -15,24 +16,20 @@ const COUNTED_MAX = 500;
 export function overview(signal) {
   const [made, complete, alerts] = [0, 1, 2].map(() => element("span", {}, "–"));
   const reports = element("a", { href: "#/reports" }, "–");
-  const rows = [["lastBackup", made], ["offSiteUntil", complete], ["openAlerts", alerts], ["openReports", reports]];
+  const rows = [["lastBackup", made], ["offSiteUntil", complete], ["openAlerts", alerts], [tenant() ? "tenantReports" : "openReports", reports]];
   regularly(REPORTS_MS, signal, async () => {
     reports.textContent = await countReports().catch(() => say("unknown"));
   });
-  function show({ refusal, backup, alerts: open = [] }) {
-    const moment = (ms) => (refusal || ms === undefined ? say("unknown") : ms ? time(ms) : say("none"));
-    made.textContent = moment(backup?.made_ms);
-    complete.textContent = moment(backup?.complete_ms);
+  function show({ refusal, last_backup, off_site, alerts: open = [] }) {
+    const moment = (utc) => (utc ? time(Date.parse(utc)) : say(utc === null ? "none" : "unknown"));
+    made.textContent = moment(last_backup);
+    complete.textContent = off_site === null ? say("noOffSite") : moment(off_site?.complete_until);
     alerts.textContent = refusal ? say("unknown") : number(open.length);
   }
   return [element("section", { class: "card overview" }, facts(rows)), show];
 }
 
 async function countReports() {
-  async function read(cursor, limit) {
-    const page = await call("/report/list", { status: "open", cursor, limit: Math.min(limit, 100) });
-    return [page.reports, page.next_cursor];
-  }
-  const [reports, cursor] = await readRows(read, "", COUNTED_MAX);
+  const [reports, cursor] = await readRows(reportsOf("open"), "", COUNTED_MAX);
   return number(reports.length) + (cursor ? "+" : "");
 }

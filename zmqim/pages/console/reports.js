@@ -3,9 +3,10 @@
 import { API, call } from "../calls.js";
 import { element } from "../elements.js";
 import { filesOf, keptFile, namedFile, otherFields } from "./evidence.js";
-import { showPages } from "./lists.js";
+import { recordsOf, showPages } from "./lists.js";
 import { banButton, deleteButton, disbandButton, muteButton, purgeButton, removeButton, resolveButton } from "./measures.js";
 import { userLabel } from "./names.js";
+import { showsRow } from "./tenant.js";
 import { say } from "./texts.js";
 import { wholeText } from "./texts_of_messages.js";
 import { badge, channelLink, channelOf, facts, fill, go, time, userLink } from "./tools.js";
@@ -20,15 +21,14 @@ export function showReports(place, [asked]) {
     element("button", { class: `button small ${one === status ? "primary" : ""}`, "aria-pressed": String(one === status), onclick: () => go("reports", one) }, say(`status_${one}`));
   const found = element("div", { class: "stack" });
   place.append(element("div", { class: "row" }, STATUSES.map(choice)), found);
-  async function read(cursor, limit) {
-    const page = await call("/report/list", { status, cursor, limit });
-    return [page.reports, page.next_cursor];
-  }
   const cardsOf = (reports) =>
     reports.length ? element("div", { class: "stack" }, reports.map((one) => cardOf(one, again))) : element("p", { class: "empty" }, say("nothing"));
-  const again = () => showPages(found, read, cardsOf, PAGE_REPORTS);
+  const again = () => showPages(found, reportsOf(status), cardsOf, PAGE_REPORTS);
   again();
 }
+
+/** Return a `read` for the reports with this status. */
+export const reportsOf = (status) => recordsOf("/report/list", "reports", { status }, (one) => showsRow(one, one.target_uid, one.reporter));
 
 function cardOf(report, then) {
   const isOpen = report.status === "open";

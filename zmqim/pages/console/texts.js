@@ -22,6 +22,14 @@ export const say = textsOf({
   system: ["System", "系统"],
   silent: ["{name} did not answer, so its part is missing.", "{name} 没有响应，因此缺少其数据。"],
 
+  // One tenant
+  tenant: ["Tenant", "租户"],
+  allTenants: ["all", "全部"],
+  otherTenant: ["This is not in the tenant {tenant}, whose ids begin with {prefix}", "此对象不属于租户 {tenant}，该租户的 ID 以 {prefix} 开头。"],
+  tenantReports: ["Open reports of the tenant", "该租户待处理的举报"],
+  tenantUsage: ["The tables have only users who are among the {count} busiest of the cluster.", "表格只包含位列全集群前 {count} 名的用户。"],
+  tenantHits: ["Messages found in all tenants: {count}. Each page shows only those of {tenant}.", "在所有租户中找到 {count} 条消息。每页只显示 {tenant} 的消息。"],
+
   // Health
   health: ["Health", "健康状况"],
   cannotAsk: ["This page cannot ask the cluster", "此页面无法查询集群"],
@@ -30,6 +38,7 @@ export const say = textsOf({
   running: ["{running} of {total} processes of {cluster} run.", "{cluster} 的 {total} 个进程中有 {running} 个在运行。"],
   lastBackup: ["Last backup of this host", "本主机最近一次备份"],
   offSiteUntil: ["Off-site copy complete until", "异地副本完整至"],
+  noOffSite: ["not set up", "未配置"],
   openAlerts: ["Open alerts", "未解除的告警"],
   openReports: ["Open reports", "待处理的举报"],
   sends: ["Messages sent", "发送的消息"],

@@ -10,6 +10,7 @@ import { sentence, userLabel } from "./names.js";
 import { notificationsOf } from "./notifications.js";
 import { progressOf, purgeCard } from "./purge.js";
 import { sendButton, shortText } from "./texts_of_messages.js";
+import { notOfTenant, showsUser } from "./tenant.js";
 import { say } from "./texts.js";
 import { action, attempt, badge, bytes, channelLink, channelOf, device, facts, failure, field, fill, go, number, section, silentOf, table, time } from "./tools.js";
 
@@ -39,7 +40,7 @@ export function showUser(place, [uid, text], signal) {
   const byName = () => nameSearch(text || uid, signal);
   const again = () => fill(found, () => read(uid, again, byName).catch(orByName(byName)));
   if (text) return found.append(byName());
-  if (uid) return again();
+  if (uid) return showsUser(uid) ? again() : found.append(notOfTenant(), byName());
   form.after(element("p", { class: "hint" }, say("aboutUsers")));
   let timer = 0;
   form.addEventListener("input", ({ target }) => {
