@@ -350,6 +350,7 @@ def test_a_double_click_removes_one_refused_message(tab: Tab) -> None:
 
 def console_of(tab: Tab) -> Page:
     """Open the console's view of the tab's user."""
+    tab.post("/user/token", uid=tab.uid, token="secret")
     tab.page.go(f"{tab.cluster.http}/console/#key={tab.cluster.api_key}")
     tab.page.run(f"location.hash = '#/user/{tab.uid}'")
     tab.page.wait_text("offline", ".badge")

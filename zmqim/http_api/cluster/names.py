@@ -18,7 +18,7 @@ from zmqim.http_api.calls.route import post
 from zmqim.http_api.calls.schemas import Flag, about
 from zmqim.http_api.channels.schemas import ChannelKey
 from zmqim.http_api.cluster.listings import Cursor, NextCursor, PageSize, Prefix, page_of, share_of
-from zmqim.http_api.moderation.group_names import names_of_groups
+from zmqim.http_api.partitions.group_reader import names_of_groups
 from zmqim.http_api.scopes import Scope
 from zmqim.http_api.serving.dependencies import GivenCaller
 from zmqim.http_api.users.profile_fields import Name

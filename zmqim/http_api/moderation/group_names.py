@@ -1,5 +1,5 @@
-"""Reads the names of groups for operators and moderators. A moderator's API key allows no other
-endpoint about a group."""
+"""Reads the names of groups for moderators, whose API key allows no other endpoint about a
+group."""
 
 from __future__ import annotations
 
@@ -7,12 +7,9 @@ from typing import TypeVar
 
 from msgspec.structs import replace
 
-from zmqim.chat.features.reports.model import EvidenceQuery, Found
-from zmqim.chat.features.rooms.model import ROOM_TYPE
-from zmqim.chat.roles import GROUP_TYPE
 from zmqim.http_api.moderation.schemas import AuditEntry, ShownReport
 from zmqim.http_api.partitions.caller import Caller
-from zmqim.ids import Channel
+from zmqim.http_api.partitions.group_reader import names_of_groups
 
 _Row = TypeVar("_Row", ShownReport, AuditEntry)
 
@@ -23,14 +20,3 @@ async def with_group_names(caller: Caller, rows: list[_Row]) -> list[_Row]:
     return [
         replace(one, channel_name=names.get((one.channel_type, one.channel_id), "")) for one in rows
     ]
-
-
-async def names_of_groups(caller: Caller, channels: list[Channel]) -> dict[Channel, str]:
-    """Return the names of the groups and rooms among `channels` whose partitions answer."""
-    groups = sorted({one for one in channels if one[1] and one[0] in (GROUP_TYPE, ROOM_TYPE)})
-    answers = await caller.read_each([EvidenceQuery(*one, "") for one in groups])
-    return {
-        channel: found.evidence.profile.name
-        for channel, found in zip(groups, answers, strict=True)
-        if isinstance(found, Found) and found.evidence.profile is not None
-    }

@@ -56,13 +56,15 @@ export function showHealth(place, _words, signal) {
 function showVerdict(verdict, problems, status) {
   const found = status.refusal ? [status.refusal.message] : status.problems;
   const notes = status.notes ?? [];
+  const warnings = status.warnings?.length ?? 0;
   const running = (status.processes ?? []).filter((one) => GOOD.includes(one.state)).length;
-  let title = found.length ? say("problems", { count: found.length }) : say("works");
+  let title = found.length ? say("problems", { count: found.length }) : warnings ? say("warnings", { count: warnings }) : say("works");
   // A key without the scope, or a wrong proxy, says nothing about the cluster.
   if (status.refusal && !isAway(status.refusal)) title = say("cannotAsk");
   verdict.classList.toggle("bad", found.length > 0);
+  verdict.classList.toggle("warn", !found.length && warnings > 0);
   verdict.replaceChildren(
-    icon(found.length ? "warning" : "tick"),
+    icon(found.length || warnings ? "warning" : "tick"),
     element(
       "div",
       {},

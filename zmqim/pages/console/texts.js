@@ -35,6 +35,7 @@ export const say = textsOf({
   cannotAsk: ["This page cannot ask the cluster", "此页面无法查询集群"],
   works: ["Everything works", "一切正常"],
   problems: ["Problems: {count}", "发现 {count} 个问题"],
+  warnings: ["Warnings: {count}", "有 {count} 条警告"],
   running: ["{running} of {total} processes of {cluster} run.", "{cluster} 的 {total} 个进程中有 {running} 个在运行。"],
   lastBackup: ["Last backup of this host", "本主机最近一次备份"],
   offSiteUntil: ["Off-site copy complete until", "异地副本完整至"],
