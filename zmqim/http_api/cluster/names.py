@@ -70,7 +70,9 @@ class FoundNames(Struct):
     tag="cluster",
     task="Find users or groups by name | nickname",
     example=Example(
-        {"text": "tea", "groups": 1}, {"found": [_NAMED_TEAM], "next_cursor": ""}, "The matches."
+        {"text": "tea", "groups": True},
+        {"found": [_NAMED_TEAM], "next_cursor": ""},
+        "The matches.",
     ),
 )
 async def find_names(data: NameSearchRequest, caller: GivenCaller) -> FoundNames:
