@@ -102,9 +102,10 @@ def test_the_reference_has_each_metric_of_the_processes_with_its_type_and_labels
         if metric.process != HOST:
             publishers = NODES if metric.process == EVERY_PROCESS else {f"{metric.process}-1"}
             assert {sample.labels["node"] for sample in family.samples} <= publishers, name
-    # A counter can appear with its first event. This cluster has no notifications and no search.
+    # A counter can appear with its first event. This cluster has no restic, push or search.
     missing = {name for name, one in declared.items() if one.type != "counter"} - found.keys()
     assert missing == {
+        "zmqim_backup_off_site_age_seconds",
         "zmqim_notifier_active",
         "zmqim_notifier_devices_waiting",
         "zmqim_storage_searches_long",

@@ -681,8 +681,8 @@ OTHER_PROBLEM: Final = Kind(
 - *has another bus key than this process*: One of the hosts was removed, the hosts have different
   bus keys, or their topologies give the processes different ports. Run `zmqim down` on a removed
   host. On the others, compare `zmqim keys bus show` and `zmqim check zmqim-data/run/topology.toml`.
-- *belongs to another cluster*: `cluster` or `id` differ, or two clusters share ports. Use one
-  topology file on all hosts, and other ports for the other cluster.
+- *belongs to another cluster*: `cluster`, `id` or `tenant_separator` differ, or two clusters
+  share ports. Use one topology file on all hosts, and other ports for the other cluster.
 - *found damaged rows and copies the others*: The storage node repairs itself. Wait, and check the
   disk.
 - *its replicas have different rows and no majority agrees*: zmqim has a bug, or two disks are
