@@ -57,6 +57,7 @@ from tools.simulator.checks.promises import CHECKS, check
 from tools.simulator.checks.read_marks import StoredMark
 from tools.simulator.checks.reports import Incident
 from tools.simulator.checks.rooms import EVERYBODY, Bar, RoomRecord, Said, Step, Watch
+from tools.simulator.checks.tenants import Contact
 from tools.simulator.checks.threads import Discussion, Post, ThreadsSeen
 from tools.simulator.checks.unfinished_uploads import UnfinishedUpload
 from tools.simulator.world import SECOND
@@ -803,6 +804,10 @@ def end_the_later_login(history: History) -> None:
     history.sign_ins.append(SignIn("ada", "new phone", 3 * SECOND, 4 * SECOND, kicked=5 * SECOND))
 
 
+def push_across_tenants(history: History) -> None:
+    history.contacts.append(Contact("got a message", "acme:ada", ("bot", "acme:ada|globex:shop")))
+
+
 CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-1", lose_an_acknowledged_message),
     ("I-1", store_other_bytes),
@@ -929,6 +934,7 @@ CANARIES: list[tuple[str, Callable[[History], None]]] = [
     ("I-87", let_a_banned_viewer_stay),
     ("I-87", show_a_message_of_a_closed_room),
     ("I-87", let_a_guest_into_a_room_for_users),
+    ("I-98", push_across_tenants),
     ("I-88", store_a_watch),
     ("I-88", write_to_a_full_connection),
     ("I-81", restore_a_recalled_reply),

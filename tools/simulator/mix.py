@@ -310,6 +310,7 @@ FEATURES: Final = {
     "reused_communities": Feature(0.5, _setting(reuses_communities=True), "reused_groups"),
     "reminders": Feature(0.045, _setting(absentees=5)),
     "rooms": Feature(0.1, _rooms),
+    "tenants": Feature(0.0, _setting(tenants=True)),
 }
 """The features in the order in which they change a plan. Those that take long are rare."""
 

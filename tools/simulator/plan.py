@@ -163,6 +163,8 @@ class Plan:
     """True if the apps of one user sleep and resume, and read only when they are told to."""
     live_room: bool = False
     """True if viewers come and go in a live room, while a backend moderates it."""
+    tenants: bool = False
+    """True if the cluster has tenants, whose users and backend try to reach each other."""
     threads: bool = False
     """True if the members of one group write in threads. This needs `sizes.threads`."""
     narrow_link: tuple[int, int] | None = None

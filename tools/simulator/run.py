@@ -50,6 +50,7 @@ from tools.simulator.plan import CALM, Plan
 from tools.simulator.users.applications.audited_banning import Moderator
 from tools.simulator.users.applications.backend import Backend
 from tools.simulator.users.applications.breaking_off import Breaker
+from tools.simulator.users.applications.companies import TOPOLOGY_LINE, Companies
 from tools.simulator.users.applications.deleting import Deleter
 from tools.simulator.users.applications.editing import Editor
 from tools.simulator.users.applications.erasure_poller import ErasurePoller
@@ -275,6 +276,7 @@ class Simulation:
         self.apps: TrackedApps | None = None
         self.live_room: LiveRoom | None = None
         self.discussers: Discussers | None = None
+        self.companies: Companies | None = None
         self.phone_changers: list[PhoneChanger] = []
         stage = self.world, self.history, self.gateways
         self.rival_backends = [RivalBackends(*stage, one) for one in range(plan.rival_backends)]
@@ -402,6 +404,7 @@ class Simulation:
         self._end_reminders()
         self._clean_up_files()
         self._list_reports()
+        self._end_companies()
         self._seal()
         self._elect()
         if self.plan.zones and self.plan.changes and self.world.chance(0.5):
@@ -530,6 +533,7 @@ class Simulation:
         self._set_up_threads()
         self._set_up_apps()
         self._set_up_room()
+        self._set_up_companies()
         self._sample()
 
     def _set_up_threads(self) -> None:
@@ -550,6 +554,12 @@ class Simulation:
             room = LiveRoom(self.cluster, self.history.room, self.gateways, self.plan)
             self.live_room = room
             self._must("the room is open", SETUP_US_MAX, lambda: not room.calls.waiting)
+
+    def _set_up_companies(self) -> None:
+        if self.plan.tenants:
+            stage = self.world, self.history, self.gateways
+            self.companies = Companies(*stage, self.backend, self.cluster.topology)
+            self._must("the tenants exist", SETUP_US_MAX, lambda: not self.backend.waiting)
 
     def _add_clients(self, uid: str) -> None:
         devices = [(0, "phone")]
@@ -615,6 +625,7 @@ class Simulation:
             self.absentees = Absentees(self.world, self.history, self.gateways, self.plan)
         actors: list[Actor | None] = [*self.clients[self.plan.listeners :], self.backend]
         actors += [self.deleter, self.sealing, self.backups, self.onlookers, self.phones]
+        actors.append(self.companies)
         actors += [*self.phone_changers, self.apps, self.discussers, self.absentees, self.live_room]
         actors += self.audience.actors if self.audience else []
         self._let_act(actors, 0, self.plan.safety_us)
@@ -754,6 +765,12 @@ class Simulation:
         if (reporters := self.reporters) is not None:
             reporters.calls.run(reporters.end())
             self._must("reports are listed", ANSWERS_US_MAX, lambda: not reporters.calls.waiting)
+
+    def _end_companies(self) -> None:
+        if (companies := self.companies) is not None:
+            self._must("the tenants rest", ANSWERS_US_MAX, lambda: not companies.calls.waiting)
+            self._must("the tenants have leaders", ANSWERS_US_MAX, lambda: all(self._leaders()))
+            companies.note_members(self._state_of)
 
     def _clean_up_files(self) -> None:
         if (uploaders := self.uploaders) is not None:
@@ -1186,6 +1203,8 @@ def text_of(plan: Plan, storages: Sequence[int], replicas: int) -> str:
     """Return the topology file of a plan, with the storages of these numbers."""
     lines = ['cluster = "simulation"', f"replicas = {replicas}"]
     lines.append(f"partitions = {plan.partitions}")
+    if plan.tenants:
+        lines.append(TOPOLOGY_LINE)
     if plan.storage_teams:
         lines.append("storage_teams = true")
     if plan.replace_after:

@@ -102,8 +102,11 @@ def _modules_with(name):
 
 
 class _PublicApp(MeRig):
+    settings = _SETTINGS
+
     def __init__(self, partitions):
-        super().__init__(f'partitions = {partitions}\n{_SETTINGS}files.folder = "{self.files}"\n')
+        files = f'files.folder = "{self.files}"\n'
+        super().__init__(f"partitions = {partitions}\n{self.settings}{files}")
 
     def restart(self, **listener):
         if listener:  # The first application needs the stage's clock.

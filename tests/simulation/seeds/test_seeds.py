@@ -90,8 +90,9 @@ def sure_faults(plan: Plan) -> set[str]:
 
 def test_the_fixed_seeds_have_each_feature_and_each_fault() -> None:
     """The feature `large` takes hours, and `many_hosts` a minute. `test_large_clusters.py`
-    runs such clusters."""
+    runs such clusters, and `test_tenant_seeds.py` adds `tenants` to a seed."""
     plans = [mix(seed) for seed in (*QUICK_SEEDS, *SLOW_SEEDS)]
+    plans.append(mix(QUICK_SEEDS[0], ["tenants"]))
     cheap = FEATURES.keys() - {"large", "many_hosts"}
     assert {name for plan in plans for name in plan.features} == cheap
     assert {fault for plan in plans for fault in sure_faults(plan)} == set(ALL_FAULTS)

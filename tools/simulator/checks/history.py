@@ -18,6 +18,7 @@ from tools.simulator.checks.linearizable import Call
 from tools.simulator.checks.read_marks import HeardMark, StoredMark
 from tools.simulator.checks.reports import Incident
 from tools.simulator.checks.rooms import RoomRecord
+from tools.simulator.checks.tenants import Contact
 from tools.simulator.checks.threads import Discussion, ThreadsSeen
 from tools.simulator.checks.unfinished_uploads import UnfinishedUpload
 from zmqim.chat.channels import canonical_channel_id
@@ -614,6 +615,7 @@ class History:
     unfinished: dict[str, UnfinishedUpload] = field(default_factory=dict)
     audited: list[AuditedBan] = field(default_factory=list)
     incidents: dict[str, Incident] = field(default_factory=dict)
+    contacts: list[Contact] = field(default_factory=list)
     erasures_seen: list[ErasureSeen] = field(default_factory=list)
     contents: dict[int, str] = field(default_factory=dict)
     """By message id: a storage that has the content at the end, and plans to remove nothing."""

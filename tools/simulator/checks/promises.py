@@ -57,6 +57,7 @@ from tools.simulator.checks.rooms import (
     screens_show_the_log,
     watches_cost_nothing,
 )
+from tools.simulator.checks.tenants import tenants_stay_apart
 from tools.simulator.checks.threads import wrong_threads
 from tools.simulator.checks.unfinished_uploads import unfinished_complaints
 from tools.simulator.checks.webhooks import only_own_channel_waits, webhook_reports_everything
@@ -494,6 +495,7 @@ CHECKS: dict[str, Callable[[History], Iterable[str]]] = {
     "I-88": lambda history: watches_cost_nothing(history.room),
     "I-92": only_own_channel_waits,
     "I-97": groups_begin_empty,
+    "I-98": lambda history: tenants_stay_apart(history.contacts),
 }
 
 

@@ -22,6 +22,7 @@ from zmqim.bus.endpoint import BusCore, BusEndpoint, BusEvent, feed, perform_sen
 from zmqim.bus.messages import Answers, Message, NoticeBatches, Propose, Role, Submit
 from zmqim.bus.peers.link_events import ReceivedMessage
 from zmqim.bus.replication import LOG_VERSION
+from zmqim.chat.tenants import tenants_of
 from zmqim.errors import NotAdmitted
 from zmqim.gateway.core import GatewayCore
 from zmqim.gateway.effects import (
@@ -743,7 +744,7 @@ class GatewayNode(Node[GatewayCore]):
             start()
 
     def _make_core(self) -> GatewayCore:
-        return self.cluster.cores.gateway(
+        core = self.cluster.cores.gateway(
             self.name,
             self._uuid,
             ring_of(self.topology),
@@ -751,6 +752,8 @@ class GatewayNode(Node[GatewayCore]):
             self.world.fork(),
             self.now(),
         )
+        core.separate_tenants(tenants_of(self.topology.chat))
+        return core
 
     def _died(self) -> None:
         for kill in self.on_death:

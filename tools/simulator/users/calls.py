@@ -20,6 +20,7 @@ from msgspec.structs import replace
 from tools.simulator.cluster.nodes import GatewayNode
 from tools.simulator.world import MS, World
 from zmqim.bus.messages import ItemKind, OutcomeCode
+from zmqim.chat.channels import SYSTEM_UID
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.reading import answer
 from zmqim.chat.machine.state import ChatState
@@ -29,6 +30,7 @@ from zmqim.chat.results import Result, decode_result
 from zmqim.gateway.plugin import Answer, GatewayPort
 from zmqim.http_api.partitions.caller import Caller, Shared
 from zmqim.topology.behaviours import NO_BEHAVIOURS, Behaviours
+from zmqim.topology.chat_settings import ChatSettings
 
 DEADLINE_MS = 5_000
 POLL_US = 500 * MS
@@ -88,11 +90,14 @@ def run_on(state: ChatState, steps: Steps) -> None:
 
 
 def partition_calls(
-    random: Random, partitions: int, behaviours: Behaviours = NO_BEHAVIOURS
+    random: Random,
+    partitions: int,
+    behaviours: Behaviours = NO_BEHAVIOURS,
+    chat: ChatSettings | None = None,
 ) -> Caller:
     """Return the caller for `handling`."""
     # These handlers use no other part of a gateway.
-    return Caller(Shared(cast(GatewayPort, _Port(random, behaviours)), partitions))
+    return Caller(Shared(cast(GatewayPort, _Port(random, behaviours)), partitions, chat))
 
 
 def handling(handler: Awaitable[AnswerT]) -> Generator[Call | int, Result | None, AnswerT]:
@@ -114,6 +119,7 @@ class _Port:
 
     def __init__(self, random: Random, behaviours: Behaviours) -> None:
         self._random = random
+        self.system_uids = frozenset((SYSTEM_UID,))
         self.context = SimpleNamespace(topology=SimpleNamespace(behaviours=behaviours))
 
     # A run can end before a handler awaits a request. With `async def`, Python would warn of that.
