@@ -1,19 +1,20 @@
 """Write the history in a backup as JSON Lines with its files, which `zmqim import` can read.
 
 Usage:
-  zmqim export DIR FOLDER [--format N] [--name NAME] [--also DIR]... [--json]
+  zmqim export DIR FOLDER [--format N] [--tenant NAME] [--name NAME] [--also DIR]... [--json]
 
 Arguments:
   DIR     A backup folder.
   FOLDER  A new or empty folder. It gets `history.jsonl` and `files/`.
 
 Options:
-  --format N   The format. 2 also has the permissions: hidden history, bans, blocks, mutes, and each
-               user's marks. 1 drops them [default: 1].
-  --name NAME  Use this backup, not the newest one.
-  --also DIR   Also read this folder, which has the backups of another host.
-  --json       Print the result as JSON.
-  -h --help    Show this help.
+  --format N     The format. 2 also has the permissions: hidden history, bans, blocks, mutes, and
+                 each user's marks. 1 drops them [default: 1].
+  --tenant NAME  Export only the users and channels of this tenant, such as `acme`.
+  --name NAME    Use this backup, not the newest one.
+  --also DIR     Also read this folder, which has the backups of another host.
+  --json         Print the result as JSON.
+  -h --help      Show this help.
 
 The export has nothing that was deleted, recalled, expired or erased before the backup. It does not
 replace a backup, because it has no tokens, devices or abuse reports.
@@ -37,6 +38,13 @@ export, and for the rows of one partition.
 
 Use format 1 only for programs that need it. After an import of format 1, each member sees all
 messages, and nobody is banned or blocked. A warning counts the permissions that the export drops.
+
+## One tenant
+
+`--tenant` needs a backup of a cluster with [tenants](../../build/tenants.md). The export has the
+tenant's users and channels under their whole names. It has their direct chats with shared uids, and
+all that shared uids have written in the tenant's channels. It lacks the profiles and lists of the
+shared uids themselves. If the backup has nothing of the tenant, the exit code is 2.
 
 JSON:
   name            string        The name of the backup.
@@ -93,6 +101,9 @@ def run(arguments: Mapping[str, Any]) -> int:
     version = {str(one): one for one in FORMAT_VERSIONS}.get(arguments["--format"])
     if version is None:
         raise UsageError(f"There is no format {arguments['--format']!r}.", hint="Write --format 2.")
+    tenant = arguments["--tenant"]
+    if tenant == "":  # An empty variable in a script must not export everybody's data.
+        raise UsageError("--tenant is empty.", hint="Name a tenant, or leave out the option.")
     for backup in backups:
         if folder.resolve().is_relative_to(backup.resolve()):
             raise UsageError(
@@ -108,7 +119,8 @@ def run(arguments: Mapping[str, Any]) -> int:
             after_interruption("Nothing was exported. You can run the command again."),
             shown_progress() as progress,
         ):
-            summary = export_history(found, folder, int(time() * 1_000), Steps(progress), version)
+            now_ms, steps = int(time() * 1_000), Steps(progress)
+            summary = export_history(found, folder, now_ms, steps, version, tenant or "")
     if arguments["--json"]:
         print_json(
             {

@@ -39,6 +39,7 @@ from zmqim.ops.exporting.channels import ChannelExport
 from zmqim.ops.exporting.message_ids import MessageIds
 from zmqim.ops.exporting.output import Output, Summary
 from zmqim.ops.exporting.people import People
+from zmqim.ops.exporting.selection import EVERYTHING, selection_of, source_of_system_uids
 from zmqim.ops.exporting.user_states import write_users
 from zmqim.ops.importing.report import Steps
 from zmqim.ops.importing.scratch import open_scratch
@@ -55,10 +56,11 @@ _PAGE_ROWS: Final = 1_000
 
 
 def export_history(
-    found: BackupSet, folder: Path, now_ms: int, steps: Steps, version: int = 1
+    found: BackupSet, folder: Path, now_ms: int, steps: Steps, version: int = 1, tenant: str = ""
 ) -> Summary:
     """Write the lines and the files into an empty folder, or nothing. Leave out the messages that
-    have expired at `now_ms`. Raise `DamagedData` if the backup is corrupt or lacks partitions."""
+    have expired at `now_ms`. Raise `DamagedData` if the backup is corrupt or lacks partitions. With
+    `tenant`, write only its users and channels, and raise UsageError if it has none."""
     if found.missing:
         raise DamagedData(
             f"No backup has partitions {ranges(found.missing)}. Nothing was exported.",
@@ -67,6 +69,11 @@ def export_history(
         )
     with _exporting_into(folder) as work, open_scratch(work / "scratch") as scratch:
         backups = list(dict.fromkeys([source.folder for source in found.sources]))
+        selection = EVERYTHING
+        if tenant:
+            source = source_of_system_uids(found)
+            with _state_of(source, len(found.sources), work / "rows") as state:
+                selection = selection_of(tenant, found, state)
         with (work / LINES_NAME).open("wb") as file:
             output = Output(file, folder / _FILES, backups, version)
             people, ids = People(scratch), MessageIds(scratch)
@@ -74,15 +81,23 @@ def export_history(
             for source in found.sources:
                 people.read(source)
             for uid, profile in people.profiles():
-                output.write_profile({"kind": "user", "uid": uid}, profile)
+                if selection.has_user(uid):
+                    output.write_profile({"kind": "user", "uid": uid}, profile)
             steps.begin("Exporting the messages")
-            for source in found.sources:
+            for number, source in enumerate(found.sources):
+                steps.cover(0, 1, number, len(found.sources))
                 hlc = stamp_from(source.partition.clock, now_ms)
                 with _state_of(source, len(found.sources), work / "rows") as state:
-                    write_users(state, people, output)
+                    write_users(state, people, output, selection)
                     for channel in _channels_of(state):
-                        ChannelExport(state, channel, hlc, people, ids, output).write(steps)
-            if version > 1 and people.report_count:
+                        head = channel.head
+                        if selection.has_channel((head.channel_type, head.channel_id)):
+                            ChannelExport(state, channel, hlc, people, ids, output).write(steps)
+            if tenant and not any(output.summary.counts.values()):
+                raise UsageError(
+                    f"The backup has nothing of the tenant {tenant!r}.", hint="Check its spelling."
+                )
+            if version > 1 and people.report_count and not tenant:
                 output.summary.left_out["reports to moderators"] = people.report_count
             output.finish()
         # The lines get their name last, so a file with this name is always complete.
