@@ -15,6 +15,7 @@ from zmqim.chat.features.groups.rows import group_of, is_invited
 from zmqim.chat.features.members.rows import earlier_owners_upto
 from zmqim.chat.features.messages.permissions import MEMBER_TYPES, is_friend
 from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.features.owners.starts import own_start
 from zmqim.chat.machine.rows.heads import Channel
 from zmqim.chat.machine.rows.keys import MEMBER_TAG
 from zmqim.chat.machine.rules import QueryRules
@@ -61,7 +62,7 @@ def _is_chat(state: Tables, channel: Channel, query: ContactsQuery) -> bool:
     if query.needs_consent or (head.channel_type == ChannelType.AGENT and query.friends_only):
         last = state.senders.last(channel, peer_of(head.channel_id, uid))
     if query.of_deleted:
-        return last > head.floors.get(uid, (0, 0))[0]
+        return last > own_start(head, uid)
     return last > earlier_owners_upto(head) or is_friend(head, uid)
 
 

@@ -15,6 +15,7 @@ from zmqim.chat.encoding import encode
 from zmqim.chat.features.messages.model import SendMessage, Strangers
 from zmqim.chat.features.messages.permissions import are_strangers
 from zmqim.chat.features.owners.rows import NO_FENCE
+from zmqim.chat.features.owners.starts import own_start
 from zmqim.chat.features.profiles.model import PROFILE
 from zmqim.chat.features.users.endings import time_of_logout
 from zmqim.chat.features.users.model import ANY_LOGOUT, NEWEST_JWT
@@ -24,15 +25,9 @@ _PERSON: Final = int(ChannelType.PERSON)
 _ASK: Final = int(Stranger.ASK)
 _ASK_AS_FRIEND: Final = int(Stranger.ASK_AS_FRIEND)
 
-
-class _ErasedReceiver(Strangers, tag=30, frozen=True):
-    """A reader of `Strangers` skips the field."""
-
-    is_erased: bool = True
-
-
-ERASED_RECEIVER: Final = encode(_ErasedReceiver())
-"""A `Strangers` for two users who are no strangers, so that the gateway counts no first contact."""
+ERASED_RECEIVER: Final = encode((Strangers.__struct_config__.tag, True))
+"""A `Strangers` for two users who are no strangers, so that the gateway counts no first contact.
+A decoder skips the further field, also in an earlier release."""
 
 
 def is_deleted_account(state: Tables, uid: str) -> bool:
@@ -61,8 +56,7 @@ def needs_receiver_check(state: Tables, send: SendMessage, friends_only: bool) -
         return False
     head = state.heads.find(_PERSON, send.channel_id).head
     receiver = peer_of(send.channel_id, send.from_uid)
-    start = head.floors.get(receiver, (0, 0))[0]
-    if head.senders.get(receiver, 0) > start or receiver == send.from_uid:
+    if head.senders.get(receiver, 0) > own_start(head, receiver) or receiver == send.from_uid:
         return False
     return (friends_only or not are_strangers(head, send)) and (
         state.owners.fence(receiver) != NO_FENCE

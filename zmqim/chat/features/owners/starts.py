@@ -48,6 +48,11 @@ def _starts(head: Head) -> dict[str, tuple[int, int]]:
     return {uid: start_of(head, uid) for uid in named_in(head.channel_type, head.channel_id)}
 
 
+def own_start(head: Head, uid: str) -> int:
+    """Return the last sequence number from before the erasure of `uid`, or 0."""
+    return head.floors.get(uid, (0, 0))[0]
+
+
 def start_of(head: Head, uid: str) -> tuple[int, int]:
     """Return the sequence numbers after which a message or a command gives `uid` the conversation.
     They are the user's own start, or a later one from the removal of the channel from all its
