@@ -13,6 +13,7 @@ from io import StringIO
 from typing import Any, Final
 
 from ruamel.yaml import YAML
+from ruamel.yaml.constructor import RoundTripConstructor
 from ruamel.yaml.error import YAMLError
 from ruamel.yaml.scalarstring import DoubleQuotedScalarString
 
@@ -82,10 +83,23 @@ def _without_option(text: str) -> str:
     return "".join(one for one in lines if one.split() != LOAD_BALANCER.split())
 
 
+class _Constructor(RoundTripConstructor):
+    """Accepts a repeated key only with the same value. A site's script may add its line after each
+    run. Of two different values, ruamel.yaml would keep the first, and kubectl the last."""
+
+    def check_mapping_key(
+        self, node: Any, key_node: Any, mapping: Any, key: Any, value: Any
+    ) -> bool:
+        """Return True if the key is new. Raise ValueError if it already has another value."""
+        if key in mapping and mapping[key] != value:
+            raise ValueError(f"the key {key} has two values: {mapping[key]} and {value}.")
+        return key not in mapping
+
+
 def _yaml() -> YAML:
     yaml = YAML()
+    yaml.Constructor = _Constructor
     yaml.preserve_quotes = True
-    yaml.allow_duplicate_keys = True  # A site's script may add its line after each run.
     yaml.width = 4_096
     yaml.indent(mapping=2, sequence=4, offset=2)
     return yaml

@@ -313,7 +313,15 @@ def test_a_password_in_a_url_gets_a_warning(target, render):
     assert "PUSH_PROXY" in said.partition("needs these secrets")[2]
 
 
-@pytest.mark.parametrize("lines", ["  type: [\n", "  ports: 5\n"])
+@pytest.mark.parametrize(
+    "lines",
+    [
+        "  type: [\n",
+        "  ports: 5\n",
+        "  type: LoadBalancer\n  type: ClusterIP\n",
+        "  selector: {app: other}\n",
+    ],
+)
 def test_manifests_that_cannot_be_read_stay(lines, render):
     render()
     edit(MANIFESTS, PUBLIC, PUBLIC + lines)
