@@ -120,6 +120,10 @@ BUTTON = {"type": "button", "text": plain("Open"), "url": "https://a.example"}
 CELLS = [{"type": "raw_text", "text": one} for one in "ab"]
 
 
+NUMBERED = {"type": "rich_text_list", "style": "ordered", "elements": [run("a")]}
+STRUCK = {"type": "text", "text": " Monday ", "style": {"strike": True}}
+
+
 @pytest.mark.parametrize(
     ("content", "text"),
     [
@@ -151,6 +155,16 @@ CELLS = [{"type": "raw_text", "text": one} for one in "ab"]
             rich(run("a", kind="rich_text_quote"), run("b", kind="rich_text_preformatted")),
             "> a\n```b```",
         ),
+        (
+            rich({**NUMBERED, "offset": 2}, {**NUMBERED, "indent": 1}),
+            "3. a\n    1. a",
+        ),
+        (rich(run("on", STRUCK, "Tuesday")), "on ~Monday~ Tuesday"),
+        (
+            {"text": "on Monday Tuesday", **rich(run("on", STRUCK, "Tuesday"))},
+            "on ~Monday~ Tuesday",
+        ),
+        ({"blocks": [{"type": "actions", "title": "List<String> &lt;"}]}, "List<String> &lt;"),
         (rich(run("cut \ud83d")), "cut \ufffd"),
         (
             {"text": "a", "attachments": [{"fallback": "short", "pretext": "b", "text": "c"}]},

@@ -50,6 +50,7 @@ _ATTACHMENT_FIELDS: Final = words(
 )
 _NO_WORDS: Final = re.compile(r"(?<=[A-Z0-9]{9})\|[^<>]*>|&\w+;|[\W_]+")
 """Punctuation, and the label behind the id of a user or a channel."""
+_TRIMMED_LINE: Final = re.compile(r"\S(?:.*\S)?")
 _NO_TEXTS: Final = ("[no preview available]", "This content can't be displayed.")
 """Slack writes these where an app has given no summary."""
 
@@ -114,7 +115,11 @@ class Content:
         self.unknown_fields.update(other_fields(found, _BLOCK_FIELDS))
         kind = str(found.get("type") or "")
         inline = self._inline(kind, found)
-        return self._container(kind, found, depth + 1) if inline is None else inline
+        if inline is None:
+            return self._container(kind, found, depth + 1)
+        style = found.get("style")
+        is_struck = isinstance(style, dict) and style.get("strike")
+        return _TRIMMED_LINE.sub(r"~\g<0>~", inline) if is_struck else inline
 
     def _inline(self, kind: str, found: dict[str, Any]) -> str | None:
         """Return the text of an element that has no other elements, or None."""
@@ -148,15 +153,16 @@ class Content:
                 return "&gt; " + text.replace("\n", "\n&gt; ")
             return f"```{text}```" if kind == "rich_text_preformatted" else text.removesuffix("\n")
         if kind == "rich_text_list":
-            items = enumerate(
-                [self._text(one, depth) for one in _list_of(found.get("elements"))], 1
-            )
-            is_ordered = found.get("style") == "ordered"
-            return _lines([f"{n}. {one}" if is_ordered else f"• {one}" for n, one in items])
+            items = [self._text(one, depth) for one in _list_of(found.get("elements"))]
+            return _list_text(found, items)
         if kind == "table":
             rows = [_list_of(row) for row in _list_of(found.get("rows"))]
             return _lines([" | ".join([self._text(one, depth) for one in row]) for row in rows])
-        text = _lines([self._text(found[name], depth) for name in _SHOWN if name in found])
+        # In a block, a bare string is plain text. Only an attachment's strings have markup.
+        shown = [found[name] for name in _SHOWN if name in found]
+        text = _lines(
+            [_escaped(one) if isinstance(one, str) else self._text(one, depth) for one in shown]
+        )
         if kind in ("image", "video"):
             self.files += "slack_file" in found
             address = found.get("title_url") or found.get("video_url") or found.get("image_url")
@@ -189,9 +195,22 @@ def _with_summary(summary: str, text: str) -> str:
     if not summary or summary in _NO_TEXTS:
         return text
     summary_words, text_words = _NO_WORDS.sub("", summary), _NO_WORDS.sub("", text)
+    if summary_words == text_words and "~" in text and "~" not in summary:
+        return text  # Only the full text shows which words are struck through.
     if summary == text or (text_words and text_words in summary_words):
         return summary
     return text if summary_words and summary_words in text_words else f"{summary}\n{text}"
+
+
+def _list_text(found: dict[str, Any], items: list[str]) -> str:
+    """Return the lines of a list. Slack splits a list at each remark and each nested list, and
+    `offset` then counts the earlier items."""
+    offset, indent = found.get("offset"), found.get("indent")
+    first = offset + 1 if isinstance(offset, int) else 1
+    margin = "    " * min(indent, DEPTH_MAX) if isinstance(indent, int) else ""
+    if found.get("style") == "ordered":
+        return _lines([f"{margin}{number}. {one}" for number, one in enumerate(items, first)])
+    return _lines([f"{margin}• {one}" for one in items])
 
 
 def _is_preview(found: Any) -> bool:
