@@ -65,6 +65,7 @@ Reference:
 [detailed rules](../import-rules.md), and the [reasons](../import-reasons.md) for `--accept`.
 
 - Each input must be a file or a folder, not a pipe.
+- For an export of zmqim, give its folder, or the `history.jsonl` in it.
 - For Slack, give the zip file or its unpacked folder. With several exports, the newest list of
   members counts.
 - Threads need `threads = true` in the topology, and files need `[files]`.

@@ -192,3 +192,11 @@ def test_the_queries_of_the_guide_give_tables_that_are_imported(zmqim, capsys):
     assert shown.removesuffix("…") in capsys.readouterr().out
     assert cli.main(commands_of(page, "import")[0].split()[1:]) == 0
     assert Path("zmqim-data/storage-1").is_dir()
+
+
+def test_an_import_reads_the_folder_of_an_export(zmqim, tmp_path):
+    Path("one.csv").write_text("id,to,uid,time,text\n1,bob,ann,1614850201,hi\n")
+    imported(Path("one.csv"), tmp_path)
+    assert zmqim("export backup out --format 2")[0] == 0
+    code, out, _ = zmqim("import out --dry-run --json")
+    assert (code, json.loads(out)["counts"]["messages"]) == (0, 1)

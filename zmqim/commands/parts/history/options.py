@@ -12,6 +12,7 @@ from zoneinfo import ZoneInfo, ZoneInfoNotFoundError, available_timezones
 
 from zmqim.base.formats.toml_tables import did_you_mean
 from zmqim.errors import UsageError
+from zmqim.ops.exporting.export import LINES_NAME
 from zmqim.ops.importing.notes import BY_NAME, RETENTION, Reason
 from zmqim.ops.importing.readers.choices import Choices
 from zmqim.ops.importing.readers.tables.columns import FIELDS
@@ -62,6 +63,8 @@ def input_paths(arguments: Mapping[str, Any]) -> tuple[list[Path], list[Path], P
     `UsageError` for a path that the import cannot read."""
     members = list(dict.fromkeys([_existing(one) for one in arguments["--members"]]))
     files = [path for one in arguments["FILE"] if (path := _existing(one)) not in members]
+    # `zmqim export` writes a folder. Any other folder counts as an export of Slack.
+    files = [one / LINES_NAME if os.path.isfile(one / LINES_NAME) else one for one in files]
     return files, members, _existing(arguments["--map"]) if arguments["--map"] else None
 
 
