@@ -126,7 +126,9 @@ class FileSettings:
       camera writes into or between the frames.
     - WebM and MKV lose the same tracks and subtitles, and their tags if these have a position. Of
       the attachments, only fonts and cleaned pictures stay.
-    - zmqim cannot clean the pictures X3F, MRW, CRW and JPEG 2000, or the videos AVI, MTS and MXF.
+    - zmqim cannot clean the pictures X3F, MRW, CRW and JPEG 2000, or the videos AVI, MTS, MXF, Ogg,
+      FLV, ASF (WMV, and also WMA), MPEG, RealMedia, NUT, DV, WTV and GXF. zmqim tells the format by
+      a file's first bytes, and stores other formats unchanged, such as Ogg with only sound.
 
     A picture that cannot be cleaned gets status 400. For videos, see `strict_videos`. To send a
     file unchanged, put it into a ZIP file.

@@ -30,9 +30,15 @@ _CONTAINERS: Final = re.compile(
     rb"|(?P<matroska>\x1a\x45\xdf\xa3)|(?P<avi>RIFF....AVI )|(?P<x3f>FOVb.\0)"
     rb"|(?P<mts>....G[\0-\x1f@].{190}G.{191}G|G[\0-\x1f@][\0-\x1f].{185}G.{187}G)"
     rb"|(?P<mxf>\x06\x0e\x2b\x34\x02\x05\x01\x01\x0d\x01\x02)"
+    rb"|(?P<ogv>OggS\0.*(?:\x80theora|OVP80|BBCD\0|\x80daala|\x01video\0|fishead\0))"
+    rb"|(?P<flv>FLV\x01.\0\0\0)|(?P<asf>\x30\x26\xb2\x75\x8e\x66\xcf\x11)"
+    rb"|(?P<mpeg>\0\0\x01[\xba\xb3])|(?P<rm>\.RMF\0)|(?P<nut>nut/multimedia container\0)"
+    rb"|(?P<dv>\x1f\x07\0[\x3f\xbf])|(?P<wtv>\xb7\xd8\0\x20\x37\x49\xda\x11)"
+    rb"|(?P<gxf>\0\0\0\0\x01\xbc.{8}\xe1\xe2)"
     rb"|(?P<mrw>\0MRM)|(?P<crw>II\x1a\0\0\0HEAPCCDR)|(?P<jp2>\0\0\0\x0cjP  \r\n\x87\n)",
     re.DOTALL,
 )
+"""An Ogg file counts only with a video stream, because voice messages are Ogg files too."""
 
 
 class Picture(NamedTuple):

@@ -1,12 +1,15 @@
 """Each further format of cameras loses its location, or is refused."""
 
 import struct
+from io import BytesIO
 from random import Random
 from types import SimpleNamespace
 
 import pytest
 from helpers.clients.file_rig import FileRig
 from helpers.real.file_stores import FilePlace
+from PIL import Image
+from PIL.PngImagePlugin import PngInfo
 
 from zmqim.gateway.uploads.location import cleaner
 from zmqim.gateway.uploads.location.remover import may_keep_location
@@ -74,6 +77,7 @@ FILES = {
     "MKV": matroska(has_size=True),
     "recorded WebM": matroska(has_size=False),
 }
+OGG = b"OggS\0\2".ljust(28, b"\0")
 AVI = b"RIFF\0\0\0\0AVI " + SECRET
 
 
@@ -100,6 +104,10 @@ def test_a_refusal_names_the_format(tmp_path):
         (3 * b"\0\0\0\0G@\0".ljust(192, b"\xff"), True),
         (3 * b"G@\x11".ljust(188, b"\xff"), True),
         (bytes.fromhex("060e2b34020501010d010201"), True),
+        (OGG + b"\x01vorbis" + OGG + b"\x80theora", True),
+        (b"FLV\x01\x05\0\0\0\x09", True),
+        (bytes.fromhex("3026b2758e66cf11a6d9"), True),
+        (b"\0\0\x01\xba\x44", True),
         (b"FOVb\2\0\2\0", False),
         (box(b"jP  ", b"\r\n\x87\n"), False),
     ],
@@ -109,6 +117,26 @@ def test_a_format_without_a_cleaner_is_refused_with_the_new_defaults(head, is_vi
     assert may_keep_location(spool, FileSettings(strict_videos=True), NO_BEHAVIOURS)
     assert not may_keep_location(spool, FileSettings(strict_videos=True), new)
     assert may_keep_location(spool, FileSettings(), new) == is_video
+
+
+def test_a_voice_message_in_ogg_is_no_video(tmp_path):
+    with FileRig(FilePlace(tmp_path), 'defaults = "0.8"\n') as rig:
+        assert rig.upload(OGG + b"OpusHead").status_code == 200
+
+
+def test_a_picture_in_a_video_track_is_cleaned_or_refused(tmp_path):
+    def video(frame):
+        track = element("ae", element("d7", b"\1"), element("86", b"V_MS/VFW/FOURCC"))
+        cluster = element("1f43b675", element("a3", b"\x81\0\0\0", frame))
+        return element("1a45dfa3") + element("18538067", element("1654ae6b", track), cluster)
+
+    text, png = PngInfo(), BytesIO()
+    text.add_text("GPSCoordinates", SECRET.decode())
+    Image.new("RGB", (2, 2)).save(png, "PNG", pnginfo=text)
+    with FileRig(FilePlace(tmp_path), remove_location=True, strict_videos=True) as rig:
+        after = rig.client.get(rig.stored(video(png.getvalue()))["url"]).content
+        assert (b"secret" in after, b"IDAT" in after) == (False, True)
+        assert rig.upload(video(tiff())).status_code == 400
 
 
 def test_a_damaged_file_keeps_its_size(tmp_path):

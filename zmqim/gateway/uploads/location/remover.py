@@ -14,9 +14,13 @@ from zmqim.gateway.uploads.spool import Spool
 from zmqim.topology.behaviours import Behaviours
 from zmqim.topology.file_settings import FileSettings
 
-_WITHOUT_CLEANER: Final = ("avi", "mts", "mxf", "x3f", "mrw", "crw", "jp2")
+_VIDEOS_WITHOUT_CLEANER: Final = (
+    *("avi", "mts", "mxf", "ogv", "flv", "asf"),
+    *("mpeg", "rm", "nut", "dv", "wtv", "gxf"),
+)
+_WITHOUT_CLEANER: Final = (*_VIDEOS_WITHOUT_CLEANER, "x3f", "mrw", "crw", "jp2")
 """These can have a position too. Some cameras write it into the frames."""
-_VIDEOS: Final = ("movie", "matroska", "avi", "mts", "mxf")
+_VIDEOS: Final = ("movie", "matroska", *_VIDEOS_WITHOUT_CLEANER)
 
 
 def may_keep_location(spool: Spool, settings: FileSettings, behaviours: Behaviours) -> bool:

@@ -1,6 +1,6 @@
 """Cleans a Matroska or WebM file, which is a tree of EBML elements (RFC 8794 and RFC 9559).
 
-A position is in the tags, in an attachment, or in a track of data, of subtitles or of JPEGs. A
+A position is in the tags, in an attachment, or in a track of data, of subtitles or of pictures. A
 recorder that streams gives the segment and its clusters no size. So the cleaner walks through the
 file, and steps into parents.
 """
@@ -15,6 +15,7 @@ from zmqim.gateway.uploads.location.formats.open_file import OpenFile
 from zmqim.gateway.uploads.location.formats.pictures import clean_cover
 from zmqim.gateway.uploads.location.formats.tiff import clean_preview, keep_harmless_entries
 from zmqim.gateway.uploads.location.work import Uncleanable, has_coordinates
+from zmqim.gateway.uploads.picture import container_of, format_of
 
 _SEGMENT: Final = 0x18538067
 _CLUSTER: Final = 0x1F43B675
@@ -34,8 +35,11 @@ _TRACK_TYPE: Final = 0x83
 _CODEC: Final = 0x86
 _SUBTITLES: Final = 0x11
 _DATA: Final = 0x21
-_JPEGS: Final = -1
-"""Stands for the type of a video track whose frames are JPEG files. FFmpeg stores a cover so."""
+_PICTURES: Final = -1
+"""Stands for the type of a video track whose frames may be picture files. FFmpeg stores a cover
+so."""
+_PICTURE_CODECS: Final = (b"V_MJPEG", b"V_MS/VFW", b"V_QUICKT")
+"""The first 8 bytes of such tracks' codec ids. The last two wrap other codecs, such as PNG."""
 _FONTS: Final = (b"\0\1\0\0", b"OTTO", b"true", b"ttcf", b"wOFF", b"wOF2")
 _HEADER_BYTES: Final = 12
 _POSITION: Final = re.compile(rb"(?i)location|gps|\xa9xyz|latitude")
@@ -101,14 +105,14 @@ def _children(parent: OpenFile) -> Iterator[tuple[int, OpenFile]]:
 
 
 def _tracks_to_clean(tracks: OpenFile) -> Iterator[tuple[int, int]]:
-    """Yield the number and the type of each track of data, of subtitles or of JPEGs."""
+    """Yield the number and the type of each track of data, of subtitles or of pictures."""
     for kind, entry in _children(tracks):
         if kind == _TRACK_ENTRY:
             fields = {name: int.from_bytes(one.read(0, 8)) for name, one in _children(entry)}
             if fields.get(_TRACK_TYPE) in (_SUBTITLES, _DATA):
                 yield fields.get(_TRACK_NUMBER, 0), fields[_TRACK_TYPE]
-            elif fields.get(_CODEC, 0).to_bytes(8).strip(b"\0") == b"V_MJPEG":
-                yield fields.get(_TRACK_NUMBER, 0), _JPEGS
+            elif fields.get(_CODEC, 0).to_bytes(8).strip(b"\0") in _PICTURE_CODECS:
+                yield fields.get(_TRACK_NUMBER, 0), _PICTURES
 
 
 def _drop_checksum(parent: OpenFile) -> None:
@@ -141,14 +145,25 @@ def _clean_tags(tags: OpenFile) -> None:
 
 
 def _clean_block(block: OpenFile, types: dict[int, int]) -> None:
-    """Clean a block's JPEG, and erase a sample of a data track or a subtitle with coordinates.
+    """Clean a block's picture, and erase a sample of a data track or a subtitle with coordinates.
     `types` has the type of each track to clean, by track number. A block begins with its track
     number."""
     head = block.read(0, 8)
     length = _length_of(head)
     kind = types.get(int.from_bytes(head[:length]) & ((1 << 7 * length) - 1))
     sample = block.part(length + 3, block.size)  # The time and the flags follow the track.
-    if kind == _JPEGS:
-        clean_preview(sample, 0, keep_harmless_entries)
+    if kind == _PICTURES:
+        _clean_frame(sample)
     elif kind == _DATA or (kind == _SUBTITLES and has_coordinates(sample.read(0, sample.size))):
         sample.erase(0, sample.size)
+
+
+def _clean_frame(frame: OpenFile) -> None:
+    """Clean a frame that is a picture file. Raise `Uncleanable` for a TIFF or JPEG 2000 file."""
+    head = frame.read(0, _HEADER_BYTES)
+    if format_of(head) == "jpeg":
+        clean_preview(frame, 0, keep_harmless_entries)
+    elif format_of(head) in ("png", "webp"):
+        frame.bulk(0, frame.size).clean_with(clean_cover)
+    elif container_of(head) in ("tiff", "jp2"):
+        raise Uncleanable
