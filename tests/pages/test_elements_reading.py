@@ -8,6 +8,7 @@ import threading
 from contextlib import closing
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
+from urllib.parse import quote
 
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES
@@ -214,6 +215,9 @@ LINKS = {
     "www.shop.example/a?b=1.": "https://www.shop.example/a?b=1",
     "请看https://a.example/x，然后": "https://a.example/x",
     "发给ann@a.example吧": "mailto:ann@a.example",
+    "「https://a.example/佐々木〆」": "https://a.example/" + quote("佐々木〆"),
+    "https://a.example/\uff21\uff11。": "https://a.example/" + quote("\uff21\uff11"),
+    "https://a.example/می\u200cروم": "https://a.example/" + quote("می\u200cروم"),
     "'https://a.example/y'": "https://a.example/y",
     "main.py javascript:alert(1) ftp://a.example //a.example @Ann": None,
 }

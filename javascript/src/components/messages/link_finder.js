@@ -2,11 +2,16 @@
 
 import { LinkifyIt } from "linkify-it";
 
-/** Chinese has no spaces, so its punctuation ends an address. So does an invisible character. */
-const WORDS = /[^\s“”«»…\p{C}\u3000-\u303f\uff00-\uff65]+/gu;
+/**
+ * Chinese has no spaces, so its punctuation ends an address. The letters in the same blocks of
+ * Unicode do not, such as 々. An invisible character ends an address too, except for a joiner inside
+ * a word of a script such as Persian or Sinhala.
+ */
+const WORDS =
+  /(?:[^\s“”«»…\p{C}\u3000-\u303f\uff00-\uff65]|(?=[\p{L}\p{M}\p{N}])[\u3000-\u303f\uff00-\uff65]|(?<=[\u0600-\u109f])[\u200c\u200d](?=\p{L}))+/gu;
 /** Chinese or Japanese words can touch the start of an address, and the end of its host. */
 const BORDER =
-  /(?<=[\u3040-\u9fff])(?=https?:\/\/|www\.|[\w.+-]{1,64}@)|(?=[\u3040-\u9fff])(?<=(?:@|www\.|\/\/)[\w.-]{1,250}\.[a-z]{2,24})/i;
+  /(?<=[\u3000-\u9fff\uff00-\uff9f])(?=https?:\/\/|www\.|[\w.+-]{1,64}@)|(?=[\u3000-\u9fff\uff00-\uff9f])(?<=(?:@|www\.|\/\/)[\w.-]{1,250}\.[a-z]{2,24})/i;
 /** Maximum length of an address that begins with "www.". When reached: the link ends there. */
 const LENGTH_MAX = 2_000;
 

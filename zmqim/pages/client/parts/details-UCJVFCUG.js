@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{M as A,N as T,P as B,Q as q,R as _,S as F,a as r,aa as H,b as L,d as N,da as z,fa as K,q as $,t as J,w as R,x as M}from"./chunk-6W7X52NJ.js";import{h as c,i as v,j as I}from"./chunk-H22NZOJT.js";var W=`
+import{M as A,N as T,P as B,Q as q,R as _,S as F,a as r,aa as H,b as L,d as N,da as z,fa as K,q as $,t as J,w as R,x as M}from"./chunk-BJ62NDZV.js";import{h as c,i as v,j as I}from"./chunk-H22NZOJT.js";var W=`
 .dialog.person-card { width: min(360px, calc(100vw - 32px)); padding-top: 32px; text-align: center; }
 .person-card > div { display: grid; grid-template-columns: minmax(0, 1fr); justify-items: center; gap: 4px; overflow-wrap: anywhere; }
 .person-card .face { width: 88px; height: 88px; margin-bottom: 8px; font-size: calc(2.25 * var(--_size)); }
