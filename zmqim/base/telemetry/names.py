@@ -310,6 +310,8 @@ SECTIONS: Final = (
             "gateway_reminders_gaps": "Times that the log no longer had the next messages for "
             "reminders.",
             "gateway_reminders_sent": "Unread reminders that the application accepted.",
+            "gateway_reminders_skipped": "Times that a conversation got no reminder because too "
+            "many of the user's conversations were waiting.",
         },
     ),
     Section(

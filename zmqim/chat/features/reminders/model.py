@@ -29,9 +29,13 @@ from zmqim.limits import FOLLOWED_PAGE_BYTES_MAX
 
 REMINDERS: Final = "zmqim-reminders"
 """The name under which gateways consume the logs for reminders."""
-WAITING_CONVERSATIONS_MAX: Final = 100
-"""Maximum number of a user's conversations that wait for a reminder. When reached: a further
-conversation waits only from its first message after the next reminder."""
+WAITING_CONVERSATIONS_MAX: Final = 2_000
+"""Maximum number of a user's conversations that wait for a reminder. When reached: the gateway
+counts a further conversation as skipped. It can wait again from its next message. Topic:
+notifications."""
+WAITING_IDS_BYTES_MAX: Final = FOLLOWED_PAGE_BYTES_MAX
+"""Maximum total size of the ids of a user's conversations that wait for a reminder. When reached:
+the gateway counts a further conversation as skipped."""
 REMINDED_CONVERSATIONS_MAX: Final = 10
 """Maximum number of conversations per unread reminder. When reached: the others go into the next
 reminder. Topic: notifications."""
@@ -243,14 +247,13 @@ def _check_change(change: ChangePlan) -> None:
     """Raise `WireError` if the plan has too many conversations, too long ids, or an invalid due
     time. An empty reminder id is valid."""
     plan = change.plan
-    check_count(plan.waiting, 2 * WAITING_CONVERSATIONS_MAX, "waiting conversations")
-    check_count(plan.leaving, 2 * WAITING_CONVERSATIONS_MAX, "leaving conversations")
+    check_count(plan.waiting + plan.leaving, WAITING_CONVERSATIONS_MAX, "conversations of a plan")
     check_count(change.reminded, REMINDED_CONVERSATIONS_MAX, "reminded conversations")
     for reminder_id in [plan.reminder_id] + [one[2].reminder_id for one in change.reminded]:
         check_name(reminder_id or "-", _ID_BYTES_MAX, "the id of a reminder")
     if not 0 <= plan.due_ms < 1 << 63:
         raise WireError(f"{plan.due_ms} is no due time")
-    if sum([len(one.channel_id) for one in plan.waiting + plan.leaving]) > FOLLOWED_PAGE_BYTES_MAX:
+    if sum([len(one.channel_id) for one in plan.waiting + plan.leaving]) > WAITING_IDS_BYTES_MAX:
         raise WireError("the channel ids of a plan are too long")
 
 

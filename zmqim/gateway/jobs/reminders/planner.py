@@ -239,9 +239,10 @@ class Planner:
         now_ms, after_ms = self._tools.wall_ms(), self._reads.after_ms
         rule = partial(plans.with_waiting, found=found, now_ms=now_ms, after_ms=after_ms)
         try:
-            await self._reads.change(uid, plan, rule)
+            stored = await self._reads.change(uid, plan, rule)
         except Unanswered:
             return False
+        self._tools.port.count("reminders_skipped", plans.skipped_count(stored, found))
         return True
 
 

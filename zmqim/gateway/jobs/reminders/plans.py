@@ -20,6 +20,7 @@ from zmqim.base.backoff import growing_pause
 from zmqim.chat.features.reminders.model import (
     REMINDED_CONVERSATIONS_MAX,
     WAITING_CONVERSATIONS_MAX,
+    WAITING_IDS_BYTES_MAX,
     Missed,
     Plan,
     Reminded,
@@ -59,12 +60,19 @@ def calls_for_reminder(missed: Missed, reminded: Sequence[Reminded]) -> bool:
 def with_waiting(plan: Plan, found: Sequence[Found], now_ms: int, after_ms: int) -> Plan | None:
     """Add a waiting span for each found conversation. Each is due `after_ms` after its oldest
     unread message. While a reminder is under way (`plan.leaving`), the plan keeps that reminder and
-    its due time."""
+    its due time. Skip the new conversations that do not fit into the plan."""
     spans = [_waiting(one, min(one.missed.first_ms, now_ms) + after_ms) for one in found]
-    waiting = _merged(plan.waiting, spans)[: max(WAITING_CONVERSATIONS_MAX, len(plan.waiting))]
+    waiting = _merged(plan.waiting, spans)
+    while len(waiting) > len(plan.waiting) and not _fits(waiting + plan.leaving):
+        waiting.pop()
     if waiting == plan.waiting:
         return None
     return replace(plan, waiting=waiting) if plan.leaving else _only_waiting(plan, waiting)
+
+
+def skipped_count(plan: Plan, found: Sequence[Found]) -> int:
+    """Return how many of the found conversations do not wait in the plan."""
+    return len(_merged(plan.waiting, [one.span for one in found])) - len(plan.waiting)
 
 
 def claimed(plan: Plan, reminder_id: str) -> Plan:
@@ -126,12 +134,17 @@ def _only_waiting(plan: Plan, waiting: list[ReminderSpan]) -> Plan:
     return Plan(plan.version, min((one.due_ms for one in waiting), default=0), waiting)
 
 
+def _fits(spans: list[ReminderSpan]) -> bool:
+    """Return True if one plan can have all these spans."""
+    size = sum([len(one.channel_id.encode()) for one in spans])
+    return len(spans) <= WAITING_CONVERSATIONS_MAX and size <= WAITING_IDS_BYTES_MAX
+
+
 def _merged(old: Iterable[ReminderSpan], new: Iterable[ReminderSpan]) -> list[ReminderSpan]:
-    """Return the earliest span of each conversation, for at most twice WAITING_CONVERSATIONS_MAX
-    conversations."""
+    """Return the earliest span of each conversation."""
     spans: dict[tuple[int, str], ReminderSpan] = {}
     for span in (*old, *new):
         name = span.channel_type, span.channel_id
         if name not in spans or span.first < spans[name].first:
             spans[name] = span
-    return list(spans.values())[: 2 * WAITING_CONVERSATIONS_MAX]
+    return list(spans.values())

@@ -25,7 +25,7 @@ _FIRST_RETRY_SECONDS: Final = 0.2
 def loops_of(tools: Tools, is_mine: Callable[[int], bool]) -> list[Coroutine[None, None, None]]:
     """Return two coroutines for each partition: one plans reminders, and one sends them. They work
     while `is_mine` is True for the partition, and run until they are cancelled."""
-    for counter in ("reminders_sent", "reminders_dropped"):
+    for counter in ("reminders_sent", "reminders_dropped", "reminders_skipped"):
         tools.port.count(counter, 0)
     partitions = tools.reads.partitions
     pause_ms = max(min(ROUND_MS, tools.reads.after_ms // 4), poll_pause_ms(len(partitions)))

@@ -141,8 +141,12 @@ class Sender:
     ) -> list[Found]:
         """Return those spans (ranges of messages) that still need a reminder for the user. Raise
         `Unanswered` if a partition does not answer."""
-        found, _ = await self._reads.found({uid: spans}, with_messages=with_messages)
-        return answered(found.get(uid))[1]
+        needed: list[Found] = []
+        for start in range(0, len(spans), REMINDER_ITEMS_MAX):
+            some = spans[start : start + REMINDER_ITEMS_MAX]
+            found, _ = await self._reads.found({uid: some}, with_messages=with_messages)
+            needed += answered(found.get(uid))[1]
+        return needed
 
     async def _to_tell(self, uid: str, spans: list[ReminderSpan]) -> list[Found]:
         """Return the unread messages for the reminder. Leave out the messages of senders who are

@@ -64,7 +64,7 @@ class Tools:
         else:
             self._stuck_since.pop(partition, None)
         is_late = any(_now() - since > _STUCK_SECONDS for since in self._stuck_since.values())
-        problem = "reminders wait: a partition does not answer, or the upgrade to 0.8 is unfinished"
+        problem = "reminders wait: a partition does not answer, or an upgrade is unfinished"
         self.report("planning", problem if is_late else "")
 
     def report(self, subject: str, problem: str) -> None:

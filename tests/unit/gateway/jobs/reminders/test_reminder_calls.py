@@ -19,12 +19,15 @@ from zmqim.chat.features.reminders.model import (
     PLAN,
     PLAN_DUE,
     REMINDED,
+    REMINDER_ITEMS_MAX,
     REMINDERS,
     ChangePlan,
+    Missed,
     Plan,
     ReminderSpan,
 )
 from zmqim.chat.operations import SendMessage, SetUser
+from zmqim.chat.schema.catalog import OPERATIONS
 from zmqim.errors import TopologyError
 from zmqim.gateway.application.http_post import PostResult, PostVerdict
 from zmqim.gateway.jobs.reminders import plans, tools
@@ -254,3 +257,24 @@ def test_a_new_delay_restarts_the_gateways():
         "new messages that stay unread for 90 s cause reminders",
         "gateway-1, gateway-2 restart with the changed settings, one after the other",
     ]
+
+
+def test_a_busy_shop_hears_of_each_conversation_up_to_the_bound(monkeypatch):
+    count = REMINDER_ITEMS_MAX + 5
+    monkeypatch.setattr(plans, "WAITING_CONVERSATIONS_MAX", count)
+    rig = ReminderRig()
+    for number in range(count + 2):
+        rig.say("hello", f"buyer-{number}", channel={"channel_id": "bob", "channel_type": 1})
+    assert rig.port.counters()["reminders_skipped"] == 2
+    told = []
+    while rig.wait_and_send():
+        told += [one["channel_id"] for one in rig.posts[0]["conversations"]]
+    assert sorted(told) == sorted(f"buyer-{number}" for number in range(count))
+
+
+def test_long_channel_ids_never_make_a_plan_that_its_partition_rejects():
+    spans = [ReminderSpan(2, f"{number:01000}", 1, 1, 0) for number in range(300)]
+    found = [plans.Found(one, Missed(1, 1)) for one in spans]
+    plan = plans.with_waiting(Plan(), found, 0, 1)
+    OPERATIONS[ChangePlan].check(ChangePlan("bob", plan))
+    assert (len(plan.waiting), plans.skipped_count(plan, found)) == (262, 38)
