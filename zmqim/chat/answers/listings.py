@@ -11,7 +11,6 @@ from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.groups.model import GROUP, GroupRow
 from zmqim.chat.features.listings.model import (
     LISTING_ROWS_MAX,
-    MEMBER_LISTING_ROWS_MAX,
     ChannelsQuery,
     Listed,
     Listing,
@@ -21,7 +20,7 @@ from zmqim.chat.features.listings.model import (
 from zmqim.chat.features.members.model import HEAD, HeadRow, decode_head_row
 from zmqim.chat.features.profiles.model import PROFILE, ProfileRow
 from zmqim.chat.features.users.model import USER
-from zmqim.chat.machine.rows.keys import MEMBER_TAG, key_above
+from zmqim.chat.machine.rows.keys import key_above
 from zmqim.chat.machine.rules import QueryRules
 from zmqim.chat.machine.tables import Tables
 
@@ -70,16 +69,13 @@ def _is_internal(head: HeadRow) -> bool:
 
 def _channels(state: Tables, query: ChannelsQuery, hlc: int) -> Listing:
     """Return a page of the channels with their flags and counters. Keep only those of
-    `query.channel_type` (0: any type), and with `query.member` only those in which this user is or
-    was a member."""
-    count = min(query.rows, MEMBER_LISTING_ROWS_MAX if query.member else LISTING_ROWS_MAX)
+    `query.channel_type` (0: any type)."""
+    count = min(query.rows, LISTING_ROWS_MAX)
     rows, read_upto = _scan(state, HEAD.tag, b"", query.after, count)
     listed = []
     for key, body in rows:
         head = decode_head_row(body)
         if _is_internal(head) or query.channel_type not in (0, head.channel_type):
-            continue
-        if query.member and not state.view.get(state.keys.member(MEMBER_TAG, key, query.member)):
             continue
         listed.append(
             Listed(

@@ -10,9 +10,6 @@ from zmqim.chat.schema.feature import Feature, QueryKind, RequestRoute
 
 LISTING_ROWS_MAX: Final = 256
 """Maximum number of rows that one query reads. When reached: the response has `read_upto`."""
-MEMBER_LISTING_ROWS_MAX: Final = 1_024
-"""Maximum number of rows that a query with `member` reads. When reached: the response has
-`read_upto`."""
 
 
 class UsersQuery(Query["Listing"], tag=70, frozen=True):
@@ -30,8 +27,6 @@ class ChannelsQuery(Query["Listing"], tag=71, frozen=True):
     after: bytes
     rows: int
     channel_type: int = 0
-    member: str = ""
-    """Keep only the channels in which this user is or was a member."""
 
 
 class NamesQuery(Query["Listing"], tag=72, frozen=True):
