@@ -94,7 +94,8 @@ class Joiner:
             frame = bytearray()
         fits = piece.offset + len(piece.part) <= piece.size <= BUS_FRAME_BYTES_MAX
         if not (fits and piece.offset == len(frame) and 0 <= piece.lane < TRAFFIC_CLASS_COUNT):
-            raise LinkFault("bad_piece", f"offset {piece.offset} does not fit lane {piece.lane}")
+            what = f"offset {piece.offset} does not fit traffic class {piece.lane}"
+            raise LinkFault("bad_piece", what)
         frame += piece.part
         if len(frame) == piece.size:
             return frame

@@ -509,7 +509,7 @@ class PeerLinks:
             link.reason = link.complaint
             raise LinkFault("wrong_name", link.complaint)
         if (welcome.node_uuid, welcome.incarnation) != header[:2]:
-            raise LinkFault("bad_welcome", f"the Welcome of {welcome.name} names another life")
+            raise LinkFault("bad_welcome", f"the Welcome of {welcome.name} is from another run")
         link.is_paced = welcome.is_paced
         self._stand(arrival.now, link, PeerLinkState.UP, header)
 
@@ -582,7 +582,7 @@ class PeerLinks:
         if header.from_node != peer.node_uuid:
             if now - link.heard < LINK_SILENCE_MS_MAX:
                 self._taken[peer.name] = now
-                raise LinkFault("name_taken", f"another life of {peer.name} still speaks")
+                raise LinkFault("name_taken", f"another process named {peer.name} still runs")
         elif header.from_incarnation < peer.incarnation:
             self._stale(arrival)
         elif header.from_incarnation == peer.incarnation:
@@ -659,7 +659,7 @@ class PeerLinks:
             or route != routing_id(hello.name, *identity)
             or not is_name(hello.name)
         ):
-            raise LinkFault("bad_hello", "name, life and routing id of the Hello do not agree")
+            raise LinkFault("bad_hello", "the Hello's name, run and routing id do not agree")
         return NodeName(hello.name)
 
     def _is_for_us(self, header: Header) -> bool:

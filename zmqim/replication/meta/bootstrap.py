@@ -260,21 +260,21 @@ class BootstrapCore:
         other = [name for name in missing if self._told_by(name)]
         if any(self._peers[name].complete for name in other):
             return (
-                f"{_listed(other)} belongs to a later birth of the cluster than this storage."
+                f"{_listed(other)} belongs to a cluster that was founded anew without this storage."
                 " Nothing was ever stored here: empty the data folder of this storage, and it joins"
             )
         if other:
             return (
-                f"{_listed(other)} has another birth record than this storage, and neither birth"
-                " was completed. Nothing was ever stored: empty the data folders of all storages"
-                " and start again"
+                f"{_listed(other)} has another birth record than this storage, and neither has"
+                " finished its first start. Nothing was ever stored: empty the data folders of all"
+                " storages and start again"
             )
         if missing:
             return f"waits for {_listed(missing)} to write the birth record"
         return (
-            f"{_listed(lost)} lost the data folder before the birth was complete, and too few"
-            " storages are left. Nothing was ever stored: empty the data folders of all storages"
-            " and start again"
+            f"{_listed(lost)} lost the data folder before the first start was done, and too"
+            " few storages are left. Nothing was ever stored: empty the data folders of all"
+            " storages and start again"
         )
 
     # ---- private ---------------------------------------------------------------------------------

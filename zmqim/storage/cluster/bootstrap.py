@@ -97,7 +97,7 @@ def begin(
             if bootstrap.needs_operator:
                 context.logger.warning(said)
             else:
-                context.logger.info("the cluster is not born yet", why=said)
+                context.logger.info("the cluster has not finished its first start", why=said)
         wake = min(endpoint.next_wake(now), now + BOOTSTRAP_REPEAT_MS, bootstrap.next_wake() or now)
         if control_fd in endpoint.wait(max(0, wake - now), extra_fds):
             context.control.serve(status)
