@@ -18,6 +18,7 @@ from zmqim.gateway.webhooks.check_socket import serve_checks
 from zmqim.gateway.webhooks.consumer import WebhookConsumer, belongs_here
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.letters import DeadLetters, letters_of
+from zmqim.gateway.webhooks.online_file import OnlineFile
 from zmqim.gateway.webhooks.posters import AnyPoster, new_poster
 from zmqim.gateway.webhooks.redaction import keep_redacted, redacted
 from zmqim.gateway.webhooks.statuses import Statuses
@@ -95,6 +96,8 @@ class WebhookListener:
             self._watch(asyncio.create_task(transients.run()))
         if USER_ONLINE in settings.events:
             statuses = self._statuses = Statuses(delivery, self._port)
+            path = context.folder / "online" / f"{name}.{self._port.name}.jsonl"
+            statuses.resume(OnlineFile(path, partial(self._port.report, f"webhook {name}, online")))
             self._port.watch_sessions(statuses.add)
             self._watch(asyncio.create_task(statuses.run()))
         if gateway_of(self._port.name) == self._port.name:

@@ -7,8 +7,9 @@ gateway could still count the session on the other.
 The gateway asks again for each retry of a post. Otherwise a retry with old counts could arrive
 after a newer entry of another gateway, and the application would keep the old counts.
 
-A change can get lost, for example if the gateway is killed. The application can query the current
-presence over HTTP.
+After a crash, the next process first posts the end of each session that the application may still
+count (`online_file`). A change can still get lost, for example if the application is down. The
+application can query the current presence over HTTP.
 """
 
 from __future__ import annotations
@@ -27,6 +28,7 @@ from zmqim.gateway.plugin import SessionChanged
 from zmqim.gateway.webhooks.batch import Batch
 from zmqim.gateway.webhooks.delivery import Delivery
 from zmqim.gateway.webhooks.events import status_of, statuses_body
+from zmqim.gateway.webhooks.online_file import OnlineFile
 from zmqim.limits import WEBHOOK_STATUSES_BATCH_MAX, WEBHOOK_STATUSES_MAX
 from zmqim.topology.webhook_settings import USER_ONLINE
 
@@ -37,6 +39,8 @@ FINISH_MS_MAX: Final = 2 * WEBHOOK_STATUSES_MS
 """Maximum time for which a gateway that stops posts its last changes, per webhook. When reached:
 the other changes are lost."""
 _FINISH_PAUSE_MS: Final = 20
+_FORMER_PAUSE_MS: Final = 2_000
+"""Time for the routers to drop the sessions of other processes that have crashed with this one."""
 
 
 class Presence(Reporter, Protocol):
@@ -63,13 +67,23 @@ class Statuses:
         """Each change with the time from which it may be posted."""
         self._posting = asyncio.Lock()
         """Lets only one batch be on its way, so that the changes stay in order."""
+        self._file: OnlineFile | None = None
+        self._capacity = WEBHOOK_STATUSES_MAX
+
+    def resume(self, file: OnlineFile) -> None:
+        """Queue the end of the former process's sessions, and keep the new sessions in `file`. Call
+        this before `add`."""
+        due = self._clock() + _FORMER_PAUSE_MS / 1_000
+        self._waiting.extend((due, change) for change in file.read_former())
+        self._capacity += len(self._waiting)
+        self._file = file
 
     def add(self, change: SessionChanged) -> None:
         """Queue the change that a session opened or ended. When the queue is full, drop the oldest
         change."""
         self._waiting.append((self._clock() + WEBHOOK_STATUSES_MS / 1_000, change))
-        while len(self._waiting) > WEBHOOK_STATUSES_MAX:
-            self._waiting.popleft()
+        while len(self._waiting) > self._capacity:
+            self._settle([self._waiting.popleft()[1]])
             self._port.count("webhook_statuses_dropped")
 
     async def run(self) -> None:
@@ -85,10 +99,15 @@ class Statuses:
                 while self._waiting or self._posting.locked():
                     if not await self.tell():
                         await asyncio.sleep(_FINISH_PAUSE_MS / 1_000)
+                if self._file is not None:
+                    async with self._posting:
+                        await self._file.rewrite(self._clock(), is_last=True)
 
     async def tell(self) -> bool:
         """Post the oldest changes in one batch. Return False if no change can be posted now."""
         async with self._posting:
+            if self._file is not None:
+                await self._file.rewrite(self._clock())
             return await self._post_batch()
 
     async def _post_batch(self) -> bool:
@@ -102,15 +121,24 @@ class Statuses:
         if not batch:
             return False
         changes = Batch([change for _, change in batch])
+        if self._file is not None:
+            await self._file.add(changes.waiting)
         try:
             await self._delivery.offer(USER_ONLINE, changes, self._body_of)
         except DeadlinePassed:
             self._waiting.extendleft((now, change) for change in reversed(changes.waiting))
             return False
         finally:
+            self._settle([change for _, change in batch[: len(batch) - len(changes.waiting)]])
             if changes.failed:
                 self._port.count("webhook_statuses_dropped", len(changes.failed))
         return True
+
+    def _settle(self, changes: list[SessionChanged]) -> None:
+        """Tell the file that these changes were posted or dropped."""
+        if self._file is not None:
+            for change in changes:
+                self._file.settle(change)
 
     async def _body_of(self, changes: Sequence[SessionChanged]) -> bytes:
         """Return the body of an event, with the sessions that other gateways have now."""

@@ -9,6 +9,7 @@ import hmac
 import json
 import threading
 from collections.abc import Iterator, Sequence
+from functools import partial
 from pathlib import Path
 
 import pytest
@@ -33,6 +34,7 @@ from zmqim.gateway.webhooks.events import (
     stored_body,
 )
 from zmqim.gateway.webhooks.letters import DeadLetters, all_letters, letter_of, letters_of
+from zmqim.gateway.webhooks.online_file import ONLINE_REWRITE_SECONDS, OnlineFile
 from zmqim.gateway.webhooks.statuses import Statuses
 from zmqim.limits import (
     WEBHOOK_RETRY_MS_MAX,
@@ -519,6 +521,45 @@ def test_a_gateway_that_stops_posts_its_last_statuses_when_they_are_due(
 
     asyncio.run(stop())
     assert comings.told.posts == [("user.onlinestatus", b'["ada-0-0-7-0-0"]')]
+
+
+def restarted(letters: DeadLetters, path: Path) -> Comings:
+    comings = Comings(letters)
+    comings.statuses.resume(OnlineFile(path, partial(comings.report, "file")))
+    return comings
+
+
+def test_the_process_after_a_crash_reports_the_end_of_the_former_sessions(
+    letters: DeadLetters, tmp_path: Path
+) -> None:
+    path = tmp_path / "online/file"
+    first = restarted(letters, path)
+    for number, uid in enumerate(("ada", "bob", "kim")):
+        first.statuses.add(SessionChanged(uid, 0, True, number, 1, 1))
+    first.tell()
+    assert path.read_bytes().count(b"\n") == 1, "one write for all logins of a POST"
+    path.write_bytes(path.read_bytes() + b'\n[["cut')
+
+    second = restarted(letters, path)
+    second.elsewhere = [OnlineSession("bob", 0, 1, "gateway-2")]
+    second.statuses.add(SessionChanged("ada", 0, True, 0, 1, 1))
+    *ends, last = second.tell(5)
+    assert sorted(ends) == ["ada-0-0-0-0-0", "bob-0-0-1-1-1", "kim-0-0-2-0-0"]
+    assert last == "ada-0-1-0-1-1"
+    second.tell(ONLINE_REWRITE_SECONDS)
+
+    third = restarted(letters, path)
+    assert third.tell(5) == ["ada-0-0-0-0-0"]
+    asyncio.run(third.statuses.finish())
+    assert restarted(letters, path).tell(5) == []
+
+
+def test_statuses_are_posted_although_their_file_cannot_be_written(
+    letters: DeadLetters, tmp_path: Path
+) -> None:
+    comings = restarted(letters, tmp_path)
+    comings.statuses.add(SessionChanged("ada", 0, True, 7, 1, 1))
+    assert comings.tell() == ["ada-0-1-7-1-1"]
 
 
 def test_a_gateway_without_a_router_stops_without_its_last_statuses(letters: DeadLetters) -> None:
