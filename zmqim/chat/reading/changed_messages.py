@@ -10,6 +10,7 @@ from zmqim.chat.features.changes.model import UPDATED_EVENT, MessageChange
 from zmqim.chat.features.deletions.model import DeleteMessages
 from zmqim.chat.features.followers.model import Removal
 from zmqim.chat.features.history.rows import size_of_messages
+from zmqim.chat.features.long_changes.model import RenewGroup
 from zmqim.chat.features.messages.model import MessageRow
 from zmqim.chat.features.owners.model import EndErasure
 from zmqim.chat.machine.tables import Tables
@@ -90,6 +91,15 @@ def removals_in(state: Tables, hlc: int, payload: bytes) -> list[Removal]:
         # A clear that changed nothing has left an older HLC timestamp.
         if counter.cleared and counter.hlc >= hlc:
             upto = min(operation.upto, counter.cleared)
+            return [Removal(hlc, operation.channel_type, operation.channel_id, upto)]
+    if isinstance(operation, RenewGroup):
+        channel = state.heads.find(operation.channel_type, operation.channel_id)
+        generation, counter = channel.head.generation, state.changes.counter(channel.chan16)
+        # A renewal takes several entries, and the group stays disbanded until the last one. For a
+        # group that was not disbanded, the entry has only changed the members.
+        upto = generation.sequence if generation is not None and generation.hlc >= hlc else 0
+        upto = counter.cleared if channel.head.disband else upto
+        if upto and counter.hlc >= hlc:
             return [Removal(hlc, operation.channel_type, operation.channel_id, upto)]
     return []
 

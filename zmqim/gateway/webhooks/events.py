@@ -77,8 +77,10 @@ If many messages are deleted at once, the array has *removals* in place of messa
 only `kind`, `channel_id`, `channel_type`, `message_seq`, `from_uid` and `timestamp`. The id of a
 direct chat has both uids there, such as `ada@bob`.
 
-- `clear` follows `/channel/clear`, or the erasure of a group's last reader. Delete the channel's
-  messages up to `message_seq` from your copy.
+- `clear` follows `/channel/clear`, the erasure of a group's last reader, or the reuse of a
+  disbanded group's id. Delete the channel's messages up to `message_seq` from your copy. The event
+  replaces the waiting changes of these messages. When a community's id is reused, its topics get no
+  `clear` of their own.
 - `erase` with an empty `channel_id` follows the erasure of a user. Delete the messages of
   `from_uid` up to `timestamp`, and the user's reactions, in all channels.
 - `erase` with a channel follows `/group/remove` with `recall`. Delete the same, but only in this
@@ -150,7 +152,9 @@ arrive last.
 
 - Each gateway posts the entries of its own sessions. A retry counts the sessions on other gateways
   again, so its counts can differ from the first try.
-- Entries can get lost, for example if a gateway is killed or the application is down. The endpoint
+- A gateway that restarts after a crash reports the end of its former sessions. It can repeat an end
+  that it has already reported. After a power cut, it can miss the last half minute's logins.
+- Entries can get lost, for example if a host never returns or the application is down. The endpoint
   `/user/onlinestatus` has the present state.
 - In a network partition, the users of an unreachable gateway count as offline, and no entry
   corrects this later. A gateway that reaches no leader posts its own entries when it is back.
@@ -170,6 +174,7 @@ their channels still has them. Each webhook gets this event, whatever its `event
   the leader, the waiting messages become a gap too. A node gets a snapshot after a move, a lost
   disk, a long absence, or any absence during `zmqim segment seal`. So change a cluster only while
   the application accepts its events.
+- An entry becomes a gap if it needs a corrupt segment that no storage node can repair.
 - Nobody knows what lost entries contained, so a gap can be without any message.
 
 ```json

@@ -363,8 +363,8 @@ class PartitionReplica(GroupReplica):
         edits added, and lists of the messages that are hidden from some member or come from viewers
         of a live room. The page ends when one list is full.
 
-        `lost` is the range of unread entries that were trimmed, or (0, 0). `is_cut` says that the
-        log lacks the entry after the consumer's stored position.
+        `lost` is the range of unread entries that were trimmed or need a corrupt segment, or
+        (0, 0). `is_cut` says that the log lacks the entry after the consumer's stored position.
         """
         page = answer(self.state, query)
         assert isinstance(page, FollowedPage)
@@ -390,7 +390,14 @@ class PartitionReplica(GroupReplica):
                 entry = decode_entry(body)
                 after += 1
                 if entry.kind == OPERATION:
-                    message = self.state.message_for_consumer(entry.hlc, entry.payload)
+                    try:
+                        message = self.state.message_for_consumer(entry.hlc, entry.payload)
+                    except SegmentDamaged as fault:
+                        if not self.state.sealed.is_known(fault):
+                            raise
+                        # No repair will come, and all later messages would wait for this one.
+                        lost = lost[0] or after, after
+                        continue
                     if message is not None:
                         messages.append(message)
                     elif query.with_changes:

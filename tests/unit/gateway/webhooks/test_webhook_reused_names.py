@@ -100,3 +100,22 @@ def test_an_erased_message_arrives_although_the_next_owner_has_used_its_number()
     present = _send(gateway, replace(send, payload=b"present", owner=1))
     gateway.step()
     assert _stored(gateway) == [(erased, 1, b"{}", 1), (present, 2, b"present", 0)]
+
+
+def test_a_renewal_clears_the_copy_of_the_former_group() -> None:
+    gateway = Gateway(events=("msg.updated",), behaviours=Behaviours(updated_tells_removals=True))
+    gateway.world.add("g", "ada")
+    gateway.step()
+    for number in "12":
+        _send(gateway, message("ada", "g", number))
+    _renew(gateway, "ada")
+    _send(gateway, message("ada", "g", "3"))
+    # The group is not disbanded now, so this only adds a member.
+    flags = UpsertChannel(2, "g", reopens=True)
+    adding = RenewGroup(2, "g", ChangeSet(2, "g", MEMBERS, ListAction.ADD, ["bob"], flags=flags))
+    gateway.world.write(route_key_of_channel(2, "g"), adding)
+    gateway.step()
+    told = [one for event, body in gateway.told if event == "msg.updated" for one in body]
+    assert [(one["kind"], one["channel_id"], one["message_seq"]) for one in told] == [
+        ("clear", "g", 2)
+    ]

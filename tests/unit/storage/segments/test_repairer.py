@@ -14,8 +14,8 @@ from zmqim.chat.channels import route_key_of_channel
 from zmqim.chat.codes import ChannelType, EventType, Reason
 from zmqim.chat.encoding import encode
 from zmqim.chat.machine.state import ChatState
-from zmqim.chat.operations import AppendEvent, Expire, SendMessage
-from zmqim.chat.queries import HeadsQuery, HeadWanted, PartQuery, Together
+from zmqim.chat.operations import AppendEvent, Expire, Follow, SendMessage
+from zmqim.chat.queries import FollowQuery, HeadsQuery, HeadWanted, PartQuery, Together
 from zmqim.chat.results import Answers, Rejected, Sent
 from zmqim.chat.segments.layout import segment_name
 from zmqim.chat.segments.numbers import PAGE_BYTES
@@ -288,3 +288,19 @@ def test_a_repeat_that_needs_damaged_old_messages_is_refused_before_it_is_logged
     assert outcome.code == OutcomeCode.UNAVAILABLE
     assert replica.fault is None
     assert isinstance(lone.send(message("ann", "g", "newer"))[0], Sent)
+
+
+def test_a_webhook_gets_a_gap_for_a_message_that_nobody_can_repair(lone: StorageWorld) -> None:
+    lone.write(route_key_of_channel(GROUP, "g"), Follow("im"))
+    lone.send(message("ann", "g", "no-5", b"x" * 50))  # Only its segment knows it as a repeat.
+    replica = damage_all_blocks(lone)
+    lone.send(message("ann", "g", "new"))
+    lone.turn()
+    query = FollowQuery("im", -1, 100)
+    with pytest.raises(SegmentDamaged):  # A repair may still come.
+        replica.read_followed(lone.journal, query)
+    sealed = replica.state.sealed
+    sealed.damaged.update(one.info.number for one in sealed.held)  # As the auditor does.
+    page = replica.read_followed(lone.journal, query)
+    assert (len(page.messages), page.more) == (1, False)
+    assert page.position < page.lost_from == page.lost_upto < page.upto
