@@ -46,6 +46,10 @@ class Tenants(NamedTuple):
         tenant, found, _ = name.partition(self.separator) if self.separator else ("", "", "")
         return tenant if found else ""
 
+    def without_prefix(self, name: str) -> str:
+        """Return a name as the users of its tenant see it."""
+        return name.partition(self.separator)[2] if self.of_name(name) else name
+
     def of_users(self, uids: Iterable[str]) -> set[str]:
         """Return the tenants of these users. Shared uids have none, and an empty uid is no user."""
         own = (uid for uid in uids if uid and uid not in self.shared and uid not in self.system)

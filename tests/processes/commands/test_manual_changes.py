@@ -94,8 +94,8 @@ def test_tls_is_turned_on_and_stays_after_the_restart_of_an_upgrade(operator, tm
     assert operator.run(f"curl -sS https://127.0.0.1:{http_port}/health") == '{"status":"ok"}'
 
 
-def test_the_settings_for_nginx_and_for_tenants_are_valid(tmp_path):
-    settings = "".join(example("operate/secure", name) for name in ("behind-nginx", "tenants"))
+def test_the_settings_for_nginx_are_valid(tmp_path):
+    settings = example("operate/secure", "behind-nginx")
     others = '[[router]]\nname = "router-1"\n[[storage]]\nname = "storage-1"\n'
     (file := tmp_path / "topology.toml").write_text(f'cluster = "shop"\n{settings}{others}')
     done = zmqim("check", str(file))

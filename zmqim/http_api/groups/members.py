@@ -15,6 +15,7 @@ from zmqim.chat.features.groups.model import RolesQuery
 from zmqim.chat.features.members.model import MembersQuery
 from zmqim.chat.features.profiles.model import NO_PROFILE, Profile
 from zmqim.chat.roles import MEMBER
+from zmqim.chat.tenants import Tenants
 from zmqim.gateway.budgets.prices import ROW_WORK
 from zmqim.gateway.partitions.refusals import problem_of
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL
@@ -101,7 +102,8 @@ async def find_members(data: MemberSearchRequest, caller: GivenCaller) -> FoundM
     - Each word of `text` must begin a word of the name. Case and accents do not count, so `zo qu`
       finds Zoë Quill.
     - In a script without spaces, such as Chinese, any part of the name matches.
-    - The start of a uid finds its member too. A name that `private_profiles` hides never matches.
+    - The start of a uid finds its member too. A tenant's prefix counts only if `text` has it whole.
+    - A name that `private_profiles` hides never matches.
 
     One request examines at most 5,000 members. If the response has a `next_cursor`, send it as
     `cursor` to search the rest, even after an empty page.
@@ -117,7 +119,7 @@ async def find_members(data: MemberSearchRequest, caller: GivenCaller) -> FoundM
         page = await caller.read(query)
         names = await _shown_names(caller, channel, page.uids)
         await caller.pause(len(names) * ROW_WORK)
-        found += _fitting(names, data.text)
+        found += _fitting(names, data.text, caller.tenants)
         cursor = page.next_after
         if not cursor or len(found) >= data.limit:
             break
@@ -159,14 +161,16 @@ async def _shown_names(caller: Caller, channel: Channel, uids: list[str]) -> dic
     return {uid: profiles[uid].name if uid in doubtful else names[uid] for uid in uids}
 
 
-def _fitting(names: dict[str, str], text: str) -> list[str]:
+def _fitting(names: dict[str, str], text: str, tenants: Tenants) -> list[str]:
     """Return the uids that start with `text`, or whose names have words that start with the words
     of `text`. `names` has the name of each uid."""
     words, start = beginnings_of(text), text.strip().casefold()
+    # Each letter of the prefix would find all members.
+    shown = str if tenants.of_name(start) else tenants.without_prefix
     return [
         uid
         for uid, name in names.items()
-        if uid.casefold().startswith(start) or (name and matches(name, words))
+        if shown(uid).casefold().startswith(start) or (name and matches(name, words))
     ]
 
 

@@ -130,6 +130,18 @@ def test_a_tenant_whose_name_leaves_no_room_gets_no_group(site):
     assert site.writes == []
 
 
+def test_a_search_for_members_needs_no_prefix(site):
+    def found(text):
+        answer = site.do("acme:ada", "/channel/member_search", channel_id="acme:team", text=text)
+        return [one["uid"] for one in answer["members"]]
+
+    assert list(map(found, ("a", "bo", "acme:b"))) == [
+        ["acme:ada"],
+        ["acme:bob", BOT],
+        ["acme:bob"],
+    ]
+
+
 def test_the_known_sequences_of_a_sync_may_have_the_separator(site):
     def synced(known):
         rows = site.do("acme:ada", "/conversation/sync", msg_count=1, last_msg_seqs=known)
