@@ -8,6 +8,7 @@ from __future__ import annotations
 
 import re
 from importlib.metadata import distribution
+from pathlib import Path
 from typing import Any, Final
 
 import orjson
@@ -34,5 +35,5 @@ def emoji_names(language: str) -> bytes:
 
 
 def _read(name: str) -> dict[str, Any]:
-    path = distribution("emoji").locate_file(f"emoji/unicode_codes/{name}")
-    return dict(orjson.loads(path.read_text(encoding="utf-8")))
+    path = Path(str(distribution("emoji").locate_file(f"emoji/unicode_codes/{name}")))
+    return dict(orjson.loads(path.read_bytes()))

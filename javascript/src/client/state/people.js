@@ -50,7 +50,9 @@ export class People {
     const readAt = this.#fresh.get(uid);
     const room = rooms.withPerson(uid);
     if (room) this.#setDeleted(uid, room.row.peer_deleted);
-    const isFresh = readAt && (uid === api.uid || room || Date.now() < readAt + STRANGER_MS);
+    // No event tells that a deleted uid has a new owner.
+    const isTold = uid === api.uid || (room && !room.row.peer_deleted);
+    const isFresh = readAt && (isTold || Date.now() < readAt + STRANGER_MS);
     if (!isFresh && UID.test(uid) && api.features.includes("profiles")) {
       this.#session.start(this.read(uid));
     }
@@ -115,6 +117,8 @@ export class People {
       for (const { is_deleted: isDeleted, ...row } of rows ?? []) {
         this.put(row);
         this.#setDeleted(row.uid, isDeleted);
+        const room = this.#session.rooms.withPerson(row.uid);
+        if (room && !room.row.peer_deleted !== !isDeleted) this.#session.rooms.readSoon(room);
         for (const { members } of open) members.rename(row);
       }
       this.#session.changed();

@@ -53,6 +53,7 @@ export function showDetails(ui, conversation, inbox) {
       try {
         await work(target, dialog);
       } catch (error) {
+        if (!dialog.open) return ui.tell(error);
         problem.textContent = ui.errorText(error);
         drawn = ""; // The control goes back to its real value.
         draw();

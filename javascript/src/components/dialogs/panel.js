@@ -118,7 +118,8 @@ export function showPanel(ui, title, read, id = "") {
       try {
         await work(target, dialog);
       } catch (error) {
-        tell(error);
+        if (dialog.open) tell(error);
+        else ui.tell(error);
       }
       if (dialog.open) await draw().catch(tell);
     };

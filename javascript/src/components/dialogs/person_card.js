@@ -55,7 +55,8 @@ export function showPerson(ui, uid) {
       try {
         await work();
       } catch (error) {
-        problem.textContent = refusalOf(ui, error);
+        if (dialog.open) problem.textContent = refusalOf(ui, error);
+        else ui.tell(error);
       }
     }
     return element("button", { id, class: "button", onclick }, icon(drawing), ui.say(text));

@@ -46,6 +46,7 @@ export function lastSeenRow(ui) {
     } catch (error) {
       box.checked = choice === false;
       problem.textContent = ui.errorText(error);
+      if (choice !== undefined && !box.isConnected) ui.tell(error);
     }
     box.disabled = false;
   }

@@ -4,9 +4,8 @@ import { PERSON } from "../../client/message.js";
 import { element } from "../../elements.js";
 import { communityDialogs } from "../community/on_demand.js";
 import { askName, askYes } from "../dialogs/dialogs.js";
-import { button, showPanel } from "../dialogs/panel.js";
+import { button, refusalOf, showPanel } from "../dialogs/panel.js";
 import { avatarRow } from "../files/avatar_row.js";
-import { problemOf } from "../texts/formats.js";
 import { forgetDrafts } from "../writing/drafts.js";
 import { lastSeenRow } from "./last_seen.js";
 
@@ -48,9 +47,10 @@ function accountRow(ui) {
    */
   const action = (name, work, kind) => {
     const onclick = () =>
-      work(ui, problem.closest("dialog")).catch(
-        (error) => (problem.textContent = problemOf(ui, error)),
-      );
+      work(ui, problem.closest("dialog")).catch((error) => {
+        if (problem.isConnected) problem.textContent = refusalOf(ui, error);
+        else ui.tell(error);
+      });
     return button(ui, name, onclick, kind);
   };
   const row = element(
