@@ -204,9 +204,8 @@ def test_a_button_is_there_only_if_it_works(shop, chromium):
             press(name, "#show-details", only="deleteChat")
         if "leave" in offered[name] and name != "disbanded":
             shop.say(shop.cy if name == "owner" else shop.ben, chats[name], "listed again")
-            page.wait(
-                f"one.chat.conversations.some(it => it.id === '{chats[name]['id']}' && it.memberCount)"
-            )
+            group = f"one.chat.group('{chats[name]['id']}')"
+            page.wait(f"{group}.memberCount && {group}.last?.text === 'listed again'")
         for ending in endings[1:]:
             press(name, "#show-details", only=ending)
     assert problems == []

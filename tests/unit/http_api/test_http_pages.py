@@ -10,9 +10,11 @@ from urllib.parse import urljoin
 
 import pytest
 from helpers.cores.http_rig import KEY, HttpRig
+from helpers.repository import ROOT
 from httpx import Client
 
 import zmqim
+from zmqim.http_api.emoji_names import LANGUAGES, emoji_names
 from zmqim.http_api.pages import read_pages
 
 FOLDER = Path(zmqim.__file__).parent / "pages"
@@ -100,3 +102,11 @@ def test_no_style_sheet_needs_light_dark_which_safari_16_lacks() -> None:
     sheets = {path.name: path.read_text() for path in FOLDER.rglob("*.css")}
     assert "look.css" in sheets
     assert [name for name, text in sheets.items() if "light-dark(" in text] == []
+
+
+def test_each_language_of_the_emoji_search_has_its_own_names_and_the_english_ones() -> None:
+    source = (ROOT / "javascript/src/components/emoji/search.js").read_text()
+    assert f'"{" ".join(one for one in LANGUAGES if one != "en")}"' in source
+    hearts = {one: json.loads(emoji_names(one))["\N{HEAVY BLACK HEART}"] for one in LANGUAGES}
+    assert (hearts["en"], hearts["de"]) == ("red heart", "rotes herz red heart")
+    assert [one for one, words in hearts.items() if words == hearts["en"]] == ["en"]

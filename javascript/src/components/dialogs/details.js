@@ -22,6 +22,7 @@ export { showPerson } from "./person_card.js";
 
 const STYLE = `
 .members { display: grid; grid-template-columns: minmax(0, 1fr); gap: 8px; padding: 16px 0 0; border-top: 1px solid var(--_line); list-style: none; }
+.details .row:empty { display: none; }
 .members :disabled { visibility: hidden; }
 `;
 
@@ -197,7 +198,7 @@ const reportButton = (ui, conversation, act) =>
  * @param {InboxView | null} inbox
  * @param {Child[]} ofList The buttons that change the list of conversations.
  */
-function groupOf(ui, group, act, inbox, ofList) {
+function groupOf(ui, group, act, inbox, [marking, removal]) {
   const members = group.members.map((member) =>
     memberOf(ui, group, member, inbox?.memberControls(group, member, act)),
   );
@@ -215,9 +216,9 @@ function groupOf(ui, group, act, inbox, ofList) {
     buttons(
       more && Object.assign(more, { id: "moreMembers" }),
       ...(first.length ? first : [group.type === GROUP && reportButton(ui, group, act)]),
-      ...ofList,
-      ...last,
+      marking,
     ),
+    buttons(removal, ...last),
   ];
 }
 

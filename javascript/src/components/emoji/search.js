@@ -34,6 +34,7 @@ async function load(address) {
 
 /**
  * Return the emoji whose names have all typed words. Whole words come first, then their starts.
+ * Among these, a short name fits best.
  * @param {string[]} all
  * @param {Map<string, string>} names
  * @param {string} typed
@@ -44,8 +45,12 @@ export function emojiNamed(all, names, typed) {
     .filter(Boolean);
   /** @type {((word: string) => string)[]} */
   const forms = [(word) => ` ${word} `, (word) => ` ${word}`, (word) => word];
+  /** @param {string} emoji The first code point is the emoji without its skin tone. */
+  const nameOf = (emoji) => names.get([...emoji][0]) ?? "";
   const found = forms.flatMap((formOf) =>
-    all.filter((emoji) => words.every((word) => names.get([...emoji][0])?.includes(formOf(word)))),
+    all
+      .filter((emoji) => words.every((word) => nameOf(emoji).includes(formOf(word))))
+      .sort((one, other) => nameOf(one).length - nameOf(other).length),
   );
   return [...new Set(found)];
 }

@@ -23,6 +23,7 @@ const STYLE = `
 .player ::-moz-range-thumb { width: 14px; height: 14px; border: 0; border-radius: 50%; background: var(--_ink); }
 .player .speed { min-width: 40px; height: 28px; border-radius: 14px; background: light-dark(#0000001a, #ffffff1f); font-size: calc(0.8125 * var(--_size)); font-weight: 600; }
 .player a { display: grid; place-items: center; flex: none; width: 28px; height: 40px; }
+.bubble .attachment:has(.player a) + .when { margin-top: -10px; }
 .player a svg { width: 18px; height: 18px; }
 @media (forced-colors: active) { .player .player-track input[type="range"] { appearance: auto; } }
 `;

@@ -3,10 +3,13 @@
 import { element, icon } from "../../elements.js";
 import { nameOf } from "../faces.js";
 import { showMenuBeside } from "../messages/menu.js";
+import { addStyle } from "../styles/sheets.js";
 
 /** @import { Context } from "../context.js" */
 /** @import { InboxView } from "../views/inbox_view.js" */
 /** @import { RowButton } from "./conversation_list.js" */
+
+const STYLE = `.menu-title { padding: 4px 10px; font-weight: 600; }`;
 
 /**
  * @param {Context} ui
@@ -37,5 +40,9 @@ export function showRowMenu(ui, inbox, row) {
     ui.allows("settings") && entry(isPinned ? "unpin" : "pin", "pin", pin),
   ].filter((one) => one !== false);
   if (!entries.length || ui.root.querySelector("dialog[open]")) return;
-  const menu = showMenuBeside(ui, row, nameOf(ui, conversation), entries);
+  const name = nameOf(ui, conversation);
+  // On a phone, the menu stands far from its row.
+  const title = element("p", { class: "menu-title truncate muted small" }, name);
+  addStyle(ui.root, STYLE);
+  const menu = showMenuBeside(ui, row, name, [title, ...entries]);
 }

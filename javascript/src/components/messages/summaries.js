@@ -86,6 +86,8 @@ export function describe(ui, message, me) {
   if (message.revoker) return ui.say("recalled", { name: nameFor(ui, message.revoker, me) });
   if (message.isDeleted) return ui.say("deleted");
   if (ui.hasText(`type${typeOf(message)}`)) return ui.say(`type${typeOf(message)}`);
+  if (file?.kind === "audio" && payload.recorded === true && !file.caption)
+    return ui.say("voiceNote");
   if (file)
     return [file.kind === "file" ? fileName(ui, file) : ui.say(file.kind), wordsOf(message)]
       .filter(Boolean)

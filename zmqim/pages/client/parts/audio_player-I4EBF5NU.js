@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{A as x,a as n,b as d,d as b}from"./chunk-HZ3WD7IM.js";import"./chunk-WPHJKPBP.js";var y=[1,1.5,2],C=`
+import{A as x,a as n,b as d,d as f}from"./chunk-JE7YYPQE.js";import"./chunk-WPHJKPBP.js";var y=[1,1.5,2],C=`
 .player { --_ink: var(--_accent); --_on-ink: var(--_on-accent); display: flex; align-items: center; gap: 8px; padding: 6px 6px 0; }
 .own .player { --_ink: var(--_on-own); --_on-ink: var(--_own); }
 .player button { flex: none; padding: 0; border: 0; }
@@ -14,9 +14,10 @@ import{A as x,a as n,b as d,d as b}from"./chunk-HZ3WD7IM.js";import"./chunk-WPHJ
 .player ::-moz-range-thumb { width: 14px; height: 14px; border: 0; border-radius: 50%; background: var(--_ink); }
 .player .speed { min-width: 40px; height: 28px; border-radius: 14px; background: light-dark(#0000001a, #ffffff1f); font-size: calc(0.8125 * var(--_size)); font-weight: 600; }
 .player a { display: grid; place-items: center; flex: none; width: 28px; height: 40px; }
+.bubble .attachment:has(.player a) + .when { margin-top: -10px; }
 .player a svg { width: 18px; height: 18px; }
 @media (forced-colors: active) { .player .player-track input[type="range"] { appearance: auto; } }
 `;function O(a,u,e,o){let{name:l="",seconds:m=0}=u.file??{},c=n("button",{class:"play",onclick:_}),r=n("input",{type:"range",step:"any",value:0,"aria-label":a.say("position")}),s=n("span",{"aria-hidden":"true"}),p=n("button",{class:"speed",onclick:S}),v=n("span",{class:"player-track"},r,s),k=l||a.say("voiceNote"),g=n("div",{class:"player",dir:"ltr",role:"group","aria-label":k},c,v,p),w=()=>Number.isFinite(e.duration)?e.duration:m;function _(){e.paused?e.play().catch(()=>{}):e.pause()}function S(){
-let t=y[(y.indexOf(e.playbackRate)+1)%y.length];e.playbackRate=e.defaultPlaybackRate=t}function h(){let t=e.paused?"play":"pause";c.replaceChildren(d(t)),c.setAttribute("aria-label",a.say(t)),p.textContent=`${e.playbackRate.toLocaleString(a.locale)}×`,p.setAttribute("aria-label",a.say("speed",{speed:p.textContent}))}function f(){let t=w(),i=e.ended?0:e.currentTime;r.max=String(t),r.value=String(i),r.style.setProperty("--_played",`${t&&100*i/t}%`),s.textContent=(i?[i,t]:[t]).map(x).join(" / "),(e.
-paused||!r.matches(":focus"))&&r.setAttribute("aria-valuetext",s.textContent)}r.addEventListener("input",()=>e.currentTime=r.valueAsNumber);for(let t of["play","pause","ratechange","emptied"])e.addEventListener(t,h);for(let t of["timeupdate","durationchange","seeking","ended"])e.addEventListener(t,f);o.querySelector(".media-length")?.remove(),(!l||u.payload.recorded===!0||l.startsWith(`${a.say("voiceNote")}.`))&&(o.className="",o.setAttribute("aria-label",a.say("download")),o.replaceChildren(d("\
-download")),g.append(o)),b(a.root,C),e.before(g),h(),f()}export{O as addPlayer};
+let t=y[(y.indexOf(e.playbackRate)+1)%y.length];e.playbackRate=e.defaultPlaybackRate=t}function h(){let t=e.paused?"play":"pause";c.replaceChildren(d(t)),c.setAttribute("aria-label",a.say(t)),p.textContent=`${e.playbackRate.toLocaleString(a.locale)}×`,p.setAttribute("aria-label",a.say("speed",{speed:p.textContent}))}function b(){let t=w(),i=e.ended?0:e.currentTime;r.max=String(t),r.value=String(i),r.style.setProperty("--_played",`${t&&100*i/t}%`),s.textContent=(i?[i,t]:[t]).map(x).join(" / "),(e.
+paused||!r.matches(":focus"))&&r.setAttribute("aria-valuetext",s.textContent)}r.addEventListener("input",()=>e.currentTime=r.valueAsNumber);for(let t of["play","pause","ratechange","emptied"])e.addEventListener(t,h);for(let t of["timeupdate","durationchange","seeking","ended"])e.addEventListener(t,b);o.querySelector(".media-length")?.remove(),(!l||u.payload.recorded===!0||l.startsWith(`${a.say("voiceNote")}.`))&&(o.className="",o.setAttribute("aria-label",a.say("download")),o.replaceChildren(d("\
+download")),g.append(o)),f(a.root,C),e.before(g),h(),b()}export{O as addPlayer};
