@@ -108,6 +108,21 @@ def test_the_first_view_has_the_verdict_the_processes_and_the_partitions(page: P
     page.wait("document.querySelectorAll('.chart .line[d]').length === 4")
 
 
+def test_the_first_view_shows_the_last_backup_and_its_alert(two_gateways, page, tmp_path):
+    values = "[...document.querySelectorAll('.overview dd')].map(one => one.textContent)"
+    assert page.run(values)[:2] == ["none", "not set up"]
+    made = zmqim("backup", "create", str(tmp_path / "backups"), "--data", str(two_gateways.data))
+    try:
+        assert made.returncode == 0, made
+        page.reload()
+        page.wait(f"Math.abs(Date.now() - Date.parse({values}[0])) < 600_000")
+        page.wait_text("backup_on_data_disk", ".problems")
+        assert "Everything works" not in page.run("document.body.innerText")
+    finally:
+        for mark in two_gateways.data.glob("run/backup.*"):
+            mark.unlink()
+
+
 def test_a_message_of_a_channel_leads_to_its_way(two_gateways: RunningCluster, page: Page) -> None:
     number = send(two_gateways, "ada", HARMFUL)
     show(page, "channel", "2", "team")
@@ -534,6 +549,8 @@ def test_a_dead_storage_is_named(two_gateways: RunningCluster, page: Page) -> No
         two_gateways.kill("storage-1")
         page.wait("document.querySelector('.verdict.bad') !== null", 30)
         page.wait_text("storage-1", ".problems")
+        page.wait_text("process_down", ".problems")
+        assert int(page.run("document.querySelectorAll('.overview dd')[2].textContent")) > 0
     finally:
         os.kill(supervisor, signal.SIGCONT)
     page.wait("document.querySelector('.verdict.bad') === null", 30)

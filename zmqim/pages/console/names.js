@@ -1,5 +1,5 @@
 // Shows users and channels as their ids with their names. Users choose names, so a name is only a
-// text node in quotes, and always follows its id, which has another font.
+// text node in quotes, and always follows its id, which has another font and a background.
 
 import { call } from "../calls.js";
 import { element } from "../elements.js";
@@ -27,7 +27,7 @@ export const userLabel = (uid, name) => labelOf(PERSON, uid, name);
 
 /** Return a channel's label. A direct chat has the labels of its two users. */
 export function channelLabel({ type, id, name }) {
-  if (type === PERSON) return element("span", {}, id.split("@").flatMap((uid, at) => [at > 0 && "@", userLabel(uid)]));
+  if (type === PERSON) return element("span", {}, id.split("@").flatMap((uid, at) => [at > 0 && " @ ", userLabel(uid)]));
   // A moderator's key cannot read the names of groups. Reports and audit entries bring them along.
   return labelOf(type, id, name ?? (WITH_NAMES.includes(type) && hasScope("read") ? undefined : ""));
 }
