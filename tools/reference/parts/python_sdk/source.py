@@ -102,6 +102,12 @@ def _class(node: ast.ClassDef, module: str) -> Definition:
                 for each in _definitions_in(list(filter(_is_about_self, one.body)), module)
             ]
     bases = [_code(base) for base in node.bases]
+    if "with_later_fields" in map(_code, node.decorator_list):
+        # A private base class has the tuple's items.
+        classes = {one.name: one for one in _tree(module).body if isinstance(one, ast.ClassDef)}
+        items = _class(classes[bases[0]], module)
+        later = [replace(one, text=f"{one.text} It is no item of the tuple.") for one in members]
+        bases, members = list(items.bases), [*items.members, *later]
     return Definition(node.name, module, "class", text, signature, bases=bases, members=members)
 
 
