@@ -4,9 +4,13 @@ from __future__ import annotations
 
 import re
 from typing import Final
+from unicodedata import category
 
 NAME_CHARACTERS_MAX: Final = 255
 """Maximum length of a file's name. When reached: the name loses letters before its extension."""
+
+FILLERS: Final = "\u034f\u115f\u1160\u17b4\u17b5\u180b\u180c\u180d\u2800\u3164\uffa0"
+"""Invisible characters that Unicode counts as letters, marks or symbols."""
 
 _CONTROL: Final = re.compile("[\x00-\x1f\x7f-\x9f\u2028-\u202e\u2066-\u2069\ud800-\udfff]")
 """Characters that break a line, steer a terminal, or change the direction of the text around
@@ -30,9 +34,12 @@ def plain_line(text: str) -> str:
     return _CONTROL.sub("", text)
 
 
-def without_direction_controls(name: str) -> str:
+def profile_name(name: str) -> str:
     """Return a pasted name without the invisible characters for text direction that other programs
-    put around it."""
+    put around it. Return "" if nothing of the name is visible, so that apps show the id instead."""
+    # Besides the fillers: spaces, format characters, and marks that have no letter to sit on.
+    if all(one in FILLERS or category(one) in ("Zs", "Cf", "Mn") for one in name):
+        return ""
     return _DIRECTION_CONTROLS.sub("", name)
 
 

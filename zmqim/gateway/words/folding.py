@@ -11,6 +11,8 @@ from collections.abc import Callable
 from typing import Final
 from unicodedata import category, normalize
 
+from zmqim.base.formats.names import FILLERS
+
 CACHED_CHARACTERS_MAX: Final = 50_000
 """Maximum number of characters whose folded form is cached. When reached: the cache is emptied."""
 
@@ -18,8 +20,6 @@ _UNSPACED: Final = re.compile(
     "[\u0e00-\u11ff\u1780-\u17ff\u2e80-\ua4cf\uac00-\ud7ff\uf900-\ufaff\U00020000-\U0003ffff]"
 )
 """Chinese, Japanese, Thai and their neighbours. Korean too, because it attaches its particles."""
-_FILLERS: Final = "\u034f\u115f\u1160\u17b4\u17b5\u180b\u180c\u180d\u2800\u3164\uffa0"
-"""Invisible characters that Unicode counts as letters, marks or symbols."""
 _SELECTORS: Final = re.compile("[\ufe00-\ufe0f\U000e0000-\U000e0fff]")
 ACCENTS: Final = re.compile("[\u0300-\u036f\u0488\u0489\u1ab0-\u1aff\u1dc0-\u1dff\u20d0-\u20f0]")
 """Marks that are left when all letters are composed, such as a stroke through each letter. An
@@ -50,7 +50,7 @@ def _plain(character: str) -> str:
     """Return a character without its width and case, or "" if it is invisible. Chinese punctuation
     becomes STOP, a mark that no listed word can span."""
     is_control = category(character) in ("Cc", "Cf", "Cs") and not character.isspace()
-    if is_control or character in _FILLERS + STOP or _SELECTORS.match(character):
+    if is_control or character in FILLERS + STOP or _SELECTORS.match(character):
         return ""
     return STOP if character in _STOPS else normalize("NFKC", character).casefold()
 

@@ -6,7 +6,7 @@ from contextlib import suppress
 
 import jwt
 
-from zmqim.base.formats.names import without_direction_controls
+from zmqim.base.formats.names import profile_name
 from zmqim.chat.features.profiles.model import (
     NO_PATCH,
     ProfilePatch,
@@ -26,7 +26,7 @@ async def fill_profile(caller: Caller, uid: str, verified_jwt: str) -> None:
     with suppress(ApiProblem, jwt.PyJWTError):
         claims = jwt.decode(verified_jwt, options={"verify_signature": False})
         name, picture = claims.get("name"), claims.get("picture")
-        name = without_direction_controls(name) if isinstance(name, str) else None
+        name = profile_name(name) if isinstance(name, str) else None
         patch = ProfilePatch(
             name if name is not None and is_name(name) else None,
             picture if isinstance(picture, str) and is_avatar(picture) else None,

@@ -8,7 +8,7 @@ from typing import Annotated, Any, Final
 import msgspec
 from msgspec import Meta
 
-from zmqim.base.formats.names import is_plain, without_direction_controls
+from zmqim.base.formats.names import is_plain, profile_name
 from zmqim.chat.features.profiles.model import (
     AVATAR_CHARACTERS_MAX,
     EXTRA_BYTES_MAX,
@@ -29,7 +29,10 @@ Avatar = Annotated[
     ),
 ]
 Extra = Annotated[dict[str, Any], about("A JSON object of your application, at most 2 KB.")]
-NewName = Annotated[Name | None, about("The new name. Without this field, the name stays.")]
+NewName = Annotated[
+    Name | None,
+    about("The new name. An invisible name counts as empty. Without this field, the name stays."),
+]
 NewAvatar = Annotated[Avatar | None, about("The new picture's http(s) URL or path, or empty.")]
 NewExtra = Annotated[
     Extra | None, about("A JSON object of at most 2 KB, which replaces the old one.")
@@ -55,7 +58,7 @@ def is_avatar(text: str) -> bool:
 
 def patch_of(name: str | None, avatar: str | None, extra: dict[str, Any] | None) -> ProfilePatch:
     """Return the change that a request asks for. Raise `ApiProblem` for an invalid field."""
-    name = name and without_direction_controls(name)
+    name = name and profile_name(name)
     if name and not is_name(name):
         raise bad_request("name has a control character", "send one line of plain text")
     if avatar and not is_avatar(avatar):

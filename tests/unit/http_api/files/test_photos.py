@@ -92,6 +92,15 @@ def test_a_pasted_name_loses_its_direction_controls(rig):
     assert rig.stored(name="\u202areport\u200f.pdf\u202c")["name"] == "report.pdf"
 
 
+def test_a_name_without_a_visible_character_is_empty(rig):
+    blank = [" \u3000", "\u3164", "\u200b", "\u2800", "\u200d \ufe0f"]
+    visible = ["\u2764\ufe0f", "\u0645\u06cc\u200c\u0631", "."]
+    for name in blank + visible:
+        rig.done("/user/profile_set", uid="ann", name=name)
+        (profile,) = rig.done("/user/profiles", uids=["ann"])
+        assert profile["name"] == (name if name in visible else "")
+
+
 def test_an_encoded_name_cannot_hide_its_ending(rig):
     for name in (
         "filename*=utf-8''a%E2%80%AEfdp.exe",
