@@ -192,6 +192,14 @@ def test_a_dead_letter_that_another_command_has_taken_is_left_out(
     assert said in capsys.readouterr().out
 
 
+def test_the_file_that_macos_puts_beside_a_dead_letter_is_no_letter(data: DataFolder) -> None:
+    letters = letters_of(data.path / "gateway-1", "im")
+    letters.keep(letter_of("im", "msg.notify", "HTTP status 422", 1, b"[]"))
+    (file,) = letters.folder.iterdir()
+    file.with_name(f"._{file.name}").write_bytes(b"attributes")
+    assert (letters.count(), letters.names()) == (1, [file.stem])
+
+
 def test_a_dead_letter_that_another_replay_is_posting_is_not_posted_again(
     data: DataFolder, capsys: pytest.CaptureFixture[str]
 ) -> None:

@@ -3,6 +3,7 @@ describes each."""
 
 from __future__ import annotations
 
+import re
 from typing import Final
 
 NODE_NAME: Final = "NODE"
@@ -37,7 +38,18 @@ NOT_DATA: Final = frozenset(
         FORMER_LAYOUTS_NAME,
         ORIGIN_NAME,
         FORKS_NAME,
-        "lost+found",
     }
 )
 """Files and folders without data of the storage node. A folder with only these counts as empty."""
+
+_LITTER: Final = re.compile(
+    r"[.@#$~].*|lost\+found|thumbs\.db|desktop\.ini|system volume information"
+    r"|network trash folder|temporary items",
+    re.IGNORECASE,
+)
+
+
+def is_litter(name: str) -> bool:
+    """Return True for a name that file systems, file managers and sync tools put into any folder,
+    such as ``lost+found``, ``.snapshot`` or ``._NAME``."""
+    return bool(_LITTER.fullmatch(name))

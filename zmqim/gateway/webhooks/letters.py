@@ -35,7 +35,7 @@ from tempfile import mkstemp
 import msgspec
 
 from zmqim.base.disk.files import FileLock, create_folder, disk_errors, sync_folder, write_file
-from zmqim.base.disk.names import TEMPORARY_SUFFIX
+from zmqim.base.disk.names import TEMPORARY_SUFFIX, is_litter
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
 from zmqim.limits import DEAD_LETTERS_MAX, MB
 
@@ -204,9 +204,10 @@ class DeadLetters:
     def _files(self) -> list[str]:
         # `Path.glob` takes ten times as long.
         try:
-            return [name for name in os.listdir(self.folder) if name.endswith(_SUFFIX)]
+            names = os.listdir(self.folder)
         except FileNotFoundError:
             return []
+        return [name for name in names if name.endswith(_SUFFIX) and not is_litter(name)]
 
 
 def all_letters(data: Path) -> Iterator[tuple[str, DeadLetters]]:

@@ -36,7 +36,7 @@ from typing import Final, NamedTuple
 import msgspec
 
 from zmqim.base.disk.files import disk_errors, write_file
-from zmqim.base.disk.names import FORKS_NAME, TEMPORARY_SUFFIX
+from zmqim.base.disk.names import FORKS_NAME, TEMPORARY_SUFFIX, is_litter
 from zmqim.errors import DamagedData, DiskError, LaterData, UsageError
 from zmqim.limits import CLOCK_JUMP_MS
 from zmqim.releases import CURRENT
@@ -56,12 +56,6 @@ READERS_LOCK: Final = f"_readers{LOCKS}"
 PLAIN_NAME: Final = r"[a-z0-9][a-z0-9-]*"
 """The name of a host or a cluster."""
 _KNOWN: Final = frozenset((ROWS, SEGMENTS, FILES, LOG, ORIGINS))
-_LITTER: Final = re.compile(
-    r"[.@#$~].*|lost\+found|thumbs\.db|desktop\.ini|system volume information"
-    r"|network trash folder|temporary items",
-    re.IGNORECASE,
-)
-"""The names that file systems, file managers and sync tools put into every folder."""
 TIME_FORMAT: Final = "%Y-%m-%dT%H:%M:%SZ"
 TIME_LENGTH: Final = 15
 """Length of the time at the start of the names of backups and of log files."""
@@ -191,7 +185,7 @@ def check_folder(folder: Path) -> None:
         names = sorted(entry.name for entry in folder.iterdir()) if folder.exists() else []
     if READERS_LOCK in names or manifest_paths(folder) or secrets_paths(folder):
         return
-    names = [name for name in names if not _LITTER.fullmatch(name)]
+    names = [name for name in names if not is_litter(name)]
     endings = SUFFIX, LOCKS, SUFFIX + TEMPORARY_SUFFIX  # A crash can leave a temporary manifest.
     strange = [name for name in names if name not in _KNOWN and not name.endswith(endings)]
     if strange:
@@ -313,7 +307,7 @@ def unfinished_backups(folder: Path, host: str | None = None) -> list[str]:
         and host in (None, found["host"] or "")
         and not (folder / (rows.name + SUFFIX)).exists()
         and all(
-            path.suffix == ".rows" or path.stem == FORKS_NAME or _LITTER.fullmatch(path.name)
+            path.suffix == ".rows" or path.stem == FORKS_NAME or is_litter(path.name)
             for path in rows.glob("*")
         )
     ]

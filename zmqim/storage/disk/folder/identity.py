@@ -32,6 +32,7 @@ from zmqim.base.disk.names import (
     NOT_DATA,
     RESTORED_NAME,
     TEMPORARY_SUFFIX,
+    is_litter,
 )
 from zmqim.errors import DamagedData, UsageError
 from zmqim.ids import ClusterId, Incarnation, NodeUuid
@@ -231,8 +232,8 @@ def _refuse_strange_content(folder: Path) -> None:
     """Raise `UsageError` if a folder without ``NODE`` holds other data, so that no new storage
     starts on top of that data."""
     with disk_errors(folder):
-        strange = sorted(entry.name for entry in folder.iterdir() if entry.name not in _NOT_STRANGE)
-    if strange:
+        names = {entry.name for entry in folder.iterdir() if not is_litter(entry.name)}
+    if strange := sorted(names - _NOT_STRANGE):
         raise UsageError(
             f"{folder} has no {NODE_NAME} file but holds other things: {', '.join(strange[:5])}.",
             hint="Use an empty folder for a new storage. If this folder belonged to a storage, its"

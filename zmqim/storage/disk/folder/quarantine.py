@@ -22,7 +22,13 @@ from pathlib import Path
 from typing import Final
 
 from zmqim.base.disk.files import create_folder, disk_errors, sync_folder
-from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME, NODE_NAME, NOT_DATA, QUARANTINE_NAME
+from zmqim.base.disk.names import (
+    BOOTSTRAP_RECORD_NAME,
+    NODE_NAME,
+    NOT_DATA,
+    QUARANTINE_NAME,
+    is_litter,
+)
 
 MOVING_SUFFIX: Final = ".moving"
 
@@ -73,7 +79,7 @@ def finish_quarantine(folder: Path) -> Path | None:
     Return None if no move was interrupted.
     """
     finished = None
-    for moving in sorted((folder / QUARANTINE_NAME).glob("*" + MOVING_SUFFIX)):
+    for moving in sorted((folder / QUARANTINE_NAME).glob("[!.]*" + MOVING_SUFFIX)):
         with disk_errors(moving):
             for name in _names_of_data(folder):
                 (folder / name).rename(moving / name)
@@ -89,5 +95,5 @@ def _names_of_data(folder: Path) -> list[str]:
     """Return the names of the files and folders to move, in the order of moving."""
     last = (NODE_NAME, BOOTSTRAP_RECORD_NAME)
     with disk_errors(folder):
-        found = {entry.name for entry in folder.iterdir()} - NOT_DATA
+        found = {entry.name for entry in folder.iterdir() if not is_litter(entry.name)} - NOT_DATA
     return [*sorted(found.difference(last)), *[name for name in last if name in found]]

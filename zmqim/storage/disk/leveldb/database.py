@@ -217,7 +217,9 @@ def remove_some(dead: Path) -> bool:
             dead.rmdir()
             return True
         size = file.stat().st_size
-        if size > REMOVED_BYTES:
+        if file.is_dir():  # LevelDB has no sub-folders, but the indexer of a NAS adds some.
+            shutil.rmtree(file)
+        elif size > REMOVED_BYTES:
             os.truncate(file, size - REMOVED_BYTES)
         else:
             file.unlink()

@@ -20,7 +20,7 @@ from zmqim.base.disk.files import disk_errors
 from zmqim.errors import DamagedData
 from zmqim.storage.disk.folder.damage import damaged
 from zmqim.storage.disk.leveldb.log_records import HEADER, records_of
-from zmqim.storage.disk.leveldb.manifest import LevelDbManifest, read_manifest
+from zmqim.storage.disk.leveldb.manifest import LevelDbManifest, numbered_files, read_manifest
 
 BATCH: Final = Struct("<QI")
 """Layout of the beginning of a batch: sequence number of its first change, and number of
@@ -42,7 +42,7 @@ class LogSpan(NamedTuple):
 def check_logs(folder: Path) -> None:
     """Raise `DamagedData` if changes are missing before the newest log: between the manifest and
     the oldest log that it needs, or between two logs."""
-    logs = {int(path.stem): path for path in folder.glob("*.log")}
+    logs = numbered_files(folder, ".log")
     manifest = read_manifest(folder, MANIFEST_RECORDS_MAX)
     # A power cut can bring back a log that LevelDB has removed, with a torn end.
     oldest_log = 0 if manifest is None else manifest.oldest_log

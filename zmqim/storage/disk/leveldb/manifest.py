@@ -78,12 +78,17 @@ def tables_in_use(folder: Path) -> list[Path]:
 
     The other tables are unfinished or replaced. LevelDB removes them when it opens the folder.
     """
-    tables = sorted(folder.glob("*.ldb"))
+    tables = sorted(numbered_files(folder, ".ldb").values())
     manifest = read_manifest(folder)
     if manifest is None:
         return tables
     names = {f"{number:06d}.ldb" for number in manifest.tables}
     return [table for table in tables if table.name in names]
+
+
+def numbered_files(folder: Path, suffix: str) -> dict[int, Path]:
+    """Return LevelDB's files with this suffix by their numbers, without those of other programs."""
+    return {int(path.stem): path for path in folder.glob("*" + suffix) if path.stem.isdecimal()}
 
 
 def _fields_in(record: bytes) -> Iterator[tuple[int, list[int]]]:

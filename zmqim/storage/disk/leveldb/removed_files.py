@@ -66,9 +66,10 @@ class RemovedFiles:
 
 def by_age(names: list[str], suffix: str) -> list[str]:
     """Return the names of LevelDB's files with this suffix, the oldest file first. The names are
-    rising numbers, so a shorter name comes first."""
-    numbered = sorted([(len(name), name) for name in names if name.endswith(suffix)])
-    return [name for _, name in numbered]
+    rising numbers, so a shorter name comes first. Leave out the files of other programs, such as
+    ``._000005.log``."""
+    own = [name for name in names if name.endswith(suffix) and name[: -len(suffix)].isdecimal()]
+    return [name for _, name in sorted([(len(name), name) for name in own])]
 
 
 def _free_later(folder: str, descriptors: list[int]) -> None:

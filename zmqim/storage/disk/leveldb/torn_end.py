@@ -28,7 +28,12 @@ from typing import Final
 from zmqim.base.disk.files import disk_errors, sync_file
 from zmqim.storage.disk.leveldb.log_records import BLOCK_BYTES, FIRST, FULL, HEADER, LAST, MIDDLE
 from zmqim.storage.disk.leveldb.logs import BATCH
-from zmqim.storage.disk.leveldb.manifest import LevelDbManifest, current_manifest, read_manifest
+from zmqim.storage.disk.leveldb.manifest import (
+    LevelDbManifest,
+    current_manifest,
+    numbered_files,
+    read_manifest,
+)
 from zmqim.storage.disk.leveldb.synced_end import read_synced_end
 from zmqim.storage.disk.leveldb.tables import crc32c, is_checksum
 from zmqim.storage.disk.mark import SECTOR_BYTES
@@ -57,7 +62,7 @@ def _torn_log(folder: Path) -> list[tuple[Path, int]]:
     """Return the newest write-ahead log and the offset at which to cut it, if its last record is
     torn and was not synced. Otherwise return an empty list."""
     # An opening that was interrupted can leave an empty log after the torn one.
-    logs = [(int(path.stem), path) for path in folder.glob("*.log") if path.stat().st_size]
+    logs = [one for one in numbered_files(folder, ".log").items() if one[1].stat().st_size]
     if not logs:
         return []
     number, path = max(logs)

@@ -63,6 +63,17 @@ def test_all_files_of_the_old_node_move_and_lock_and_reserve_stay(tmp_path: Path
     assert names(tmp_path) == {"quarantine", "node.lock", "reserve"}
 
 
+def test_what_file_systems_and_file_managers_leave_is_no_data(tmp_path: Path) -> None:
+    litter = {".snapshot", ".DS_Store", "@eaDir", "lost+found"}
+    for name in litter:
+        (tmp_path / name).mkdir()
+    old_node(tmp_path)
+    assert names(quarantine(tmp_path, "20261126T120000Z")) == MOVED
+    (tmp_path / "quarantine" / "._20261126T120000Z.moving").touch()
+    assert finish_quarantine(tmp_path) is None
+    assert litter < names(tmp_path)
+
+
 def test_afterwards_the_folder_is_empty_and_gets_another_uuid(tmp_path: Path) -> None:
     uuid = old_node(tmp_path)
     quarantine(tmp_path, "20261126T120000Z")

@@ -462,6 +462,28 @@ def test_removing_a_folder_step_by_step_leaves_nothing(
     assert list(tmp_path.iterdir()) == []
 
 
+def test_files_of_other_programs_disturb_no_opening_write_or_removal(
+    tmp_path: Path, open_folder: Opener
+) -> None:
+    path = tmp_path / "db"
+    folder = open_folder(path)
+    fill(folder, 2_000)
+    folder.close()
+    for file in list(path.iterdir()):
+        for name in (f"._{file.name}", f"{file.stem} (copy){file.suffix}"):
+            (path / name).write_bytes(b"of another program")
+    (path / "@eaDir" / "index").mkdir(parents=True)
+    for count in (3_000, 4_000):
+        folder = open_folder(path)
+        assert len(scan_all(folder)) == count - 1_000
+        fill(folder, count)
+        folder.close()
+    dead = set_dead(path)
+    while not remove_some(dead):
+        pass
+    assert list(tmp_path.iterdir()) == []
+
+
 def test_an_unfinished_scan_pins_nothing_so_that_closing_after_damage_works(
     tmp_path: Path, open_folder: Opener
 ) -> None:
