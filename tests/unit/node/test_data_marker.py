@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pwd
 import stat
 from dataclasses import replace
 
@@ -129,6 +130,24 @@ def test_a_useless_place_gives_only_a_warning(place, data, tmp_path, monkeypatch
     assert "may start as an empty chat" in DataMarker(NEW, data).create()
     assert DataMarker(OLD, data).create() == ""
     assert check(NEW, data) == []
+
+
+def test_a_container_with_any_uid_and_the_variables_of_a_service_needs_no_home(
+    tmp_path, monkeypatch
+):
+    for name in ("HOME", "XDG_STATE_HOME", VARIABLE):
+        monkeypatch.delenv(name, raising=False)
+    monkeypatch.setattr(pwd, "getpwuid", {}.__getitem__)  # /etc/passwd lacks the uid.
+    # Kubernetes sets these for a Service with the name zmqim.
+    monkeypatch.setenv("ZMQIM_PORT", "tcp://127.0.0.1:5001")
+    monkeypatch.setenv("ZMQIM_SERVICE_HOST", "127.0.0.1")
+    monkeypatch.chdir(tmp_path)
+    for words in ("init t.toml", "check t.toml", "render systemd t.toml --out units"):
+        assert main(words.split()) == EXIT_OK
+    data = DataFolder(tmp_path / "data")
+    assert check(NEW, data) == []
+    assert f"how to set {VARIABLE}" in DataMarker(NEW, data).create()
+    assert not (tmp_path / "~").exists()
 
 
 def test_each_rendered_service_keeps_its_data_marker_outside_of_the_data(tmp_path):

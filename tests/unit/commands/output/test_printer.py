@@ -54,6 +54,19 @@ def test_the_first_line_names_the_topology_so_that_the_reader_finds_it(
     assert f"starting quickstart ({path if is_in_root else path.name})" in capfd.readouterr().out
 
 
+def test_the_output_goes_on_after_its_reader_was_gone(
+    terminal: Terminal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(printer, "WAIT_SECONDS_MAX", 10)
+    read_end, write_end = os.pipe()
+    os.close(read_end)
+    for place, line in ((write_end, "lost"), (tmp_path / "out", "written")):
+        with open(place, "w") as output, monkeypatch.context() as patch:
+            patch.setattr(sys, "stdout", output)
+            terminal.say(line)
+    assert (tmp_path / "out").read_text() == "written\n"
+
+
 def test_the_output_goes_on_after_its_disk_was_full(
     terminal: Terminal, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

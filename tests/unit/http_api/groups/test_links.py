@@ -186,6 +186,14 @@ def test_an_admin_accepts_or_declines_and_a_decline_lasts(rig):
     assert rig.tries("bob", "/group/join", code=rig.link()) == BARRED
 
 
+def test_a_former_admin_sees_no_requests(rig):
+    rig.ask("ann", "/group/join", code=rig.link(needs_approval=True))
+    assert rig.ask("admin", "/group/info").json()["request_count"] == 1
+    rig.done("/group/set_role", **rig.group, uids=["admin"], role="member")
+    assert rig.ask("admin", "/group/info").json()["request_count"] == 0
+    assert rig.tries("admin", "/group/requests") == "role_too_low"
+
+
 def test_an_old_request_brings_nobody_back_who_has_left(rig):
     rig.tries("ann", "/group/join", code=rig.link(needs_approval=True))
     assert rig.ask("ann", "/group/join", code=rig.link()).json()["state"] == "member"

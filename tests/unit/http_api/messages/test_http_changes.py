@@ -166,6 +166,19 @@ def test_bounds_have_clear_refusals(group):
 
 
 @pytest.mark.promise("P15")
+@pytest.mark.parametrize(
+    ("path", "fields"),
+    [("/message/delete", {"message_seqs": [1]}), ("/channel/clear", {"message_seq": 1})],
+)
+def test_a_deleted_message_frees_its_pin(group, path, fields):
+    for number in range(1, model.PINS_MAX + 1):
+        group.send("more")
+        group.change("pin", number)
+    group.done(path, **fields)
+    group.change("pin", -1)
+    assert group.pins() == [*range(2, model.PINS_MAX + 1), model.PINS_MAX + 3]
+
+
 def test_the_feed_has_one_row_for_each_changed_message(group):
     assert group.feed()["reset_required"] is True
     group.edit(1, "a")

@@ -67,6 +67,7 @@ def test_it_finds_and_marks_what_people_type(rig):
         ("서울", normalize("NFD", "나는 [서울]에서")),
         ("CAFE strasse", "[Cafe\u0301] an der [Straße]"),
         ("lodz привет", "[Łódź] [ПРИВЕТ]"),
+        ("dang isik ipek", "[Đặng] [I\u015f\u0131k] [İpek]"),
         ("iphone", "新[ｉＰｈｏｎｅ]１５"),
         ("4711", "SO2026[4711]00"),
         ("ab-12-3", "no. [AB-12-3]4"),
@@ -88,6 +89,12 @@ def test_it_finds_and_marks_what_people_type(rig):
     assert problem_of_daily_check(rig) == ""
     for nothing in ("北京剧", "カス", '"', "*", "\0", "c1", "0x", "type"):
         assert found(rig, nothing) == [], nothing
+
+
+def test_it_finds_the_number_of_a_ticket_in_a_link(rig):
+    for text in ("XY-481", "https://bugs.example.com/show/XY-481", "[XY-481](/a)", "XY-482"):
+        send(rig, text)
+    assert sorted(found(rig, "XY-481")) == [1, 2, 3]
 
 
 def test_a_highlight_makes_no_markup_of_a_users_text(rig):
