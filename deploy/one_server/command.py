@@ -114,6 +114,7 @@ def _restore_task(parser: _Parser, words: list[str], environment: dict[str, str]
         parser.add_argument(flag, action="append_const", const=flag, dest="flags", default=[])
     parser.add_argument("--force", action="store_true")
     parser.add_argument("--bring-back", action="append", type=_not_empty, default=[])
+    parser.add_argument("--old-data", action="append", type=_data_folder, default=[])
     parser.add_argument("--from", dest="source", type=_not_empty)
     parser.add_argument("--birth", dest="cluster_epoch", metavar="BIRTH", type=_not_empty)
     parser.add_argument("--name", action="append", type=_not_empty, default=[])
@@ -128,9 +129,10 @@ def _restore_task(parser: _Parser, words: list[str], environment: dict[str, str]
     if "--as-it-was" in given.flags and applies:
         raise Failure("--as-it-was excludes --bring-back, --bring-back-removed and --reapply.")
     options = [*dict.fromkeys(given.flags), *(f"--bring-back={uid}" for uid in given.bring_back)]
-    choice = Choice(
-        "".join(names), given.cluster_epoch or "", given.force, options, given.source or ""
-    )
+    if given.old_data and not {"--as-it-was", "--reapply"}.intersection(options):
+        options.append("--reapply")
+    cluster_epoch, source = given.cluster_epoch or "", given.source or ""
+    choice = Choice("".join(names), cluster_epoch, given.force, options, source, given.old_data)
     setup = SetupOptions(given.repository or "", environment=environment)
     return partial(restore, choice=choice, setup=setup)
 
@@ -144,6 +146,13 @@ def _not_empty(text: str) -> str:
     if not text:
         raise argparse.ArgumentTypeError("the value is empty")
     return text
+
+
+def _data_folder(text: str) -> Path:
+    # The restore gives this folder to the chat's user, which must not happen to any other folder.
+    if not text or not any(Path(text).glob("*/BIRTH")):
+        raise argparse.ArgumentTypeError(f"{text!r} is no data folder of zmqim")
+    return Path(text).resolve()
 
 
 def _count(text: str) -> int:

@@ -61,7 +61,7 @@ def _set_up(server: Server, domain: str, origins: Sequence[str], setup: SetupOpt
             server.topology.parent.mkdir(parents=True, exist_ok=True)
             named = [f"--origin={origin}" for origin in origins]
             server.tool("zmqim", "init", server.topology, "--domain", domain, *named, captures=True)
-        write_settings(server, setup, variables)
+        write_settings(server, setup, variables, sends_log=True)
         server.render(repository.render_options() if repository else ())
     server.switch_program()
     server.start()

@@ -26,6 +26,7 @@ FROM_VARIABLE: Final = "env"
 ANSWER_SECONDS_MAX: Final = 60
 """Maximum time for one question to the repository. restic itself would retry for 15 minutes."""
 _TIMED_OUT: Final = 124
+_RETRY: Final = re.compile(r"returned error, retrying after [^:]*: (.*)")
 _FILES: Final = ("RESTIC_CACERT", "RESTIC_TLS_CLIENT_CERT", "GOOGLE_APPLICATION_CREDENTIALS")
 _KEYS: Final = {
     "s3": ("AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"),
@@ -146,7 +147,10 @@ class Repository:
 
     def _failure(self, answer: Done) -> Failure:
         lines = answer.stderr.strip().splitlines()[-3:]
-        if answer.returncode == _TIMED_OUT:
+        if reasons := _RETRY.findall(answer.stderr):
+            # From 0.17 on, restic also retries after a clear rejection, such as a wrong key.
+            lines = reasons[-1:] if answer.returncode == _TIMED_OUT else [reasons[-1], *lines]
+        elif answer.returncode == _TIMED_OUT:
             lines.append(f"It gave no answer in {ANSWER_SECONDS_MAX} seconds.")
         said = re.sub(r"(://[^/:@\s]*):[^/\s]*@", r"\1:***@", "\n".join(lines))
         return Failure(f"{said}\nCheck the repository's address and keys. {_UNCHANGED}")

@@ -37,6 +37,8 @@ class Choice:
     """Further options of `zmqim backup restore`."""
     source: str = ""
     """The cluster, host or snapshot to fetch from the repository."""
+    old_data: Sequence[Path] = ()
+    """Data folders of the old chat, besides those that the script has moved aside."""
 
     @property
     def words(self) -> list[str]:
@@ -85,7 +87,7 @@ def restore(server: Server, choice: Choice, setup: SetupOptions) -> None:
     options: Words = [*choice.options, *choice.words, *["--force"] * is_forced]
     if not choice.name:
         options += ["--at", "latest"]
-    replace_data(server, backups, options, reads_old_data=True)
+    replace_data(server, backups, options, reads_old_data=True, named=choice.old_data)
     if backups != server.backups and not manifests_in(server.backups):
         move_content(backups, server.backups)
         print(f"The backups are now in {server.backups}, which the topology names.")

@@ -17,6 +17,7 @@ from one_server.variables import line_of
 
 ALERT_KEYS: Final = ("url", "heartbeat")
 """The starts of the keys of [alerts] for `Server.alert_files`."""
+SEND_MINUTES: Final = 5
 _SITE_NAMES: Final = ("alerts", "caddy", "compose.override.yaml", "render.toml", "systemd")
 """The site's files that a backup keeps, if it cannot keep the whole folder."""
 
@@ -74,10 +75,16 @@ def check_new_backup_folder(server: Server, setup: SetupOptions) -> None:
         )
 
 
-def write_settings(server: Server, setup: SetupOptions, variables: Mapping[str, str]) -> None:
-    """Write the tables and the variables, and create the folders that they name."""
+def write_settings(
+    server: Server, setup: SetupOptions, variables: Mapping[str, str], *, sends_log: bool = False
+) -> None:
+    """Write the tables and the variables, and create the folders that they name. With `sends_log`,
+    a site that gets its first repository also gets `send_minutes`."""
     server.create_data_marker()
+    before = table_of(text_of(server.topology), "backup")
     topology, variables = with_tables(text_of(server.topology), server, setup), dict(variables)
+    if sends_log and setup.repository and not before.get("restic") and before.get("restic_days", 1):
+        topology = with_keys(topology, "backup", {"send_minutes": SEND_MINUTES})
     if setup.alerts:
         topology = _with_alerts(topology, server, setup.alerts, variables)
     rewrite(server.topology, topology)

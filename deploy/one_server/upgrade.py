@@ -75,7 +75,9 @@ def upgrade(
         way.save_files()
         with undone_on_failure([server.topology, *server.secret_files, *server.written_files()]):
             _take_applied_topology(server, way)
-            write_settings(server, setup, variables)
+            # The previous release lacks that key, so a site that may return to it must not get it.
+            is_held = has_new_formats or bool(repository and "keep-" in server.in_data("ls"))
+            write_settings(server, setup, variables, sends_log=not is_held)
             server.render(render_options)
             if has_new_formats:
                 server.in_data(f"[ -e {way.keep_file} ] || echo {_OUR_MARK} > {way.keep_file}")

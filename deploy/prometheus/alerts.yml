@@ -126,6 +126,15 @@ groups:
           description: "Run `zmqim status` there. Without `[backup]`, read the output of its nightly backup, for example with `journalctl -u zmqim-backup`."
           runbook_url: docs/reference/alerts.md#backup_old
 
+      - alert: ZmqimBackupBehind
+        expr: zmqim_alert{name="backup_behind"} > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The off-site copy of {{ $labels.instance }} is behind"
+          description: "The loss of the site would lose more than `send_minutes`. `zmqim status` there says why."
+          runbook_url: docs/reference/alerts.md#backup_behind
+
       - alert: ZmqimBackupMissing
         expr: zmqim_backup_missing > 0
         labels: {severity: warning}
@@ -145,7 +154,7 @@ groups:
 
       - alert: ZmqimDanger
         # The problems that have no rule above, and that `zmqim_problems` may not count.
-        expr: zmqim_alert{name=~"backup_.*|public_.*", name!~"backup_(old|missing|on_data_disk)"} > 0
+        expr: zmqim_alert{name=~"backup_.*|public_.*", name!~"backup_(behind|old|missing|on_data_disk)"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:

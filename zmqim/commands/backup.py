@@ -4,6 +4,7 @@ Usage:
   zmqim backup run [--drill] [--force] [--json] [--data FOLDER]
   zmqim backup create DIR [--with-secrets] [--with-key] [--force] [--json] [--data FOLDER]
   zmqim backup follow DIR [--every N] [--force] [--json] [--data FOLDER]
+  zmqim backup rebuild OUT [--from SOURCE] [--birth ID] [--reuse-files] [--force] [--data FOLDER]
   zmqim backup fetch DIR [--from SOURCE] [--json]
   zmqim backup unpack DIR OUT [--name NAME] [--birth ID] [--also DIR]... [--json]
   zmqim backup list DIR [--also DIR]... [--json]
@@ -19,6 +20,7 @@ Commands:
   run      Run the nightly backup of the table [backup] now.
   create   Make one backup in the folder DIR, while clients chat.
   follow   Archive the log continuously, for point-in-time recovery.
+  rebuild  Bring a lost cluster back from restic, into the empty folder OUT.
   fetch    Download an off-site backup from restic into DIR.
   unpack   Write the topology and the settings of a backup into the new folder OUT.
   list     List the backups, and the times that you can restore.
@@ -29,7 +31,7 @@ Commands:
 
 Options:
   --data FOLDER   The data folder of the cluster [default: zmqim-data]. `restore` and `adopt` have
-                  no default: give them the new folder.
+                  no default: give them the new folder. For `rebuild`, the default is in OUT.
   --name NAME     Use this backup, not the newest one.
   --birth ID      Use only the backups of this birth of the cluster, as `list` shows it.
   --also DIR      Also read this folder, which has the backups of another host.
@@ -40,7 +42,8 @@ Options:
   --from SOURCE   The cluster, host or snapshot id to fetch.
   --keep N        Keep the newest N backups of each host.
   --force         Continue despite a missing mount or repository (`run`, `create`, `follow`),
-                  corrupt data (`restore`), or an original that seems to run (`adopt`).
+                  a later birth in the repository (`run`), corrupt data (`restore`, `rebuild`), or
+                  an original that seems to run (`adopt`).
   --json          Print the result as JSON.
   -h --help       Show this help.
 
@@ -86,7 +89,7 @@ first of these ways.
 | [`zmqim render --backup-folder`](render.md#backups-without-the-table) | nightly, by a timer or a
   container | none |
 
-With each way, you can add `zmqim backup follow` for point-in-time recovery.
+For point-in-time recovery, add `send_minutes` to the table, or run `zmqim backup follow`.
 
 ## The backup folder
 
@@ -148,6 +151,7 @@ from zmqim.commands.parts.backup.choice import (
 )
 from zmqim.commands.parts.backup.creating import run_create, run_follow
 from zmqim.commands.parts.backup.fetching import run_fetch, run_unpack
+from zmqim.commands.parts.backup.rebuilding import run_rebuild
 from zmqim.commands.parts.backup.removing import run_remove
 from zmqim.commands.parts.backup.restoring import run_adopt, run_restore
 from zmqim.commands.parts.backup.running import run_now
@@ -159,6 +163,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     folders, so that `remove` waits for it."""
     commands: dict[str, Callable[[Mapping[str, Any]], int]] = {
         "run": run_now,
+        "rebuild": run_rebuild,
         "fetch": run_fetch,
         "unpack": run_unpack,
         "create": run_create,

@@ -8,7 +8,7 @@ Options:
   --hosts LIST     The addresses or names of the machines, such as `10.0.0.1,10.0.0.2,10.0.0.3`.
   --domain NAME    The DNS name at which clients reach the chat.
   --origin URL     With --domain: a web site that shows the chat, such as `https://www.example.com`.
-  --restic         Also send each nightly backup off-site with restic.
+  --restic         Send the nightly backups off-site with restic, and all changes every 5 minutes.
   --alerts FORMAT  Send alerts: `slack`, `discord`, `telegram`, `ntfy`, `feishu`, `dingtalk` or
                    `json`.
   --cores N        The cores of each machine. By default those of this machine or container.

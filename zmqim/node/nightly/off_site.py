@@ -30,16 +30,20 @@ class _Note(msgspec.Struct, frozen=True):
             return msgspec.json.decode((data.run / cls.NAME).read_bytes(), type=cls)
         return None
 
-    def write(self, data: DataFolder) -> None:
-        """Replace the file. Sending must also work with a full or read-only data folder."""
+    def write(self, data: DataFolder) -> bool:
+        """Replace the file. Return False if that fails, for example on a full disk."""
         with suppress(ZmqimError):
             write_whole(data.run / self.NAME, msgspec.json.encode(self))
+            return True
+        return False
 
 
 class SentBackup(_Note, frozen=True):
     """This host's newest backup in the repository. The log goes on from it."""
 
     NAME: ClassVar[str] = "sent_backup.json"
+    name: str
+    sent_at: float
     repository: str
     """The `repository_digest`."""
     cluster_epoch: str
@@ -83,7 +87,7 @@ class OffSite(NamedTuple):
         return {
             "complete_until": f"{until:%Y-%m-%dT%H:%M:%SZ}" if self.until_ms else None,
             "send_minutes": self.settings.send_minutes,
-            "separate_follow": self.log.is_archived_elsewhere,
+            "separate_follow": bool(self.settings.send_minutes and self.log.is_archived_elsewhere),
         }
 
 
@@ -91,10 +95,7 @@ def read_off_site(data: DataFolder, settings: BackupSettings | None) -> OffSite 
     """Return the state of a host's off-site copy, or None if [backup] does not use restic."""
     if settings is None or not settings.restic:
         return None
-    log = SentLog.read(data) or SentLog()
-    return OffSite(
-        settings, SentBackup.read(data), log if settings.send_minutes else SentLog(log.until_ms)
-    )
+    return OffSite(settings, SentBackup.read(data), SentLog.read(data) or SentLog())
 
 
 def off_site_lines(facts: dict[str, Any] | None) -> list[str]:

@@ -65,6 +65,8 @@ class Job(msgspec.Struct, frozen=True):
     """True if this host has sent to the repository before. It is then lost, not new, if missing."""
     is_forced: bool = False
     """True if the operator accepts that a disk or the repository is gone."""
+    sends_log: bool = False
+    """True for the child that has no steps, and sends the log until it is stopped."""
 
 
 class Record(msgspec.Struct):

@@ -1,14 +1,12 @@
 """Runs the jobs of `zmqim.node.nightly.schedule` for the supervisor, each in one child process.
 
 `zmqim backup run` asks the supervisor too. So each backup has the user, the variables and the
-sandbox of the service, and two runs never overlap.
+sandbox of the service, and two runs never overlap. A second child sends the log meanwhile.
 """
 
 from __future__ import annotations
 
 import os
-import signal
-import subprocess
 import time
 from collections.abc import Mapping
 from contextlib import suppress
@@ -19,13 +17,13 @@ from typing import TYPE_CHECKING, Final
 
 import msgspec
 
-from zmqim.base.system.memory_file import new_descriptor
-from zmqim.child import child_command
+from zmqim.base.disk.names import ORIGIN_NAME
 from zmqim.errors import ZmqimError
 from zmqim.node.backup_marks import backup_ages, unmark_sent
 from zmqim.node.folders import DataFolder
+from zmqim.node.nightly.child_process import RUN_SECONDS_MAX, Child
 from zmqim.node.nightly.destination import expect_mount
-from zmqim.node.nightly.progress import Progress
+from zmqim.node.nightly.off_site import SentBackup, SentLog, drop_other_notes
 from zmqim.node.nightly.readiness import check_backups, check_restic_disk, restic_folder
 from zmqim.node.nightly.record import (
     UNSAVED,
@@ -38,6 +36,7 @@ from zmqim.node.nightly.record import (
     write_record,
 )
 from zmqim.node.nightly.schedule import Now, Schedule
+from zmqim.node.nightly.sender_process import SenderProcess
 from zmqim.storage.disk.folder.identity import read_bootstrap_record
 from zmqim.topology import Storage, Topology
 from zmqim.topology.backup_settings import BackupSettings
@@ -56,20 +55,11 @@ problem until the backup continues. Topic: backups."""
 HANG_SECONDS_MAX: Final = 1_800
 """Maximum time for which a nightly backup without progress may recover. When reached: the backup is
 stopped, and has failed. Topic: backups."""
-RUN_SECONDS_MAX: Final = 23 * 3_600
-"""Maximum time for one run of a nightly backup. When reached: the run is stopped, and has failed.
-Topic: backups.
-
-The child process must end before the next night.
-"""
-STOP_SECONDS_MAX: Final = 3.0
-"""Maximum time in which a stopped child cleans up. When reached: it is killed."""
 TICKETS_MAX: Final = 8
 """Maximum number of requested runs whose results are kept. When reached: the oldest is dropped."""
 _IDLE_SECONDS: Final = 10.0
 """Time between two checks of the wall clock, which can jump."""
 _BUSY_SECONDS: Final = 0.5
-_OUTPUT_BYTES: Final = 1 << 20
 
 
 @dataclass
@@ -81,65 +71,6 @@ class _Asked:
     is_forced: bool = False
     outcomes: list[Outcome] = field(default_factory=list)
     is_over: bool = False
-
-
-class _Child:
-    """The process of one job, in a process group of its own with its restic."""
-
-    def __init__(self, job: Job, data: DataFolder, now: Now) -> None:
-        """Start the child process. It writes the outcome of each step to its stdout, as a line of
-        JSON."""
-        self.job = job
-        self.deadline = now.steady + RUN_SECONDS_MAX
-        self.kill_at: float | None = None
-        """Not None if the child was asked to stop."""
-        self._offset = 0
-        # Files in memory also work when the disk is full.
-        self._outcomes, self._errors = new_descriptor(), new_descriptor()
-        text = msgspec.json.encode(job).decode()
-        try:
-            self.process = subprocess.Popen(
-                child_command("nightly-backup", str(data.path), text),
-                stdin=subprocess.PIPE,  # The child ends with this pipe.
-                stdout=self._outcomes,
-                stderr=self._errors,
-                start_new_session=True,
-            )
-        except OSError:
-            self._close_files()
-            raise
-        self.progress = Progress(self.process.pid, now.steady)
-
-    def new_outcomes(self) -> list[Outcome]:
-        """Return the outcomes that the child has written since the last call."""
-        lines, end, _ = os.pread(self._outcomes, _OUTPUT_BYTES, self._offset).rpartition(b"\n")
-        self._offset += len(lines + end)
-        found = []
-        for line in lines.splitlines():
-            with suppress(msgspec.MsgspecError, UnicodeError):
-                found.append(msgspec.json.decode(line, type=Outcome))
-        return found
-
-    def last_errors(self) -> str:
-        """Return the end of the child's other output, such as a traceback."""
-        start = max(0, os.fstat(self._errors).st_size - 4_000)
-        return os.pread(self._errors, 4_000, start).decode(errors="replace")
-
-    def send(self, number: int) -> None:
-        """Send a signal to the child and its restic."""
-        with suppress(OSError):
-            os.killpg(self.process.pid, number)
-
-    def close(self) -> None:
-        """Kill what is left of the process group."""
-        self.send(signal.SIGKILL)
-        assert self.process.stdin is not None
-        self.process.stdin.close()
-        self._close_files()
-
-    def _close_files(self) -> None:
-        os.close(self._outcomes)
-        os.close(self._errors)
 
 
 class BackupRunner:
@@ -157,7 +88,8 @@ class BackupRunner:
         self._schedule: Schedule | None = None
         self._saved = b""
         self._knows_cluster_epoch = False
-        self._child: _Child | None = None
+        self._child: Child | None = None
+        self._sender = SenderProcess(data, logger)
         self._next_check_at = 0.0
         self._was_calm = False
         self._asked: dict[str, _Asked] = {}
@@ -166,13 +98,13 @@ class BackupRunner:
 
     @property
     def pids(self) -> list[int]:
-        """The pid of the child, if one runs."""
-        return [self._child.process.pid] if self._child else []
+        """The pids of the backup and of the log sender, if they run."""
+        return [one.process.pid for one in self._children()]
 
     def next_wake(self) -> int | None:
         """Return the time of the next poll, in milliseconds of the monotonic clock. Return None if
         there is no [backup] and no running child."""
-        return int(self._next_check_at * 1_000) + 1 if self._settings or self._child else None
+        return int(self._next_check_at * 1_000) + 1 if self._settings or self.pids else None
 
     def poll(self, topology: Topology, *, is_calm: bool, is_stopping: bool) -> None:
         """Collect the results of the running backup, start the job that is due, and save the
@@ -184,7 +116,7 @@ class BackupRunner:
         """
         now = Now(time.time(), time.monotonic())
         settings = None if is_stopping else topology.backup
-        has_ended = self._child is not None and self._child.process.poll() is not None
+        has_ended = any(one.process.poll() is not None for one in self._children())
         has_changes = has_ended or (settings, is_calm) != (self._settings, self._was_calm)
         if now.steady < self._next_check_at and not has_changes:
             return
@@ -198,8 +130,12 @@ class BackupRunner:
             self._start_due(now, topology, settings, is_calm=is_calm)
         elif self._waiting is not None and settings is None:
             self._waiting.is_over, self._waiting = True, None
+        self._sender.poll(now, settings)
+        if self._schedule is not None:
+            self._schedule.record.sends_since = self._sender.since
         self._save()
-        self._next_check_at = now.steady + (_BUSY_SECONDS if self._child else _IDLE_SECONDS)
+        is_busy = self._child or any(one.kill_at for one in self._children())
+        self._next_check_at = now.steady + (_BUSY_SECONDS if is_busy else _IDLE_SECONDS)
 
     def status(self) -> dict[str, object]:
         """Return the runner's part of the supervisor's status: the state of the schedule, if it
@@ -231,18 +167,19 @@ class BackupRunner:
         }
 
     def close(self) -> None:
-        """Stop the child. The next start of `zmqim up` does the steps that are left."""
-        if (child := self._child) is not None:
-            now = Now(time.time(), time.monotonic())
-            self._stop(now, child)
-            assert child.kill_at is not None
-            with suppress(subprocess.TimeoutExpired):
-                child.process.wait(max(0.0, child.kill_at - now.steady))
-            child.send(signal.SIGKILL)
-            with suppress(subprocess.TimeoutExpired):  # A dead share can hold a process for ever.
-                child.process.wait(1)
-            self._follow(now, child)
+        """Stop the children. The next start of `zmqim up` does the steps that are left."""
+        now = Now(time.time(), time.monotonic())
+        for child in self._children():
+            child.stop(now)
+        for child in self._children():
+            child.wait()
+        self._sender.poll(now, None)
+        if self._child is not None:
+            self._follow(now, self._child)
             self._save()
+
+    def _children(self) -> list[Child]:
+        return [one for one in (self._child, self._sender.child) if one is not None]
 
     def _ask(self, *, drills: bool, is_forced: bool) -> Mapping[str, object]:
         """Queue a run for `zmqim backup run`, and return its ticket, the id for later queries.
@@ -271,28 +208,47 @@ class BackupRunner:
         if not self._knows_cluster_epoch and (cluster_epoch := self._cluster_epoch(topology)):
             self._knows_cluster_epoch = True
             schedule.note_cluster_epoch(now, cluster_epoch)
+            drop_other_notes(self._data, repository_digest(), cluster_epoch)
         if not settings.restic and schedule.record.repository:
             schedule.record.repository = ""
             unmark_sent(self._data)
         asked, self._waiting = self._waiting, None
         job: Job | None
         if asked is None:
+            if settings.send_minutes and self._log_lacks_backup(topology, schedule.record):
+                schedule.want_backup(now, settings)
             job = schedule.due(now, settings, is_calm=is_calm)
         else:
+            if self._is_log_late(now, settings):
+                self._sender.restart(now)
             job = schedule.asked(now, settings, drills=asked.drills, is_forced=asked.is_forced)
         if job is None:
             return
         self._serving = asked
         self._logger.info("backup begins", steps=job.steps)
         try:
-            self._child = _Child(job, self._data, now)
+            self._child = Child(job, self._data, now)
         except OSError as error:
             self._fail(now, f"The process of the backup cannot be started: {error.strerror}.")
             self._end()
 
+    def _log_lacks_backup(self, topology: Topology, record: Record) -> bool:
+        """Return True if the log can go off-site only after a new backup. A cluster that began
+        empty waits for its first night, because it may stand in the place of a lost one."""
+        if (backup := SentBackup.read(self._data)) is not None:
+            return (SentLog.read(self._data) or SentLog()).lacks_backup_at > backup.sent_at
+        origins = (self._data.path / one.name / ORIGIN_NAME for one in topology.storages)
+        return Step.MAKE in record.worked or any(map(os.path.exists, origins))
+
+    def _is_log_late(self, now: Now, settings: BackupSettings) -> bool:
+        """Return True if the log sender has missed a snapshot."""
+        age = now.wall - (SentLog.read(self._data) or SentLog()).until_ms / 1_000
+        return age > (settings.send_minutes + 1) * settings.minute_seconds
+
     def _new_schedule(self, now: Now) -> Schedule:
         """Return the schedule with its saved state. Without one, the last backup's time, or else
         the present time, counts as the last nightly run."""
+        drop_other_notes(self._data, repository_digest(), "")
         # An external timer may have made backups before this host had [backup].
         night = now.wall - backup_ages(self._data).get("made", 0)
         return Schedule(read_record(self._data) or Record(now.wall, night), repository_digest())
@@ -308,7 +264,7 @@ class BackupRunner:
                     return record.digest.hex()
         return ""
 
-    def _follow(self, now: Now, child: _Child) -> None:
+    def _follow(self, now: Now, child: Child) -> None:
         """Collect the child's outcomes and handle its exit. Stop a child that takes too long or
         hangs, or whose destination has changed.
 
@@ -328,18 +284,17 @@ class BackupRunner:
             self._child = None
             self._end()
         elif child.kill_at is not None:
-            if now.steady >= child.kill_at:
-                child.send(signal.SIGKILL)
+            child.stop(now)
         elif now.steady >= child.deadline:
             hours = RUN_SECONDS_MAX // 3_600
             self._fail(now, f"The backup did not end in {hours} hours. Check disks and network.")
-            self._stop(now, child)
+            child.stop(now)
         elif _targets(self._settings) != _targets(child.job.settings):
-            self._stop(now, child)
+            child.stop(now)
         else:
             self._watch_progress(now, child)
 
-    def _watch_progress(self, now: Now, child: _Child) -> None:
+    def _watch_progress(self, now: Now, child: Child) -> None:
         """Report a backup without progress after STALL_SECONDS_MAX. Stop it only after the longer
         HANG_SECONDS_MAX, because a stop loses the work of its step."""
         assert self._schedule is not None
@@ -348,18 +303,12 @@ class BackupRunner:
         text = f"The backup has made no progress for {minutes} minutes"
         if seconds >= HANG_SECONDS_MAX:
             self._fail(now, f"{text}, and was stopped. Check disks and network.")
-            self._stop(now, child)
+            child.stop(now)
         elif seconds < STALL_SECONDS_MAX:
             self._schedule.end_stall()
         elif self._schedule.note_stall(text := f"{text}. Check disks and network."):
             self._logger.error("backup stalls", step=self._schedule.step)
             self._say(text)
-
-    def _stop(self, now: Now, child: _Child) -> None:
-        """Ask the child to stop, and set the time at which it is killed."""
-        if child.kill_at is None:
-            child.kill_at = now.steady + STOP_SECONDS_MAX
-            child.send(signal.SIGINT)  # restic 0.14 removes its lock only after this signal.
 
     def _fail(self, now: Now, text: str) -> None:
         """Record the failure of the running step, with this text."""

@@ -36,6 +36,8 @@ When reached: the pause grows no further."""
 CALM_WAIT_SECONDS_MAX: Final = 600.0
 """Maximum time for which due work waits for processes that start or restart. When reached: the
 work begins, because a broken gateway must not prevent backups."""
+EXTRA_BACKUP_MINUTES_MIN: Final = 60
+"""The pause between two backups that the log sender asks for. Each pushes out an older backup."""
 _EVERY: Final = {Step.CHECK: 7 * _DAY, Step.DRILL: 30 * _DAY}
 _AHEAD_SECONDS_MAX: Final = 2 * _HOUR
 """A noted time that is further in the future than this comes from a wrong clock."""
@@ -65,6 +67,7 @@ class Schedule:
         self._failures: dict[Step, int] = {}
         self._retry_at: dict[Step, float] = {}
         self._due_since: float | None = None
+        self._extra_at = 0.0
         self._stalled: tuple[Step, Outcome | None] | None = None
         """The step that makes no progress, and its fault from before."""
 
@@ -120,6 +123,15 @@ class Schedule:
         and the trial restore. `is_forced` accepts a missing disk or repository."""
         self._follow(settings)
         return self._begin_night(now, settings, set(_EVERY if drills else ()), is_forced=is_forced)
+
+    def want_backup(self, now: Now, settings: BackupSettings) -> None:
+        """Owe a backup now, because the log cannot be sent without one. If the making or sending of
+        a backup is unfinished or has failed, its own retry is enough."""
+        record = self.record
+        is_open = {Step.MAKE, Step.SEND} & {*record.owed, *record.faults}
+        if not is_open and now.steady >= self._extra_at:
+            self._extra_at = now.steady + EXTRA_BACKUP_MINUTES_MIN * settings.minute_seconds
+            record.owed.add(Step.MAKE)
 
     def take(self, now: Now, outcome: Outcome) -> None:
         """Record the outcome of a step. A success clears the step's fault. While the step has a

@@ -74,8 +74,8 @@ def backup_problems(
 def off_site_problems(off_site: OffSite | None, record: Record | None, now: float) -> list[Problem]:
     """Return a problem if the repository lacks changes that `send_minutes` should have sent.
 
-    The time before the start of `zmqim up` does not count. A cluster that began empty owes nothing
-    before its first backup.
+    The time before the start of `zmqim up` does not count. Until the first backup has arrived, the
+    problems of the nightly run report a failure.
     """
     if off_site is None or record is None or not off_site.settings.send_minutes:
         return []
@@ -83,9 +83,11 @@ def off_site_problems(off_site: OffSite | None, record: Record | None, now: floa
     lag = now - max(off_site.until_ms / 1_000, record.sends_since or now)
     # The archived log itself is up to a minute old.
     is_late = lag > (MISSED_SENDS_MAX * settings.send_minutes + 1) * settings.minute_seconds
-    if not is_late or not (backup or log.lacks_backup_at):
+    if not is_late or backup is None:
         return []
     until = off_site.facts()["complete_until"]
     what = f"has no changes after {until}" if until else "has no complete backup of this host"
     why = log.fault or "The sending is slow or hangs. Check the repository and the network."
+    if log.is_archived_elsewhere:
+        why += " Also stop `zmqim backup follow`, if it uses another folder or a longer --every."
     return [Problem(kinds.BACKUP_BEHIND, f"The repository of restic {what}. {why}")]

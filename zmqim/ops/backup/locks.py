@@ -141,7 +141,8 @@ def lock_logs(data: DataFolder) -> ExitStack:
         raise AlreadyRunning(
             f"`zmqim backup follow` already archives the cluster on {str(data.path)!r}.",
             hint="The storages of a host keep their logs for only one archive. For a second"
-            " archive, copy the folder of the first one.",
+            " archive, copy the folder of the first one. With send_minutes in [backup], `zmqim up`"
+            " archives the log, and you need no other service.",
         ) from None
     return held
 

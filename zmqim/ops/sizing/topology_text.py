@@ -66,6 +66,7 @@ keep = 7
 """
 _RESTIC: Final = """\
 restic = true              # RESTIC_REPOSITORY and RESTIC_PASSWORD name the repository
+send_minutes = 5           # a lost site loses about this time, and not a day
 """
 ALERTS_FOLDER: Final = "/etc/zmqim/alerts"
 _ALERTS: Final = """\

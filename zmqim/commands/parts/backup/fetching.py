@@ -2,8 +2,9 @@
 
 Reference of `zmqim backup fetch`:
 
-This command downloads the newest snapshot from a restic repository into the folder `DIR`. It needs
-only restic's variables. After the loss of a whole server, it is the first step:
+This command downloads a host's newest backups and log from a restic repository into the folder
+`DIR`. It needs only restic's variables. After the loss of a whole server,
+[`zmqim backup rebuild`](backup-rebuild.md) does these three steps at once:
 
 ```sh
 export RESTIC_REPOSITORY=... RESTIC_PASSWORD=...
@@ -17,6 +18,9 @@ zmqim backup restore /var/backups/zmqim settings/topology.toml --data /var/lib/z
 - If the repository has several clusters or hosts, the command lists them. Fetch each host with
   `--from NAME` into the same folder.
 - `--from` also takes the id of an older snapshot.
+- The command skips a snapshot that an old server has sent after its cluster was restored elsewhere.
+- Without zmqim, run `restic restore latest --tag zmqim --host SOURCE --target DIR`. With
+  `send_minutes`, then repeat that command with `--tag zmqim-log`.
 - The disk needs room for the folder's present content and for the snapshot.
 - The command rejects a folder that has the backups of another cluster.
 
@@ -60,7 +64,7 @@ import os
 import re
 import shutil
 import sys
-from collections.abc import Mapping
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 from pathlib import Path
 from typing import Any, Final
@@ -82,7 +86,7 @@ from zmqim.ops.backup import site_files
 from zmqim.ops.backup.cluster_epochs import own_secrets
 from zmqim.ops.backup.folder import check_folder, manifest_paths, manifests
 from zmqim.ops.backup.restic.program import Restic
-from zmqim.ops.backup.restic.snapshots import chosen_snapshot
+from zmqim.ops.backup.restic.snapshots import Snapshot, chosen_snapshot, parts_of
 from zmqim.ops.backup.restic.transfer import (
     SCRATCH,
     download,
@@ -99,11 +103,26 @@ _VARIABLE: Final = re.compile(r"[A-Za-z_]\w*", re.ASCII)
 
 
 def run_fetch(arguments: Mapping[str, Any]) -> int:
-    """Download a snapshot of restic into a folder of backups, and return the exit code. The
-    download goes to a scratch folder first. Folders that this command has created (`unused`) are
-    removed again if they stay empty."""
+    """Download a host's newest data from restic into a folder of backups, and return the exit
+    code."""
     os.umask(0o077)
-    folder = absolute_path(arguments["DIR"])
+    folder, wanted = absolute_path(arguments["DIR"]), arguments["--from"] or ""
+    [snapshot], names = fetch(folder, lambda snapshots: [chosen_snapshot(snapshots, wanted)])
+    if arguments["--json"]:
+        facts = {"snapshot": snapshot.id, "source": snapshot.source, "backups": names}
+        print(json.dumps(facts | {"time": snapshot.time.isoformat()}))
+    else:
+        newest = f" The newest is {names[0]}." if names else ""
+        print(f"Fetched {amount(len(names), 'backup')} into {folder}.{newest}")
+    return EXIT_OK
+
+
+def fetch(
+    folder: Path, choose: Callable[[list[Snapshot]], list[Snapshot]]
+) -> tuple[list[Snapshot], list[str]]:
+    """Download the snapshots that `choose` returns into a folder of backups. Return them, and the
+    names of their backups. The download goes to a scratch folder first. Folders that this function
+    has created (`unused`) are removed again if they stay empty."""
     scratch = folder / SCRATCH / ".fetch"
     restic = Restic(scratch, saying_once("The repository is locked. Waiting ..."))
     check_folder(folder)
@@ -117,31 +136,38 @@ def run_fetch(arguments: Mapping[str, Any]) -> int:
         ):
             if not restic.exists():
                 raise UsageError("restic finds no repository.", hint="Check RESTIC_REPOSITORY.")
-            snapshot = chosen_snapshot(list_snapshots(restic), arguments["--from"] or "")
-            when = f"{snapshot.time:%Y-%m-%d %H:%M %z}"
-            print(f"Fetching the snapshot of {snapshot.source} from {when} ...", file=sys.stderr)
-            download(restic, snapshot, copy := scratch / "copy")
-            names = _names_to_add(copy, folder)
-            move_into(copy, folder, saying_once(WAITING))
+            snapshots, names = list_snapshots(restic), []
+            for snapshot in (chosen := choose(snapshots)):
+                with scratch_folder(scratch / "copy") as copy:
+                    _download_parts(restic, snapshot, snapshots, copy)
+                    names += _names_to_add(copy, folder)
+                    move_into(copy, folder, saying_once(WAITING))
     finally:
         for path in unused:
             with suppress(OSError):  # The folder is in use now.
                 path.rmdir()
-    if arguments["--json"]:
-        facts = {"snapshot": snapshot.id, "source": snapshot.source, "backups": names}
-        print(json.dumps(facts | {"time": snapshot.time.isoformat()}))
-    else:
-        newest = f" The newest is {names[0]}." if names else ""
-        print(f"Fetched {amount(len(names), 'backup')} into {folder}.{newest}")
-    return EXIT_OK
+    return chosen, names
 
 
 def run_unpack(arguments: Mapping[str, Any]) -> int:
-    """Write the settings in a backup into an empty folder, and return the exit code. The settings
-    are the topology, the secrets that come from variables, and the site files: the operator's own
-    files that [backup] lists."""
+    """Write the settings in a backup into an empty folder, and return the exit code."""
     os.umask(0o077)
     out = absolute_path(arguments["OUT"])
+    name, paths, variables = unpack(arguments, out)
+    if arguments["--json"]:
+        print(json.dumps({"name": name, "site_files": paths, "variables": list(variables)}))
+    else:
+        print(
+            f"{out} has the topology of backup {name}, {amount(len(variables), 'variable')}"
+            f" and {amount(len(paths), 'site file')}."
+        )
+    return EXIT_OK
+
+
+def unpack(arguments: Mapping[str, Any], out: Path) -> tuple[str, list[str], dict[str, str]]:
+    """Write the settings in the chosen backup into the empty folder `out`: the topology, the
+    secrets that come from variables, and the operator's own files that [backup] lists. Return the
+    backup's name, the paths of those files, and the variables."""
     with disk_errors(out):
         # Nothing is there, so no link can lead out of the folder.
         if os.path.lexists(out) and (not out.is_dir() or any(out.iterdir())):
@@ -170,14 +196,20 @@ def run_unpack(arguments: Mapping[str, Any]) -> int:
     lines = [f"{name}={_quoted(value)}\n" for name, value in variables.items()]
     write_file(out / "variables.env", os.fsencode("".join(lines)))
     write_file(out / "topology.toml", topology.text.encode())
-    if arguments["--json"]:
-        print(json.dumps({"name": main.name, "site_files": paths, "variables": list(variables)}))
-    else:
-        print(
-            f"{out} has the topology of backup {main.name}, {amount(len(variables), 'variable')}"
-            f" and {amount(len(paths), 'site file')}."
+    return main.name, paths, variables
+
+
+def _download_parts(restic: Restic, last: Snapshot, snapshots: list[Snapshot], copy: Path) -> None:
+    """Download a host's backups and log as of the snapshot `last`."""
+    if not (parts := parts_of(last, snapshots)):
+        raise UsageError(
+            f"Snapshot {last.id[:8]} has only a part of the log, and its backup was removed.",
+            hint="Choose another snapshot with --from. `restic snapshots --tag zmqim` lists them.",
         )
-    return EXIT_OK
+    when = f"{last.time:%Y-%m-%d %H:%M %z}"
+    print(f"Fetching the snapshot of {last.source} from {when} ...", file=sys.stderr)
+    for part in parts:
+        download(restic, part, copy)
 
 
 def _names_to_add(copy: Path, folder: Path) -> list[str]:

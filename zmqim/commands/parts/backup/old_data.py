@@ -52,11 +52,29 @@ class OldData:
         tried = [absolute_path(one) for one in arguments["--try-old-data"]]
         self.has_searched = bool(named or tried)
         """True if the advice to name an old data folder would not help."""
-        for folder in tried if self.has_searched else _beside(data):
+        for folder in tried if self.has_searched else self._beside(data, arguments):
             try:
                 self._try(folder, main)
             except ZmqimError as error:
                 self.faults.append(error.what)
+
+    def _beside(self, data: DataFolder, arguments: Mapping[str, Any]) -> Sequence[Path]:
+        """Return FOLDER.old beside the new data folder, if it exists and has a trusted owner.
+
+        In a folder such as /tmp, any user could put tokens and keys there. But the owner of the
+        new data folder, or of the backups, decides the restored data anyway.
+        """
+        old = data.path.parent / f"{data.path.name}.old"
+        backups = [absolute_path(arguments["DIR"])] if arguments.get("DIR") else []
+        trusted = {0, os.geteuid()}
+        for path in (old.parent, data.path, *backups):
+            with suppress(OSError):
+                trusted.add(path.stat().st_uid)
+        with suppress(OSError):  # Most restores have no such folder.
+            if {old.lstat().st_uid, old.stat().st_uid} <= trusted:
+                return [old]
+            self.faults.append(f"{old} was not read, because another user owns it.")
+        return []
 
     def _try(self, folder: Path, main: Manifest) -> None:
         """Add a folder if it is usable. Otherwise record a warning, unless the folder is empty or
@@ -93,16 +111,6 @@ class OldData:
         if errors and not cluster_epochs:
             raise errors[0]
         return cluster_epochs - {""}
-
-
-def _beside(data: DataFolder) -> Sequence[Path]:
-    """Return FOLDER.old beside the new data folder, if it exists and has a trusted owner."""
-    old = data.path.parent / f"{data.path.name}.old"
-    with suppress(OSError):  # Most restores have no such folder.
-        # In a folder such as /tmp, any user could put tokens and keys there.
-        if old.stat().st_uid in (0, os.geteuid(), old.parent.stat().st_uid):
-            return [old]
-    return []
 
 
 def _is_running(storage: Path) -> bool:

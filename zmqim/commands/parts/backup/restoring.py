@@ -23,7 +23,7 @@ only its last step had failed, and the restore is complete.
 | none | the newest backup, with a warning if the archived log is newer |
 | `--name NAME` | this backup |
 | `--at latest` | the newest backup, and the archived log after it |
-| `--at TIME` | this point in time, from the log that `zmqim backup follow` has archived |
+| `--at TIME` | this point in time, from the archived log |
 
 `TIME` is a time such as `"2026-12-21 10:30"` or `2026-12-21T10:30:00Z`. Without a zone, it is a
 local time of this machine. Run NTP, because the storage nodes put the time on each change.
@@ -113,10 +113,10 @@ lifting of a block, mute or ban.
 ### Where the restore finds them
 
 The command reads newer backups, the archived log, and the data folder of the stopped old cluster.
-It finds `FOLDER.old` by itself if that folder belongs to you, to root, or to the owner of its
-parent folder. So as root, it skips a folder of the service's user. Give any other folder with
-`--old-data`, once for each host. That option rejects a folder of another cluster, or a folder in
-use. In a script, use `--try-old-data`, which only warns.
+It finds `FOLDER.old` by itself if that folder belongs to you or root, or to the owner of `FOLDER`,
+of its parent folder, or of `DIR`. Otherwise it warns. Give any other folder with `--old-data`, once
+for each host. That option rejects a folder of another cluster, or a folder in use. In a script, use
+`--try-old-data`, which only warns.
 
 The output says up to which time the command could read. Repeat later erasures and revocations
 yourself.

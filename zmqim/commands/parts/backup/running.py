@@ -21,10 +21,11 @@ The backup is in the repository of restic, as chat.example.com.
 | `make` | Makes a backup with all secrets, and verifies it. | nightly |
 | `remove` | Deletes the backups beyond `keep`. | nightly |
 | `send` | Sends the folder to restic. | nightly |
-| `forget` | Deletes the snapshots that are older than `restic_days`. | nightly |
+| `forget` | Deletes the snapshots that are older than `restic_days`, and replaced ones of the
+  log. | nightly |
 | `check` | Checks a twelfth of the repository's data. | weekly |
-| `drill` | Restores the newest backup into a scratch folder, and compares it. | in the first night,
-  then monthly |
+| `drill` | Restores the newest backup into a scratch folder, and compares it. Replays the log
+  since the backup before, and reports the time. | in the first night, then monthly |
 
 The drill needs room for about two more copies of the data. If `secrets.env` is among the site
 files, the backup leaves out only its `RESTIC_PASSWORD`.
@@ -62,6 +63,27 @@ AWS_SECRET_ACCESS_KEY=...
 - If the backup folder has no hard links, sending needs room for a copy.
 - Before its first snapshot, a new birth reads the host's last snapshot. If that snapshot has data
   that the cluster has never had, zmqim fetches those backups into its folder. Leave room for them.
+
+## Sending the log
+
+With `send_minutes`, `zmqim up` also does the work of [`zmqim backup follow`](backup-follow.md). If
+something has changed, it sends a snapshot with the tag `zmqim-log` at that interval. The snapshot
+has the log, the uploads and the changed secrets since the last backup. `zmqim status` says up to
+which moment the repository is complete.
+
+- A cluster that began empty sends nothing before its first backup. Run this command to begin.
+- After a restore, or after a gap in the log, zmqim makes and sends a backup at once. It does so at
+  most once an hour.
+- The topology and the site files go off-site only with a backup. Run this command after a change.
+- While `zmqim backup follow` runs on the same folder, zmqim sends the files of that command.
+- `forget` and `check` lock the repository, and the next snapshot waits for them.
+
+## An old server that returns
+
+The [birth](backup.md#births) that began to send last owns the cluster's snapshots. An earlier birth
+then sends nothing, and reports that as a problem. So an old server never hides the data of the
+server that has replaced it. To go on with the old server instead, stop the new one, and run this
+command with `--force`.
 
 ## Failures
 

@@ -117,9 +117,12 @@ class LogArchiver:
         folder: Path,
         file_seconds: float,
         say: Callable[[str], None],
+        *,
+        makes_backups: bool = True,
     ) -> None:
         """`find` returns the cluster, also after a restart. `say` is called with messages for the
-        operator."""
+        operator. Without `makes_backups`, the caller makes the backup after a gap."""
+        self._makes_backups = makes_backups
         self._find = find
         self._folder = folder
         self._file_seconds = file_seconds
@@ -257,7 +260,7 @@ class LogArchiver:
             file, size = self._end_file()
             if states:  # `zmqim apply` can add and remove storage nodes while the cluster runs.
                 self._storages = storages_of(self._running, self._running.topology())
-        if states:
+        if states and self._makes_backups:
             self._check_backup()
         return Progress(self._until_written, file, size)
 

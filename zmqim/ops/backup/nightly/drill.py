@@ -7,17 +7,22 @@ no process.
 
 from __future__ import annotations
 
+import time
 from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Final
 
+from zmqim.base.formats.words import amount
 from zmqim.errors import DamagedData
 from zmqim.node.folders import DataFolder
 from zmqim.ops.backup.files.copies import saved_objects
 from zmqim.ops.backup.files.restorer import FileRestorer
 from zmqim.ops.backup.folder import SECRETS_SUFFIX, SUFFIX, BackupSet, Manifest, read_manifest
+from zmqim.ops.backup.log.archive import Archive, log_paths
+from zmqim.ops.backup.log.replay import partition_at_end
 from zmqim.ops.backup.nightly.making import share_of
+from zmqim.ops.backup.restic.transfer import scratch_folder
 from zmqim.ops.backup.restoring.distribution import Distribution
 from zmqim.ops.backup.restoring.new_storages import NewStorages
 from zmqim.ops.backup.restoring.restore import Restored, restore
@@ -85,6 +90,30 @@ def drill(copy: Path, backup: Manifest, data: Path, progress: Callable[[int], No
             path=str(path),
         )
     return restored
+
+
+def replay_log(copy: Path, backup: Manifest, place: Path, progress: Callable[[int], None]) -> str:
+    """Apply the archived log in the folder `copy`, as a trial. Return a sentence with the time that
+    this took, or "" without a log. Raise `DamagedData` if the log is corrupt.
+
+    The replay begins at the backup before `backup`, if the log reaches back that far. So it has
+    about a day of changes, as in the longest real restore.
+    """
+    if not log_paths(copy):
+        return ""
+    archive = Archive([copy], backup.cluster_epoch)
+    for error in archive.log.damaged:
+        raise error
+    began, count = time.monotonic(), 0
+    for partition in backup.partitions:
+        bases = archive.histories[0].bases[partition.id]
+        own = [one for one in bases if one.source.manifest.host == backup.host]
+        for base in sorted(own, key=lambda one: one.source.partition.clock)[-2:][:1]:
+            with scratch_folder(place):
+                end = partition_at_end(base, backup.partition_count, place, progress)
+            count += end.partition.applied - base.source.partition.applied
+    seconds = time.monotonic() - began
+    return f" The replay of {amount(count, 'change')} from the archived log took {seconds:.1f} s."
 
 
 def _restore_share(

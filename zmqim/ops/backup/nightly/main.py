@@ -1,7 +1,7 @@
 """Entry point of the nightly backup process: ``python -m zmqim.child nightly-backup DATA JOB``.
 
-The process prints one `Outcome` per line. SIGINT stops it, and so does the end of its standard
-input, which means that the supervisor has gone.
+The process prints one `Outcome` per line, or sends the log. SIGINT stops it, and so does the end of
+its standard input, which means that the supervisor has gone.
 """
 
 from __future__ import annotations
@@ -19,6 +19,7 @@ import msgspec
 from zmqim.base.system.scheduling import take_usual_slices
 from zmqim.errors import EXIT_INTERRUPTED, EXIT_OK
 from zmqim.node.nightly.record import Job
+from zmqim.ops.backup.nightly.log_sender import send_log
 from zmqim.ops.backup.nightly.steps import Steps
 
 _NICENESS = 10
@@ -38,7 +39,9 @@ def main(data: str, job: str) -> int:
     signal.signal(signal.SIGINT, signal.default_int_handler)
     Thread(target=_end_with_supervisor, daemon=True).start()
     try:
-        for outcome in Steps(data, msgspec.json.decode(job, type=Job)).outcomes():
+        if (work := msgspec.json.decode(job, type=Job)).sends_log:
+            send_log(data, work.settings)
+        for outcome in Steps(data, work).outcomes():
             os.write(sys.stdout.fileno(), msgspec.json.encode(outcome) + b"\n")
     except KeyboardInterrupt:
         return EXIT_INTERRUPTED

@@ -7,10 +7,10 @@
 
 from __future__ import annotations
 
-import errno
 import os
 import re
 import shutil
+import time
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, suppress
 from datetime import date
@@ -20,39 +20,47 @@ from typing import Final
 
 from zmqim.base.disk.files import create_folder, disk_errors, write_file
 from zmqim.base.formats.words import amount
-from zmqim.errors import DiskError, UsageError, ZmqimError
+from zmqim.errors import UsageError, ZmqimError
 from zmqim.limits import MB
 from zmqim.node.backup_marks import mark_backup, mark_disk, mark_sent
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.host_secrets import HostSecret
 from zmqim.node.nightly.destination import check_mount, is_on_disk_of
-from zmqim.node.nightly.readiness import WRITE_HINT
+from zmqim.node.nightly.off_site import SentBackup
 from zmqim.node.nightly.record import Job, Outcome, Step, repository_digest
 from zmqim.ops.backup import site_files
-from zmqim.ops.backup.create import check_place
+from zmqim.ops.backup.create import check_place, cluster_epoch_of
 from zmqim.ops.backup.disk_space import BackupSpace, is_full
 from zmqim.ops.backup.folder import ROWS, manifest_paths, secrets_paths
+from zmqim.ops.backup.forks import ends_of
 from zmqim.ops.backup.locks import lock_for_reading
-from zmqim.ops.backup.nightly.drill import drill, restored_bytes
+from zmqim.ops.backup.nightly.drill import drill, replay_log, restored_bytes
+from zmqim.ops.backup.nightly.faults import fault_text, one_line
 from zmqim.ops.backup.nightly.making import free_up_space, is_whole, make_backup, own_backups
 from zmqim.ops.backup.remove import remove_backups
 from zmqim.ops.backup.restic.program import Restic
-from zmqim.ops.backup.restic.snapshots import Sender, Snapshot, expired, sender_of
+from zmqim.ops.backup.restic.snapshots import (
+    Sender,
+    Snapshot,
+    expired,
+    latest_parts,
+    replaced,
+    sender_of,
+)
 from zmqim.ops.backup.restic.transfer import (
-    SCRATCH,
     download,
     has_other_data,
     link_still_copy,
     list_snapshots,
+    log_scratch_of,
     move_into,
     scratch_folder,
+    scratch_of,
     size_of_folder,
 )
 from zmqim.ops.backup.secrets.collector import collect_all
 from zmqim.topology import Topology
 
-TEXT_CHARACTERS_MAX: Final = 1_000
-"""Maximum length of the text of an outcome. When reached: the text is cut."""
 CHECKED_PARTS: Final = 12
 """Number of parts into which the restic repository is divided. Each weekly check reads the next
 part."""
@@ -68,7 +76,8 @@ _FAILED: Final = {
     Step.DRILL: "The trial restore has failed.",
 }
 _CONTINUED: Final = "continued"
-_KEPT: Final = ("cache", _CONTINUED)
+_UNPRUNED: Final = "unpruned"
+_KEPT: Final = ("cache", _CONTINUED, _UNPRUNED)
 _FORCE: Final = "run `zmqim backup run --force` once."
 
 
@@ -102,7 +111,8 @@ class Steps:
                 with disk_errors(self._folder):
                     done = work[step]()
             except ZmqimError as error:
-                done = _failure(step, error)
+                text = fault_text(_FAILED[step], error)
+                done = Outcome(step, text, has_failed=True, lacks_space=is_full(error))
             if not isinstance(done, Outcome):
                 done = Outcome(step, done or "", is_skipped=done is None)
             yield done
@@ -115,15 +125,24 @@ class Steps:
     def _topology(self) -> Topology:
         return self._running.topology()
 
+    @cached_property
+    def _cluster_epoch(self) -> str:
+        """The cluster epoch, or "" on a host without storage nodes."""
+        host = self._running.host
+        storages = [one.name for one in self._topology.storages if host in ("", one.host)]
+        return cluster_epoch_of(self._running, storages) if storages else ""
+
     @property
     def _scratch(self) -> Path:
         """This host's folder for unfinished work."""
-        return self._folder / SCRATCH / (self._running.host or "host")
+        return scratch_of(self._folder, self._running.host)
 
     def _open_folder(self) -> None:
         """Check the folder and its disk, and remove the remains of a killed run."""
         self._check_mount(self._folder)
         check_place(self._running, self._folder, self._topology)
+        if not self._settings.send_minutes:
+            shutil.rmtree(log_scratch_of(self._folder, self._running.host), ignore_errors=True)
         for path in self._scratch.glob("*"):
             if path.is_dir() and path.name not in _KEPT:
                 shutil.rmtree(path)
@@ -217,13 +236,13 @@ class Steps:
         self._is_unsent = self._is_unsent or sends
         text = made.text
         if made.faults:
-            text = _one_line(f"Backup {made.name} is not whole. {' '.join(made.faults)}")
+            text = one_line(f"Backup {made.name} is not whole. {' '.join(made.faults)}")
         else:
             mark_backup(data, is_whole=True)
             is_beside = is_on_disk_of(self._folder, data)
             mark_disk(data, is_data_disk=is_beside)
             if is_beside:
-                text = _one_line(f"{text} {self._folder} is on the disk of the data.")
+                text = one_line(f"{text} {self._folder} is on the disk of the data.")
         return Outcome(Step.MAKE, text, self._has_failed, backup=made.name, needs_sending=sends)
 
     def _remove(self) -> str | None:
@@ -244,7 +263,7 @@ class Steps:
         text = f"Removed {amount(len(removed.names), 'old backup')}." if removed.names else ""
         if stay := [*removed.of_other_cluster_epochs, *removed.of_gone_hosts, *removed.in_doubt]:
             text += f" These stay until you remove them by name: {', '.join(stay)}."
-        return _one_line(text)
+        return one_line(text)
 
     def _send(self) -> str | None:
         """Send the backup folder to the restic repository, if it has an unsent backup.
@@ -257,20 +276,37 @@ class Steps:
             return None
         mark_sent(self._running.folder, is_whole=False)
         self._free_space_for_restic()
-        own = self._own_snapshots()
-        text = self._take_over(own[0]) if own else ""
+        data, host = self._running.folder, self._running.host
+        snapshots, sent = list_snapshots(self._restic), SentBackup.read(data)
+        own = self._sender.own(snapshots)
+        cluster_epoch = self._cluster_epoch
+        known = sent.term if sent and sent.cluster_epoch == cluster_epoch else 0
+        term = self._sender.term_of(snapshots, cluster_epoch, known, self._job.is_forced)
+        text = self._take_over(parts, term) if (parts := latest_parts(own)) else ""
         with scratch_folder(self._scratch / "copy") as copy:
             link_still_copy(self._folder, copy, self._space(), lambda: None)
             if not manifest_paths(copy) and not secrets_paths(copy):
                 raise ZmqimError(f"{self._folder} has no backup.", hint="Run `zmqim backup run`.")
             # A new link changes a file's ctime. Without the option, restic reads all files again.
-            options = "--ignore-ctime", *self._sender.options(own)
+            options = "--ignore-ctime", *self._sender.options(own, cluster_epoch, term)
             self._restic.run("backup", *options, ".", folder=copy)
-            data, place = self._running.folder, self._restic.folder
+            place = self._restic.folder
             is_beside = place is not None and is_on_disk_of(place, data)
-            mark_sent(data, is_whole=is_whole(copy, self._running.host), is_data_disk=is_beside)
+            mark_sent(data, is_whole=is_whole(copy, host), is_data_disk=is_beside)
+            self._note_sent(copy, term)
         self._is_unsent = False
         return f"{text}The backup is in the repository of restic, as {self._sender.source}."
+
+    def _note_sent(self, copy: Path, term: int) -> None:
+        """Tell the log sender and `zmqim status` which backup the repository has now."""
+        host, cluster_epoch, now = self._running.host, self._cluster_epoch, time.time()
+        backups = (one for one in own_backups(copy, host) if one.cluster_epoch == cluster_epoch)
+        name, at, ends = "", now, {}
+        if newest := next(backups, None):  # A host without storage nodes has only secrets.
+            name, at, ends = newest.name, newest.at.timestamp(), ends_of(newest)
+        until_ms = round(at * 1_000) if is_whole(copy, host) else 0
+        sent = SentBackup(name, now, repository_digest(), cluster_epoch, term, until_ms, ends)
+        sent.write(self._running.folder)
 
     def _free_space_for_restic(self) -> None:
         """Remove old backups if the disk lacks the space for restic's temporary files."""
@@ -280,46 +316,78 @@ class Steps:
             lack = min(_RESTIC_SPACE_BYTES, size_of_folder(self._folder) + MB) - usage.free
             free_up_space(self._folder, self._running.host, self._settings.keep, lack)
 
-    def _take_over(self, last: Snapshot) -> str:
-        """Fetch the last snapshot if it has data that this cluster has never had.
+    def _take_over(self, parts: list[Snapshot], term: int) -> str:
+        """Fetch the last snapshots, `parts`, if they have data that this cluster has never had.
 
         The folder may have been lost together with the data. The snapshots of an empty chat would
         then hide and replace the good ones. Once the folder has these backups, `remove` decides
-        which stay. A marker file makes this happen once for each cluster epoch and repository.
+        which stay. A marker file makes this happen once for each term and repository.
         """
-        newest = next(iter(own_backups(self._folder, self._running.host)), None)
-        note, text = self._scratch / _CONTINUED, ""
-        content = f"{newest.cluster_epoch if newest else ''} {repository_digest()}\n".encode()
+        backups = own_backups(self._folder, self._running.host)
+        newest = next(iter(backups), None)
+        note = self._scratch / _CONTINUED
+        content = (
+            f"{newest.cluster_epoch if newest else ''} {repository_digest()} {term}\n".encode()
+        )
         with suppress(OSError):
             if note.read_bytes() == content:
                 return ""
-        place = self._scratch / "fetched"
-        if newest and has_other_data(self._restic, last, self._folder, newest, place):
-            self._space().check(_size_of(self._restic, last))
+        place, whole = self._scratch / "fetched", next(one for one in parts if not one.is_log)
+        if not newest or not has_other_data(self._restic, whole, self._folder, newest, place):
+            # The folder may have the backups of an earlier cluster epoch, but not all of its log.
+            earlier = {one.cluster_epoch for one in backups} - {self._cluster_epoch}
+            parts = [one for one in parts if one.is_log and one.cluster_epoch in earlier]
+        if parts:
+            self._space().check(sum(_size_of(self._restic, one) for one in parts))
             with scratch_folder(place):
-                download(self._restic, last, place)
+                for part in parts:
+                    download(self._restic, part, place)
                 move_into(place, self._folder, lambda: None)
-            text = f"Fetched snapshot {last.id[:8]}, which has data that this cluster lacks. "
         write_file(note, content)
-        return text
+        text = "Fetched snapshot {}, which has data that this cluster may lack. "
+        return "".join(text.format(one.id[:8]) for one in parts)
 
     def _forget(self) -> str | None:
-        """Remove the restic snapshots that are older than `restic_days`. The value 0 keeps all
-        snapshots. Skip this step unless the newest backup is complete and was sent."""
+        """Remove the restic snapshots that are older than `restic_days`, and the replaced log
+        snapshots. The value 0 keeps all snapshots. Unless the newest backup is complete and was
+        sent, remove no whole snapshot."""
         if not self._settings.restic_days:
             return ""
-        if self._is_unsent or self._has_failed or not is_whole(self._folder, self._running.host):
+        is_safe = not self._has_failed and is_whole(self._folder, self._running.host)
+        if self._is_unsent or not (is_safe or self._settings.send_minutes):
             return None
-        ids = [one.id for one in expired(self._own_snapshots(), self._settings.restic_days)]
-        if not ids:
-            return ""
-        try:
+        own = self._own_snapshots()
+        old = expired(own, self._settings.restic_days) if is_safe else replaced(own)
+        ids, unpruned = {one.id for one in old}, self._scratch / _UNPRUNED
+        if ids:
+            self._remove_snapshots(ids)
+            unpruned.touch()
+        if unpruned.exists():
             # By default, restic keeps up to 5 % of unused data, which may have erased messages.
-            self._restic.run("forget", "--prune", "--max-unused=0", *ids)
+            self._restic.run("prune", "--max-unused=0")
+            unpruned.unlink()
+        text = f"Removed {amount(len(ids), 'old snapshot')}." if ids else ""
+        return text if is_safe else None
+
+    def _remove_snapshots(self, ids: set[str]) -> None:
+        """Remove snapshots, and raise `ZmqimError` if one stays.
+
+        restic 0.17 and 0.18 exit with code 0 although a snapshot stays. Their `forget --prune`
+        then deletes the data of that snapshot, which corrupts the repository.
+        """
+        hint = (
+            "Let restic's key delete files. If the repository is append-only, set restic_days = 0"
+            " in [backup]."
+        )
+        try:
+            self._restic.run("forget", *sorted(ids))
         except ZmqimError as error:
-            hint = "If the repository is append-only, set restic_days = 0 in [backup]."
             raise ZmqimError(error.what, hint=hint) from None
-        return f"Removed {amount(len(ids), 'old snapshot')}."
+        if left := ids & {one.id for one in self._own_snapshots()}:
+            what = (
+                f"The repository still has {amount(len(left), 'snapshot')} after `restic forget`."
+            )
+            raise ZmqimError(what, hint=hint)
 
     def _check(self) -> str | None:
         """Run `restic check` on this week's part of the repository.
@@ -336,6 +404,7 @@ class Steps:
 
     def _drill(self) -> str | None:
         """Make a trial restore of the newest backup, from the restic repository if there is one.
+        Then replay the archived log.
 
         Skip this step if that backup has failed, has a flaw, or is not sent yet.
         """
@@ -351,20 +420,23 @@ class Steps:
             copy, space = self._folder, self._space()
             fetched = size_of_folder(self._folder) if self._settings.restic else 0
             space.check(fetched + restored_bytes(self._folder, backups[0]))
-            snapshots = self._own_snapshots() if self._settings.restic else []
+            snapshots = latest_parts(self._own_snapshots()) if self._settings.restic else []
             place = held.enter_context(scratch_folder(self._scratch / "drill"))
             if self._settings.restic:
                 copy = place / "copy"
-                for snapshot in snapshots[:1]:
+                for snapshot in snapshots:
                     download(self._restic, snapshot, copy)
                 # `zmqim backup create` or `follow` may have made a backup since the last sending.
                 sent = {one.name for one in own_backups(copy, host)}
                 backups = [one for one in backups if one.name in sent] or backups
             restored = drill(copy, backups[0], place / "data", space.keep_reserve)
+            shutil.rmtree(place / "data", ignore_errors=True)
+            replay = replay_log(copy, backups[0], place / "replay", space.keep_reserve)
         return (
             f"A trial restore of backup {backups[0].name} from"
             f" {'restic' if self._settings.restic else self._folder} has"
             f" {amount(restored.messages, 'message')} in {amount(restored.channels, 'channel')}."
+            f"{replay}"
         )
 
 
@@ -374,22 +446,3 @@ def _size_of(restic: Restic, snapshot: Snapshot) -> int:
         r'"total_size":(\d+)', restic.run("stats", "--json", "--no-lock", snapshot.id)
     )
     return int(found[1]) if found else 0
-
-
-def _failure(step: Step, error: ZmqimError) -> Outcome:
-    """Return the outcome of a failed step, with a hint that fits the error."""
-    number = error.__cause__.errno if isinstance(error.__cause__, OSError) else None
-    lacks_space = is_full(error)
-    what, hint = error.what if error.what.endswith(".") else f"{error.what}.", error.hint
-    if lacks_space:
-        hint = "Make room on that disk, or lower keep in [backup]."
-    elif isinstance(error, DiskError) and number in (errno.EROFS, errno.EACCES):
-        hint = WRITE_HINT
-    text = _one_line(f"{_FAILED[step]} {what} {hint}")
-    return Outcome(step, text, has_failed=True, lacks_space=lacks_space)
-
-
-def _one_line(text: str) -> str:
-    """Return the text as one line of printable characters, cut at TEXT_CHARACTERS_MAX."""
-    printable = "".join(one if one.isprintable() else " " for one in text)
-    return " ".join(printable.split())[:TEXT_CHARACTERS_MAX]

@@ -29,6 +29,7 @@ LOCK_WAIT_SECONDS_MAX: Final = 3_600
 """Maximum time for which a command waits for a locked repository. When reached: it fails."""
 SAID_CHARACTERS_MAX: Final = 400
 """Maximum length of restic's error output in an error. When reached: its middle is cut."""
+VARIABLES_HINT: Final = "Check the repository, and restic's variables."
 _NO_REPOSITORY_CODE: Final = 10
 _NO_REPOSITORY: Final = re.compile(
     r"unable to open config file:.*(does not exist|no such file or directory)"
@@ -38,7 +39,7 @@ fault of the network, so only the reason counts."""
 _PATHS: Final = ("RESTIC_PASSWORD_FILE", "RESTIC_REPOSITORY_FILE", "RESTIC_CACERT")
 _SECRET_VARIABLE: Final = re.compile(r"(PASSWORD|PASS|SECRET|KEY|KEY_ID|TOKEN|SAS|COMMAND)$")
 _LOGIN: Final = re.compile(r"://(.*)@")
-_HINT: Final = "Check the repository, and restic's variables."
+_RETRY: Final = re.compile(r"returned error, retrying after [^:]*: (.*)")
 
 
 class _Ended(NamedTuple):
@@ -50,13 +51,15 @@ class _Ended(NamedTuple):
 class Restic:
     """The repository that restic's environment variables specify."""
 
-    def __init__(self, scratch: Path, waiting: Callable[[], None] = lambda: None) -> None:
-        """restic keeps its cache and its temporary files in `scratch`, because a service may write
-        nowhere else. Raise `UsageError` if a variable is missing."""
+    def __init__(
+        self, scratch: Path, waiting: Callable[[], None] = lambda: None, cache: Path | None = None
+    ) -> None:
+        """restic keeps its temporary files in `scratch`, because a service may write nowhere else.
+        Its cache is in `cache`, or else there too. Raise `UsageError` if a variable is missing."""
         self._waiting = waiting
         self._environment = environment = dict(os.environ)
         environment.pop("RESTIC_HOST", None)  # It would hide the snapshots of other hosts.
-        environment.setdefault("RESTIC_CACHE_DIR", str(scratch / "cache"))
+        environment.setdefault("RESTIC_CACHE_DIR", str((cache or scratch) / "cache"))
         environment["TMPDIR"] = str(scratch)
         for name in filter(environment.get, _PATHS):  # restic may run in another folder.
             environment[name] = os.path.abspath(environment[name])
@@ -76,17 +79,22 @@ class Restic:
             ended.code and _NO_REPOSITORY.search(ended.errors)
         ):
             return False
-        if ended.code:
-            raise ZmqimError(f"restic cannot open the repository: {ended.errors}", hint=_HINT)
+        if ended.code or not ended.output:
+            raise ZmqimError(
+                f"restic cannot open the repository: {ended.errors}", hint=VARIABLES_HINT
+            )
         return True
 
-    def run(self, *words: str, folder: Path | None = None) -> str:
-        """Run a command in `folder`, and return its output. Wait while the repository is locked."""
+    def run(self, *words: str, folder: Path | None = None, seconds: int | None = None) -> str:
+        """Run a command in `folder`, and return its output. Wait while the repository is locked.
+        `seconds` is the timeout of each try."""
         deadline = time.monotonic() + LOCK_WAIT_SECONDS_MAX
         pause = 0.0
-        while (ended := self._call(words, folder, None)).code:
+        while (ended := self._call(words, folder, seconds)).code:
             if "already locked" not in ended.errors or time.monotonic() > deadline:
-                raise ZmqimError(f"`restic {words[0]}` has failed: {ended.errors}", hint=_HINT)
+                raise ZmqimError(
+                    f"`restic {words[0]}` has failed: {ended.errors}", hint=VARIABLES_HINT
+                )
             self._waiting()
             self._call(("unlock",), None, ANSWER_SECONDS_MAX)  # Only the locks of killed commands.
             time.sleep(uniform(0, pause))  # Jitter keeps two hosts from colliding again.
@@ -94,11 +102,8 @@ class Restic:
         return ended.output
 
     def _call(self, words: tuple[str, ...], folder: Path | None, seconds: int | None) -> _Ended:
-        """Run restic once, with a timeout of `seconds`. Remove secrets from its error output.
-
-        None means no timeout. A call with a timeout counts as failed if it gives no output, even
-        with exit code 0.
-        """
+        """Run restic once, with a timeout of `seconds` or without one. Remove secrets from its
+        error output."""
         try:
             process = subprocess.Popen(
                 ["restic", "--quiet", *words],
@@ -116,14 +121,18 @@ class Restic:
         with process:
             try:
                 output, errors = process.communicate(timeout=seconds)
+                code, text = process.returncode, errors.decode(errors="replace")
             except subprocess.TimeoutExpired as late:
                 _interrupt(process)
-                output, errors = b"", (late.stderr or b"") + b" No answer in %d s." % late.timeout
+                text = (late.stderr or b"").decode(errors="replace")
+                # From 0.17 on, restic also retries after a clear rejection, such as a wrong key.
+                reasons = _RETRY.findall(text)
+                code, output = 1, b""
+                text = reasons[-1] if reasons else f"{text} No answer in {seconds} s."
             except BaseException:
                 _interrupt(process)
                 raise
-        said = without_secrets(errors.decode(errors="replace"), self._environment)
-        code = process.returncode or (0 if output or seconds is None else 1)
+        said = without_secrets(text, self._environment)
         return _Ended(code, output.decode(errors="replace"), _shortened(said))
 
 

@@ -1,6 +1,6 @@
 """Moves backups between a folder and a repository of restic.
 
-A snapshot is a whole backup folder without its locks and hidden files, so plain
+A whole snapshot is a backup folder without its locks and hidden files, so plain
 `restic restore` gives a folder that `zmqim backup restore` takes.
 """
 
@@ -42,6 +42,16 @@ _UNFINISHED: Final = re.compile(rf".*({re.escape(TEMPORARY_SUFFIX)}|{re.escape(L
 _NO_LINKS: Final = (errno.EPERM, errno.EOPNOTSUPP, errno.ENOSYS, errno.EXDEV, errno.EMLINK)
 
 
+def scratch_of(folder: Path, host: str) -> Path:
+    """Return a host's folder for the unfinished work of the nightly run."""
+    return folder / SCRATCH / (host or "host")
+
+
+def log_scratch_of(folder: Path, host: str) -> Path:
+    """Return a host's folder for the unfinished work of the log sender."""
+    return scratch_of(folder, host).with_suffix(LOG_SUFFIX)
+
+
 @contextmanager
 def scratch_folder(path: Path) -> Iterator[Path]:
     """Yield an empty folder, and remove it after the block."""
@@ -53,9 +63,10 @@ def scratch_folder(path: Path) -> Iterator[Path]:
         shutil.rmtree(path, ignore_errors=True)
 
 
-def list_snapshots(restic: Restic) -> list[Snapshot]:
-    """Return the snapshots of zmqim, the newest first."""
-    return snapshots_in(restic.run("snapshots", "--json", "--no-lock"), datetime.now(UTC))
+def list_snapshots(restic: Restic, seconds: int | None = None) -> list[Snapshot]:
+    """Return the snapshots of zmqim, the newest first. `seconds` is a timeout."""
+    output = restic.run("snapshots", "--json", "--no-lock", seconds=seconds)
+    return snapshots_in(output, datetime.now(UTC))
 
 
 def link_still_copy(folder: Path, copy: Path, space: BackupSpace, waiting: Waiting) -> None:
@@ -70,7 +81,18 @@ def link_still_copy(folder: Path, copy: Path, space: BackupSpace, waiting: Waiti
                 if place.name.endswith((SUFFIX, LOG_SUFFIX)) == is_first:
                     (copy / place).parent.mkdir(parents=True, exist_ok=True)
                     with suppress(FileNotFoundError):  # `follow` has replaced the file.
-                        _link(folder / place, copy / place, space)
+                        link_or_copy(folder / place, copy / place, space)
+
+
+def link_or_copy(source: Path, target: Path, space: BackupSpace) -> None:
+    """Create a hard link, or copy the file if the file system allows no link."""
+    try:
+        os.link(source, target)
+    except OSError as error:
+        if error.errno not in _NO_LINKS:
+            raise
+        space.check(source.stat().st_size, 1)
+        shutil.copy2(source, target)
 
 
 def download(restic: Restic, snapshot: Snapshot, target: Path, *patterns: str) -> None:
@@ -155,14 +177,3 @@ def _finished_files(folder: Path, below: Path = Path()) -> Iterator[Path]:
             yield from _finished_files(folder, below / entry.name)
         elif entry.is_file(follow_symlinks=False):
             yield below / entry.name
-
-
-def _link(source: Path, target: Path, space: BackupSpace) -> None:
-    """Create a hard link, or copy the file if the file system allows no link."""
-    try:
-        os.link(source, target)
-    except OSError as error:
-        if error.errno not in _NO_LINKS:
-            raise
-        space.check(source.stat().st_size, 1)
-        shutil.copy2(source, target)

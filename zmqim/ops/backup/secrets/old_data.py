@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import os
+import stat
 from collections.abc import Collection, Sequence
 from datetime import UTC, datetime
 from pathlib import Path
@@ -27,9 +29,19 @@ def with_later_keys(
             with disk_errors(path):
                 if not path.is_file():
                     continue
-                at = datetime.fromtimestamp(path.stat().st_mtime, UTC)
                 with path.open("rb") as file:
-                    content = file.read(secret.kind.bytes_max)
+                    facts, content = os.fstat(file.fileno()), file.read(secret.kind.bytes_max)
+                if not _may_take(facts, data.stat()):
+                    continue
+            at = datetime.fromtimestamp(facts.st_mtime, UTC)
             if at > newest.at and content.strip() not in (b"", newest.content.strip(), *ignored):
                 found[secret.name] = [SavedValue(newest.host, at, content)]
     return found
+
+
+def _may_take(file: os.stat_result, folder: os.stat_result) -> bool:
+    """Return False if root would copy a key that the folder's owner may not read. A link in that
+    user's folder can point to any file."""
+    is_shared = file.st_gid == folder.st_gid != 0 and bool(file.st_mode & stat.S_IRGRP)
+    is_readable = file.st_uid == folder.st_uid or is_shared or bool(file.st_mode & stat.S_IROTH)
+    return is_readable or os.geteuid() != 0 or folder.st_uid == 0
