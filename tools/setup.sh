@@ -185,6 +185,21 @@ install_seaweedfs() {
     fi
 }
 
+# Installs the newest restic beside Debian's, because its exit codes and texts change with releases.
+install_newest_restic() {
+    local installer
+    if [ -x .venv/restic/bin/restic ]; then
+        return
+    elif installer=$(command -v micromamba || command -v conda); then
+        echo "Installing the newest restic ..."
+        quietly "$installer" create -y -p "$PWD/.venv/restic" --override-channels \
+            -c conda-forge restic
+    else
+        echo "The tests of the newest restic need micromamba." >&2
+        missing+=(restic)
+    fi
+}
+
 # Installs the checker of the workflows, and ShellCheck for their scripts. Debian lacks actionlint.
 install_actionlint() {
     if [ -x .venv/actionlint/bin/actionlint ] || hash actionlint shellcheck 2>/dev/null; then
@@ -353,6 +368,7 @@ case $wanted in
             (cd javascript && npm install --silent --no-audit --no-fund)
         fi
         install_seaweedfs
+        install_newest_restic
         install_actionlint
         install_receivers
         if command -v go >/dev/null; then

@@ -42,6 +42,7 @@ def replace_data(
     tries: Words = [word for old in old_data for word in ("--try-old-data", old)]
     for line in server.restore(backups, [*options, *tries], old_data).splitlines():
         if not line.startswith("Start the cluster with"):  # The script does that.
-            print(line)
+            # The script moves the data aside by itself.
+            print(line.replace("empty the new data folder, and repeat", "repeat"))
     if aside.exists():
         print(f"The data from before the restore is in {aside}.")

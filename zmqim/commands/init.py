@@ -9,8 +9,8 @@ Options:
   --domain NAME    The DNS name at which clients reach the chat.
   --origin URL     With --domain: a web site that shows the chat, such as `https://www.example.com`.
   --restic         Send the nightly backups off-site with restic, and all changes every 5 minutes.
-  --alerts FORMAT  Send alerts: `slack`, `discord`, `telegram`, `ntfy`, `feishu`, `dingtalk` or
-                   `json`.
+  --alerts FORMAT  Send alerts: `slack`, `discord`, `telegram`, `ntfy`, `feishu`, `dingtalk`,
+                   `wecom` or `json`.
   --cores N        The cores of each machine. By default those of this machine or container.
   --memory SIZE    The memory of each machine, such as `16G`. By default that of this machine.
   --force          Replace FILE. A cluster that has data cannot start with the new file.

@@ -21,6 +21,7 @@ import pytest
 from helpers.disks.power_cut import PowerCutDisk
 from helpers.notifications import receivers
 from helpers.real import actionlint, chromium, firefox, seaweedfs, webkit
+from helpers.real.restic_servers import newest_restic
 from helpers.real.two_builds import NO_HISTORY
 from helpers.repository import TESTS
 
@@ -49,6 +50,10 @@ def apply(items: list[pytest.Item]) -> None:
         "needs_caddy": (lambda: bool(shutil.which("caddy")), "needs Caddy: sudo make test-all"),
         "needs_coturn": (coturn_is_here, "needs coturn: sudo make test-all"),
         "needs_restic": (restic_is_here, "needs restic, rsync and jq: sudo make test-all"),
+        "needs_newest_restic": (
+            lambda: bool(newest_restic()),
+            "needs the newest restic: make test-all, with micromamba",
+        ),
         "needs_chromium": (chromium.is_here, "needs Chromium: sudo make test-all"),
         "needs_firefox": (firefox.is_here, "needs Firefox: sudo make test-all"),
         "needs_webkit": (webkit.is_here, "needs WebKitGTK: sudo make test-all"),

@@ -33,7 +33,7 @@ def test_the_options_reach_the_tables_and_the_secrets_but_no_command_line(server
     assert (url.stat().st_mode & 0o777, heartbeat.exists()) == (0o640, False)
     assert server.places.secrets.stat().st_mode & 0o777 == 0o640
     assert not [one for one in server.places.variables().values() if one in str(server.commands)]
-    assert table(server, "backup")["restic"]
+    assert (table(server, "backup")["restic"], table(server, "backup")["send_minutes"]) == (True, 5)
     assert str(server.places.site) in table(server, "backup")["site_files"]
     assert table(server, "alerts") == {"format": "slack", "url_file": str(url)}
     assert server.ran("backup run")
@@ -110,6 +110,16 @@ def test_the_restore_gets_the_options_and_all_old_data(server, capsys):
     assert "is restored" in printed
     assert "zmqim up" not in printed
     assert len(server.programs()) == 1
+
+
+def test_the_restore_takes_the_option_that_it_advises(server, tmp_path):
+    server.install()
+    (old := tmp_path / "saved/storage-1").mkdir(parents=True)
+    with pytest.raises(Failure, match="no data folder of zmqim"):
+        server.script(f"restore --old-data {old.parent}")
+    (old / "BIRTH").touch()
+    server.script(f"restore --old-data {old.parent}")
+    assert server.ran(f"backup restore .*--reapply .*--try-old-data {old.parent}")
 
 
 def test_a_restore_goes_on_without_an_upload_but_not_without_messages(server, capsys):

@@ -7,9 +7,10 @@ import msgspec
 import pytest
 
 from zmqim.node.backup_marks import BackupState
+from zmqim.node.nightly.off_site import OffSite, SentBackup, SentLog
 from zmqim.node.nightly.record import Outcome, Record, Step
 from zmqim.node.nightly.schedule import Now, Schedule
-from zmqim.node.status.backup_problems import backup_problems
+from zmqim.node.status.backup_problems import backup_problems, off_site_problems
 from zmqim.topology.backup_settings import BackupSettings
 
 HOUR, DAY = 3_600, 86_400
@@ -175,3 +176,26 @@ def test_each_fault_is_a_named_problem_and_a_catch_up_excuses_the_age():
     assert names(Record(0, 0, faults=faults)) == ["drill_no_room", "old"]
     running = Record(0, 0, owed={Step.MAKE})
     assert (names(running), names(running, 7 * HOUR)) == ([], ["old"])
+
+
+def test_the_log_sender_gets_a_backup_at_most_once_an_hour_and_none_during_a_fault():
+    host = Host()
+
+    def wanted(seconds):
+        host.wall, host.steady = host.wall + seconds, host.steady + seconds
+        host.schedule.want_backup(host.now, host.settings)
+        return Step.MAKE in host.poll()
+
+    assert [wanted(0), wanted(HOUR - 1), wanted(1)] == [True, False, True]
+    host.broken = {Step.SEND}
+    assert [wanted(HOUR), wanted(HOUR)] == [True, False]
+
+
+@pytest.mark.parametrize(
+    ("until", "since", "is_behind"), [(959, DAY, False), (961, DAY, True), (DAY, 959, False)]
+)
+def test_the_copy_is_behind_after_three_intervals_in_which_zmqim_has_run(until, since, is_behind):
+    now, sent = 9 * DAY, SentBackup("name", 0, "repository", "born", 1, 0, {})
+    off_site = OffSite(replace(SETTINGS, send_minutes=5), sent, SentLog((now - until) * 1_000))
+    problems = off_site_problems(off_site, Record(0, 0, sends_since=now - since), now)
+    assert [one.kind.name for one in problems] == ["backup_behind"] * is_behind

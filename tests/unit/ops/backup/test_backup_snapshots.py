@@ -6,9 +6,17 @@ from datetime import UTC, datetime
 
 import pytest
 
-from zmqim.errors import UsageError
+from zmqim.errors import UsageError, ZmqimError
 from zmqim.ops.backup.restic.program import without_secrets
-from zmqim.ops.backup.restic.snapshots import chosen_snapshot, expired, sender_of, snapshots_in
+from zmqim.ops.backup.restic.snapshots import (
+    chosen_snapshot,
+    expired,
+    latest_parts,
+    newest_of_hosts,
+    parts_of,
+    sender_of,
+    snapshots_in,
+)
 from zmqim.topology import read_learned, shipped
 
 TOPOLOGY = replace(read_learned(shipped("quickstart.toml").read_text()), domain="chat.test")
@@ -74,3 +82,44 @@ def test_no_password_or_key_stays_in_the_words_of_restic(said):
     shown = without_secrets(said, variables)
     assert not any(one in shown for one in ("top", "s3cret", "AKIA", "hunter2"))
     assert shown.startswith(said[:5])
+
+
+def born(name, day, birth, term, kind="zmqim", host="chat.test"):
+    return name, f"2027-01-{day}", host, "/x", kind, f"birth={birth}", f"term={term}"
+
+
+def test_an_old_server_that_returns_hides_nothing_and_must_stop():
+    rows = [born("a", 10, "old", 1), born("b", 11, "new", 2), born("c", 12, "new", 2, "zmqim-log")]
+    late = [born("d", 13, "old", 1), born("e", 13, "old", 1, host="chat.test/host-2")]
+    found = listed(*rows, *late)
+    assert ids(newest_of_hosts(found, "")) == ids([chosen_snapshot(found, "")]) == "c"
+    assert ids(latest_parts(found)) == "bc"
+    assert [SENDER.term_of(found, birth, 0) for birth in ("new", "next", "")] == [2, 3, 0]
+    assert SENDER.term_of(found, "old", 1, is_forced=True) == 3
+    # The old server remembers its term, even if its snapshots have expired.
+    for snapshots, known in ((found, 0), (listed(*rows[1:]), 1)):
+        with pytest.raises(ZmqimError, match=r"later birth of this cluster \(new\)"):
+            SENDER.term_of(snapshots, "old", known)
+
+
+def test_only_the_last_log_snapshot_stays_and_never_expires_a_backup():
+    logs = [born(name, day, "x", 1, "zmqim-log") for name, day in (("b", 11), ("c", 30))]
+    found = listed(born("a", 10, "x", 1), *logs)
+    assert ids(expired(found, 14)) == "b"
+    assert ids(parts_of(found[1], found)) == "ab"
+    assert parts_of(found[0], found[:2]) == []
+    # A log snapshot that began during the upload of a backup may be newer than that backup.
+    assert ids(latest_parts(listed(born("d", 31, "x", 1), *logs))) == "cd"
+
+
+def test_a_log_snapshot_finds_the_backup_of_its_hosts_former_name():
+    log = (*born("b", 11, "x", 1, "zmqim-log", "chat.test/one"), "follows=chat.test")
+    assert ids(latest_parts(listed(born("a", 10, "x", 1), log))) == "ab"
+
+
+def test_a_rebuild_takes_all_hosts_of_one_cluster():
+    rows = [born(one, 10, "x", 1, host=f"chat.test/{one}") for one in "ab"]
+    found = listed(*rows, born("c", 11, "y", 7, host="shop.test"))
+    with pytest.raises(UsageError, match=r"(?s)--from chat\.test\n.*--from shop\.test"):
+        newest_of_hosts(found, "")
+    assert [ids(newest_of_hosts(found, one)) for one in ("chat.test", "chat.test/b")] == ["ab", "b"]

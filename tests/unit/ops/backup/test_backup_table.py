@@ -28,6 +28,8 @@ def test_the_table_needs_only_a_folder_and_restarts_no_process():
         ('folder = "/"', "backup.folder"),
         ('folder = "/b"\nat = "24:00"', "backup.at"),
         ('folder = "/b"\nkeep = 0', "backup.keep"),
+        ('folder = "/b"\nsend_minutes = 5', "backup.send_minutes"),
+        ('folder = "/b"\nrestic = true\nrestic_days = 0\nsend_minutes = 5', "backup.send_minutes"),
         ('folder = "/b"\nsite_files = [1]', "backup.site_files"),
         ('folder = "/b"\nsite_files = ["/etc/../b"]', "backup.site_files"),
         ('folder = "/var/b"\nsite_files = ["/var"]', "backup.site_files"),

@@ -746,6 +746,19 @@ def test_the_old_data_folder_has_the_changes_after_the_last_backup(site: Site, n
     assert {one: one.read_bytes() for one in folder.rglob("*") if one.is_file()} == before
 
 
+@pytest.mark.needs_root
+@pytest.mark.parametrize("owned", ["new", "backups", ""])
+def test_root_reads_the_old_folder_of_the_user_who_owns_the_data_or_the_backups(
+    site: Site, owned: str
+) -> None:
+    old = site.folder / "new.old"
+    log_out_after_a_backup(site, old / "storage-1")
+    (site.folder / "new").mkdir()
+    for path in (old, {"new": site.folder / "new", "backups": site.backups}.get(owned, old)):
+        os.chown(path, 4_711, 4_711)
+    assert site.restore().facts["reapplied"]["logins"] == (["ann"] if owned else [])
+
+
 @pytest.mark.slow
 def test_an_old_folder_is_refused_while_it_runs_and_read_without_its_journal(site: Site) -> None:
     folder = site.folder / "old" / "storage-1"

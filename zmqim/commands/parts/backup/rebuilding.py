@@ -26,6 +26,8 @@ zmqim backup rebuild chat
 - After a failure, run the command again with the same `OUT`.
 - The rules of [`restore`](backup-restore.md) apply. For another moment, or another topology, use
   that command with `OUT/backups`.
+- The command writes secrets to the paths in the backup's topology. If an attacker could have
+  changed the repository, use `zmqim backup fetch` instead, and check those paths first.
 - The topology and the site files are those of the last nightly backup. Repeat later changes.
 - Once the new cluster has sent its first backup, the old one can send no more. With
   `send_minutes`, that happens at the first start. So never start this topology only to

@@ -54,6 +54,7 @@ from zmqim.ops.backup.restic.transfer import (
     list_snapshots,
     log_scratch_of,
     move_into,
+    remove_snapshots,
     scratch_folder,
     scratch_of,
     size_of_folder,
@@ -360,7 +361,7 @@ class Steps:
         old = expired(own, self._settings.restic_days) if is_safe else replaced(own)
         ids, unpruned = {one.id for one in old}, self._scratch / _UNPRUNED
         if ids:
-            self._remove_snapshots(ids)
+            remove_snapshots(self._restic, ids)
             unpruned.touch()
         if unpruned.exists():
             # By default, restic keeps up to 5 % of unused data, which may have erased messages.
@@ -368,26 +369,6 @@ class Steps:
             unpruned.unlink()
         text = f"Removed {amount(len(ids), 'old snapshot')}." if ids else ""
         return text if is_safe else None
-
-    def _remove_snapshots(self, ids: set[str]) -> None:
-        """Remove snapshots, and raise `ZmqimError` if one stays.
-
-        restic 0.17 and 0.18 exit with code 0 although a snapshot stays. Their `forget --prune`
-        then deletes the data of that snapshot, which corrupts the repository.
-        """
-        hint = (
-            "Let restic's key delete files. If the repository is append-only, set restic_days = 0"
-            " in [backup]."
-        )
-        try:
-            self._restic.run("forget", *sorted(ids))
-        except ZmqimError as error:
-            raise ZmqimError(error.what, hint=hint) from None
-        if left := ids & {one.id for one in self._own_snapshots()}:
-            what = (
-                f"The repository still has {amount(len(left), 'snapshot')} after `restic forget`."
-            )
-            raise ZmqimError(what, hint=hint)
 
     def _check(self) -> str | None:
         """Run `restic check` on this week's part of the repository.

@@ -18,6 +18,8 @@ from typing import Final
 
 from zmqim.base.disk.files import create_folder, disk_errors, sync_file, sync_folder
 from zmqim.base.disk.names import FORKS_NAME, TEMPORARY_SUFFIX
+from zmqim.base.formats.words import amount
+from zmqim.errors import ZmqimError
 from zmqim.ops.backup.cluster_epochs import ClusterEpochs
 from zmqim.ops.backup.disk_space import BackupSpace
 from zmqim.ops.backup.folder import (
@@ -67,6 +69,24 @@ def list_snapshots(restic: Restic, seconds: int | None = None) -> list[Snapshot]
     """Return the snapshots of zmqim, the newest first. `seconds` is a timeout."""
     output = restic.run("snapshots", "--json", "--no-lock", seconds=seconds)
     return snapshots_in(output, datetime.now(UTC))
+
+
+def remove_snapshots(restic: Restic, ids: set[str]) -> None:
+    """Remove snapshots, but not their data. Raise `ZmqimError` if a snapshot stays.
+
+    restic 0.17 and 0.18 exit with code 0 although a snapshot stays. Their `forget --prune` then
+    deletes the data of that snapshot, which corrupts the repository.
+    """
+    hint = (
+        "Let restic's key delete files. If the repository is append-only, set restic_days = 0 in"
+        " [backup]."
+    )
+    try:
+        restic.run("forget", *sorted(ids))
+    except ZmqimError as error:
+        raise ZmqimError(error.what, hint=hint) from None
+    if left := ids & {one.id for one in list_snapshots(restic)}:
+        raise ZmqimError(f"`restic forget` has left {amount(len(left), 'snapshot')}.", hint=hint)
 
 
 def link_still_copy(folder: Path, copy: Path, space: BackupSpace, waiting: Waiting) -> None:

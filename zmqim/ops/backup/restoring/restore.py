@@ -28,6 +28,7 @@ from zmqim.ops.backup.restoring.former_layouts import is_unstarted
 from zmqim.ops.backup.restoring.gaps import Lost
 from zmqim.ops.backup.restoring.new_storages import NewStorages, Position
 from zmqim.ops.backup.restoring.phases import BeginPhase, Phase, uploaded_bytes
+from zmqim.ops.backup.tenants import check_tenants
 from zmqim.storage.disk.stopped.entries import entries_of
 from zmqim.storage.snapshots.backup import SETTLED_MS
 from zmqim.topology import Topology
@@ -76,6 +77,7 @@ def restore(
     restores the uploads. `progress` gets the finished bytes of the phase that `begin` has got.
     """
     check_complete(found)
+    check_tenants(found.main, topology)
     with restoring_into(data) as place:
         if replay is not None:
             found = replay(place / _REPLAYED)
