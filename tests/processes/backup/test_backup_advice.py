@@ -67,6 +67,9 @@ class Site:
     def age(self, name):
         os.utime(self.cluster.data / "run" / name, (time.time() - 31 * 3_600,) * 2)
 
+    def remount(self, mode):
+        subprocess.run(["mount", "-o", f"remount,{mode}", self.disk], check=True)
+
     def fill_disk(self, left):
         (self.disk / "filler").write_bytes(bytes(shutil.disk_usage(self.disk).free - left))
 
@@ -101,9 +104,9 @@ def test_each_advice_ends_its_trouble(site, tmp_path, monkeypatch):
     site.age("backup.made")
     site.follow("backup_old", "Run `zmqim backup run`", lambda: None)
 
-    site.fill_disk(0)
+    site.remount("ro")
     site.fails()
-    site.follow("backup_failed", "Make room on that disk", (site.disk / "filler").unlink)
+    site.follow("backup_failed", "write there", lambda: site.remount("rw"))
     site.fill_disk(WARN // 2)
     site.follow("backup_disk_filling", "Free up space", (site.disk / "filler").unlink)
     site.fill_disk(MB)
