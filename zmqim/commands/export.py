@@ -101,7 +101,7 @@ def run(arguments: Mapping[str, Any]) -> int:
     version = {str(one): one for one in FORMAT_VERSIONS}.get(arguments["--format"])
     if version is None:
         raise UsageError(f"There is no format {arguments['--format']!r}.", hint="Write --format 2.")
-    tenant = arguments["--tenant"]
+    tenant = arguments.get("--tenant")
     if tenant == "":  # An empty variable in a script must not export everybody's data.
         raise UsageError("--tenant is empty.", hint="Name a tenant, or leave out the option.")
     for backup in backups:
