@@ -25,6 +25,7 @@ from shutil import rmtree
 from typing import Final
 
 from zmqim.base.disk.files import create_folder, disk_errors, locked_folder, sync_folder
+from zmqim.base.disk.names import is_litter
 from zmqim.chat.features.members.model import HEAD, decode_head_row
 from zmqim.chat.machine.rows.declared import KeyValues
 from zmqim.chat.machine.rows.heads import Channel
@@ -114,7 +115,7 @@ def _exporting_into(folder: Path) -> Iterator[Path]:
         raise UsageError(f"{str(folder)!r} is no folder.", hint="Name a new or empty folder.")
     create_folder(folder)
     with locked_folder(folder), disk_errors(folder):
-        names = {one.name for one in folder.iterdir()} - {"lost+found"}
+        names = {one.name for one in folder.iterdir() if one == work or not is_litter(one.name)}
         # A killed export leaves only these.
         if strange := sorted(names - {_WORK, _FILES} if _WORK in names else names):
             raise UsageError(

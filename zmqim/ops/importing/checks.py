@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from zmqim.base.formats.names import profile_name
 from zmqim.chat.channels import (
     CHANNEL_TYPE_MAX,
     SYSTEM_UID,
@@ -306,7 +307,7 @@ class RecordChecks:
 def patch_of(record: User | Group) -> ProfilePatch:
     """Return the fields of the profile that the record sets."""
     extra = None if record.extra == NO_PROFILE.extra else record.extra
-    return ProfilePatch(record.name or None, record.avatar or None, extra)
+    return ProfilePatch(profile_name(record.name) or None, record.avatar or None, extra)
 
 
 def _check_profile(record: User | Group) -> None:
