@@ -22,6 +22,7 @@ from tempfile import TemporaryDirectory
 from typing import Final
 
 from zmqim.base.disk.files import disk_errors
+from zmqim.base.disk.names import is_litter
 from zmqim.errors import DamagedData
 from zmqim.storage.disk.leveldb.manifest import tables_in_use
 from zmqim.storage.disk.leveldb.tables import TableBlock, empty_block
@@ -94,7 +95,7 @@ def _start_remover(folder: str) -> subprocess.Popen[bytes]:
 def _link(folder: Path, path: Path) -> None:
     """Build the twin of `folder` at `path`: link the tables in use, and copy the other files."""
     path.mkdir()
-    for entry in sorted(folder.iterdir()):
+    for entry in sorted(one for one in folder.iterdir() if not is_litter(one.name)):
         if entry.is_dir():
             _link(entry, path / entry.name)
         elif entry.name not in _NOT_COPIED and entry.suffix not in _SUFFIXES_NOT_COPIED:
