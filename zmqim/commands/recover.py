@@ -142,6 +142,7 @@ from zmqim.ops.backup.restoring.recover import (
     damaged_blocks,
     recover,
     remains_of,
+    segment_bytes,
 )
 from zmqim.storage.disk.stopped.entries import permission_errors
 from zmqim.topology import Topology, find, load, without_layout
@@ -186,7 +187,7 @@ def run(arguments: Mapping[str, Any]) -> int:
             if not is_forced:
                 _check_need(remains, last or topology)
             _confirm(topology.cluster, arguments["--yes"])
-            line = ProgressLine("written")
+            line = ProgressLine("reading the rows")
             try:
                 with after_interruption("Nothing was changed. You can run the command again."):
                     recovered = recover(
@@ -196,6 +197,8 @@ def run(arguments: Mapping[str, Any]) -> int:
                         line.add,
                         allows_losses=is_forced,
                         review=later.review,
+                        weigh=line.weigh,
+                        begin=line.next_phase,
                     )
             finally:
                 line.clear()
@@ -232,7 +235,7 @@ def _check_cluster(remains: Remains, topology: Topology) -> None:
 def _add_damaged_blocks(remains: Remains) -> None:
     """Read all segments of the surviving storages, and add their corrupt blocks to
     `remains.faults`."""
-    line = ProgressLine("checked")
+    line = ProgressLine("checked", segment_bytes(remains))
     try:
         remains.faults.extend(damaged_blocks(remains, line.add))
     finally:

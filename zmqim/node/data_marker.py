@@ -127,10 +127,15 @@ def has_lost_data(data: DataFolder) -> bool:
 
 def advice_to_restore(data: DataFolder) -> str:
     """Return the advice on how to get the lost data back."""
+    folder = quote(str(data.path))
+    # A mount point cannot move. In FOLDER.old, the restore finds later erasures and keys.
+    how = "move its content away" if os.path.ismount(data.path) else f"mv -T {folder} {folder}.old"
     return (
-        "Mount the volume, or restore a backup: zmqim backup restore DIR --data"
-        f" {quote(str(data.path))} --at latest\n  If `one-server` has installed the chat, run"
-        " `one-server restore` instead."
+        f"Mount the volume, or restore a backup: zmqim backup restore DIR --data {folder} --at"
+        " latest\n"
+        + (f"  That needs an empty folder, so first: {how}\n" if os.path.exists(data.path) else "")
+        + f"  If only restic has the backups: zmqim backup rebuild NEW-FOLDER --data {folder}\n"
+        "  If `one-server` has installed the chat, run `one-server restore` instead."
     )
 
 

@@ -38,11 +38,11 @@ def repository_in_s3(server, scratch):
 
 class RestServer:
     """Serves a new repository in `folder`. It rejects each request that begins with one of the
-    texts in `rejected`, such as "DELETE /snapshots"."""
+    texts in `rejected`, such as "DELETE /snapshots", with the status `rejection`."""
 
     def __init__(self, folder):
         create_repository(folder, PASSWORD)
-        self.folder, self.rejected = folder, ()
+        self.folder, self.rejected, self.rejection = folder, (), 403
         server = self
 
         class Request(BaseHTTPRequestHandler):
@@ -68,7 +68,7 @@ class RestServer:
     def _answer(self, request, body):
         path = self.folder / request.path.lstrip("/")
         if f"{request.command} {request.path}".startswith(self.rejected):
-            return 403, b""
+            return self.rejection, b""
         if request.command == "POST":
             (new := self.folder / uuid4().hex).write_bytes(body)
             new.rename(path)

@@ -125,31 +125,33 @@ def test_each_advice_ends_its_trouble(site, tmp_path, monkeypatch):
         cluster.down()
         cluster.up()
 
-    def repair_repository():
+    def allow_deletions():
         repository.rejected = ()
 
     site.apply(folder, *lines, "send_minutes = 1", "minute_ms = 1_000")
     site.follow("backup_not_sent", "restart its service", restart_with_the_password)
 
-    repository.rejected = ("POST",)
+    [key] = (repository.folder / "keys").iterdir()
+    key.rename(tmp_path / "key")
     api.sent("ann", "bob", "late")
-    wait_for(lambda: "403" in site.problem("backup_behind"), 90, "the store's reason")
-    site.follow("backup_behind", "Check the repository", repair_repository)
+    wait_for(lambda: "no key found" in site.problem("backup_behind"), 60, "restic's reason")
+    site.follow("backup_behind", "Check the repository", lambda: (tmp_path / "key").rename(key))
 
     host = re.search(r"as (\S+)\.", site.run("zmqim backup run").stdout)[1]
     old = "--no-cache", "--host", host, "--tag=zmqim", "--time=2020-01-01 00:00:00", own
     subprocess.run(["restic", "--quiet", "backup", *old], check=True)
-    repository.rejected = ("DELETE /snapshots",)
+    repository.rejected, repository.rejection = ("DELETE /snapshots",), 200
     site.fails()
-    site.follow("backup_not_removed", "Let restic's key delete files", repair_repository)
+    site.follow("backup_not_removed", "Let restic's key delete files", allow_deletions)
 
-    # The nightly steps need only restic's cache, but the check and the drill read the repository.
     site.apply(folder, *lines)
+    packs = {path: path.read_bytes() for path in (repository.folder / "data").iterdir()}
+    [largest] = [path for path, content in packs.items() if len(content) > MB]
+    # This week's check may read other packs, but it always compares their sizes.
     for name in ("backup_check_failed", "backup_drill_failed"):
-        assert site.run("zmqim backup run").returncode == 0
-        repository.rejected = ("GET /data/",)
+        largest.write_bytes(bytes(len(packs[largest]) + 1))
         site.fails("zmqim backup run --drill")
-        site.follow(name, "restic", repair_repository)
+        site.follow(name, "Check the repository", lambda: largest.write_bytes(packs[largest]))
 
     shutil.rmtree(cluster.data / "storage-1")
     cluster.kill("storage-1")
@@ -157,6 +159,7 @@ def test_each_advice_ends_its_trouble(site, tmp_path, monkeypatch):
     assert re.search(r"Stop zmqim\..*`zmqim backup restore`", str(site.receiver.posts))
     cluster.down()
     refused = site.run(f"zmqim up {cluster.topology}")
+    subprocess.run(shlex.split(re.search("first: (mv .*)", refused.stderr)[1]), check=True)
     command = re.search("zmqim backup restore .*", refused.stderr)[0].replace("DIR", str(folder))
     restored = zmqim(*shlex.split(command)[1:])
     assert restored.returncode == 0, restored.stderr

@@ -76,6 +76,7 @@ def behind(cluster):
     return [one["text"] for one in cluster.status()["alerts"] if one["name"] == "backup_behind"]
 
 
+@pytest.mark.promise("P39")
 def test_one_server_comes_back_with_its_last_minutes(new_cluster, tmp_path):
     machine = tmp_path / "machine"
     table = f'\n[files]\n[backup]\nfolder = "{machine}/backups"\n{SENDING}'
@@ -133,6 +134,7 @@ def test_one_server_comes_back_with_its_last_minutes(new_cluster, tmp_path):
     assert len(list(machine.glob("backups/*.backup.json"))) == 5, "it keeps those of the other"
 
 
+@pytest.mark.promise("P39")
 def test_three_hosts_come_back_with_their_last_minutes(new_cluster, tmp_path, seaweed):
     store = FilePlace(tmp_path, seaweed)
     text = topology_text(storages=3, replicas=2, extra="partitions = 4")

@@ -13,10 +13,14 @@ from helpers.real.running_cluster import wait_for
 from helpers.repository import ROOT
 
 from zmqim.errors import ZmqimError
-from zmqim.ops.backup.nightly.steps import _size_of
 from zmqim.ops.backup.restic import program
 from zmqim.ops.backup.restic.program import Restic
-from zmqim.ops.backup.restic.transfer import download, list_snapshots, remove_snapshots
+from zmqim.ops.backup.restic.transfer import (
+    download,
+    list_snapshots,
+    remove_snapshots,
+    size_of_snapshot,
+)
 
 pytestmark = pytest.mark.needs_restic
 
@@ -42,6 +46,9 @@ def opened(tmp_path, monkeypatch):
 @pytest.fixture
 def server(tmp_path):
     with closing(RestServer(tmp_path / "repository")) as server:
+        # restic 0.14 would retry a rejected deletion for a minute, so its server only pretends.
+        if "restic 0.14" in subprocess.check_output(["restic", "version"], text=True):
+            server.rejection = 200
         yield server
 
 
@@ -78,12 +85,21 @@ def test_a_later_snapshot_overwrites_the_files_of_an_earlier_one(server, opened,
     restic = opened(**server.variables)
     first = back_up(restic, tmp_path / "a", b"a long text", "--host=chat/one", "--tag=term=2")
     second = back_up(restic, tmp_path / "b", b"short")
-    assert (first.source, first.term, _size_of(restic, first)) == ("chat/one", 2, 11)
+    assert (first.source, first.term, size_of_snapshot(restic, first)) == ("chat/one", 2, 11)
     download(restic, first, tmp_path / "out", "/*.json")
     assert not list((tmp_path / "out").glob("*"))
     for snapshot in (first, second):
         download(restic, snapshot, tmp_path / "out")
     assert (tmp_path / "out/file").read_bytes() == b"short"
+
+
+def test_a_download_reports_the_bytes_that_it_writes(server, opened, tmp_path, monkeypatch):
+    restic, sizes = opened(**server.variables), []
+    snapshot = back_up(restic, tmp_path / "a", os.urandom(100_000))
+    monkeypatch.setattr(program, "_PROGRESS_SECONDS", 0.001)
+    restic.progress = sizes.append
+    download(restic, snapshot, tmp_path / "out")
+    assert 0 < sum(sizes) < 200_000
 
 
 def test_a_command_waits_for_a_lock_and_sigint_removes_one(server, opened, tmp_path):

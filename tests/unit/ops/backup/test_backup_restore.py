@@ -491,6 +491,7 @@ def test_a_backup_is_restored_beside_lost_and_found(tmp_path: Path) -> None:
     whole_backup(tmp_path)
     topology, data = new_topology(tmp_path, 2, 1), DataFolder(tmp_path / "new")
     (data.path / "lost+found").mkdir(parents=True)
+    (data.path / ".snapshot").mkdir()
     with forbidden(data.path / "lost+found"):
         assert restore(backup_set([tmp_path]), topology, data, lambda size: None).messages == 5
 

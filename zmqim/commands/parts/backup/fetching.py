@@ -66,13 +66,14 @@ import shutil
 import sys
 from collections.abc import Callable, Mapping
 from contextlib import suppress
+from itertools import chain
 from pathlib import Path
 from typing import Any, Final
 
 from zmqim.base.disk.files import create_folder, disk_errors, locked_folder, write_file
 from zmqim.base.formats.words import amount
 from zmqim.base.system.paths import absolute_path
-from zmqim.commands.output.progress import after_interruption
+from zmqim.commands.output.progress import ProgressLine, after_interruption, say_between
 from zmqim.commands.parts.backup.choice import (
     WAITING,
     chosen_backup,
@@ -93,11 +94,13 @@ from zmqim.ops.backup.restic.transfer import (
     list_snapshots,
     move_into,
     scratch_folder,
+    size_of_snapshot,
 )
 from zmqim.ops.backup.secrets.saved import SavedValues, read_secrets, values_for
 from zmqim.topology import Topology, read, without_layout
 from zmqim.topology.secrets import secrets_in
 
+_WHEN: Final = "%Y-%m-%d %H:%M %z"
 _PLAIN_VALUE: Final = re.compile(r"[\w@%+=:,./-]*", re.ASCII)
 _VARIABLE: Final = re.compile(r"[A-Za-z_]\w*", re.ASCII)
 
@@ -128,6 +131,7 @@ def fetch(
     check_folder(folder)
     unused = [one for one in (scratch.parent, folder) if not one.exists()]
     create_folder(folder)
+    line = ProgressLine("fetched")
     try:
         with (
             after_interruption("Run the command again to fetch the backups."),
@@ -137,12 +141,19 @@ def fetch(
             if not restic.exists():
                 raise UsageError("restic finds no repository.", hint="Check RESTIC_REPOSITORY.")
             snapshots, names = list_snapshots(restic), []
-            for snapshot in (chosen := choose(snapshots)):
+            chosen = choose(snapshots)
+            parts = {one: _parts(one, snapshots) for one in chosen}
+            line.total = sum(size_of_snapshot(restic, one) for one in chain(*parts.values()))
+            restic.progress = line.add
+            for last in chosen:
+                say_between(f"Fetching the snapshot of {last.source} from {last.time:{_WHEN}} ...")
                 with scratch_folder(scratch / "copy") as copy:
-                    _download_parts(restic, snapshot, snapshots, copy)
+                    for part in parts[last]:
+                        download(restic, part, copy)
                     names += _names_to_add(copy, folder)
                     move_into(copy, folder, saying_once(WAITING))
     finally:
+        line.clear()
         for path in unused:
             with suppress(OSError):  # The folder is in use now.
                 path.rmdir()
@@ -199,17 +210,14 @@ def unpack(arguments: Mapping[str, Any], out: Path) -> tuple[str, list[str], dic
     return main.name, paths, variables
 
 
-def _download_parts(restic: Restic, last: Snapshot, snapshots: list[Snapshot], copy: Path) -> None:
-    """Download a host's backups and log as of the snapshot `last`."""
+def _parts(last: Snapshot, snapshots: list[Snapshot]) -> list[Snapshot]:
+    """Return the snapshots with a host's backups and log as of the snapshot `last`."""
     if not (parts := parts_of(last, snapshots)):
         raise UsageError(
             f"Snapshot {last.id[:8]} has only a part of the log, and its backup was removed.",
             hint="Choose another snapshot with --from. `restic snapshots --tag zmqim` lists them.",
         )
-    when = f"{last.time:%Y-%m-%d %H:%M %z}"
-    print(f"Fetching the snapshot of {last.source} from {when} ...", file=sys.stderr)
-    for part in parts:
-        download(restic, part, copy)
+    return parts
 
 
 def _names_to_add(copy: Path, folder: Path) -> list[str]:

@@ -44,6 +44,7 @@ from shlex import quote
 from typing import Any, Final
 
 from zmqim.base.disk.files import disk_errors
+from zmqim.base.disk.names import is_litter
 from zmqim.base.system.paths import absolute_path
 from zmqim.commands.parts.backup.fetching import fetch, unpack
 from zmqim.commands.parts.backup.restoring import run_restore
@@ -82,6 +83,6 @@ def _check_unused(out: Path, backups: Path, settings: Path, data: Path) -> None:
     """Raise `UsageError` unless `out` is new, is empty, or has only the work of an earlier try."""
     own = {backups, settings, data} if (backups / READERS_LOCK).exists() else {backups, data}
     with disk_errors(out):
-        is_used = out.exists() and set(out.iterdir()) - own - {out / "lost+found"}
+        is_used = out.exists() and any(not is_litter(one.name) for one in set(out.iterdir()) - own)
     if is_used:
         raise UsageError(f"{out} is not an empty folder.", hint="Name a new folder.")

@@ -8,7 +8,6 @@
 from __future__ import annotations
 
 import os
-import re
 import shutil
 import time
 from collections.abc import Callable, Iterator
@@ -58,6 +57,7 @@ from zmqim.ops.backup.restic.transfer import (
     scratch_folder,
     scratch_of,
     size_of_folder,
+    size_of_snapshot,
 )
 from zmqim.ops.backup.secrets.collector import collect_all
 from zmqim.topology import Topology
@@ -339,7 +339,7 @@ class Steps:
             earlier = {one.cluster_epoch for one in backups} - {self._cluster_epoch}
             parts = [one for one in parts if one.is_log and one.cluster_epoch in earlier]
         if parts:
-            self._space().check(sum(_size_of(self._restic, one) for one in parts))
+            self._space().check(sum(size_of_snapshot(self._restic, one) for one in parts))
             with scratch_folder(place):
                 for part in parts:
                     download(self._restic, part, place)
@@ -419,11 +419,3 @@ class Steps:
             f" {amount(restored.messages, 'message')} in {amount(restored.channels, 'channel')}."
             f"{replay}"
         )
-
-
-def _size_of(restic: Restic, snapshot: Snapshot) -> int:
-    """Return the size of a snapshot's files in bytes, or 0 if restic does not report it."""
-    found = re.search(
-        r'"total_size":(\d+)', restic.run("stats", "--json", "--no-lock", snapshot.id)
-    )
-    return int(found[1]) if found else 0

@@ -30,6 +30,7 @@ LOCK_WAIT_SECONDS_MAX: Final = 3_600
 SAID_CHARACTERS_MAX: Final = 400
 """Maximum length of restic's error output in an error. When reached: its middle is cut."""
 VARIABLES_HINT: Final = "Check the repository, and restic's variables."
+_PROGRESS_SECONDS: Final = 0.5
 _NO_REPOSITORY_CODE: Final = 10
 _NO_REPOSITORY: Final = re.compile(
     r"unable to open config file:.*(does not exist|no such file or directory)"
@@ -56,6 +57,8 @@ class Restic:
     ) -> None:
         """restic keeps its temporary files in `scratch`, because a service may write nowhere else.
         Its cache is in `cache`, or else there too. Raise `UsageError` if a variable is missing."""
+        self.progress: Callable[[int], None] | None = None
+        """Gets the number of bytes that a command without a timeout has written meanwhile."""
         self._waiting = waiting
         self._environment = environment = dict(os.environ)
         environment.pop("RESTIC_HOST", None)  # It would hide the snapshots of other hosts.
@@ -120,7 +123,10 @@ class Restic:
             ) from None
         with process:
             try:
-                output, errors = process.communicate(timeout=seconds)
+                if self.progress and seconds is None:
+                    output, errors = _output_of(process, self.progress)
+                else:
+                    output, errors = process.communicate(timeout=seconds)
                 code, text = process.returncode, errors.decode(errors="replace")
             except subprocess.TimeoutExpired as late:
                 _interrupt(process)
@@ -149,6 +155,21 @@ def without_secrets(text: str, environment: Mapping[str, str]) -> str:
         pattern = re.escape(secret) if len(secret) > 3 else rf"(?<!\w){re.escape(secret)}(?!\w)"
         text = re.sub(pattern, "***", text) if secret else text
     return re.sub(r"://\S*@", "://***@", text)
+
+
+def _output_of(
+    process: subprocess.Popen[bytes], progress: Callable[[int], None]
+) -> tuple[bytes, bytes]:
+    """Wait for restic's output and errors, and report the bytes that it writes. restic 0.14 reports
+    no progress of a restore, so this reads the kernel's counter."""
+    done = 0
+    while True:
+        with suppress(subprocess.TimeoutExpired):
+            return process.communicate(timeout=_PROGRESS_SECONDS)
+        with suppress(OSError):
+            if found := re.search(r"wchar: (\d+)", Path(f"/proc/{process.pid}/io").read_text()):
+                progress(int(found[1]) - done)
+                done = int(found[1])
 
 
 def _interrupt(process: subprocess.Popen[bytes]) -> None:

@@ -173,6 +173,14 @@ def move_into(fetched: Path, folder: Path, waiting: Waiting) -> None:
                     sync_folder(folder / place)
 
 
+def size_of_snapshot(restic: Restic, snapshot: Snapshot) -> int:
+    """Return the size of a snapshot's files in bytes, or 0 if restic does not report it."""
+    found = re.search(
+        r'"total_size":(\d+)', restic.run("stats", "--json", "--no-lock", snapshot.id)
+    )
+    return int(found[1]) if found else 0
+
+
 def size_of_folder(folder: Path) -> int:
     """Return the size of the files that a snapshot of this folder has."""
     size = 0

@@ -12,7 +12,7 @@ that an old replica cannot join.
 from __future__ import annotations
 
 import os
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from datetime import UTC, datetime
 from pathlib import Path
@@ -36,6 +36,7 @@ from zmqim.ops.backup.folder import (
 from zmqim.ops.backup.owner import give_storages
 from zmqim.ops.backup.restoring.distribution import copies_of, whole_block
 from zmqim.ops.backup.restoring.gaps import Lost
+from zmqim.ops.backup.restoring.phases import BeginPhase, weights_of
 from zmqim.ops.backup.restoring.restore import Restored, Review, move_unstarted, write_storages
 from zmqim.ops.backup.restoring.stopped import LogPlace, StoppedStorage, stopped_storage, time_of
 from zmqim.ops.backup.rows_file import RowsWriter
@@ -190,17 +191,27 @@ def _has_majority(storages: list[StoppedStorage], number: int, disks: set[NodeUu
     )
 
 
+def segment_bytes(remains: Remains) -> int:
+    """Return the size of the segments that `damaged_blocks` reads."""
+    return sum(stored.bytes for _, stored in _segments(remains))
+
+
 def damaged_blocks(remains: Remains, progress: Callable[[int], None]) -> Iterator[str]:
     """Read the segments that `recover` would read. Yield a warning for each segment with blocks
     that are intact in no storage node."""
+    for storage, stored in _segments(remains):
+        if faults := _faults_in(storage, stored):
+            more = f" Further damaged blocks: {len(faults) - 1:,}." if faults[1:] else ""
+            yield f"{storage.name}: {faults[0]} No storage here has a good copy.{more}"
+        progress(stored.bytes)
+
+
+def _segments(remains: Remains) -> Iterator[tuple[StoppedStorage, StoredFile]]:
+    """Yield each segment that `recover` would read, with its storage node."""
     storages = {storage.name: storage for storage in remains.storages}
     for left in remains.partitions:
         if storage := storages.get(left.storage):
-            for stored in storage.segments_of(left.partition):
-                if faults := _faults_in(storage, stored):
-                    more = f" Further damaged blocks: {len(faults) - 1:,}." if faults[1:] else ""
-                    yield f"{storage.name}: {faults[0]} No storage here has a good copy.{more}"
-                progress(stored.bytes)
+            yield from ((storage, stored) for stored in storage.segments_of(left.partition))
 
 
 def _faults_in(storage: StoppedStorage, stored: StoredFile) -> list[str]:
@@ -233,19 +244,24 @@ def recover(
     *,
     allows_losses: bool = False,
     review: Review | None = None,
+    weigh: Callable[[Sequence[float]], None] = lambda weights: None,
+    begin: BeginPhase | None = None,
 ) -> Recovered:
     """Replace the storage nodes in the data folder by a new cluster with the same messages.
 
     After an error nothing has changed. With `allows_losses`, corrupt messages become deleted
     messages instead of raising `DamagedData`.
 
-    `review` can return changes to the recovered rows, for example erasures to repeat.
+    `review` can return changes to the recovered rows, for example erasures to repeat. `weigh` gets
+    the relative time of the first phase, and of each further phase that `begin` will get.
     """
     place = data.recovering
     lost: list[Lost] = []
     try:
         create_folder(place / _NEW)
         sources = _sources(remains, topology, place / _ROWS)
+        # The rows are read by now, and a recovery turns all segments into rows.
+        weigh([0, *weights_of(sources, topology, is_replayed=False, is_forced=True)[-3:]])
         content = write_storages(
             sources,
             topology,
@@ -254,6 +270,7 @@ def recover(
             _former(remains.storages),
             lost if allows_losses else None,
             addition=review(sources, place / _REVIEWED) if review else None,
+            begin=begin,
         )
         aside = data.path / f"before-recovery-{datetime.now(UTC):%Y%m%d-%H%M%S}"
         _swap(remains, topology, data, aside)

@@ -13,7 +13,7 @@ from shutil import rmtree
 from typing import Final, NamedTuple
 
 from zmqim.base.disk.files import create_folder, disk_errors, locked_folder, sync_folder
-from zmqim.base.disk.names import NODE_NAME
+from zmqim.base.disk.names import NODE_NAME, is_litter
 from zmqim.errors import AlreadyRunning, DamagedData, DiskError, UsageError
 from zmqim.ids import era_of, stamp_in_era
 from zmqim.node.folders import DataFolder
@@ -167,7 +167,7 @@ def _check_target(data: DataFolder) -> None:
     if data.restoring.exists():
         return
     names = sorted(one.name for one in data.path.iterdir()) if data.path.exists() else []
-    strange = [name for name in names if name != "lost+found"]
+    strange = [name for name in names if not is_litter(name) or name == data.recovering.name]
     if strange:
         raise UsageError(
             f"The data folder {str(data.path)!r} is not empty: it has {', '.join(strange[:3])}.",
