@@ -156,6 +156,9 @@ class GatewayCore:
         self._presence = PresenceService(
             sessions, cluster, pushing, gaps, budgets, wheel, counters, ring
         )
+        self._lifecycle.logins.serve_packets = lambda now, number, packets: self.packets(
+            Milliseconds(now), number, packets
+        )
         self._sync = IncrementalSync(
             name,
             sessions,

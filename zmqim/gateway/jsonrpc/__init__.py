@@ -20,6 +20,8 @@ private network.
 - Ignore fields and events that you do not know. Later releases and plug-ins add some.
 - A message may have {FRAME_BYTES_MAX}, and before the login {CONNECT_FRAME_BYTES_MAX}. A larger
   message closes the connection.
+- Wait for the response to `connect`. Only one `message_updates.enable` without an `id` may follow
+  at once, which saves a round trip.
 - Wait for all responses before you close the connection. The gateway drops the messages that it has
   not passed on yet.
 

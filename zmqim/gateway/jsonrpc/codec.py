@@ -100,6 +100,8 @@ _START: Final = re.compile(
     rb'\s*\{(?:\s*"(?:jsonrpc|method)"\s*:\s*"[^"\\]*"\s*,)*\s*"id"\s*:\s*(?:"[^"\\]*"|-?\d+(?:\.\d+)?(?:[eE][-+]?\d+)?)(?=\s*[,}])'
 )
 """Matches the beginning of a message, up to its id."""
+_ENABLE: Final = "message_updates.enable"
+"""The only event that may come before the response to connect."""
 _Schema = TypeVar("_Schema", bound=schemas.RpcParams)
 
 
@@ -211,6 +213,9 @@ class JsonRpcServerCodec:
         method = request.method
         if method == "connect":
             return DecodedInput(self._connect(request, request_id), b"", False)
+        is_early = self._phase == _CONNECTING and method == "event" and request_id is None
+        if is_early and (early := _event_of(request)).event_type == _ENABLE:
+            return DecodedInput(early, b"", False)
         if self._phase != _OPEN:
             raise RpcRefusal(INVALID_REQUEST, "send connect first, and wait for its answer")
         packet: FromClient

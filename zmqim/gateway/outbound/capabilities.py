@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Annotated, Final
+from typing import Annotated, Final, TypeGuard
 
 import msgspec
 
@@ -123,3 +123,8 @@ def grant_capabilities(
             offer.cursor,
         )
     return event_packet(READY_KIND, granted, wall_ms)
+
+
+def is_enable(packet: object) -> TypeGuard[Event]:
+    """Return True if a client's packet asks for events."""
+    return isinstance(packet, Event) and packet.event_type == ENABLE

@@ -23,6 +23,7 @@ from zmqim.gateway.budgets.ledger import Budgets
 from zmqim.gateway.counters import Counters
 from zmqim.gateway.effects import Effect
 from zmqim.gateway.gaps.recovery import GapRecovery
+from zmqim.gateway.outbound.capabilities import is_enable
 from zmqim.gateway.plugin import (
     CloseReason,
 )
@@ -110,9 +111,12 @@ class SessionLifecycle:
 
     def take_login_packet(self, now: int, session: GatewaySession, packet: FromClient) -> None:
         """Handle a packet of a session that is not OPEN. The first packet must be a CONNECT, and
-        the client must send nothing more until the CONNACK."""
+        the client must send nothing more until the CONNACK. One ENABLE may wait, which saves a
+        round trip."""
         if session.phase is SessionPhase.NEW and isinstance(packet, Connect):
             self.logins.connect(now, session, packet)
+        elif session.connect and not session.early_enable and is_enable(packet):
+            session.early_enable = packet
         else:
             self.logins.early_packet(session)
 

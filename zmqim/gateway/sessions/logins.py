@@ -15,6 +15,7 @@ cluster is back. If the gateway must give up, it sends CONNACK 15, which the SDK
 
 from __future__ import annotations
 
+from collections.abc import Callable
 from typing import Final
 
 import msgspec
@@ -43,7 +44,7 @@ from zmqim.gateway.sessions.sessions import GatewaySession, Guest, SessionPhase,
 from zmqim.gateway.sessions.tokens import token_is_right
 from zmqim.gateway.wheel import Wheel
 from zmqim.ids import NodeName
-from zmqim.wkproto.packets import Connack, Connect
+from zmqim.wkproto.packets import Connack, Connect, Event
 
 LOGIN_WAIT_MS_MAX: Final = 600_000
 """Maximum time to check a login of WuKongIM's Flutter SDK, which would not notice a closed
@@ -112,6 +113,8 @@ class Logins:
         self.wall_offset_ms = 0
         """Wall clock minus `now`, in milliseconds. The core updates it."""
         self.jwt: JwtChecker | None = None
+        self.serve_packets: Callable[[int, int, list[Event]], None] = lambda *_: None
+        """Serves packets of the session with this number. The core sets it."""
         self.awaits_restart = False
         """True if other gateways may accept a token that this gateway refuses."""
         sessions.on_end.append(self._ended)
@@ -391,6 +394,9 @@ class Logins:
         partition = self._routers.partition_of(route_key_of_user(session.uid))
         if not self._reports.rule_out_change(session, partition):
             self._rechecks.check(now, session)
+        if early := session.early_enable:
+            session.early_enable = None
+            self.serve_packets(now, session.number, [early])
 
     def _plan_end(self, session: GatewaySession) -> None:
         """Set the timer for the session's idle timeout, or for its JWT's expiry if that is

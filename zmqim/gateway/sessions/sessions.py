@@ -68,6 +68,7 @@ class GatewaySession:
         "device_flag",
         "device_id",
         "device_level",
+        "early_enable",
         "endings",
         "events_out",
         "expires_at",
@@ -135,6 +136,8 @@ class GatewaySession:
         self.guest = Guest.NONE
         self.watches = 0
         """Number of live rooms that the session watches."""
+        self.early_enable: Event | None = None
+        """The `message_updates.enable` that waits for the end of the login."""
         self.key_fetch = 0
         """The fetch of the provider's keys for which the login has waited, or 0."""
         self.expires_at = 0

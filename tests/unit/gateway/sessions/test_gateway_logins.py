@@ -37,6 +37,7 @@ from zmqim.wkproto.packets import (
     BadSend,
     Connack,
     Disconnect,
+    Event,
     Ping,
     Pong,
     Sendack,
@@ -343,6 +344,13 @@ class TestWrongOrder:
         rig.accept(1)
         rig.packets(1, Ping(), connect_packet("ada"))
         assert rig.turn() == [CloseClient(1, CloseReason.WRONG_ORDER)]
+
+    def test_only_one_enable_waits_for_the_login(self, rig: Rig) -> None:
+        enable = Event("", "message_updates.enable", 0, b'{"enabled":true}')
+        for session in (1, 2):
+            rig.accept(session)
+            rig.packets(session, connect_packet("ada"), *[enable] * session)
+        assert closed(rig.turn()) == {2: CloseReason.WRONG_ORDER}
 
     def test_nothing_may_follow_connect_before_connack(self, rig: Rig) -> None:
         rig.accept(1)
