@@ -6,7 +6,7 @@ import asyncio
 from collections.abc import Sequence
 from typing import Annotated, Final
 
-from msgspec import Struct
+from msgspec import UNSET, Struct, UnsetType
 
 from zmqim.base.formats.json_reader import JsonObject
 from zmqim.chat.channels import members_channel, named_in
@@ -32,6 +32,7 @@ class OnlineRequest(JsonObject):
     """Body of /me/online."""
 
     channels: Annotated[ChannelKeys, about("Up to 200 channels.")]
+    with_membership: Annotated[bool, about("Also return `is_member`.")] = False
 
 
 class OnlineUsers(Struct):
@@ -41,6 +42,9 @@ class OnlineUsers(Struct):
     channel_type: int
     uids: Annotated[list[str], about("The other users who are online, sorted.")]
     more: Annotated[bool, about("True if the request checked only the group's first members.")]
+    is_member: Annotated[
+        bool | UnsetType, about("Only for `with_membership`: true if the user is a member.")
+    ] = UNSET
 
 
 async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]:
@@ -66,7 +70,13 @@ async def online_users(caller: Caller, data: OnlineRequest) -> list[OnlineUsers]
     online = {session.uid for session in sessions}
     online -= await _blockers(caller, online & {uid for one in groups for uid in users[one]})
     return [
-        OnlineUsers(key.channel_id, one[0], sorted(online & users.get(one, set())), one in cut)
+        OnlineUsers(
+            key.channel_id,
+            one[0],
+            sorted(online & users.get(one, set())),
+            one in cut,
+            access[one].is_member if data.with_membership else UNSET,
+        )
         for key, one in zip(data.channels, channels, strict=True)
     ]
 

@@ -67,10 +67,11 @@ from typing import Final, cast
 import msgspec
 
 from zmqim import limits
-from zmqim.chat.codes import Reason
+from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.queries import MessagesQuery
 from zmqim.chat.reading.streams import WITH_SNAPSHOTS, WITHOUT_SNAPSHOTS, size_of
 from zmqim.chat.results import PackedMessages
+from zmqim.gateway.rooms.event_schemas import RoomPerson
 from zmqim.gateway.stored_message import StoredMessage, channel_shown
 from zmqim.http_api.calls.answer_budget import AnswerBudget, AnswerTooLarge
 from zmqim.http_api.calls.channel_fields import ONE_CHANNEL, ChannelFields
@@ -94,6 +95,7 @@ from zmqim.http_api.messages.schemas import (
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.names import channel_of, channel_read_by
+from zmqim.http_api.partitions.user_reader import profiles_of
 from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.dependencies import GivenCaller, GivenJsonCache
 
@@ -146,6 +148,7 @@ async def message_sync(
     """
     page, messages = await page_of(caller, json_cache, data.login_uid, data)
     first = page.first_sequence if page.first_sequence > 1 else 0
+    has_people = caller.user is not None and data.channel_type == ChannelType.LIVE
     return MessageSyncAnswer(
         data.start_message_seq,
         data.end_message_seq,
@@ -154,7 +157,22 @@ async def message_sync(
         first,
         page.is_incomplete,
         covered_by(page, data),
+        await _senders_of(caller, messages) if has_people else [],
     )
+
+
+class _Authorship(msgspec.Struct):
+    from_uid: str = ""
+    is_deleted: int | bool = False
+
+
+async def _senders_of(caller: Caller, messages: list[StoredMessage]) -> list[RoomPerson]:
+    """Return the senders of a live room's page. They have shown their profiles to all viewers."""
+    # The cache holds each message as JSON.
+    found = [msgspec.json.decode(msgspec.json.encode(one), type=_Authorship) for one in messages]
+    uids = {one.from_uid for one in found if one.from_uid and not one.is_deleted}
+    profiles = await profiles_of(caller, sorted(uids), met=uids)
+    return [RoomPerson(uid, one.name, one.avatar) for uid, one in profiles.items()]
 
 
 def covered_by(page: ShownPage, wanted: SyncItem) -> list[int] | None:

@@ -8,6 +8,7 @@ import msgspec
 from msgspec import UNSET, Meta, Struct, UnsetType, field
 
 from zmqim.base.formats.json_reader import AMOUNT, BASE64, JsonObject
+from zmqim.gateway.rooms.event_schemas import RoomPerson
 from zmqim.gateway.stored_message import StoredMessage
 from zmqim.http_api.calls.schemas import (
     Flag,
@@ -248,6 +249,7 @@ class MessageSyncAnswer(Struct, omit_defaults=True):
         bool, about("True if the request stopped among very many expired messages. Repeat it.")
     ] = False
     covered: Covered = None
+    people: Annotated[list[RoomPerson], about("Only for a live room under /me/: the senders.")] = []
 
 
 class SyncBatchPage(Struct):

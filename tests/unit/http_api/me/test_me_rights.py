@@ -237,3 +237,14 @@ def test_a_large_group_shows_a_part_of_its_online_members(rig):
     rig.done("/channel", **GROUP, subscribers=["ann", *(f"u{n}" for n in range(2_100))])
     (row,) = rig.call(rig.log_in("ann"), "/online", channels=[GROUP]).json()
     assert (len(row["uids"]), row["more"]) == (1_999, True)
+
+
+@pytest.mark.parametrize("closing", [{"open": 0}, {"ban": 1}, {"disband": 1}])
+def test_a_user_learns_without_an_error_who_hosts_a_closed_room(closing):
+    room = {"channel_id": "launch", "channel_type": 9}
+    with MeRig() as rig:
+        rig.done("/channel", **room, open=1, subscribers=["host"])
+        rig.done("/channel/info", **room, **closing)
+        asked = {"channels": [room], "with_membership": True}
+        rows = [rig.call(rig.log_in(uid), "/online", **asked).json() for uid in ("host", "bob")]
+    assert [one[0]["is_member"] for one in rows] == [True, False]
