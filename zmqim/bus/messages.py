@@ -634,6 +634,7 @@ class OnlineSession(Body, frozen=True):
     device_flag: int
     device_level: int
     gateway: str
+    device_id: str = ""
 
 
 class OnlineState(Body, frozen=True):

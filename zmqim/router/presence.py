@@ -126,9 +126,8 @@ class RouterPresence:
             for place in self._awake(uid):
                 if is_linked(place[0]):
                     entry = self.entry(place)
-                    sessions.append(
-                        OnlineSession(uid, entry.device_flag, entry.device_level, place[0])
-                    )
+                    flag, level = entry.device_flag, entry.device_level
+                    sessions.append(OnlineSession(uid, flag, level, place[0], entry.device_id))
         return sessions
 
     def is_connected(self, uid: str, is_linked: Callable[[NodeName], bool]) -> bool:

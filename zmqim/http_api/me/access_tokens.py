@@ -22,6 +22,10 @@ An access token works on every gateway for `expires_in` seconds. After status 40
 logout, a ban, an erasure or a new login token for the device flag revokes the access token at once.
 So does the removal of the API key that signed it.
 
+The header costs a page of another origin a CORS preflight for each path. To save that round trip,
+leave it out, and put the field `access_token` into a JSON body of at most 16 KB. The request must
+have the header `Origin`, which browsers set.
+
 API keys, `key = false` and `check_tokens = false` have no effect under /me/.
 """
 
@@ -32,7 +36,7 @@ import hmac
 from contextlib import suppress
 from functools import lru_cache
 from time import monotonic
-from typing import Annotated, Final, Literal, cast
+from typing import Annotated, Final, Literal, TypeVar, cast
 
 import jwt
 import msgspec
@@ -66,6 +70,7 @@ RECENT_LOGINS_MAX: Final = 20_000
 """Maximum number of valid logins that a listener remembers. When reached: the next request of the
 least recent login waits for its check before it reads."""
 _ALGORITHM: Final = "HS256"
+_Content = TypeVar("_Content")
 StreamMode = Literal["none", "deltas", "snapshots"]
 
 
@@ -125,6 +130,13 @@ class LoginAnswer(msgspec.Struct):
     shared_uids: Annotated[
         list[str] | msgspec.UnsetType, about("Only with tenants: `shared_uids` of `[chat]`.")
     ] = msgspec.UNSET
+    logout_token: Annotated[
+        str, about("Permits only a late /me/logout of this login. Empty for a guest.")
+    ] = ""
+    saves_round_trips: Annotated[
+        bool,
+        about("True if a body can have the access token, and an enable can follow `connect`."),
+    ] = True
 
 
 class Claims(msgspec.Struct, frozen=True):
@@ -142,6 +154,17 @@ class Claims(msgspec.Struct, frozen=True):
     def login(self) -> str:
         """A name that all access tokens of one login share."""
         return f"{self.uid}@{self.device_flag}@{self.login_hash}"
+
+
+class LogoutClaims(msgspec.Struct, frozen=True):
+    """The content of a logout token. It lacks fields of `Claims`, so it is no access token."""
+
+    uid: str
+    device_flag: int
+    issued_ms: int
+    endings: int
+    token_hash: str
+    """Changes as `Claims.login_hash` does. A new login token counts even for a JWT's login."""
 
 
 class AccessTokens:
@@ -191,8 +214,9 @@ class AccessTokens:
         key = self._keys[0]
         login_hash = _login_hash(key, row, by_jwt, is_guest)
         claims = Claims(data.uid, data.device_flag, expiry, by_jwt, login_hash, is_guest)
-        token = jwt.encode(msgspec.structs.asdict(claims), key, algorithm=_ALGORITHM)
         self.recent[claims.login] = _user_of(claims, row)
+        state = _login_hash(key, row, by_jwt=False, is_guest=False)
+        logout = LogoutClaims(data.uid, data.device_flag, wall_ms, row.endings, state)
         seconds = (expiry - wall_ms) // 1_000
         streams: StreamMode = "none"
         if settings.may_stream(data.uid) and not is_guest:
@@ -200,7 +224,7 @@ class AccessTokens:
             streams = "snapshots" if is_judged else "deltas"
         there = addresses_of(self._port, gateway_for(self._port, data.uid), None)
         answer = LoginAnswer(
-            token,
+            _signed(claims, key),
             seconds,
             data.uid,
             settings.edit_seconds,
@@ -213,6 +237,7 @@ class AccessTokens:
             calls_per_second=settings.calls_per_second,
             exchange_messages_max=settings.exchange_messages_max,
             private_profiles=settings.private_profiles,
+            logout_token="" if is_guest else _signed(logout, key),
         )
         tenants = self._caller.tenants
         if tenants.separator:
@@ -246,17 +271,29 @@ class AccessTokens:
         """Return the content of the header's access token. Raise `ApiProblem` if it is not
         valid."""
         scheme, _, token = authorization.partition(b" ")
-        for key in self._keys:
-            with suppress(jwt.PyJWTError, ValueError, TypeError, RecursionError):
-                claims = msgspec.convert(jwt.decode(token, key, algorithms=[_ALGORITHM]), Claims)
-                break
-        else:
+        claims = self._content_of(token, Claims)
+        if claims is None:
             raise _no_access("is missing or wrong")
         if scheme.lower() != b"bearer":
             raise _no_access("needs the word Bearer before it")
         if claims.expiry_ms <= wall_ms:
             raise _no_access("has expired")
         return claims
+
+    def logout_claims_of(self, authorization: bytes) -> LogoutClaims | None:
+        """Return the content of the header's logout token, or None for any other header."""
+        return self._content_of(authorization.partition(b" ")[2], LogoutClaims)
+
+    def is_current(self, login: LogoutClaims, row: UserRow) -> bool:
+        """Return True if no logout, ban, erasure or new login token has followed the login."""
+        hashes = (_login_hash(key, row, by_jwt=False, is_guest=False) for key in self._keys)
+        return login.token_hash in hashes
+
+    def _content_of(self, token: bytes, kind: type[_Content]) -> _Content | None:
+        for key in self._keys:
+            with suppress(jwt.PyJWTError, ValueError, TypeError, RecursionError):
+                return msgspec.convert(jwt.decode(token, key, algorithms=[_ALGORITHM]), kind)
+        return None
 
     async def user_of(self, caller: Caller, claims: Claims) -> CallingUser:
         """Read the user's row, and return the user of an access token. Raise `ApiProblem` after a
@@ -270,6 +307,10 @@ class AccessTokens:
         if lacks_issuer or claims.login_hash not in hashes:
             raise _no_access("belongs to a login that has ended")
         return _user_of(claims, row)
+
+
+def _signed(claims: Claims | LogoutClaims, key: jwt.PyJWK) -> str:
+    return jwt.encode(msgspec.structs.asdict(claims), key, algorithm=_ALGORITHM)
 
 
 def _user_of(claims: Claims, row: UserRow) -> CallingUser:

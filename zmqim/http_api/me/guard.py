@@ -35,12 +35,13 @@ from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.admission.bursts import Bursts
 from zmqim.http_api.calls.problems import ApiProblem, bad_request, refuse_if_pending
 from zmqim.http_api.calls.route import BODY, STEP, HttpRoute
-from zmqim.http_api.calls.schemas import OptionalText
+from zmqim.http_api.calls.schemas import Ok, OptionalText
 from zmqim.http_api.files.handlers import sign_files
-from zmqim.http_api.me.access_tokens import AccessTokens, Claims, guest_only
+from zmqim.http_api.me.access_tokens import AccessTokens, Claims, LogoutClaims, guest_only
 from zmqim.http_api.me.failed_logins import FailedLogins, attempt_of
 from zmqim.http_api.me.gate import Gate
-from zmqim.http_api.me.own_calls import OWN_ROUTES, login, renew
+from zmqim.http_api.me.late_logout import complete_logout
+from zmqim.http_api.me.own_calls import OWN_ROUTES, login, logout, renew
 from zmqim.http_api.me.policy import as_user, check_feature, check_rights, user_field
 from zmqim.http_api.me.stray_uids import check_stray_uids
 from zmqim.http_api.me.user_caller import UserCaller
@@ -100,7 +101,12 @@ class Guard:
             return await self._log_in(call, request)
         if call.route is renew:
             return await self._renew(call, request)
-        claims = self._tokens.claims_of(header(request.headers, b"authorization"), wall_clock_ms())
+        authorization = header(request.headers, b"authorization")
+        if not authorization and header(request.headers, b"origin") and not call.types.takes_file:
+            authorization = await _authorization_in_body(request)
+        if call.route is logout and (late := self._tokens.logout_claims_of(authorization)):
+            return await self._log_out_late(call, request, late)
+        claims = self._tokens.claims_of(authorization, wall_clock_ms())
         if claims.is_guest and call.route is not sign_files:
             raise guest_only()
         try:
@@ -194,6 +200,16 @@ class Guard:
                 self._gate.count_call(user.uid)
                 return await self._gate.run(user, run)
 
+    async def _log_out_late(
+        self, call: ListenerCall, request: HttpRequest, late: LogoutClaims
+    ) -> Response:
+        """Serve /me/logout with a logout token. The token may be old, so it has its own rate."""
+        values = await call.read(request)
+        at_ms = min(late.issued_ms + values["after_ms"], wall_clock_ms())
+        async with self._gate.entered(late.uid, f"logout {late.token_hash}"):
+            await complete_logout(self._gateway, self._tokens, late, at_ms, values["device_id"])
+        return response_of(Ok())
+
     async def _run(
         self, call: ListenerCall, request: HttpRequest, claims: Claims, caller: UserCaller
     ) -> object:
@@ -252,6 +268,19 @@ def _with_optional_uid(body: Any) -> Any:
     to ""."""
     optional: Any = (user_field(body.__struct_fields__), OptionalText, "")
     return msgspec.defstruct(body.__name__, [optional], bases=(body,), kw_only=True)
+
+
+class _BodyWithToken(msgspec.Struct):
+    access_token: str
+
+
+async def _authorization_in_body(request: HttpRequest) -> bytes:
+    """Return the body's access token in the form of the header, or nothing."""
+    try:
+        body = await _await_body(request, LOGIN_BYTES_MAX)
+        return b"Bearer " + msgspec.json.decode(body, type=_BodyWithToken).access_token.encode()
+    except (ApiProblem, ValueError, msgspec.MsgspecError, RecursionError):
+        return b""
 
 
 async def _await_body(request: HttpRequest, bytes_max: int) -> bytes:

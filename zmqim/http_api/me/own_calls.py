@@ -24,6 +24,8 @@ from __future__ import annotations
 from contextlib import suppress
 from typing import Annotated, Final
 
+from msgspec import Meta
+
 from zmqim.chat.features.users.rows import EVERY_FLAG
 from zmqim.gateway.jobs.erasure.logout import end_logins
 from zmqim.http_api.account.rates import AccountRates
@@ -31,7 +33,7 @@ from zmqim.http_api.calls.audit import Audit
 from zmqim.http_api.calls.example import DONE, TEAM, Example
 from zmqim.http_api.calls.problems import ApiProblem
 from zmqim.http_api.calls.route import post
-from zmqim.http_api.calls.schemas import Ok
+from zmqim.http_api.calls.schemas import Ok, OptionalText, about
 from zmqim.http_api.me.access_tokens import AccessTokens, LoginAnswer, LoginRequest
 from zmqim.http_api.me.presence import OnlineRequest, OnlineUsers, online_users
 from zmqim.http_api.messages.expiry import wall_clock_ms
@@ -115,7 +117,17 @@ async def online(data: OnlineRequest, caller: GivenCaller) -> list[OnlineUsers]:
     tag="me",
     example=Example({}, DONE, "The user is logged out."),
 )
-async def logout(caller: GivenCaller) -> Ok:
+async def logout(
+    caller: GivenCaller,
+    after_ms: Annotated[
+        int,
+        Meta(ge=0),
+        about("For a late logout: its time, counted from the login's request."),
+    ] = 0,
+    device_id: Annotated[
+        OptionalText, about("For a late logout: the start of the app's device ids.")
+    ] = "",
+) -> Ok:
     """Log out. The request logs out all devices with the device flag of this login, such as all
     browser tabs.
 
@@ -124,6 +136,14 @@ async def logout(caller: GivenCaller) -> Ok:
     - It closes the flag's sessions with DISCONNECT reason 12, and unregisters its devices for push
       notifications.
     - With `[jwt]`, the response takes up to 1.1 s longer. Get the next JWT after the response.
+
+    An app without a network logs out late: it keeps the `logout_token` of /me/login, and sends that
+    in place of the access token, with `after_ms` and `device_id`. A retry is safe.
+
+    - A late logout unregisters the app's device, and the flag's devices from before the logout.
+    - It revokes the login token and the earlier JWTs only if the server sees no later login. Signs
+      of one are a new login token, a later registration, and any connection of another device.
+    - Drop a waiting logout when the same user logs in on the device again.
     """
     assert caller.user is not None
     await log_out(caller, caller.uid, caller.user.device_flag)

@@ -614,6 +614,8 @@ class StorageProposals:
         trust = self._multi_raft.peers.trust
         is_ahead = ms_of(replica.raft.log.hlc) > wall_ms + STEP_MS
         if isinstance(operation, LogOut):
+            if operation.at_ms:  # A late logout must not revoke the JWTs of later logins.
+                return replace(operation, at_ms=min(operation.at_ms, wall_ms))
             return replace(operation, at_ms=wall_ms if is_ahead and not trust.is_doubted else 0)
         until_ms = trust.without_leaps(wall_ms, 0)
         return replace(operation, until_ms=until_ms if is_ahead or until_ms < wall_ms else 0)

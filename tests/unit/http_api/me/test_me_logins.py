@@ -148,3 +148,21 @@ def test_requests_have_bounds():
     assert "gzip" in rig.client.post("/me/login", content=gzip.compress(b"{}")).text
     channels = [{"channel_id": "g", "channel_type": 2}] * 2_000
     assert "200 channels" in rig.call(token, "/online", channels=channels).text
+
+
+def test_a_page_can_send_its_access_token_in_a_small_body():
+    rig = MeRig()
+    token = rig.log_in("ann")
+
+    def ask(body, **headers):
+        return outcome(rig.client.post("/me/conversation/sync", json=body, headers=headers))
+
+    assert ask({"access_token": token}, origin="https://shop.example") == 200
+    assert ask({"access_token": token}) == NO_ACCESS
+    assert (
+        ask({"access_token": token}, origin="https://shop.example", authorization="Bearer x")
+        == NO_ACCESS
+    )
+    large = {"access_token": token, "more": "x" * guard.LOGIN_BYTES_MAX}
+    for body in ({"access_token": "x"}, {"access_token": 7}, [token], {}, large):
+        assert ask(body, origin="https://shop.example") == NO_ACCESS

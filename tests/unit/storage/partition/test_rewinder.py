@@ -112,6 +112,17 @@ def test_status_asks_for_a_confirmation_only_if_it_helps(minutes: int) -> None:
     assert ("zmqim clock confirm" in problem) == has_helped == (minutes > 10)
 
 
+@pytest.mark.parametrize("offset_ms", [-MINUTE_MS, MINUTE_MS])
+def test_a_late_logout_keeps_its_time_unless_that_is_in_the_future(offset_ms: int) -> None:
+    world = chatting()
+    world.finish_upgrade()
+    began = world.wall_ms
+    world.write(user_key("ann"), LogOut("ann", 0, at_ms=began + offset_ms))
+    row = world.query(user_key("ann"), UserQuery("ann", 0))
+    assert isinstance(row, UserRow)
+    assert min(began, began + offset_ms) <= row.logout_ms <= min(world.wall_ms, began + offset_ms)
+
+
 @pytest.mark.parametrize("ahead_ms", [MINUTE_MS, 100 * DAY_MS])
 def test_a_logout_after_a_jwt_from_the_future_locks_out_for_minutes_at_most(ahead_ms: int) -> None:
     world = chatting()

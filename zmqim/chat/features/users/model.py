@@ -108,7 +108,8 @@ class LogOut(Operation[Done], tag=14, frozen=True):
     device_flag: int
     request_id: bytes = b""
     at_ms: int = 0
-    """The leader sets the true time if the time of the partition is ahead."""
+    """The time of a late logout. For any other, the leader sets the true time if the time of the
+    partition is ahead."""
 
 
 class NoteJwt(Operation[Done], tag=15, frozen=True):
