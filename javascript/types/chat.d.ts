@@ -86,6 +86,12 @@ export class Chat {
      * restart, the message of such a file fails with the code `file_lost`.
      */
     get hasUnsavedFiles(): boolean;
+    /**
+     * True while the end of the page would lose something that the user has asked for: a text without
+     * the option `offline`, a message of a live room, a file as in `hasUnsavedFiles`, or a change such
+     * as a block. Warn a user who leaves then.
+     */
+    get hasUnsavedWork(): boolean;
     /** A number that rises with each change. */
     get revision(): number;
     /**
@@ -258,8 +264,16 @@ export class Chat {
     /** End this client. The login and the offline copy stay. */
     close(): void;
     /**
-     * Revoke all logins of the user with this device flag, and end this client. This also empties the
-     * outbox, removes the offline copy and stops push notifications.
+     * End this client at once, empty the outbox and remove the offline copy. Then revoke all logins of
+     * the user with this device flag, and stop their push notifications.
+     *
+     * The promise rejects if the server has not confirmed the logout after 30 s. The client still
+     * retries for 30 days, even after a restart: see `finishLogouts`. Outside a browser, that needs
+     * the option `storage`.
+     *
+     * A retry never ends a later login. If the server sees one, it stops only the notifications from
+     * before the logout, and the old token stays valid. If the same user logs in on this device again,
+     * the client drops the logout.
      */
     logOut(): Promise<void>;
     /** Remove the offline copy and the unsent messages from this device. All logins stay. */
@@ -268,7 +282,6 @@ export class Chat {
 }
 export type Conversation = import("./conversation.js").Conversation;
 export type Details = import("./conversation.js").Details;
-export type Json = import("./message.js").Json;
 export type Message = import("./message.js").Message;
 /**
  * A message with its conversation.
@@ -284,7 +297,7 @@ export type Settings = {
     /**
      * Keeps unsent texts over a reload.
      * Give each client its own, such as `sessionStorage`. With `lifecycle`, it also keeps a phone's
-     * device id.
+     * device id. Outside a browser, it keeps a logout that waits for the network.
      */
     storage?: import("./network/outbox.js").ItemStore | undefined;
     /**

@@ -1,6 +1,7 @@
 export { Chat } from "./chat.js";
 export { Conversation } from "./conversation.js";
 export { ChatError } from "./errors.js";
+export { finishLogouts } from "./network/logouts.js";
 export type Options = import("./chat.js").Options;
 export type Link = import("./community/shapes.js").Link;
 export type Report = import("./community/shapes.js").Report;

@@ -30,6 +30,7 @@ export class Session {
         track: boolean;
     };
     api: Api;
+    logouts: Logouts;
     /** @type {Copy | undefined} */
     copy: Copy | undefined;
     deviceId: Promise<string>;
@@ -84,6 +85,10 @@ export type Copy = {
      */
     isShown: boolean;
     /**
+     * False while the store keeps nothing new.
+     */
+    isWorking: boolean;
+    /**
      * The store of the outbox.
      */
     unsent: import("./offline/unsent.js").Unsent;
@@ -104,6 +109,7 @@ import { Presence } from "./presence.js";
 import { Uploads } from "./files/uploads.js";
 import { Rooms } from "./state/rooms.js";
 import { Api } from "./network/api.js";
+import { Logouts } from "./network/logouts.js";
 import { Addresses } from "./files/addresses.js";
 import { Outbox } from "./network/outbox.js";
 import { Connection } from "./network/connection.js";

@@ -476,3 +476,39 @@ def test_a_guest_sees_a_gap_and_returns_after_the_death_of_its_gateway(site, chr
     site.cluster.wait_alive()
     site.say("fan1", "back")
     page.wait("texts().at(-1) === 'back'")
+
+
+def test_a_reader_pages_back_and_a_host_reads_the_closed_room(site, chromium):
+    site.open_room("questions")
+    site.api.done("/user/profile_set", uid="early", name="Early Bird")
+    for number in range(1, 121):
+        site.say("early" if number == 1 else "fan0", f"question {number}")
+    guest, bob, ada = (site.visit(chromium, name) for name in ("", "Bob", "Ada"))
+    assert [page.run("room.hasOlder") for page in (guest, bob)] == [False, True]
+    scroll = "deep.querySelector('#scroll')"
+    place = "deep.querySelector('#messages li:nth-last-child(50)').getBoundingClientRect().y"
+    bob.call("Page.bringToFront")
+    bob.wait("texts().length === 50")
+    before = bob.run(f"{scroll}.scrollTop = 0; {place}")
+    bob.wait("texts().length === 100")
+    assert abs(bob.run(place) - before) < 2
+    bob.run(f"{scroll}.scrollTop = 0")
+    bob.wait_text("Early Bird", "#messages li")
+    assert bob.run("[texts().length, deep.querySelector('#older').hidden]") == [120, True]
+    site.call("/message/delete", message_seqs=[1])
+    bob.wait("texts()[0] === 'question 2'")
+
+    site.call("/channel/info", open=0)
+    bob.wait_text("This chat is not open.", "#room-state")
+    ada.click("#older")
+    ada.wait("texts().length === 50")
+    ada = site.visit(chromium, "Ada")
+    ada.wait("texts().at(-1) === 'question 120'")
+    ada.wait_text("Only hosts can read it.", "#room-state")
+    assert serious_faults_of(ada) == []
+    ada.run("room.loadOlder()")
+    assert ada.run("room.messages.length") == 100
+    bob = site.visit(chromium, "Bob")
+    bob.wait("calls().includes('/me/online')")
+    assert bob.run("[texts(), room.isHost, room.hasOlder]") == [[], False, False]
+    assert bob.errors == ada.errors == []

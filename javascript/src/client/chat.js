@@ -1,15 +1,14 @@
 // The chat of one user, as an app sees it.
 
-import { itemsIn, previewIn, reportIn } from "./community/shapes.js";
+import { loadShapes } from "./community/on_demand.js";
 import { asChatError } from "./errors.js";
 import { KINDS } from "./files/shapes.js";
-import { channelIn, GROUP, PERSON, randomDigits, storedMessage, TEXT } from "./message.js";
+import { channelIn, GROUP, PERSON, randomDigits, TEXT } from "./message.js";
 import { UIDS_PER_CALL } from "./network/api.js";
 import { Session } from "./session.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
 /** @typedef {import("./conversation.js").Details} Details */
-/** @typedef {import("./message.js").Json} Json */
 /** @typedef {import("./message.js").Message} Message */
 /**
  * A message with its conversation.
@@ -20,7 +19,7 @@ import { Session } from "./session.js";
  * @typedef {object} Settings
  * @property {import("./network/outbox.js").ItemStore} [storage] Keeps unsent texts over a reload.
  *   Give each client its own, such as `sessionStorage`. With `lifecycle`, it also keeps a phone's
- *   device id.
+ *   device id. Outside a browser, it keeps a logout that waits for the network.
  * @property {import("./session.js").Offline} [offline] The result of `offlineCopy`. It needs `uid`.
  * @property {import("./session.js").Lifecycle} [lifecycle] Closes the socket while the app is in
  *   the background. React Native needs it.
@@ -65,8 +64,8 @@ import { Session } from "./session.js";
  *   can hold the token.
  */
 
-/** The server lets nobody page beyond so many hits. */
-const HITS_MAX = 1_000;
+/** A change that is younger has probably reached the server. */
+const USUAL_ANSWER_MS = 1_000;
 
 /**
  * The client of one user. It keeps live lists of the user's conversations and messages. It logs in,
@@ -195,6 +194,20 @@ export class Chat {
     return this.#session.outbox.waiting.some(({ job }) => job && !job.isKept);
   }
 
+  /**
+   * True while the end of the page would lose something that the user has asked for: a text without
+   * the option `offline`, a message of a live room, a file as in `hasUnsavedFiles`, or a change such
+   * as a block. Warn a user who leaves then.
+   */
+  get hasUnsavedWork() {
+    const { outbox, copy, api, connection } = this.#session;
+    const hasTexts = outbox.waiting.length > 0 && !copy?.isWorking;
+    const waitedSince = performance.now() - (this.state === "online" ? USUAL_ANSWER_MS : 0);
+    const hasChanges = [...api.openChanges.values()].some((start) => start <= waitedSince);
+    const hasMore = hasTexts || hasChanges || connection.watches?.isSending;
+    return this.hasUnsavedFiles || (!api.hasEnded && Boolean(hasMore));
+  }
+
   /** A number that rises with each change. */
   get revision() {
     return this.#session.revision;
@@ -281,7 +294,8 @@ export class Chat {
    * @param {string} code
    */
   async previewLink(code) {
-    return previewIn(await this.call("/group/preview", { code }));
+    const found = await this.call("/group/preview", { code });
+    return (await loadShapes()).previewIn(found);
   }
 
   /**
@@ -310,6 +324,7 @@ export class Chat {
    * default.
    */
   async reports(limit = 100) {
+    const { itemsIn, reportIn } = await loadShapes();
     const pages = this.#session.api.pages("/report/list", {});
     return (await itemsIn(pages, "reports", limit)).map(reportIn);
   }
@@ -323,7 +338,7 @@ export class Chat {
   async eraseAccount() {
     await this.call("/user/erase");
     this.close();
-    await this.forget();
+    await Promise.all([this.forget(), this.#session.logouts.forget()]);
   }
 
   /**
@@ -391,9 +406,12 @@ export class Chat {
    * @param {{thumbnail?: boolean, signal?: AbortSignal}} [options]
    */
   download(url, options = {}) {
-    return this.#session.addresses.download(url, options).catch((error) => {
-      throw options.signal?.aborted ? error : asChatError(error);
-    });
+    const loading = import("./files/downloads.js");
+    return loading
+      .then(({ download }) => download(this.#session.addresses, url, options))
+      .catch((error) => {
+        throw options.signal?.aborted ? error : asChatError(error);
+      });
   }
 
   /**
@@ -446,19 +464,7 @@ export class Chat {
     const payload = { content: words, name: names ? words : undefined };
     const body = { payload, payload_types: types, page, highlights };
     const found = await this.#session.api.call("/plugins/wk.plugin.search/usersearch", body, 0);
-    const { rooms } = this.#session;
-    const shown = found.messages.filter(
-      (/** @type {Json} */ row) => !rooms.at(channelIn(row)).hides(row.from_uid),
-    );
-    return {
-      hits: shown.map((/** @type {Json} */ row) => ({
-        conversation: this.conversation(channelIn(row)),
-        message: Object.assign(storedMessage(row), { stream: null }),
-      })),
-      total: found.total,
-      hasMore: page * found.limit < Math.min(found.total, HITS_MAX),
-      isIncomplete: Boolean(found.incomplete),
-    };
+    return (await import("./searching.js")).hitsIn(this.#session.rooms, found, page);
   }
 
   /**
@@ -485,17 +491,29 @@ export class Chat {
   }
 
   /**
-   * Revoke all logins of the user with this device flag, and end this client. This also empties the
-   * outbox, removes the offline copy and stops push notifications.
+   * End this client at once, empty the outbox and remove the offline copy. Then revoke all logins of
+   * the user with this device flag, and stop their push notifications.
+   *
+   * The promise rejects if the server has not confirmed the logout after 30 s. The client still
+   * retries for 30 days, even after a restart: see `finishLogouts`. Outside a browser, that needs
+   * the option `storage`.
+   *
+   * A retry never ends a later login. If the server sees one, it stops only the notifications from
+   * before the logout, and the old token stays valid. If the same user logs in on this device again,
+   * the client drops the logout.
    */
   async logOut() {
+    const { outbox, logouts, connection, deviceId } = this.#session;
     this.#session.emit("logout", this.uid);
-    this.#session.copy?.clear(); // The call fails without a network.
-    await this.#session.api
-      .logOut(this.#session.outbox.waiting.flatMap(({ job }) => (job?.places ? [job.places] : [])))
-      .finally(() => this.#session.outbox.cancel());
+    const uploads = outbox.waiting.flatMap(({ job }) => (job?.places ? [{ ...job.places }] : []));
+    const confirmed = logouts.logOut(
+      uploads,
+      deviceId.then((id) => id || connection.device),
+    );
+    confirmed.catch(() => {}); // It can reject while the copy is being removed.
     this.close();
     await this.forget();
+    await confirmed;
   }
 
   /** Remove the offline copy and the unsent messages from this device. All logins stay. */

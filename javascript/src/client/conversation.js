@@ -1,7 +1,6 @@
 // A conversation as an app sees it. Each property has the present state.
 
-import { adminOf } from "./community/on_demand.js";
-import { rulesIn } from "./community/shapes.js";
+import { adminOf, loadShapes } from "./community/on_demand.js";
 import { ChatError, nullIfRefused } from "./errors.js";
 import { FILE } from "./files/shapes.js";
 import { fileFieldsIn } from "./files/uploads.js";
@@ -264,6 +263,7 @@ export class Conversation {
     const room = this.#room;
     try {
       await room.catchUp();
+      if (!room.hasRow && !this.#session.rooms.listCount) await this.#session.drawn;
       // The history still has the messages of a deleted conversation.
       if (!room.hasRow && room.timeline.lastSequence) await this.#session.rooms.read(room);
     } finally {
@@ -673,7 +673,8 @@ export class Conversation {
 
   /** Read the group's permissions, and until when the user is muted. */
   async rules() {
-    return rulesIn(await this.#call("/group/info", {}));
+    const found = await this.#call("/group/info", {});
+    return (await loadShapes()).rulesIn(found);
   }
 
   /**

@@ -4,6 +4,7 @@ export { Chat } from "./chat.js";
 export { Conversation } from "./conversation.js";
 export { ChatError } from "./errors.js";
 export { GROUP, Message, PERSON, SYSTEM_UID } from "./message.js";
+export { finishLogouts } from "./network/logouts.js";
 
 /** @typedef {import("./chat.js").Options} Options */
 /** @typedef {import("./community/shapes.js").Link} Link */

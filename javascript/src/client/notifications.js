@@ -135,6 +135,7 @@ export class Notifications {
     const chat = this.#chat;
     chat.on("change", () => this.#tidy().catch(() => {}));
     chat.on("message", (placed) => this.#showIfHidden(placed));
+    chat.on("logout", () => this.#silence().catch(() => {}));
     chat.on("state", (state) => {
       if (state === "ended") {
         this.#watching?.abort();
@@ -244,8 +245,13 @@ export class Notifications {
     return registration.pushManager.subscribe({ userVisibleOnly: true, applicationServerKey: key });
   }
 
+  /** The server may hear of a logout late. The worker stays, so the next login subscribes again. */
+  #silence() {
+    return this.#change(async () => void (await this.#forget({ keepsWorker: true })));
+  }
+
   /** Remove all that the browser keeps. Return the former endpoint. */
-  async #forget() {
+  async #forget({ keepsWorker = false } = {}) {
     const registration = await this.#installed();
     if (!registration) return;
     const subscription = await registration.pushManager.getSubscription();
@@ -254,7 +260,7 @@ export class Notifications {
       setTimeout(() => shown.close(), CLOSABLE_AFTER_MS);
     }
     await subscription?.unsubscribe();
-    await registration.unregister();
+    if (!keepsWorker) await registration.unregister();
     await navigator.clearAppBadge?.().catch(() => {});
     return subscription?.endpoint;
   }

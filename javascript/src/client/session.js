@@ -1,12 +1,14 @@
 // Connects the inner parts of a client: it hands out what arrives, and starts each catch-up.
 
-import { asChatError, hasEnded, nullIfRefused } from "./errors.js";
+import { asChatError, ChatError, hasEnded, nullIfRefused } from "./errors.js";
 import { Addresses } from "./files/addresses.js";
 import { Uploads } from "./files/uploads.js";
 import { channelIn, pushedMessage, SYSTEM_UID } from "./message.js";
 import { Api } from "./network/api.js";
 import { Connection } from "./network/connection.js";
 import { readDeviceId } from "./network/device_id.js";
+import { LOGINS_KEY } from "./network/logins.js";
+import { Logouts } from "./network/logouts.js";
 import { Outbox, STORE_MS_MAX } from "./network/outbox.js";
 import { isReactNative } from "./network/platform.js";
 import { Presence } from "./presence.js";
@@ -32,6 +34,7 @@ import { sleep, within } from "./tasks.js";
  * @typedef {object} Copy
  * @property {Promise<void>} loaded Resolves within a few seconds, also if the store fails.
  * @property {boolean} isShown True while the list is that of the store.
+ * @property {boolean} isWorking False while the store keeps nothing new.
  * @property {import("./offline/unsent.js").Unsent} unsent The store of the outbox.
  * @property {() => Promise<void>} clear
  */
@@ -45,6 +48,7 @@ import { sleep, within } from "./tasks.js";
  * @typedef {(session: Session, channel: import("./message.js").Channel) => Room} NewRoom
  */
 
+const KICKED = 12;
 const CHECK_SECONDS = 3_600;
 /** Without a cursor, nobody tells the client of lost events. */
 const POLL_SECONDS = 60;
@@ -115,6 +119,8 @@ export class Session {
       for (const room of this.rooms.all) room.forget();
       this.start(this.rooms.readAll());
     });
+    const startsOffline = Boolean(options.offline || (lifecycle && !globalThis.document));
+    this.logouts = this.api.logouts = new Logouts(this.api, storage, startsOffline);
     /** @type {Copy | undefined} */
     this.copy = options.offline?.(this);
     this.deviceId = within(STORE_MS_MAX, readDeviceId(lifecycle && storage)).then((id) => id ?? "");
@@ -125,6 +131,7 @@ export class Session {
     this.connection = new Connection(this.api, WebSocket, {
       // The copy must be in place before the first push.
       deviceId: async () => (await this.copy?.loaded, this.deviceId),
+      wishes: () => this.wishes,
       changed: () => this.#takeState(),
       traced: (frame) => this.emit("frame", frame),
       notified: (method, params) => {
@@ -140,8 +147,13 @@ export class Session {
   async connect() {
     const listed = this.api.watchOnly ? this.#logIn() : this.#readFirstList();
     this.#watch();
+    this.start(this.logouts.resume());
     // `problem` has the error. After the pause, the app has drawn the list.
     this.drawn = listed.catch(() => {}).then(() => sleep(30));
+    // At the first upload, the network may be weak, or an upgrade may have replaced the code.
+    this.drawn
+      .then(() => (this.api.files && !this.api.watchOnly ? this.api.storing() : null))
+      .catch(() => {});
     await this.copy?.loaded;
     if (!this.copy?.isShown) await listed;
     await this.outbox.restore();
@@ -226,6 +238,15 @@ export class Session {
     for (const name of ["online", "pageshow", "visibilitychange"]) {
       addEventListener(name, wake, { signal });
     }
+    // Without a network, only the browser can tell this tab of a logout in another tab.
+    const since = Date.now();
+    const takeLogout = (/** @type {StorageEvent} */ { key, newValue }) => {
+      /** @type {import("./network/logins.js").LoginRecord[]} */
+      const logins = key === LOGINS_KEY ? JSON.parse(newValue ?? "[]") : [];
+      if (logins.some(({ name, endedAt = 0 }) => name === this.api.loginName && endedAt > since))
+        connection.end(new ChatError("logged_out", "the user has logged out", { reason: KICKED }));
+    };
+    addEventListener("storage", takeLogout, { signal });
     addEventListener("pagehide", () => this.flushMarks(), { signal });
     // A browser can freeze a page with its socket. The user would then seem to be online.
     addEventListener("pagehide", () => connection.lose(), { signal });
@@ -240,6 +261,7 @@ export class Session {
       for (const room of this.rooms.all) room.marks.takeLoss();
     }
     if (state === "ended") this.#watching.abort();
+    if (this.connection.problem?.code === "logged_out") this.logouts.forget();
     if (state === "online") {
       this.start(this.#catchUp());
     }

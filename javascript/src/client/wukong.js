@@ -2,6 +2,7 @@
 
 import { ChatError } from "./errors.js";
 import { Addresses } from "./files/addresses.js";
+import { readAddress } from "./files/downloads.js";
 import { fileIdIn } from "./files/shapes.js";
 import { uploadHook } from "./files/wukong_uploads.js";
 import { PERSON, storedMessage } from "./message.js";
@@ -101,7 +102,7 @@ export async function installProviders(wk, login) {
       }
     },
   });
-  return { call: api.call.bind(api), fileAddress: addresses.read.bind(addresses) };
+  return { call: api.call.bind(api), fileAddress: readAddress.bind(null, addresses) };
 }
 
 class Providers {

@@ -70,6 +70,8 @@ export class Admin {
     /** Return the group's audit log, newest first. */
     audit(limit?: number): Promise<{
         action: string;
+        /** What the request did, such as "unban" or "open_room". `action` names only its kind. */
+        effects: string[];
         actor: string;
         uids: string[];
         time: number;

@@ -13,20 +13,7 @@ export class Addresses {
      * @param {Variant} [variant]
      */
     known(url: string, variant?: Variant): string | null;
-    /**
-     * Wait for the address.
-     * @param {string} url
-     * @param {Variant} [variant]
-     */
-    read(url: string, variant?: Variant): Promise<string | null>;
-    /**
-     * @param {string} url
-     * @param {{thumbnail?: boolean, signal?: AbortSignal}} options
-     */
-    download(url: string, { thumbnail, signal }: {
-        thumbnail?: boolean;
-        signal?: AbortSignal;
-    }): Promise<Response>;
+    signWanted: () => Promise<void>;
     #private;
 }
 /**

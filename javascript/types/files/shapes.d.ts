@@ -3,13 +3,6 @@
  * @returns {Attachment | null}
  */
 export function attachmentIn(payload: Payload): Attachment | null;
-/**
- * Return the payload for an uploaded file.
- * @param {import("../message.js").Json} stored The server's answer.
- * @param {string} givenType Only the sender knows that a WebM or MP4 file has no picture.
- * @returns {Payload}
- */
-export function payloadFor({ url, name, size, width, height, content_type: type }: import("../message.js").Json, givenType: string): Payload;
 export const PICTURE: number;
 export const GIF: number;
 export const VOICE: number;

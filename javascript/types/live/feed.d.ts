@@ -7,6 +7,16 @@ export class Feed {
     pins: Message[];
     /** The number of messages since the start of the pause. */
     missed: number;
+    get shown(): import("../message.js").Message[];
+    /** True if the history has nothing before `shown`. */
+    get hasAll(): boolean;
+    /**
+     * @param {Message[]} page The messages before `shown`.
+     * @param {boolean} hasMore
+     */
+    putOlder(page: Message[], hasMore: boolean): void;
+    /** Drop the messages from the history, so that the reader can page through a gap again. */
+    dropOlder(onlyWithGap?: boolean): void;
     /**
      * A message that stays keeps its object, and a pause keeps its end. Older messages go, because
      * nothing tells whether they were deleted meanwhile.

@@ -37,9 +37,18 @@ export class LiveRoom {
     get hosts(): string[];
     /**
      * The newest 200 messages, oldest first, and then the user's unsent ones. Messages of blocked
-     * senders are left out.
+     * senders are left out. `loadOlder` adds earlier ones.
+     *
+     * A room that closes drops its messages. A host gets them back with `loadOlder`, or within 30 s.
      */
     get messages(): import("../message.js").Message[];
+    /** True if `loadOlder` can add messages. A guest cannot read the history. */
+    get hasOlder(): boolean;
+    /**
+     * Add 50 older messages to `messages`. Call `pause` first, because older messages go when new ones
+     * push out the message after them. Of more than 800, the newest count as skipped.
+     */
+    loadOlder(): Promise<void>;
     /** The pinned messages. */
     get pins(): import("../message.js").Message[];
     /** For each of `messages` that follows a gap: the number of skipped messages. */

@@ -37,6 +37,8 @@ export class Watch {
     };
     /** @type {Unsent} */
     unsent: Unsent;
+    /** @type {History} */
+    history: History;
     /** @type {LiveRoom} */
     room: LiveRoom;
     use(): void;
@@ -58,9 +60,10 @@ export type Json = import("../message.js").Json;
 export type Message = import("../message.js").Message;
 /**
  * The state of a `LiveRoom`. After "closed" and "banned", the client retries by itself. It finds a
- * reopened room within 30 s.
+ * reopened room within 30 s. A host can still read a closed room.
  */
 export type WatchState = "entering" | "watching" | "closed" | "banned" | "ended";
 import { Feed } from "./feed.js";
 import { Unsent } from "./unsent.js";
+import { History } from "./history.js";
 import { LiveRoom } from "./live_room.js";

@@ -9,6 +9,8 @@ export class Watches {
     constructor(session: Session);
     /** @param {string} id */
     use(id: string): import("./live_room.js").LiveRoom;
+    /** True while a message waits for the server. */
+    get isSending(): boolean;
     /** Return a random pause before the next connection. The whole crowd may have lost its gateway. */
     returnMs(): number;
     /**

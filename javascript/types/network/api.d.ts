@@ -6,6 +6,7 @@
 export function jsonOf(answer: Response, url: string): Promise<any>;
 /** @param {import("./transfer.js").Source} file */
 export function checkedFile(file: import("./transfer.js").Source): import("./transfer.js").Source;
+export const PATIENCE_MS: 30000;
 export const UIDS_PER_CALL: 200;
 export function userIn(token: string): string;
 export class Api {
@@ -31,6 +32,13 @@ export class Api {
     isGuest: boolean;
     /** While this is true, each call fails. */
     hasEnded: boolean;
+    hasLoggedIn: boolean;
+    /** True for a page whose server has the shortcuts for a first visit. */
+    savesTrips: boolean;
+    /** @type {Map<Promise<unknown>, number>} The start of each change that has no answer yet. */
+    openChanges: Map<Promise<unknown>, number>;
+    /** @type {import("./logouts.js").Logouts | undefined} It hears of each login. */
+    logouts: import("./logouts.js").Logouts | undefined;
     /** @type {number | undefined} The content epoch. A restore of the cluster raises it. */
     epoch: number | undefined;
     /** The time of the last waking, or Infinity during a sleep. A sleep uses up no patience. */
@@ -39,6 +47,8 @@ export class Api {
     watchOnly: boolean | undefined;
     uid: string;
     deviceFlag: number;
+    /** The name that all logins share which one logout ends. */
+    get loginName(): string;
     /** Return the app's token. The app is asked again only after `forgetToken`. */
     token(): Promise<string>;
     forgetToken(): void;
@@ -63,13 +73,19 @@ export class Api {
      * @param {Transfer} transfer
      */
     upload(path: string, query: Record<string, any>, transfer: Transfer): Promise<any>;
+    /**
+     * Return the code for uploads. A browser never retries a failed load, so it follows the login.
+     * @returns {Promise<typeof import("../files/storing.js")>}
+     */
+    storing(): Promise<typeof import("../files/storing.js")>;
     /** @param {Record<string, string>} places Uploads to end. After 10 minutes they just expire. */
     release(places: Record<string, string>): Promise<any>;
     /**
-     * End the login, also if the app closes the client meanwhile.
+     * Hand the login over to a function that ends it, because this client ends at once.
      * @param {Record<string, string>[]} uploads They end first, because that needs the login.
+     * @returns {(isWanted: () => boolean, patienceMs?: number) => Promise<unknown>}
      */
-    logOut(uploads: Record<string, string>[]): Promise<any>;
+    prepareLogout(uploads: Record<string, string>[]): (isWanted: () => boolean, patienceMs?: number) => Promise<unknown>;
     /**
      * Make a call whose answer is a file, without a retry.
      * @param {string} path
@@ -90,6 +106,14 @@ export class Api {
     pages(path: string, body: object, patienceMs?: number): AsyncGenerator<any, void, unknown>;
     /** Return the address of the user's WebSocket. */
     socketAddress(): Promise<any>;
+    /**
+     * Send one request, without a login or a retry.
+     * @param {string} path
+     * @param {object | null} body
+     * @param {string} accessToken
+     * @returns {Promise<any>}
+     */
+    request(path: string, body: object | null, accessToken: string): Promise<any>;
     #private;
 }
 export function noSocket(address: string): ChatError;

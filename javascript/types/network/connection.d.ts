@@ -17,6 +17,8 @@ export class Connection {
     };
     /** @type {import("../live/watches.js").Watches | undefined} Set by the first `chat.watch`. */
     watches: import("../live/watches.js").Watches | undefined;
+    /** Each client is a device of its own. A second session of one device would end the first. */
+    device: string;
     /** The server's time. */
     get now(): number;
     /** True while the socket has not reached the server. */
@@ -70,6 +72,10 @@ export type Owner = {
      * Returns the lasting start of the device id.
      */
     deviceId: () => Promise<string>;
+    /**
+     * Returns the events that a first socket asks for.
+     */
+    wishes: () => object;
     /**
      * The state or the problem has changed.
      */

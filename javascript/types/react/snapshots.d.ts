@@ -95,5 +95,5 @@ declare const CHAT: readonly ["uid", "state", "problem", "unread", "isFromCopy",
 declare const LINE: readonly ["type", "id", "title", "avatar", "extra", "time", "unread", "isMentioned", "notify", "isQuiet", "isPinned", "typers", "role", "memberCount", "isDisbanded", "isGone"];
 declare const HISTORY: readonly ["isLoaded", "hasOlder", "hasNewer", "readSequence", "members", "hasMoreMembers"];
 declare const THREAD: readonly ["sequence", "isLoaded", "hasOlder", "hasNewer", "isFollowed", "isUnread", "isMentioned"];
-declare const LIVE_ROOM: readonly ["id", "state", "title", "viewers", "hosts", "slowSeconds", "isReadOnly", "isHost", "restriction", "mutedUntil", "waitUntil", "isPaused", "missed"];
+declare const LIVE_ROOM: readonly ["id", "state", "title", "viewers", "hosts", "slowSeconds", "isReadOnly", "isHost", "restriction", "mutedUntil", "waitUntil", "isPaused", "missed", "hasOlder"];
 export {};

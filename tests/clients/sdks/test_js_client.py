@@ -310,6 +310,7 @@ def test_the_client_chats_and_registers_without_the_features(project, new_cluste
         server = new_cluster(topology(tmp_path, [], webhook)).up()
         run(project, *NODE, "cases.mjs", "without_features", env=environment(server))
         run(project, *NODE, *AS_REACT_NATIVE, "registration.mjs", env=environment(server))
+        run(project, *NODE, *AS_REACT_NATIVE, "logout.mjs", env=environment(server))
 
 
 @pytest.mark.needs_chromium

@@ -287,6 +287,10 @@ class Page:
         """Send a command about this tab."""
         return self._browser.call(method, params, self._session)
 
+    def begin(self, method: str, **params: Any) -> None:
+        """Send a command about this tab, and do not wait for its result."""
+        self._browser.send(method, params, self._session)
+
     def note(self, event: dict[str, Any]) -> None:
         """Keep the event if it is an error, or names service workers."""
         said = event.get("params", {})

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{Q as i,Y as e,h as o,i as r,j as m,l as p,y as t}from"./parts/chunk-WPHJKPBP.js";export{e as Chat,t as ChatError,i as Conversation,r as GROUP,p as Message,o as PERSON,m as SYSTEM_UID};
+import{C as r,D as m,E as p,G as t,U as i,Z as e,_ as f,b as o}from"./parts/chunk-RS4QTWRB.js";export{f as Chat,o as ChatError,i as Conversation,m as GROUP,t as Message,r as PERSON,p as SYSTEM_UID,e as finishLogouts};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{S as o}from"./parts/chunk-WPHJKPBP.js";export{o as threads};
+import{W as o}from"./parts/chunk-RS4QTWRB.js";export{o as threads};

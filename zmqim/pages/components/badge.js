@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{j as m,k as o}from"../client/parts/chunk-JE7YYPQE.js";import"../client/parts/chunk-WPHJKPBP.js";m("zmqim-badge",o);export{o as BadgeElement};
+import{j as m,k as o}from"../client/parts/chunk-US7SQ4ND.js";import"../client/parts/chunk-RS4QTWRB.js";m("zmqim-badge",o);export{o as BadgeElement};

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{j as o,sa as r}from"../client/parts/chunk-JE7YYPQE.js";import"../client/parts/chunk-WPHJKPBP.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{j as o,sa as r}from"../client/parts/chunk-US7SQ4ND.js";import"../client/parts/chunk-RS4QTWRB.js";o("zmqim-conversation",r);export{r as ConversationElement};

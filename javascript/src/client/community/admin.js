@@ -111,6 +111,8 @@ export class Admin {
     const rows = await this.#list("/audit/list", {}, "entries", limit);
     return rows.map((row) => ({
       action: String(row.action),
+      /** What the request did, such as "unban" or "open_room". `action` names only its kind. */
+      effects: /** @type {string[]} */ (row.effects ?? [row.action]),
       actor: String(row.login_uid),
       uids: /** @type {string[]} */ (row.uids),
       time: Number(row.time_ms),

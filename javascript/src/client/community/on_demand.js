@@ -16,6 +16,8 @@ const CALLS = [
   "audit",
 ];
 
+export const loadShapes = () => import("../community/shapes.js");
+
 /**
  * @param {ConstructorParameters<typeof Admin>} given
  * @returns {Admin}

@@ -1,8 +1,7 @@
 // Turns the url of a payload into an address that a page may load. Private files need a signature,
 // which the client reads only when the app looks at the file.
 
-import { ChatError, nullIfRefused } from "../errors.js";
-import { jsonOf } from "../network/api.js";
+import { nullIfRefused } from "../errors.js";
 import { inTurns } from "../tasks.js";
 import { fileIdIn } from "./shapes.js";
 
@@ -57,43 +56,13 @@ export class Addresses {
     const { query, renewAt = 0, endsAt = 0 } = this.#signatures.get(id) ?? {};
     if (Date.now() >= renewAt && !this.#wanted.has(id)) {
       this.#wanted.add(id);
-      this.#signWanted().catch(() => this.#wanted.clear()); // The chat has ended.
+      this.signWanted().catch(() => this.#wanted.clear()); // The chat has ended.
     }
     if (query === null) return null;
     return Date.now() < endsAt ? this.plain(url, variant, query) : "";
   }
 
-  /**
-   * Wait for the address.
-   * @param {string} url
-   * @param {Variant} [variant]
-   */
-  async read(url, variant) {
-    if (this.known(url, variant) === "") await this.#signWanted();
-    const address = this.known(url, variant);
-    if (address === "")
-      throw new ChatError("unavailable", "the server has not signed the address", { status: 503 });
-    return address;
-  }
-
-  /**
-   * @param {string} url
-   * @param {{thumbnail?: boolean, signal?: AbortSignal}} options
-   */
-  async download(url, { thumbnail, signal }) {
-    const id = fileIdIn(url);
-    if (!id) throw new ChatError("foreign_file", "the url names no file of zmqim");
-    const address = await this.read(url, { thumbnail });
-    if (!address)
-      throw new ChatError("file_not_found", "the file is gone, or the user may not read it", {
-        status: 404,
-      });
-    const answer = await fetch(address, { signal });
-    if (!answer.ok) await jsonOf(answer, url);
-    return answer;
-  }
-
-  #signWanted = inTurns(async () => {
+  signWanted = inTurns(async () => {
     if (this.#signatures.size > SIGNATURES_MAX) this.#signatures.clear();
     while (this.#wanted.size) {
       const ids = [...this.#wanted].slice(0, IDS_PER_CALL);

@@ -59,19 +59,3 @@ export function attachmentIn(payload) {
     seconds: amountOf(payload.second ?? payload.timeTrad),
   };
 }
-
-/**
- * Return the payload for an uploaded file.
- * @param {import("../message.js").Json} stored The server's answer.
- * @param {string} givenType Only the sender knows that a WebM or MP4 file has no picture.
- * @returns {Payload}
- */
-export function payloadFor({ url, name, size, width, height, content_type: type }, givenType) {
-  const file = { url, name, size };
-  if (width) return { type: PICTURE, ...file, width, height };
-  if (!/^(audio|video)\//.test(type)) return { type: FILE, ...file };
-  if ([type, givenType].some((one) => one.startsWith("audio/"))) {
-    return { type: VOICE, ...file, timeTrad: 0, waveform: "" };
-  }
-  return { type: VIDEO, ...file, cover: "", width: 0, height: 0, second: 0 };
-}

@@ -8,6 +8,8 @@ import { update } from "../message.js";
 
 /** Maximum number of messages of a room. When reached: the oldest one goes. */
 const MESSAGES_MAX = 200;
+/** Maximum number of messages from the history. When reached: the newest of them count as skipped. */
+const OLDER_MAX = 800;
 
 export class Feed {
   /** @type {Message[]} In the order of their sequences. A deleted one keeps its place. */
@@ -21,9 +23,43 @@ export class Feed {
   /** @type {WeakMap<Message, number>} The number of skipped messages before a message. */
   #skips = new WeakMap();
   #skipped = 0;
+  /** @type {{messages: Message[], next?: Message, gap: number, hasAll: boolean}} */
+  #older = { messages: [], gap: 0, hasAll: false };
+
+  /** The messages from the history. They go when the message that followed them goes. */
+  get #earlier() {
+    const [next] = this.held ?? this.newest;
+    if (next !== this.#older.next) this.#older = { messages: [], next, gap: 0, hasAll: false };
+    return this.#older;
+  }
+
+  get shown() {
+    return [...this.#earlier.messages, ...(this.held ?? this.newest)];
+  }
+
+  /** True if the history has nothing before `shown`. */
+  get hasAll() {
+    return this.#earlier.hasAll;
+  }
 
   get #known() {
-    return [...(this.held ?? []), ...this.newest, ...this.pins];
+    return [...this.#older.messages, ...(this.held ?? []), ...this.newest, ...this.pins];
+  }
+
+  /**
+   * @param {Message[]} page The messages before `shown`.
+   * @param {boolean} hasMore
+   */
+  putOlder(page, hasMore) {
+    const older = this.#earlier;
+    older.messages.unshift(...page);
+    older.gap += older.messages.splice(OLDER_MAX).length;
+    older.hasAll = !hasMore || !page.length;
+  }
+
+  /** Drop the messages from the history, so that the reader can page through a gap again. */
+  dropOlder(onlyWithGap = false) {
+    if (!onlyWithGap || this.#older.gap) this.#older = { messages: [], gap: 0, hasAll: false };
   }
 
   /**
@@ -33,6 +69,7 @@ export class Feed {
    * @param {number[]} leftOut The sequences of the messages that did not fit into the entry.
    */
   replace(messages, leftOut) {
+    this.dropOlder();
     const known = new Map(this.newest.map((one) => [one.id, one]));
     this.newest = messages.map((one) => {
       const old = known.get(one.id) ?? one;
@@ -98,8 +135,9 @@ export class Feed {
     /** @type {Map<Message, number>} */
     const found = new Map();
     let count = 0;
-    for (const one of this.held ?? this.newest) {
-      count += this.#skips.get(one) ?? 0;
+    const { next, gap } = this.#earlier;
+    for (const one of this.shown) {
+      count += (this.#skips.get(one) ?? 0) + (one === next ? gap : 0);
       if (!count || !shows(one)) continue;
       found.set(one, count);
       count = 0;

@@ -82,12 +82,27 @@ export class LiveRoom {
 
   /**
    * The newest 200 messages, oldest first, and then the user's unsent ones. Messages of blocked
-   * senders are left out.
+   * senders are left out. `loadOlder` adds earlier ones.
+   *
+   * A room that closes drops its messages. A host gets them back with `loadOlder`, or within 30 s.
    */
   get messages() {
     const { feed, unsent } = this.#watch;
-    const stored = (feed.held ?? feed.newest).filter(this.#filter());
+    const stored = feed.shown.filter(this.#filter());
     return [...stored, ...unsent.messages];
+  }
+
+  /** True if `loadOlder` can add messages. A guest cannot read the history. */
+  get hasOlder() {
+    return this.#watch.history.hasOlder;
+  }
+
+  /**
+   * Add 50 older messages to `messages`. Call `pause` first, because older messages go when new ones
+   * push out the message after them. Of more than 800, the newest count as skipped.
+   */
+  loadOlder() {
+    return this.#watch.history.loadOlder();
   }
 
   /** The pinned messages. */
@@ -126,6 +141,7 @@ export class LiveRoom {
   pause(on = true, last) {
     const { feed } = this.#watch;
     if (on === this.isPaused) return;
+    if (!on) feed.dropOlder(true);
     const end = last?.sequence || Infinity;
     feed.held = on ? feed.newest.filter((one) => one.sequence <= end) : null;
     feed.missed = feed.held ? feed.newest.length - feed.held.length : 0;
@@ -147,6 +163,7 @@ export class LiveRoom {
   /** True if the user is a host of the room. */
   get isHost() {
     const { api } = this.#session;
+    if (this.state === "closed") return Boolean(this.#watch.history.isHost);
     return !api.isGuest && this.hosts.includes(api.uid);
   }
 

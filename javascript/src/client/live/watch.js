@@ -1,9 +1,10 @@
 // The watch of one live room: it subscribes on each new socket, and applies what the gateway sends.
 
-import { asChatError, ChatError, hasEnded } from "../errors.js";
+import { asChatError, ChatError, hasEnded, nullIfRefused } from "../errors.js";
 import { pushedMessage, randomDigits, storedMessage } from "../message.js";
 import { within } from "../tasks.js";
 import { Feed } from "./feed.js";
+import { History } from "./history.js";
 import { LiveRoom } from "./live_room.js";
 import { Unsent } from "./unsent.js";
 
@@ -11,7 +12,7 @@ import { Unsent } from "./unsent.js";
 /** @typedef {import("../message.js").Message} Message */
 /**
  * The state of a `LiveRoom`. After "closed" and "banned", the client retries by itself. It finds a
- * reopened room within 30 s.
+ * reopened room within 30 s. A host can still read a closed room.
  * @typedef {"entering" | "watching" | "closed" | "banned" | "ended"} WatchState
  */
 
@@ -66,6 +67,8 @@ export class Watch {
     this.channel = { type: LIVE, id };
     /** @type {Unsent} */
     this.unsent = new Unsent(session, this);
+    /** @type {History} */
+    this.history = new History(session, this);
     /** @type {LiveRoom} */
     this.room = new LiveRoom(session, this);
   }
@@ -142,6 +145,7 @@ export class Watch {
     if (data.pins) this.feed.pins = data.pins.map(storedMessage);
     this.viewers = data.viewers ?? this.viewers;
     this.hosts = data.hosts ?? this.hosts;
+    if (data.hosts) this.history.isHost = this.room.isHost;
     this.settings = { ...this.settings, ...data.settings };
     this.#planExpiry();
     this.#session.changed();
@@ -160,8 +164,10 @@ export class Watch {
     } catch (thrown) {
       if (attempt !== this.#attempt) return;
       const { reason, retryAfter } = asChatError(thrown);
-      if (reason === NOT_OPEN) this.#refuse("closed");
-      else if (reason === BANNED) this.#refuse("banned");
+      if (reason === NOT_OPEN) {
+        this.#refuse("closed");
+        await this.history.readClosed().catch(nullIfRefused);
+      } else if (reason === BANNED) this.#refuse("banned");
       else if (reason === TOO_MANY_ROOMS) this.#subscribeAfter(CLOSED_PAUSE_MS);
       else this.#subscribeAfter(Math.max(BUSY_PAUSE_MS, 1_000 * retryAfter));
     }
@@ -205,7 +211,8 @@ export class Watch {
 
   /** @param {"closed" | "banned"} state */
   #refuse(state) {
-    this.#stop(state);
+    // A host keeps what it has read of a closed room.
+    if (state !== this.state) this.#stop(state);
     this.unsent.failAll(new ChatError(state, "the user cannot enter the room", { status: 403 }));
     this.#isSubscribed = false;
     this.#subscribeAfter(CLOSED_PAUSE_MS);
@@ -232,7 +239,7 @@ export class Watch {
     this.people.delete(uid);
     this.people.set(uid, person);
     if (this.people.size <= PEOPLE_MAX) return;
-    const needed = new Set([...(this.feed.held ?? []), ...this.feed.pins].map((one) => one.sender));
+    const needed = new Set([...this.feed.shown, ...this.feed.pins].map((one) => one.sender));
     for (const oldest of this.people.keys()) {
       if (!needed.has(oldest)) return void this.people.delete(oldest);
     }

@@ -44,6 +44,12 @@ export class Watches {
     return one.room;
   }
 
+  /** True while a message waits for the server. */
+  get isSending() {
+    const unsent = [...this.#all.values()].flatMap((one) => one.unsent.messages);
+    return unsent.some((one) => one.state === "sending");
+  }
+
   /** Return a random pause before the next connection. The whole crowd may have lost its gateway. */
   returnMs() {
     const all = [...this.#all.values()];

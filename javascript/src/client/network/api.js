@@ -4,7 +4,6 @@ import { asChatError, ChatError, hasEnded } from "../errors.js";
 import { decoded } from "../payloads.js";
 import { checkGlobals, isReactNative } from "./platform.js";
 import { pauseAfter, sleep, within } from "../tasks.js";
-import { postFile } from "./transfer.js";
 
 /** @typedef {import("./transfer.js").Transfer} Transfer */
 /**
@@ -27,9 +26,9 @@ import { postFile } from "./transfer.js";
  */
 
 const ANSWER_MS_MAX = 20_000;
-const PATIENCE_MS = 30_000;
-/** A larger file of a message goes on after a broken connection. */
-const ONE_REQUEST_BYTES_MAX = 2 << 20;
+export const PATIENCE_MS = 30_000;
+/** The server looks for the access token in a body of up to 16 KB. A character has up to 3 bytes. */
+const SMALL_BODY_LENGTH_MAX = 5_000;
 export const UIDS_PER_CALL = 200;
 // React Native's URL finds no host after ws://, and cannot change one.
 const LOOPBACK = /\/\/(127\.0\.0\.1|0\.0\.0\.0|\[::1?\]|localhost)(?=[:/]|$)/;
@@ -63,12 +62,21 @@ export class Api {
   isGuest = false;
   /** While this is true, each call fails. */
   hasEnded = false;
+  hasLoggedIn = false;
+  /** True for a page whose server has the shortcuts for a first visit. */
+  savesTrips = false;
+  /** @type {Map<Promise<unknown>, number>} The start of each change that has no answer yet. */
+  openChanges = new Map();
+  /** @type {import("./logouts.js").Logouts | undefined} It hears of each login. */
+  logouts;
   /** @type {number | undefined} The content epoch. A restore of the cluster raises it. */
   epoch;
   /** The time of the last waking, or Infinity during a sleep. A sleep uses up no patience. */
   wokeAt = 0;
   /** The highest epoch in an answer. That of the copy is higher if the cluster was set up anew. */
   #servedEpoch = 0;
+  /** With the token in a header, a page of another origin needs two round trips for a new path. */
+  #avoidsPreflights = false;
   #login;
   #onRestore;
   /** @type {Map<unknown, Promise<unknown>>} The last change of each channel, and of the user. */
@@ -102,6 +110,11 @@ export class Api {
     this.deviceFlag = login.deviceFlag ?? 1;
   }
 
+  /** The name that all logins share which one logout ends. */
+  get loginName() {
+    return JSON.stringify([this.base, this.uid, this.deviceFlag]);
+  }
+
   /** Return the app's token. The app is asked again only after `forgetToken`. */
   token() {
     return (this.#token ??= this.#askForToken().catch((error) => {
@@ -128,6 +141,7 @@ export class Api {
     }
     this.uid ||= userIn(token);
     if (!this.uid) throw new ChatError("no_uid", "the token is no JWT with sub, so give a uid");
+    if (!this.hasEnded && !this.isGuest) await this.logouts?.beginLogin();
     return token;
   }
 
@@ -138,7 +152,13 @@ export class Api {
     try {
       const body = { uid: this.uid, token, device_flag: this.deviceFlag };
       const asked = this.isGuest ? { ...body, as_guest: true } : body;
-      const found = await this.#request("/login", asked, "");
+      const askedAt = Date.now();
+      const found = await this.request("/login", asked, "");
+      this.hasLoggedIn = true;
+      this.savesTrips = Boolean(globalThis.document && found.saves_round_trips);
+      this.#avoidsPreflights = this.savesTrips && !this.base.startsWith(`${globalThis.origin}/`);
+      if (found.logout_token && !this.hasEnded)
+        this.logouts?.takeLogin(found.logout_token, askedAt);
       this.features = found.features ?? [];
       this.timeLimits = { edit: found.edit_seconds, recall: found.recall_seconds };
       this.exchangeMessagesMax = found.exchange_messages_max ?? 0;
@@ -162,7 +182,7 @@ export class Api {
    * @returns {Promise<any>}
    */
   call(path, body, patienceMs = PATIENCE_MS) {
-    return this.#repeat((accessToken) => this.#request(path, body, accessToken), patienceMs, path);
+    return this.#repeat((accessToken) => this.request(path, body, accessToken), patienceMs, path);
   }
 
   /**
@@ -183,7 +203,8 @@ export class Api {
     };
     const done = this.#changes.get(channel)?.then(run, run) ?? run();
     this.#changes.set(channel, done);
-    return done;
+    this.openChanges.set(done, performance.now());
+    return done.finally(() => this.openChanges.delete(done));
   }
 
   /**
@@ -193,32 +214,20 @@ export class Api {
    * @param {Transfer} transfer
    */
   async upload(path, query, transfer) {
-    const { size = 0 } = checkedFile(transfer.file);
-    const target = `${path}?${new URLSearchParams(query)}`;
-    return this.#repeat(async (accessToken) => {
-      if (!this.files) {
-        throw new ChatError("files_off", "the server stores no files", {
-          status: 404,
-          hint: "Add [files] to the topology.",
-        });
-      }
-      if (size > this.files.bytesMax) {
-        throw new ChatError(
-          "file_too_large",
-          `the file has ${size} bytes, and the limit is ${this.files.bytesMax}`,
-          { status: 413 },
-        );
-      }
-      if (this.#login.upload) return this.#login.upload(target, transfer, accessToken);
-      const headers = { authorization: `Bearer ${accessToken}` };
-      const url = this.base + target;
-      const isLarge = size > ONE_REQUEST_BYTES_MAX && query.client_msg_no;
-      const tus = isLarge ? await import("./resumable.js").catch(() => null) : null;
-      return (
-        (await tus?.resume(url, headers, transfer)) ??
-        jsonOf(await postFile(url, headers, transfer), this.base + path)
-      );
-    }, PATIENCE_MS);
+    checkedFile(transfer.file);
+    const { post } = await this.storing();
+    return this.#repeat(
+      (accessToken) => post(this, path, query, transfer, accessToken, this.#login.upload),
+      PATIENCE_MS,
+    );
+  }
+
+  /**
+   * Return the code for uploads. A browser never retries a failed load, so it follows the login.
+   * @returns {Promise<typeof import("../files/storing.js")>}
+   */
+  storing() {
+    return this.#repeat(() => import("../files/storing.js"), PATIENCE_MS);
   }
 
   /** @param {Record<string, string>} places Uploads to end. After 10 minutes they just expire. */
@@ -230,14 +239,21 @@ export class Api {
   }
 
   /**
-   * End the login, also if the app closes the client meanwhile.
+   * Hand the login over to a function that ends it, because this client ends at once.
    * @param {Record<string, string>[]} uploads They end first, because that needs the login.
+   * @returns {(isWanted: () => boolean, patienceMs?: number) => Promise<unknown>}
    */
-  logOut(uploads) {
-    return this.#repeat(async (accessToken) => {
-      await within(2_000, Promise.all(uploads.map((places) => this.release(places))));
-      return this.#request("/logout", {}, accessToken);
-    }, PATIENCE_MS);
+  prepareLogout(uploads) {
+    const heir = new Api({ ...this.#login, uid: this.uid });
+    [heir.#token, heir.#access, this.#access] = [this.#token, this.#access, null];
+    return (isWanted, patienceMs = 0) =>
+      heir
+        .#repeat(async (accessToken) => {
+          await within(2_000, Promise.all(uploads.map((places) => heir.release(places))));
+          if (!isWanted()) throw hasEnded();
+          return heir.request("/logout", {}, accessToken);
+        }, patienceMs)
+        .finally(() => (heir.hasEnded = true));
   }
 
   /**
@@ -310,7 +326,7 @@ export class Api {
     this.#route = {};
     if (this.watchOnly) await this.token();
     const known = await (this.isGuest
-      ? this.#request("/client/socket.json", null, "")
+      ? this.request("/client/socket.json", null, "")
       : this.#repeat(async () => this.#route, 0));
     const route = "ws_addr" in known ? known : await this.call("/route", null, 0);
     const { ws_addr: plain, wss_addr: secure } = route;
@@ -327,25 +343,35 @@ export class Api {
   }
 
   /**
+   * Send one request, without a login or a retry.
    * @param {string} path
    * @param {object | null} body
    * @param {string} accessToken
+   * @returns {Promise<any>}
    */
-  async #request(path, body, accessToken) {
+  async request(path, body, accessToken) {
     if (this.#login.request) return this.#login.request(path, body, accessToken, this.#takeHeaders);
     const url = this.base + path;
+    const withToken = JSON.stringify({ ...body, access_token: accessToken });
+    const isSmall = body?.constructor === Object && withToken.length < SMALL_BODY_LENGTH_MAX;
+    const isInBody = this.#avoidsPreflights && accessToken && isSmall;
     const ending = new AbortController();
     const timer = setTimeout(() => ending.abort(), ANSWER_MS_MAX);
     try {
       const answer = await fetch(url, {
         method: body ? "POST" : "GET",
-        headers: accessToken ? { authorization: `Bearer ${accessToken}` } : {},
-        body: body && JSON.stringify(body),
+        headers: accessToken && !isInBody ? { authorization: `Bearer ${accessToken}` } : {},
+        body: isInBody ? withToken : body && JSON.stringify(body),
         signal: ending.signal,
       }).catch(() => {
         const hint = "Check the address, and the listener's cors_origins.";
         throw new ChatError("unreachable", `${url} does not answer`, { status: 0, hint });
       });
+      if (isInBody && answer.status === 401) {
+        // During an upgrade, a gateway of the earlier release reads only the header.
+        this.#avoidsPreflights = false;
+        return await this.request(path, body, accessToken);
+      }
       this.#takeHeaders(answer.headers);
       return await jsonOf(answer, url);
     } finally {

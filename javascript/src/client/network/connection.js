@@ -18,6 +18,7 @@ import { noSocket } from "./api.js";
 /**
  * @typedef {object} Owner
  * @property {() => Promise<string>} deviceId Returns the lasting start of the device id.
+ * @property {() => object} wishes Returns the events that a first socket asks for.
  * @property {() => void} changed The state or the problem has changed.
  * @property {(method: string, params: Json) => void} notified
  * @property {(frame: Frame) => void} traced
@@ -25,6 +26,7 @@ import { noSocket } from "./api.js";
 
 const PING_MS = 25_000;
 const SILENCE_MS_MAX = 10_000;
+const ENABLE = "message_updates.enable";
 const READY = "message_updates.ready";
 /** The close code of a gateway that stops. All its apps come back, so they spread over this time. */
 const TRY_AGAIN_LATER = 1013;
@@ -64,7 +66,7 @@ export class Connection {
   #owner;
   #Socket;
   /** Each client is a device of its own. A second session of one device would end the first. */
-  #device = randomDigits();
+  device = randomDigits();
   #address = "";
   /** Until this time, the next attempt needs no new address. */
   #addressUntil = 0;
@@ -74,6 +76,8 @@ export class Connection {
   #waiting = new Map();
   /** @type {{resolve: Function, reject: Function} | null} */
   #enabling = null;
+  /** @type {Promise<Record<string, boolean | undefined>> | null} The answer to an early enable. */
+  #early = null;
   #requests = 0;
   #attempt = 0;
   #failures = 0;
@@ -125,7 +129,7 @@ export class Connection {
         });
       }
       const token = await this.#api.token();
-      const deviceId = (await this.#owner.deviceId()) + this.#device;
+      const deviceId = (await this.#owner.deviceId()) + this.device;
       if (attempt === this.#attempt) this.#use(new this.#Socket(this.#address), token, deviceId);
     } catch (thrown) {
       if (attempt !== this.#attempt) return;
@@ -170,9 +174,10 @@ export class Connection {
    * @returns {Promise<Record<string, boolean | undefined>>}
    */
   enable(wishes) {
+    if (this.#early) return this.#early;
     return new Promise((resolve, reject) => {
       this.#enabling = { resolve, reject };
-      this.request("event", { type: "message_updates.enable", data: wishes }).catch((error) =>
+      this.request("event", { type: ENABLE, data: wishes }).catch((error) =>
         error.isTemporary ? reject(error) : resolve({}),
       );
     });
@@ -233,11 +238,19 @@ export class Connection {
    * @param {string} deviceId
    */
   async #logIn(token, deviceId) {
+    // During an upgrade, a gateway can still reject an early enable. So only one socket tries it.
+    const isEarly = !this.#hasOpened && this.#api.savesTrips && !this.#api.watchOnly;
     this.#hasOpened = true;
     const attempt = this.#attempt;
     const { uid, deviceFlag } = this.#api;
     try {
-      await this.request("connect", { uid, token, deviceId, deviceFlag });
+      const connecting = this.request("connect", { uid, token, deviceId, deviceFlag });
+      if (isEarly) {
+        this.#early = new Promise((resolve, reject) => (this.#enabling = { resolve, reject }));
+        this.#early.catch(() => {}); // The login can fail first.
+        this.signal(ENABLE, this.#owner.wishes());
+      }
+      await connecting;
     } catch (thrown) {
       const { isTemporary, message, reason } = asChatError(thrown);
       if (!isTemporary) this.#takeRefusal("login_failed", message, reason);
@@ -287,9 +300,10 @@ export class Connection {
     }
     if (asked) {
       this.#waiting.delete(id);
-      const { code = "refused", retry_after } = error?.data ?? {};
+      const { code = "refused", hint, retry_after } = error?.data ?? {};
       if (!error) asked.resolve(result);
-      else asked.reject(new ChatError(code, error.message, { reason: error.code, retry_after }));
+      else
+        asked.reject(new ChatError(code, error.message, { reason: error.code, hint, retry_after }));
     } else if (method === "disconnect") {
       this.#takeRefusal("logged_out", params.reason, params.reasonCode);
     } else this.#owner.notified(method, params);
@@ -307,7 +321,7 @@ export class Connection {
     clearTimeout(this.#retry);
     this.#retry = this.#addressUntil = 0;
     const socket = this.#socket;
-    this.#socket = null;
+    this.#socket = this.#early = null;
     socket?.close();
     for (const { reject } of this.#waiting.values()) reject(lost());
     this.#waiting.clear();

@@ -249,8 +249,7 @@ export class Outbox {
   async #checkFile(message) {
     const { api, connection } = this.#session;
     const id = fileIdIn(message.file?.url);
-    const found = id ? await api.insist("/file/sign", { file_ids: [id] }).catch(() => null) : null;
-    if (found?.files.length === 0) throw new ChatError("file_not_found", "the file has expired");
+    if (id) await (await api.storing().catch(() => null))?.checkFile(api, id);
     return connection.state === "online";
   }
 

@@ -162,6 +162,10 @@ class Copy {
     return this.#hadList && !this.#session.rooms.listCount;
   }
 
+  get isWorking() {
+    return this.#store.isOwner && !this.#isFailing;
+  }
+
   async clear() {
     this.#hide();
     await this.#wait(this.#store.clear());

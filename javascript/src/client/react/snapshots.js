@@ -79,7 +79,7 @@ const THREAD = /** @type {const} */ ([
 // prettier-ignore
 const LIVE_ROOM = /** @type {const} */ ([
   "id", "state", "title", "viewers", "hosts", "slowSeconds", "isReadOnly", "isHost", "restriction",
-  "mutedUntil", "waitUntil", "isPaused", "missed",
+  "mutedUntil", "waitUntil", "isPaused", "missed", "hasOlder",
 ]);
 // prettier-ignore
 const MESSAGE = /** @type {const} */ ([

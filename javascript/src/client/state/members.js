@@ -81,16 +81,8 @@ export class Members {
    * @returns {Promise<Member[]>}
    */
   async find(text, limit, signal) {
-    const { api, people } = this.#session;
-    /** @type {Member[]} */
-    const found = [];
-    const body = { ...fieldsOf(this.#channel), text, limit };
-    for await (const page of api.pages("/channel/member_search", body)) {
-      if (signal?.aborted) throw signal.reason;
-      if (found.push(...page.members) >= limit) break;
-    }
-    for (const { uid, name, avatar } of found) people.put({ uid, name, avatar });
-    return found.slice(0, limit);
+    const { findMembers } = await import("../searching.js");
+    return findMembers(this.#session, this.#channel, text, limit, signal);
   }
 
   /** @param {import("./people.js").Profile} profile */

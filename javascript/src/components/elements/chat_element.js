@@ -52,7 +52,8 @@ export class ChatElement extends TalkElement {
     this.inviteAddress;
     /**
      * Adds "Log out" to the user's profile. On a click, the element removes the offline copy, the
-     * drafts and the unsent messages. It then calls this function, and closes its client.
+     * drafts and the unsent messages. It then calls this function, and closes its client
+     * within 2 s. Let the function call `chat.logOut()`, which ends the login on the server.
      * @type {(() => unknown) | undefined}
      */
     this.logOut;

@@ -1,6 +1,7 @@
 // The base of all elements. It turns attributes and properties into a client and a view, and ends
 // both when the element leaves the page.
 
+import { finishLogouts } from "../../client/network/logouts.js";
 import { Context, emit } from "../context.js";
 import { adoptStyles } from "../styles/sheets.js";
 import { TEXTS } from "../texts/chat.js";
@@ -43,7 +44,9 @@ const PAGE_ATTRIBUTES = ["back-button", "title-count", "sound"];
  * @param {CustomElementConstructor} kind
  */
 export function define(name, kind) {
-  if (globalThis.customElements && !customElements.get(name)) customElements.define(name, kind);
+  if (!globalThis.customElements || customElements.get(name)) return;
+  customElements.define(name, kind);
+  finishLogouts(); // After a logout, the page may show no element with a client.
 }
 
 /**
@@ -63,7 +66,8 @@ export function define(name, kind) {
  *
  * When your user logs out, call `element.chat.logOut()`. This also clears the offline copy and the
  * drafts of this tab. After `logOut()`, `close()` or a rejected token, the element shows none of
- * the user's chats.
+ * the user's chats. Without a network, the logout waits in `localStorage`. Any page of your origin
+ * that loads the elements then sends it.
  *
  * # Connection errors
  *

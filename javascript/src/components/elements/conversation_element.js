@@ -1,5 +1,7 @@
 // <zmqim-conversation>: one conversation, for the page of an order, a ticket or an assistant.
 
+import { GROUP } from "../../client/message.js";
+import { retain } from "../../client/react/holder.js";
 import { liveView } from "../live/on_demand.js";
 import { CONTROLS } from "../styles/controls.js";
 import { MESSAGE_STYLE } from "../styles/messages.js";
@@ -60,8 +62,31 @@ export class ConversationElement extends TalkElement {
    * @returns {import("./client_element.js").View}
    */
   createView(ui) {
-    return this.watch ? liveView(ui) : new SingleView(ui);
+    if (this.watch) return liveView(ui);
+    if (!ui.isReady) openBesideList(ui);
+    return new SingleView(ui);
   }
+}
+
+/**
+ * The view waits for the user's list. Reading the messages at the same time saves a round trip.
+ * @param {Context} ui
+ */
+function openBesideList(ui) {
+  function open() {
+    const { channel: id, type = GROUP } = ui.host;
+    if (!id || ui.isReady) return;
+    const conversation = ui.chat.conversation({ id, type });
+    const release = retain(conversation);
+    conversation.open().catch(() => {}); // The view opens it too, and reports a failure.
+    ui.chat.ready.catch(() => {}).then(() => setTimeout(release));
+  }
+  // The client outdates all earlier reads when it gets this event.
+  const stop = ui.on("event", ({ type }) => {
+    if (type !== "message_updates.ready") return;
+    stop();
+    ui.later(open, 0);
+  });
 }
 
 TalkElement.addAttributes(ConversationElement, { channel: String, type: Number, watch: Boolean });

@@ -1,6 +1,7 @@
 // The dialog about the own account: name and avatar, last seen, reports, export, erasure and logout.
 
 import { PERSON } from "../../client/message.js";
+import { within } from "../../client/tasks.js";
 import { element } from "../../elements.js";
 import { communityDialogs } from "../community/on_demand.js";
 import { askName, askYes } from "../dialogs/dialogs.js";
@@ -12,6 +13,7 @@ import { lastSeenRow } from "./last_seen.js";
 /** @import { Context } from "../context.js" */
 
 const DOWNLOAD_MS = 60_000;
+const LEAVING_MS_MAX = 2_000;
 
 /**
  * True if the dialog would offer anything.
@@ -82,8 +84,10 @@ async function logOut(ui, dialog) {
   await ui.guarded(async () => {
     // The app's function may leave the page.
     await ui.chat.forget();
-    await ui.host.logOut?.();
-    ui.chat.close();
+    const leaving = (async () => ui.host.logOut?.())();
+    // The function may still need the client, but it can fail or hang without a network.
+    await within(LEAVING_MS_MAX, leaving).finally(() => ui.chat.close());
+    await leaving;
   })();
 }
 

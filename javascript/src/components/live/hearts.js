@@ -18,6 +18,7 @@ const EMOJI = /^\p{Extended_Pictographic}[\p{Emoji_Modifier}\ufe0f]?$/u;
 export class Hearts {
   layer = element("div", { class: "hearts", "aria-hidden": "true" });
   #ui;
+  #heart;
   /** @type {LiveRoom | null} */
   #room = null;
   #count = element("span", { id: "heart-count", class: "heart-count", "aria-hidden": "true" });
@@ -35,12 +36,8 @@ export class Hearts {
     };
     const named = { id: "heart", part: "heart", "aria-label": label, title: label };
     const button = { ...named, type: "button", class: "icon-button", onclick };
-    this.button = element(
-      "span",
-      { class: "heart" },
-      element("button", button, HEART),
-      this.#count,
-    );
+    this.#heart = element("button", button, HEART);
+    this.button = element("span", { class: "heart" }, this.#heart, this.#count);
     ui.atEnd(() => this.#stopListening());
   }
 
@@ -49,6 +46,11 @@ export class Hearts {
     this.#room = room;
     this.#stopListening();
     this.#stopListening = room?.onReactions((counts) => this.#take(counts)) ?? (() => {});
+  }
+
+  /** Nobody would get a heart while the socket is away. */
+  draw() {
+    this.#heart.disabled = this.#room?.state !== "watching";
   }
 
   /** @param {Record<string, number>} counts */

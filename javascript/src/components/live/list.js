@@ -14,6 +14,8 @@ import { rowOf, senderName, setText } from "./rows.js";
 /** @import { Look } from "./rows.js" */
 
 const BOTTOM_PX = 8;
+/** A reader who scrolls so near to the top gets older messages. */
+const TOP_PX = 200;
 /** After a touch, a wheel or a move of the mouse, the list holds still for this time. */
 const POINTED_MS = 1_500;
 const STUCK_MS = 10_000;
@@ -34,10 +36,13 @@ export class LiveList {
   #top = 0;
   /** @type {HTMLElement | undefined} */
   #stuck;
+  /** @type {Promise<void> | undefined} */
+  #loading;
   #cancelLook = () => {};
   #list = element("ol", { id: "messages", part: "messages" });
   #empty;
   #scroll;
+  #older = element("button", { id: "older", class: "live-older button quiet small", hidden: true });
   #newest = element("button", { id: "newest", class: "newest button small", hidden: true });
 
   /** @param {Context} ui */
@@ -47,8 +52,10 @@ export class LiveList {
     // The announcer speaks in place of the log.
     const log = { role: "log", "aria-live": "off", "aria-label": ui.say("messages"), tabindex: 0 };
     const area = { id: "scroll", class: "scroll-area", ...log };
-    const scroll = (this.#scroll = element("div", area, this.#empty, this.#list));
+    const scroll = (this.#scroll = element("div", area, this.#older, this.#empty, this.#list));
     this.node = element("div", { class: "live-list" }, scroll, this.#newest);
+    this.#older.textContent = ui.say("liveOlder");
+    this.#older.onclick = () => this.#loadOlder();
     this.#newest.onclick = () => this.showNewest();
     scroll.onscroll = () => this.#takeScroll();
     scroll.onclick = (event) => this.#takeClick(/** @type {Element} */ (event.target));
@@ -100,6 +107,7 @@ export class LiveList {
           avatar: room.profile(sender).avatar,
           isOfHost: hosts.has(sender),
           hasMenu: hasMenu(ui, room, message),
+          mayRetry: state === "failed" && !room.restriction,
           skipped: skips.get(message) ?? 0,
           state,
           payload,
@@ -117,10 +125,13 @@ export class LiveList {
       }
     }
     for (const { extra } of before.values()) extra?.end?.();
-    this.#empty.hidden = messages.length > 0;
+    if (!room?.hasOlder && ui.root.activeElement === this.#older) this.#scroll.focus();
+    this.#empty.hidden = messages.length > 0 || Boolean(room?.hasOlder);
     const nodes = [...this.#rows.values()].map(({ node }) => node);
     const { children } = this.#list;
-    if (nodes.length !== children.length || nodes.some((one, at) => one !== children[at])) {
+    const isSame =
+      nodes.length === children.length && nodes.every((one, at) => one === children[at]);
+    if (!isSame || this.#older.hidden === Boolean(room?.hasOlder)) {
       this.#arrange(nodes);
     }
     this.#stickHost();
@@ -149,6 +160,7 @@ export class LiveList {
       ? nodes.find((one) => one.isConnected && one.offsetTop >= scroll.scrollTop)
       : null;
     const offset = anchor ? anchor.offsetTop - scroll.scrollTop : 0;
+    this.#older.hidden = !this.#room?.hasOlder;
     arrange(this.#list, nodes);
     if (anchor) scroll.scrollTop = anchor.offsetTop - offset;
     else this.#scrollDown();
@@ -165,11 +177,20 @@ export class LiveList {
     const isAtBottom = scrollHeight - scrollTop - clientHeight <= BOTTOM_PX;
     // A list that only grows or shrinks has not been scrolled by the reader.
     const isScrolledUp = !isAtBottom && (this.#isScrolledUp || scrollTop < this.#top);
+    const wantsOlder = scrollTop < Math.min(this.#top, TOP_PX) && isScrolledUp;
     this.#top = scrollTop;
-    if (isScrolledUp === this.#isScrolledUp) return;
-    this.#isScrolledUp = isScrolledUp;
-    this.#hold();
-    this.#ui.redraw();
+    if (isScrolledUp !== this.#isScrolledUp) {
+      this.#isScrolledUp = isScrolledUp;
+      this.#hold();
+      this.#ui.redraw();
+    }
+    if (wantsOlder && this.#room?.state !== "entering") this.#loadOlder();
+  }
+
+  #loadOlder() {
+    const loading = this.#room?.loadOlder();
+    // Each step of a scroll gets the same read, whose failure shows once.
+    if (loading !== this.#loading) (this.#loading = loading)?.catch(this.#ui.tell);
   }
 
   #point() {

@@ -26,24 +26,35 @@ const SLOW_SECONDS = [0, 3, 10, 30, 60, 300];
 const MUTE_SECONDS = [60, 600, HOUR, DAY];
 const QUOTED_LENGTH_MAX = 200;
 
+/** @param {LiveRoom} room A room that a ban or its disbanding has closed rejects each change. */
+const moderates = (room) => room.isHost && room.state !== "closed";
+
+/** @type {(ui: Context, room: LiveRoom) => boolean} Rules, mutes and bans need both features. */
+const setsRules = ({ allows }, room) => moderates(room) && allows("groups") && allows("reports");
+
+/** @type {(ui: Context, room: LiveRoom) => boolean} */
+export const hasSettings = (ui, room) =>
+  (moderates(room) && ui.allows("reports")) || ui.chat.blocked.length > 0;
+
 /**
  * Return the names of the entries of a message's menu.
  * @param {Context} ui
  * @param {LiveRoom} room
  * @param {Message} message
  */
-function entriesFor({ chat, allows }, room, { id, sender, time }) {
+function entriesFor(ui, room, { id, sender, time }) {
   if (!id || room.restriction === "guest") return [];
-  const { isHost } = room;
+  const { chat, allows } = ui;
+  const isHost = moderates(room);
   const isOwn = sender === chat.uid;
   const isOfOther = Boolean(sender) && !isOwn;
   const isOfViewer = isOfOther && !room.hosts.includes(sender);
   const isInTime = Date.now() - time < 1_000 * chat.timeLimits.recall;
   return /** @type {const} */ ([
     isHost && "pin",
-    (isHost || (isOwn && isInTime)) && "delete",
-    isHost && isOfViewer && "mute",
-    isHost && isOfViewer && "ban",
+    ((isHost && allows("groups")) || (isOwn && isInTime && room.state !== "closed")) && "delete",
+    setsRules(ui, room) && isOfViewer && "mute",
+    setsRules(ui, room) && isOfViewer && "ban",
     isOfOther && allows("reports") && "report",
     isOfOther && allows("blocks") && "block",
   ]).filter((name) => name !== false);
@@ -188,7 +199,11 @@ export function showRoomSettings(ui, room) {
     const blocks = ui.chat.blocked.map((uid) =>
       line(uid, ui.say("liveBlocked"), "liveUndo", () => ui.chat.block([uid], false)),
     );
-    if (!room.isHost) return blocks;
+    const reports =
+      moderates(room) &&
+      ui.allows("reports") &&
+      buttons(button(ui, "reports", () => showReports(ui, room)));
+    if (!setsRules(ui, room)) return [reports, blocks];
     const { muted, banned } = await room.measures();
     const setSlowMode = act(async ({ value }) => {
       await room.setSlowMode(Number(value));
@@ -205,7 +220,7 @@ export function showRoomSettings(ui, room) {
     return [
       setting(ui, "liveSlowMode", choice("slow-mode", pauses, slowSeconds, pauseText, setSlowMode)),
       setting(ui, "liveOnlyHosts", element("input", box)),
-      ui.allows("reports") && buttons(button(ui, "reports", () => showReports(ui, room))),
+      reports,
       muted.map(({ uid, until }) => {
         const about = ui.say("liveMutedUntil", { time: timeText(ui, until) });
         return line(uid, about, "liveUndo", () => room.mute([uid], 0));

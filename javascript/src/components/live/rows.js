@@ -60,6 +60,7 @@ export function wordsIn(ui, message) {
  * @property {string} avatar
  * @property {boolean} isOfHost
  * @property {boolean} hasMenu
+ * @property {boolean} mayRetry
  * @property {number} skipped
  * @property {Message["state"]} state
  * @property {Message["payload"]} payload
@@ -99,15 +100,16 @@ export function rowOf(ui, room, message, look, content) {
   );
   const number = skipped.toLocaleString(ui.locale);
   const gap = skipped > 0 && element("p", { class: "skipped" }, ui.say("liveSkipped", { number }));
-  return element("li", {}, gap, line, failureOf(ui, room, message));
+  return element("li", {}, gap, line, failureOf(ui, room, message, look.mayRetry));
 }
 
 /**
  * @param {Context} ui
  * @param {LiveRoom} room
  * @param {Message} message
+ * @param {boolean} mayRetry
  */
-function failureOf(ui, room, message) {
+function failureOf(ui, room, message, mayRetry) {
   if (!message.problem) return null;
   /** @param {"retry" | "discard"} name */
   const button = (name) =>
@@ -121,7 +123,7 @@ function failureOf(ui, room, message) {
     "p",
     { class: "failure small" },
     element("span", { role: "alert" }, text),
-    button("retry"),
+    mayRetry && button("retry"),
     button("discard"),
   );
 }

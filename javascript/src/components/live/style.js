@@ -9,6 +9,9 @@ export const LIVE_STYLE = `
 .live-pin > span { flex: none; }
 .live-pin p { flex: 1; min-width: 0; max-height: 4.5em; overflow: hidden auto; overflow-wrap: anywhere; }
 .live-pin .icon-button { height: 28px; }
+.live-closed { padding: 6px 12px; border-bottom: 1px solid var(--_line); }
+.live-older { display: flex; margin: 4px auto; }
+#heart:disabled { opacity: 0.4; cursor: default; }
 .live-list { position: relative; display: flex; flex: 1; flex-direction: column; min-height: 0; }
 .live .scroll-area { padding: 4px 0; overscroll-behavior: contain; }
 .live #messages { max-width: none; }

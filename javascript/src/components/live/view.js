@@ -12,7 +12,7 @@ import { Announcer } from "./announcer.js";
 import { LiveComposer } from "./composer.js";
 import { Hearts } from "./hearts.js";
 import { LiveList } from "./list.js";
-import { showLiveMenu, showRoomSettings } from "./measures.js";
+import { hasSettings, showLiveMenu, showRoomSettings } from "./measures.js";
 import { contentOf, senderName, setText } from "./rows.js";
 import { LIVE_STYLE } from "./style.js";
 
@@ -135,14 +135,18 @@ class LiveView {
     const messages = room?.messages ?? [];
     // While the socket is away, the last messages stay.
     const isShown = room?.state === "watching" || (room?.state === "entering" && room.viewers > 0);
-    const idle = IDLE_TEXTS[room?.state ?? ""] ?? "connecting";
+    const isRead = room?.state === "closed" && room.isHost;
+    const idle = isRead ? "liveClosedForHost" : (IDLE_TEXTS[room?.state ?? ""] ?? "connecting");
+    this.#idle.className = isRead ? "live-closed muted small" : "idle";
     setText(this.#idle, isShown ? "" : ui.say(idle));
     this.#idle.hidden = isShown;
-    this.#list.node.hidden = this.#composer.node.hidden = this.#viewers.hidden = !isShown;
+    this.#composer.node.hidden = this.#viewers.hidden = !isShown;
+    this.#list.node.hidden = !isShown && !isRead;
     setText(this.#title, isShown ? room.title : ui.say("liveChat"));
     const count = room?.viewers ?? 0;
     setText(this.#viewers, ui.say("liveViewers", { number: this.#numbers.format(count) }));
-    this.#settings.hidden = !isShown || !(room.isHost || ui.chat.blocked.length);
+    this.#settings.hidden = !room || !(isShown || isRead) || !hasSettings(ui, room);
+    this.#hearts.draw();
     this.#drawPin();
     this.#composer.draw();
     this.#list.draw(messages);

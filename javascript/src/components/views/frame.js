@@ -55,7 +55,7 @@ export class Frame {
         (!("status" in error && error.status === 0) || ui.chat.state === "online") &&
         ui.tell(error),
     );
-    ui.listen(window, "beforeunload", (event) => ui.chat.hasUnsavedFiles && event.preventDefault());
+    ui.listen(window, "beforeunload", (event) => ui.chat.hasUnsavedWork && event.preventDefault());
     watchPresence(ui);
     watchDay(ui);
   }

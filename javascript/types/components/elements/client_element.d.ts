@@ -21,7 +21,8 @@ export function define(name: string, kind: CustomElementConstructor): void;
  *
  * When your user logs out, call `element.chat.logOut()`. This also clears the offline copy and the
  * drafts of this tab. After `logOut()`, `close()` or a rejected token, the element shows none of
- * the user's chats.
+ * the user's chats. Without a network, the logout waits in `localStorage`. Any page of your origin
+ * that loads the elements then sends it.
  *
  * # Connection errors
  *

@@ -1,0 +1,20 @@
+/** @typedef {import("./addresses.js").Addresses} Addresses */
+/** @typedef {import("./addresses.js").Variant} Variant */
+/**
+ * Wait for the address of a file.
+ * @param {Addresses} addresses
+ * @param {string} url
+ * @param {Variant} [variant]
+ */
+export function readAddress(addresses: Addresses, url: string, variant?: Variant): Promise<string | null>;
+/**
+ * @param {Addresses} addresses
+ * @param {string} url
+ * @param {{thumbnail?: boolean, signal?: AbortSignal}} options
+ */
+export function download(addresses: Addresses, url: string, { thumbnail, signal }: {
+    thumbnail?: boolean;
+    signal?: AbortSignal;
+}): Promise<Response>;
+export type Addresses = import("./addresses.js").Addresses;
+export type Variant = import("./addresses.js").Variant;
