@@ -173,6 +173,17 @@ export class Chat {
      */
     nameOf(uid: string): string;
     /**
+     * Return a uid or a channel id without the prefix of the user's tenant, to show it.
+     * @param {string} id
+     */
+    shortId(id: string): string;
+    /**
+     * Return the uid that a person means by a typed one. With tenants, it gets the prefix of the
+     * user's tenant, unless it has that prefix or is in `shared_uids`.
+     * @param {string} typed
+     */
+    wholeUid(typed: string): string;
+    /**
      * Change the given fields of the user's profile.
      * @param {Details} details
      */

@@ -4,3 +4,6 @@
  */
 export function plainFileName(given: string): string;
 export function plainLine(text: string): string;
+export function shortId(id: string, { tenantPrefix }: {
+    tenantPrefix: string;
+}): string;

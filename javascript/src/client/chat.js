@@ -5,6 +5,7 @@ import { asChatError } from "./errors.js";
 import { KINDS } from "./files/shapes.js";
 import { channelIn, GROUP, PERSON, randomDigits, TEXT } from "./message.js";
 import { UIDS_PER_CALL } from "./network/api.js";
+import { shortId } from "./names.js";
 import { Session } from "./session.js";
 
 /** @typedef {import("./conversation.js").Conversation} Conversation */
@@ -360,6 +361,25 @@ export class Chat {
   }
 
   /**
+   * Return a uid or a channel id without the prefix of the user's tenant, to show it.
+   * @param {string} id
+   */
+  shortId(id) {
+    return shortId(id, this.#session.api);
+  }
+
+  /**
+   * Return the uid that a person means by a typed one. With tenants, it gets the prefix of the
+   * user's tenant, unless it has that prefix or is in `shared_uids`.
+   * @param {string} typed
+   */
+  wholeUid(typed) {
+    const { tenantPrefix, sharedUids } = this.#session.api;
+    const isWhole = typed.startsWith(tenantPrefix) || sharedUids.includes(typed);
+    return isWhole ? typed : tenantPrefix + typed;
+  }
+
+  /**
    * Change the given fields of the user's profile.
    * @param {Details} details
    */
@@ -406,8 +426,7 @@ export class Chat {
    * @param {{thumbnail?: boolean, signal?: AbortSignal}} [options]
    */
   download(url, options = {}) {
-    const loading = import("./files/downloads.js");
-    return loading
+    return import("./files/downloads.js")
       .then(({ download }) => download(this.#session.addresses, url, options))
       .catch((error) => {
         throw options.signal?.aborted ? error : asChatError(error);
@@ -459,10 +478,12 @@ export class Chat {
    * @returns {Promise<{hits: PlacedMessage[], total: number, hasMore: boolean, isIncomplete: boolean}>}
    */
   async search(words, { page = 1, highlight = false, captions = false, names = false } = {}) {
-    const highlights = highlight ? ["payload.content"] : [];
-    const types = captions || names ? [TEXT, ...KINDS.keys()] : [TEXT];
-    const payload = { content: words, name: names ? words : undefined };
-    const body = { payload, payload_types: types, page, highlights };
+    const body = {
+      payload: { content: words, name: names ? words : undefined },
+      payload_types: captions || names ? [TEXT, ...KINDS.keys()] : [TEXT],
+      page,
+      highlights: highlight ? ["payload.content"] : [],
+    };
     const found = await this.#session.api.call("/plugins/wk.plugin.search/usersearch", body, 0);
     return (await import("./searching.js")).hitsIn(this.#session.rooms, found, page);
   }

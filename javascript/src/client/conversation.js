@@ -5,7 +5,7 @@ import { ChatError, nullIfRefused } from "./errors.js";
 import { FILE } from "./files/shapes.js";
 import { fileFieldsIn } from "./files/uploads.js";
 import { fieldsOf, newMessage, PERSON, randomDigits, TEXT } from "./message.js";
-import { plainLine } from "./names.js";
+import { shortId } from "./names.js";
 import { checkedFile } from "./network/api.js";
 import { lost } from "./network/connection.js";
 import { encoded } from "./payloads.js";
@@ -105,7 +105,7 @@ export class Conversation {
    */
   get title() {
     if (this.type === PERSON) return this.#session.people.nameOf(this.id);
-    return this.#details.name || plainLine(this.id);
+    return this.#details.name || shortId(this.id, this.#session.api);
   }
 
   /**

@@ -9,6 +9,14 @@ const CONTROL = /[\p{Cc}\p{Cs}\u2028-\u202e\u2066-\u2069]/gu;
 export const plainLine = (text) => text.replace(CONTROL, "");
 
 /**
+ * Return an id as a name for people: on one line, and without the prefix of the user's tenant.
+ * @param {string} id
+ * @param {{tenantPrefix: string}} api
+ */
+export const shortId = (id, { tenantPrefix }) =>
+  plainLine((id.startsWith(tenantPrefix) && id.slice(tenantPrefix.length)) || id);
+
+/**
  * Return a name without folders, and without characters that hide its true ending.
  * @param {string} given
  */

@@ -1,7 +1,6 @@
 // Who is online. The client subscribes to what the app looks at, and the gateway pushes each change.
 // With `check_tokens = false` the gateway offers no subscription, so `read` calls /me/online.
 
-import { nullIfRefused } from "./errors.js";
 import { channelIn, fieldsOf, PERSON } from "./message.js";
 import { UID } from "./state/people.js";
 import { inTurns, sleep, within } from "./tasks.js";
@@ -63,12 +62,8 @@ export class Presence {
     if (this.#isPushed !== false) return;
     const people = this.#people(this.#session.rooms.all);
     if (!people.length) return;
-    const body = { channels: people.map(fieldsOf) };
-    /** @type {Json[] | null} */
-    const rows = await api.call("/online", body, 0).catch(nullIfRefused);
+    const found = await (await import("./polled_presence.js")).onlineAmong(api, people);
     if (this.#isPushed !== false) return;
-    const online = new Set(rows?.flatMap((row) => row.uids));
-    const found = people.filter(({ id }) => online.has(id));
     this.#rows = new Map(found.map((one) => [keyOf(one), { uids: [one.id], lastSeen: 0 }]));
     this.#session.changed();
   }

@@ -48,7 +48,6 @@ import { sleep, within } from "./tasks.js";
  * @typedef {(session: Session, channel: import("./message.js").Channel) => Room} NewRoom
  */
 
-const KICKED = 12;
 const CHECK_SECONDS = 3_600;
 /** Without a cursor, nobody tells the client of lost events. */
 const POLL_SECONDS = 60;
@@ -244,7 +243,7 @@ export class Session {
       /** @type {import("./network/logins.js").LoginRecord[]} */
       const logins = key === LOGINS_KEY ? JSON.parse(newValue ?? "[]") : [];
       if (logins.some(({ name, endedAt = 0 }) => name === this.api.loginName && endedAt > since))
-        connection.end(new ChatError("logged_out", "the user has logged out", { reason: KICKED }));
+        connection.end(new ChatError("logged_out", "the user has logged out"));
     };
     addEventListener("storage", takeLogout, { signal });
     addEventListener("pagehide", () => this.flushMarks(), { signal });

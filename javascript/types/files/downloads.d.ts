@@ -16,5 +16,11 @@ export function download(addresses: Addresses, url: string, { thumbnail, signal 
     thumbnail?: boolean;
     signal?: AbortSignal;
 }): Promise<Response>;
+/**
+ * Make a call whose answer is a file.
+ * @param {string} url
+ * @param {string} accessToken
+ */
+export function postForFile(url: string, accessToken: string): Promise<any>;
 export type Addresses = import("./addresses.js").Addresses;
 export type Variant = import("./addresses.js").Variant;

@@ -23,6 +23,10 @@ export class Api {
     };
     exchangeMessagesMax: number;
     hasPrivateProfiles: boolean;
+    /** With tenants: the start of the ids in the user's tenant, such as "acme:". */
+    tenantPrefix: string;
+    /** @type {string[]} With tenants: the uids that belong to none. */
+    sharedUids: string[];
     /** @type {{bytesMax: number, isPrivate: boolean} | null} */
     files: {
         bytesMax: number;

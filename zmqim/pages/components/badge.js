@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{j as m,k as o}from"../client/parts/chunk-US7SQ4ND.js";import"../client/parts/chunk-RS4QTWRB.js";m("zmqim-badge",o);export{o as BadgeElement};
+import{j as m,k as o}from"../client/parts/chunk-Z6ZRG6K7.js";import"../client/parts/chunk-FYNR4BSQ.js";m("zmqim-badge",o);export{o as BadgeElement};

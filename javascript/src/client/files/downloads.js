@@ -38,3 +38,14 @@ export async function download(addresses, url, { thumbnail, signal }) {
   if (!answer.ok) await jsonOf(answer, url);
   return answer;
 }
+
+/**
+ * Make a call whose answer is a file.
+ * @param {string} url
+ * @param {string} accessToken
+ */
+export async function postForFile(url, accessToken) {
+  const headers = { authorization: `Bearer ${accessToken}` };
+  const answer = await fetch(url, { method: "POST", headers, body: "{}" });
+  return answer.ok ? answer : jsonOf(answer, url);
+}

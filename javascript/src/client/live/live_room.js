@@ -3,7 +3,7 @@
 import { itemsIn, reportIn } from "../community/shapes.js";
 import { ChatError } from "../errors.js";
 import { fieldsOf, newMessage, randomDigits, TEXT } from "../message.js";
-import { plainLine } from "../names.js";
+import { shortId } from "../names.js";
 
 /** @typedef {import("../message.js").Message} Message */
 /**
@@ -67,7 +67,7 @@ export class LiveRoom {
 
   /** The name, or else the id. */
   get title() {
-    return this.#watch.settings.name || plainLine(this.id);
+    return this.#watch.settings.name || shortId(this.id, this.#session.api);
   }
 
   /** The number of viewers. */
@@ -129,7 +129,9 @@ export class LiveRoom {
    * @param {string} uid
    */
   nameOf(uid) {
-    return uid ? this.profile(uid).name || plainLine(uid) : this.#session.systemName;
+    return uid
+      ? this.profile(uid).name || shortId(uid, this.#session.api)
+      : this.#session.systemName;
   }
 
   /**

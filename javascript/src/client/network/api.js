@@ -56,6 +56,10 @@ export class Api {
   timeLimits = { edit: Infinity, recall: Infinity };
   exchangeMessagesMax = 0;
   hasPrivateProfiles = false;
+  /** With tenants: the start of the ids in the user's tenant, such as "acme:". */
+  tenantPrefix = "";
+  /** @type {string[]} With tenants: the uids that belong to none. */
+  sharedUids = [];
   /** @type {{bytesMax: number, isPrivate: boolean} | null} */
   files = null;
   /** A guest only watches live rooms, and only has the addresses of their files signed. */
@@ -163,6 +167,8 @@ export class Api {
       this.timeLimits = { edit: found.edit_seconds, recall: found.recall_seconds };
       this.exchangeMessagesMax = found.exchange_messages_max ?? 0;
       this.hasPrivateProfiles = found.private_profiles ?? false;
+      this.tenantPrefix = found.tenant_prefix ?? "";
+      this.sharedUids = found.shared_uids ?? [];
       const { files } = found;
       this.files = files ? { bytesMax: files.bytes_max, isPrivate: files.private } : null;
       this.#route = found;
@@ -262,11 +268,11 @@ export class Api {
    * @returns {Promise<Response>}
    */
   download(path) {
-    return this.#repeat(async (accessToken) => {
-      const headers = { authorization: `Bearer ${accessToken}` };
-      const answer = await fetch(this.base + path, { method: "POST", headers, body: "{}" });
-      return answer.ok ? answer : jsonOf(answer, this.base + path);
-    }, 0);
+    return this.#repeat(
+      async (accessToken) =>
+        (await import("../files/downloads.js")).postForFile(this.base + path, accessToken),
+      0,
+    );
   }
 
   /**

@@ -56,14 +56,13 @@ async function resume(storage, awaitLogin, own) {
  * @param {LoginRecord} login
  * @param {ItemStore | undefined} storage
  * @param {boolean} isKept True if a store has the record.
- * @param {((isWanted: () => boolean) => Promise<unknown>) | null} [first] The ordinary logout, or
- *   null for a client that had ended. Undefined if nobody waits for the result.
+ * @param {((isWanted: () => boolean) => Promise<unknown>) | null} [first] The ordinary logout.
  * @returns {Promise<void>}
  */
 function repeat(api, login, storage, isKept, first) {
   const { name, token, askedAt, endedAt = 0, device = "" } = login;
   const path = `/logout?after_ms=${Math.max(0, endedAt - askedAt)}&device_id=${device}`;
-  const end = first === undefined ? 0 : performance.now() + PATIENCE_MS;
+  const end = performance.now() + PATIENCE_MS;
   /** @type {{request?: Promise<unknown>}} */
   const run = {};
   waiting.set(name, run);

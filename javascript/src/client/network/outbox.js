@@ -194,7 +194,7 @@ export class Outbox {
   }
 
   #flush = inTurns(async () => {
-    const { connection, rooms } = this.#session;
+    const { api, connection, rooms } = this.#session;
     const checked = new Set();
     for (let entry; (entry = await this.next(false)) && connection.state === "online";) {
       const { room, message, life } = entry;
@@ -213,7 +213,9 @@ export class Outbox {
             });
           }
         }
-        if (age > FILE_TRUSTED_MS && !(await this.#checkFile(message))) return;
+        const fileId = age > FILE_TRUSTED_MS && fileIdIn(message.file?.url);
+        if (fileId) await (await api.storing().catch(() => null))?.checkFile(api, fileId);
+        if (connection.state !== "online") return;
         const { messageId: id, messageSeq: sequence } = await connection.request("send", {
           channelId: room.channel.id,
           channelType: room.channel.type,
@@ -241,17 +243,6 @@ export class Outbox {
       }
     }
   });
-
-  /**
-   * Throw if the file of a message is gone. Return false if the connection has ended meanwhile.
-   * @param {Message} message
-   */
-  async #checkFile(message) {
-    const { api, connection } = this.#session;
-    const id = fileIdIn(message.file?.url);
-    if (id) await (await api.storing().catch(() => null))?.checkFile(api, id);
-    return connection.state === "online";
-  }
 
   /** @param {Entry} entry A reply gets the id and sequence of its message once that is stored. */
   #completeReply(entry) {

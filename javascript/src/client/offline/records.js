@@ -137,6 +137,7 @@ export function listRecord(session, rooms, bytesMax) {
     const text = JSON.stringify({
       epoch: api.epoch,
       features: api.features,
+      tenantPrefix: api.tenantPrefix || undefined,
       timeLimits: api.timeLimits,
       files: api.files,
       hasThreads: session.hasThreads,
@@ -153,6 +154,7 @@ export const isListRecord = (list) =>
   isListOf(list?.rows, isRow) &&
   isListOf(list.people, isProfile) &&
   isListOf(list.features, isText) &&
+  isText(list.tenantPrefix ?? "") &&
   isListOf(list.hidden ?? [], isText) &&
   isObject(list.timeLimits);
 
@@ -170,6 +172,7 @@ export function restoreList(session, list) {
     const { edit, recall } = list.timeLimits;
     api.timeLimits = { edit: edit ?? Infinity, recall: recall ?? Infinity };
     api.features = list.features;
+    api.tenantPrefix ||= list.tenantPrefix ?? "";
     api.files ??= list.files;
   }
   people.hidden ??= list.hidden && new Set(list.hidden);

@@ -1,5 +1,5 @@
 // Built from javascript/src. Do not edit.
-import{a as i,b,d as x}from"./chunk-US7SQ4ND.js";import{r as m,w as u,x as h}from"./chunk-RS4QTWRB.js";var j=`
+import{a as i,b,d as x}from"./chunk-Z6ZRG6K7.js";import{r as m,x as u,y as h}from"./chunk-FYNR4BSQ.js";var j=`
 .subject-card {
   display: flex; flex: none; align-items: center; gap: 12px; min-width: 0; padding: 10px 20px; border-bottom: 1px solid var(--_line);
   background: var(--_surface); color: inherit; text-decoration: none; outline-offset: -2px;
