@@ -77,6 +77,8 @@ which moment the repository is complete.
 - The topology and the site files go off-site only with a backup. Run this command after a change.
 - While `zmqim backup follow` runs on the same folder, zmqim sends the files of that command.
 - `forget` and `check` lock the repository, and the next snapshot waits for them.
+- After `zmqim backup adopt` of an older copy of the data, give `[backup]` a new folder. Otherwise
+  the archive waits until each log is as long as before, and the off-site copy stays behind.
 
 ## An old server that returns
 
