@@ -121,7 +121,7 @@ export class Context {
    * Return the short form of a uid, by which a mention or a search finds the person.
    * @param {string} uid
    */
-  handleOf = (uid) => this.host.people?.handleOf?.(uid) || uid;
+  handleOf = (uid) => this.host.people?.handleOf?.(uid) || this.chat.shortId(uid);
 
   // ---- the shadow root ----
 

@@ -1,2 +1,2 @@
 // Built from javascript/src. Do not edit.
-import{j as o,sa as r}from"../client/parts/chunk-Z6ZRG6K7.js";import"../client/parts/chunk-FYNR4BSQ.js";o("zmqim-conversation",r);export{r as ConversationElement};
+import{j as o,sa as r}from"../client/parts/chunk-SBYH65PU.js";import"../client/parts/chunk-WC5PM3WL.js";o("zmqim-conversation",r);export{r as ConversationElement};

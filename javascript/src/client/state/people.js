@@ -2,7 +2,7 @@
 
 import { nullIfRefused } from "../errors.js";
 import { SYSTEM_UID } from "../message.js";
-import { plainLine } from "../names.js";
+import { shortId } from "../names.js";
 import { UIDS_PER_CALL } from "../network/api.js";
 import { inTurns } from "../tasks.js";
 
@@ -65,7 +65,8 @@ export class People {
    */
   nameOf(uid) {
     return (
-      this.profile(uid).name || (uid === SYSTEM_UID ? this.#session.systemName : plainLine(uid))
+      this.profile(uid).name ||
+      (uid === SYSTEM_UID ? this.#session.systemName : shortId(uid, this.#session.api))
     );
   }
 

@@ -62,7 +62,7 @@ const requestOf = (ui, admin, { uid }, act) =>
   element(
     "div",
     { class: "line", "data-uid": uid },
-    element("span", { class: "truncate grows", title: uid }, ui.personName(uid)),
+    element("span", { class: "truncate grows", title: ui.chat.shortId(uid) }, ui.personName(uid)),
     button(
       ui,
       "decline",

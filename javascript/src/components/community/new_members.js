@@ -60,13 +60,14 @@ async function choosePeople(ui, question) {
  */
 function tellAdded(ui, conversation, uids, type) {
   const me = ui.chat.uid;
-  const content = `${me} added ${uids.join(", ")}`; // For apps that do not know the type.
+  const [name, ...names] = [me, ...uids].map((uid) => ui.chat.shortId(uid));
+  const content = `${name} added ${names.join(", ")}`; // For apps that do not know the type.
   const notice = {
     type,
     from_uid: me,
-    from_name: me,
+    from_name: name,
     content,
-    extra: uids.map((uid) => ({ uid, name: uid })),
+    extra: uids.map((uid, index) => ({ uid, name: names[index] })),
   };
   if (ui.emit("added", { conversation, uids, notice }, true)) conversation.send(notice);
 }

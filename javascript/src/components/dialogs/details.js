@@ -234,7 +234,11 @@ function memberOf(ui, group, { uid, role }, controls) {
     "li",
     { class: "line" },
     face(ui, { type: PERSON, id: uid, isOnline: group.onlineUids.includes(uid) }),
-    personLink(ui, uid, { id: `member-${uid}`, class: "truncate grows", title: uid }),
+    personLink(ui, uid, {
+      id: `member-${uid}`,
+      class: "truncate grows",
+      title: ui.chat.shortId(uid),
+    }),
     controls?.role || (role !== "member" && element("span", { class: "badge" }, ui.say(role))),
     controls?.buttons,
   );

@@ -48,7 +48,8 @@ export async function knownPeople(ui, added) {
   /** @param {{uid: string, name?: string}[]} people */
   function add(people) {
     for (const { uid, name } of people)
-      if (isOffered(ui, uid)) known.set(uid, name || ui.foundNames.get(uid) || uid);
+      if (isOffered(ui, uid))
+        known.set(uid, name || ui.foundNames.get(uid) || ui.chat.shortId(uid));
     added();
   }
   add(
@@ -92,7 +93,7 @@ export function uidFor(ui, name, known) {
   if (ui.host.findPeople) throw new Error(ui.say("unknownName", { name }));
   const typed = ui.host.people?.uidFor?.(name) ?? name;
   if (!UID.test(typed)) throw new Error(ui.say("wrongName", { name: typed }));
-  return typed;
+  return ui.chat.wholeUid(typed);
 }
 
 /**
@@ -138,7 +139,7 @@ export function peopleOffers(ui, field, known, present) {
       .filter(({ uid }) => isOffered(ui, uid))
       .slice(0, OFFERS_MAX);
     if (words !== lastName().trim()) return;
-    for (const { uid, name } of people) known.set(uid, name || uid);
+    for (const { uid, name } of people) known.set(uid, name || ui.chat.shortId(uid));
     found = { words, uids: people.map(({ uid }) => uid) };
     draw();
   }
@@ -164,7 +165,8 @@ export function peopleOffers(ui, field, known, present) {
       { type: "button", onclick: () => take(uid) },
       face(ui, { type: PERSON, id: uid }, false, name),
       element("span", { class: "truncate" }, name),
-      name !== uid && element("span", { class: "truncate muted small" }, uid),
+      name !== ui.chat.shortId(uid) &&
+        element("span", { class: "truncate muted small" }, ui.chat.shortId(uid)),
     );
 
   function draw() {

@@ -160,6 +160,7 @@ export class MemberOffers {
   #optionOf(uid, index) {
     const isPerson = uid !== EVERYBODY;
     const name = isPerson ? this.#ui.personName(uid) : this.#ui.say("everybody");
+    const id = isPerson ? this.#ui.chat.shortId(uid) : name;
     return element(
       "li",
       { id: `offer-${index}`, role: "option", onclick: () => this.#take(uid) },
@@ -167,7 +168,7 @@ export class MemberOffers {
         ? face(this.#ui, { type: PERSON, id: uid })
         : element("span", { class: "face colour-1", "aria-hidden": "true" }, "@"),
       element("span", { class: "truncate" }, name),
-      isPerson && name !== uid && element("span", { class: "truncate muted small" }, uid),
+      name !== id && element("span", { class: "truncate muted small" }, id),
     );
   }
 
