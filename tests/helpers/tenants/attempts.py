@@ -51,7 +51,8 @@ def changes_of(field, shape, me, them):
         own = {"channel_id": me.team, "channel_type": 2}
         return [Change({field: [own, one]}) for one in _channels(me, them)]
     if field in TEXTS:
-        shapes = {str: them.bob, list: [them.bob], dict: {"uid": them.bob}}
+        # Not bob: without a prefix, that text rightly finds the user's own colleague.
+        shapes = {str: them.dan, list: [them.dan], dict: {"uid": them.dan}}
         return [Change({field: shapes[shape]}, False)]
     if field in UIDS:
         return [Change({field: them.bob})]
