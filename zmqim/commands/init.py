@@ -292,6 +292,7 @@ def _print_summary(cluster: NewCluster, topology: Topology, file: str, data: str
         print(f"The new cluster starts empty in {data}. Give other commands{option}.")
     if cluster.restic:
         print("`zmqim up` needs RESTIC_REPOSITORY and RESTIC_PASSWORD in its environment.")
+        print("After the start, run `zmqim backup run`. Nothing goes off-site before that backup.")
     if cluster.alerts:
         print(f"Write the address for alerts into {ALERTS_FOLDER}/url.")
         print(f"Write that of the heartbeat into {ALERTS_FOLDER}/heartbeat, or leave it empty.")

@@ -212,7 +212,13 @@ from zmqim.commands.output.printer import Printer
 from zmqim.commands.parts.browser_link import local_listener, new_link
 from zmqim.commands.parts.cluster_contact import ask_cluster, has_running_peer, wait_for_own_name
 from zmqim.commands.parts.encodings import check_paths
-from zmqim.commands.parts.lost_data import ALLOW_EMPTY, LostData, check_lost_data, check_lost_keys
+from zmqim.commands.parts.lost_data import (
+    ALLOW_EMPTY,
+    LostData,
+    advice_after_loss,
+    check_lost_data,
+    check_lost_keys,
+)
 from zmqim.commands.parts.notification_checks import library_warnings
 from zmqim.commands.parts.start_checks import check_change, check_settings, check_stored_data
 from zmqim.errors import EXIT_OK, AlreadyRunning, DamagedData, DiskError, UsageError, ZmqimError
@@ -226,7 +232,6 @@ from zmqim.node.bus_keys import (
 from zmqim.node.changes.change_descriptions import changed_settings
 from zmqim.node.cluster import running_cluster
 from zmqim.node.control import SUPERVISOR
-from zmqim.node.data_marker import advice_to_restore
 from zmqim.node.folders import (
     DataFolder,
     api_key_path,
@@ -444,10 +449,8 @@ def _supervise(
             data.cluster.unlink()
         os.close(lock_fd)
     if supervisor.has_lost_data:
-        terminal.say(
-            f"Ended, because {data.path} has lost its data.\n  {advice_to_restore(data)}\n"
-            "  With several hosts, see docs/operate/lost-data.md."
-        )
+        advice = advice_after_loss(supervisor.topology, host, data)
+        terminal.say(f"Ended, because {data.path} has lost its data.\n  {advice}")
         # The other hosts may lose their data at this moment too, so do not rely on their alerts.
         _send_refusal(supervisor.topology, host, data, is_data_lost=True)
         return code

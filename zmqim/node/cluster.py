@@ -254,7 +254,7 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     found = merged(topology, cluster.host, supervisor, answers, silent, elsewhere, board)
     record = read_record(cluster.folder, supervisor.get(UNSAVED, "")) if topology.backup else None
     of_backups = backup_problems(cluster.backups(topology), record, time.time())
-    off_site = read_off_site(cluster.folder, topology.backup)
+    off_site = read_off_site(cluster.folder, topology.backup, record)
     of_backups += off_site_problems(off_site, record, time.time())
     found["last_backup"] = last_backup_time(cluster.folder)
     found["off_site"] = off_site.facts() if off_site else None
@@ -299,7 +299,8 @@ def _not_running(folder: DataFolder) -> NotRunning:
     """Return the error for a data folder on which no cluster runs, with the likely next step."""
     what = f"No cluster runs on {str(folder.path)!r}."
     if has_lost_data(folder):
-        hint = f"{advice_to_restore(folder)}\n  With several hosts, see docs/operate/lost-data.md."
+        hint = "If other hosts have the data, restore nothing, and see docs/operate/lost-data.md."
+        hint += f"\n  {advice_to_restore(folder)}"
         return NotRunning(f"{what} This folder has lost its data.", hint=hint)
     hint = "Start one with `zmqim up`, or name its folder with --data."
     if str(folder.path) != SERVICE_DATA and os.path.exists(SERVICE_DATA):

@@ -129,7 +129,8 @@ def test_one_server_comes_back_with_its_last_minutes(new_cluster, tmp_path):
     wait_for(lambda: "later birth" in str(behind(lost)), 60, lambda: str(lost.status()["alerts"]))
     assert "later birth" in str(backup("run", "--data", lost.data, code=1))
     # The old server has 4 messages, and the new one 5. The erased message counts.
-    assert done("backup", "rebuild", tmp_path / "again").startswith("5 messages")
+    again = done("backup", "rebuild", tmp_path / "again", "--old-data", new.data)
+    assert again.startswith("5 messages")
     assert backup("run", "--force", "--data", lost.data)["ok"]
     assert len(list(machine.glob("backups/*.backup.json"))) == 5, "it keeps those of the other"
 

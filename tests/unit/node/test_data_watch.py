@@ -3,9 +3,10 @@
 import shutil
 
 import pytest
-from helpers.real.running_cluster import topology_text
+from helpers.real.running_cluster import on_hosts, topology_text
 
 from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME
+from zmqim.commands.parts.lost_data import advice_after_loss
 from zmqim.errors import NotRunning
 from zmqim.node.cluster import running_cluster
 from zmqim.node.data_marker import DataMarker
@@ -67,3 +68,14 @@ def test_commands_speak_of_lost_data_only_if_the_folder_has_had_data(data):
     assert "lost its" not in error(data.path) + error(data.path.with_name("other"))
     shutil.rmtree(data.path)
     assert "has lost its data" in error(data.path)
+
+
+def test_only_a_host_with_all_the_data_is_told_to_restore(data):
+    text = topology_text(storages=3, replicas=3)
+    assert "backup restore" in advice_after_loss(read_learned(text), "", data)
+    text = on_hosts(
+        text, a=["gateway-1", "router-1", "storage-1"], b=["storage-2"], c=["storage-3"]
+    )
+    advice = advice_after_loss(read_learned(text), "b", data)
+    assert "copy secrets/ from another host" in advice
+    assert "restore" not in advice

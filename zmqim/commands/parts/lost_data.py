@@ -13,6 +13,7 @@ from zmqim.errors import UsageError
 from zmqim.node.bus_keys import given_bus_key
 from zmqim.node.data_marker import VARIABLE, DataMarker, advice_to_restore, has_data
 from zmqim.node.folders import DataFolder, api_key_path
+from zmqim.node.supervising.supervision import REPLICAS_TO_GO_ON
 from zmqim.topology import Process, Storage, Topology
 
 ALLOW_EMPTY = "--allow-empty"
@@ -92,6 +93,20 @@ def check_lost_data(
         hint=f"{advice_to_restore(data)}\n  See docs/operate/lost-data.md. To start an empty chat,"
         f" {_advice_to_start_empty(data_marker, command, allows_empty=allows_empty)}",
     )
+
+
+def advice_after_loss(topology: Topology, host: str, data: DataFolder) -> str:
+    """Return the next step for a host that has lost its data while it ran."""
+    if all(host in ("", one.host) for one in topology.storages):
+        return advice_to_restore(data)
+    # A restore would replace the newer data of the other hosts.
+    advice = "Mount the volume, and start again."
+    if topology.replicas >= REPLICAS_TO_GO_ON:
+        advice += (
+            f" If the data is gone, copy secrets/ from another host into {data.path}, and start"
+            " again. The storage nodes then copy the other replicas, so you need no backup."
+        )
+    return f"{advice}\n  If most replicas are lost, see docs/operate/lost-data.md."
 
 
 def _has_data(data: DataFolder, storages: Sequence[Storage]) -> bool:

@@ -15,6 +15,7 @@ import msgspec
 
 from zmqim.errors import ZmqimError
 from zmqim.node.folders import DataFolder, write_whole
+from zmqim.node.nightly.record import Record, Step
 from zmqim.topology.backup_settings import BackupSettings
 
 
@@ -75,11 +76,14 @@ class OffSite(NamedTuple):
     settings: BackupSettings
     backup: SentBackup | None
     log: SentLog
+    night_ms: int = 0
+    """The start of the last night, if its complete backup was sent. Release 0.8 leaves no other
+    note."""
 
     @property
     def until_ms(self) -> int:
         """The time up to which the repository is complete, or 0."""
-        return max(self.backup.until_ms, self.log.until_ms) if self.backup else 0
+        return max(self.backup.until_ms, self.log.until_ms) if self.backup else self.night_ms
 
     def facts(self) -> dict[str, Any]:
         """Return the field `off_site` of `zmqim status --json`."""
@@ -91,11 +95,16 @@ class OffSite(NamedTuple):
         }
 
 
-def read_off_site(data: DataFolder, settings: BackupSettings | None) -> OffSite | None:
+def read_off_site(
+    data: DataFolder, settings: BackupSettings | None, record: Record | None
+) -> OffSite | None:
     """Return the state of a host's off-site copy, or None if [backup] does not use restic."""
     if settings is None or not settings.restic:
         return None
-    return OffSite(settings, SentBackup.read(data), SentLog.read(data) or SentLog())
+    night_ms = 0
+    if record and record.repository and Step.SEND in record.worked and not record.is_unsent:
+        night_ms = 0 if Step.MAKE in record.faults else int(record.night * 1_000)
+    return OffSite(settings, SentBackup.read(data), SentLog.read(data) or SentLog(), night_ms)
 
 
 def off_site_lines(facts: dict[str, Any] | None) -> list[str]:

@@ -79,7 +79,7 @@ def off_site_problems(off_site: OffSite | None, record: Record | None, now: floa
     """
     if off_site is None or record is None or not off_site.settings.send_minutes:
         return []
-    settings, backup, log = off_site
+    settings, backup, log, _ = off_site
     lag = now - max(off_site.until_ms / 1_000, record.sends_since or now)
     # The archived log itself is up to a minute old.
     is_late = lag > (MISSED_SENDS_MAX * settings.send_minutes + 1) * settings.minute_seconds

@@ -7,7 +7,8 @@ import msgspec
 import pytest
 
 from zmqim.node.backup_marks import BackupState
-from zmqim.node.nightly.off_site import OffSite, SentBackup, SentLog
+from zmqim.node.folders import DataFolder
+from zmqim.node.nightly.off_site import OffSite, SentBackup, SentLog, read_off_site
 from zmqim.node.nightly.record import Outcome, Record, Step
 from zmqim.node.nightly.schedule import Now, Schedule
 from zmqim.node.status.backup_problems import backup_problems, off_site_problems
@@ -199,3 +200,18 @@ def test_the_copy_is_behind_after_three_intervals_in_which_zmqim_has_run(until, 
     off_site = OffSite(replace(SETTINGS, send_minutes=5), sent, SentLog((now - until) * 1_000))
     problems = off_site_problems(off_site, Record(0, 0, sends_since=now - since), now)
     assert [one.kind.name for one in problems] == ["backup_behind"] * is_behind
+
+
+@pytest.mark.parametrize(
+    ("changes", "until"),
+    [
+        ({}, "1970-01-02T00:00:00Z"),
+        ({"worked": {}}, None),
+        ({"is_unsent": True}, None),
+        ({"faults": {Step.MAKE: Outcome(Step.MAKE, "An upload is missing.")}}, None),
+    ],
+)
+def test_a_backup_that_the_last_release_has_sent_is_an_off_site_copy(tmp_path, changes, until):
+    record = Record(0, DAY, repository="repository", worked={Step.SEND: DAY + HOUR})
+    record = msgspec.structs.replace(record, **changes)
+    assert read_off_site(DataFolder(tmp_path), SETTINGS, record).facts()["complete_until"] == until

@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from zmqim.cli import main
 from zmqim.errors import UsageError, ZmqimError
 from zmqim.ops.backup.restic.program import without_secrets
 from zmqim.ops.backup.restic.snapshots import (
@@ -115,6 +116,16 @@ def test_only_the_last_log_snapshot_stays_and_never_expires_a_backup():
 def test_a_log_snapshot_finds_the_backup_of_its_hosts_former_name():
     log = (*born("b", 11, "x", 1, "zmqim-log", "chat.test/one"), "follows=chat.test")
     assert ids(latest_parts(listed(born("a", 10, "x", 1), log))) == "ab"
+
+
+def test_a_rebuild_takes_the_options_that_it_advises_and_checks_its_folder_first(tmp_path, capsys):
+    (tmp_path / "storage-1").mkdir()
+    advised = (
+        "--old-data old --reapply --bring-back eve --bring-back-removed --name 20270105-040000"
+    )
+    words = ["backup", "rebuild", str(tmp_path / "new"), "--data", str(tmp_path), *advised.split()]
+    assert main(words) == 2
+    assert "is not empty: it has storage-1" in capsys.readouterr().err
 
 
 def test_a_rebuild_takes_all_hosts_of_one_cluster():

@@ -131,3 +131,8 @@ def test_a_refusal_names_its_cause_and_writes_nothing(capsys, words, cause):
     assert cli.main(["init", *words]) == 2
     assert cause in capsys.readouterr().err
     assert not list(Path().iterdir())
+
+
+def test_a_site_with_restic_hears_that_it_needs_a_first_backup(capsys):
+    assert cli.main(["init", "--restic"]) == 0
+    assert "run `zmqim backup run`" in capsys.readouterr().out

@@ -49,8 +49,10 @@ from zmqim.base.system.paths import absolute_path
 from zmqim.commands.parts.backup.fetching import fetch, unpack
 from zmqim.commands.parts.backup.restoring import run_restore
 from zmqim.errors import UsageError
+from zmqim.node.folders import DataFolder
 from zmqim.ops.backup.folder import READERS_LOCK
 from zmqim.ops.backup.restic.snapshots import newest_of_hosts
+from zmqim.ops.backup.restoring.restore import check_target
 
 _DATA: Final = "zmqim-data"
 """The default of --data."""
@@ -63,12 +65,13 @@ def run_rebuild(arguments: Mapping[str, Any]) -> int:
     backups, settings = out / "backups", out / "settings"
     data = out / _DATA if arguments["--data"] == _DATA else absolute_path(arguments["--data"])
     _check_unused(out, backups, settings, data)
+    check_target(DataFolder(data))  # The download can take hours.
     fetch(backups, lambda snapshots: newest_of_hosts(snapshots, arguments["--from"] or ""))
     shutil.rmtree(settings, ignore_errors=True)  # An earlier try may have chosen another backup.
     further = {**arguments, "DIR": str(backups), "--data": str(data)}
     _, site_files, variables = unpack(further, settings)
     os.environ.update(variables)  # The restore then finds these secrets in their places.
-    code = run_restore({**further, "--at": "latest"})
+    code = run_restore({**further, "--at": None if arguments["--name"] else "latest"})
     load = f"set -a; . {quote(str(settings / 'variables.env'))}; set +a"
     print(
         "`zmqim up` needs restic's variables"

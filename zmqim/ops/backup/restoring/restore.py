@@ -131,12 +131,12 @@ def move_in_restored(
 def restoring_into(data: DataFolder) -> Iterator[Path]:
     """Lock an empty data folder, and yield its folder ``.restoring``. If the `with` block fails,
     remove all that it wrote."""
-    _check_target(data)
+    check_target(data)
     is_new = not data.path.exists()
     place = data.restoring
     create_folder(data.path)
     with locked_folder(data.path):
-        _check_target(data)  # Another restore may have ended since the first check.
+        check_target(data)  # Another restore may have ended since the first check.
         own = (data.secrets, data.restored_secrets, data.restored_topology)
         absent = [path for path in own if not path.exists()]
         create_folder(place)
@@ -155,7 +155,7 @@ def restoring_into(data: DataFolder) -> Iterator[Path]:
             sync_folder(data.path)
 
 
-def _check_target(data: DataFolder) -> None:
+def check_target(data: DataFolder) -> None:
     """Raise an error unless the data folder is empty, or has an unfinished restore."""
     if data.locked():
         raise AlreadyRunning(
