@@ -103,6 +103,7 @@ def test_one_server_comes_back_with_its_last_minutes(new_cluster, tmp_path):
     lost.kill_all()
     machine.rename(tmp_path / "cut-off")
     said = done("backup", "rebuild", tmp_path / "new")
+    assert "takes over the repository" in said
     new = new_cluster()
     _, _, file, _, folder = shlex.split(re.search("`(zmqim up .*)`", said)[1])
     new.topology, new.data = Path(file), Path(folder)

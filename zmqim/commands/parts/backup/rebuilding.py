@@ -77,6 +77,7 @@ def run_rebuild(arguments: Mapping[str, Any]) -> int:
         "`zmqim up` needs restic's variables"
         + (f", and those that `{load}` sets." if variables else ".")
     )
+    print("The new cluster then takes over the repository, so do not start it only for a test.")
     if site_files:
         print(f"Before the start, copy back the files that you need from {settings / 'site'}.")
     return code
