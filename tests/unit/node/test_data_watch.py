@@ -1,6 +1,9 @@
 """What `zmqim up` concludes when folders go, and what the commands then say."""
 
+import errno
+import os
 import shutil
+from pathlib import Path
 
 import pytest
 from helpers.real.running_cluster import on_hosts, topology_text
@@ -56,6 +59,19 @@ def test_a_node_never_goes_on_without_its_folder(data, defaults, fault, lost, st
     fault(data)
     assert (watch.lost_nodes([NODE]), watch.is_host_lost(topology, lost)) == (lost, stops)
     assert watch.lost_nodes([NODE]) == []
+
+
+@pytest.mark.parametrize("number", [errno.EIO, errno.ESTALE, errno.ENOTCONN, errno.EACCES])
+def test_a_passing_error_of_the_disk_stops_nothing(data, monkeypatch, number):
+    def fail(path, **_):
+        raise OSError(number, os.strerror(number))
+
+    topology, watch = read_learned(topology_text()), DataWatch(data, "")
+    watch.lost_nodes([NODE])
+    with monkeypatch.context() as patch:
+        patch.setattr(Path, "stat", fail)
+        during = watch.lost_nodes([NODE]), watch.is_host_lost(topology, [])
+    assert (during, watch.lost_nodes([NODE])) == (([], False), [])
 
 
 def test_commands_speak_of_lost_data_only_if_the_folder_has_had_data(data):

@@ -103,8 +103,8 @@ def advice_after_loss(topology: Topology, host: str, data: DataFolder) -> str:
     advice = "Mount the volume, and start again."
     if topology.replicas >= REPLICAS_TO_GO_ON:
         advice += (
-            f" If the data is gone, copy secrets/ from another host into {data.path}, and start"
-            " again. The storage nodes then copy the other replicas, so you need no backup."
+            f"\n  If the data is gone, copy secrets/ from another host to {data.path}/secrets, and"
+            " start again. The storage nodes then copy the other replicas, and need no backup."
         )
     return f"{advice}\n  If most replicas are lost, see docs/operate/lost-data.md."
 
