@@ -358,6 +358,69 @@ def test_mentions_forwards_and_voice_notes_show_as_such(shop):
     assert page.errors == []
 
 
+def test_a_forward_says_where_it_cannot_go_and_what_became_of_it(shop):
+    news, club = shop.group(), shop.group()
+    shop.manage("update", news, name="News", rights={"send": "admin"})
+    for channel in (news, club, person(shop.ben)):
+        shop.say(shop.ben, channel, "hello")
+    page = shop.start(tag="zmqim-conversation")
+    page.run(f"Object.assign(one, {{ channel: '{shop.ben}', type: 1 }}); true")
+    page.wait("one.chat.conversations.length === 3 && all('.message').length")
+
+    def choose(name):
+        page.run(f"""all('#target')[0].value = '{name}';
+          all('#target')[0].dispatchEvent(new Event('change'))""")
+
+    def open_dialog():
+        page.click(".message .more")
+        page.click(".menu .forward")
+        page.wait("all('#target-problem').length")
+
+    open_dialog()
+    choose("News")
+    page.wait_text("Only admins may write here.", "#target-problem")
+    assert page.run("all('form .primary')[0].disabled")
+    choose("Bike club")
+    page.click("form .primary")
+    page.wait_text("Forwarded to Bike club", ".toast")
+
+    open_dialog()
+    choose("Bike club")
+    shop.backend.call("/user/send_ban", {"uid": shop.ann, "send_ban": 1})
+    page.click("form .primary")
+    page.wait_text("Bike club · Not sent", ".toast.bad")
+    assert page.run("texts('.toast:not(.bad)').length") <= 1
+
+
+def test_a_message_that_fails_before_its_chat_opens_stands_last(shop):
+    news = shop.group()
+    shop.manage("update", news, rights={"send": "admin"})
+    shop.say(shop.ben, news, "hello")
+    page = shop.start()
+    page.wait("one.chat.conversations[0]?.last")
+    page.run("one.chat.conversations[0].send('mine'); true")
+    page.wait_text("Not sent", ".toast")
+    shop.open(news)
+    page.wait("texts('.message .text').join() === 'hello,mine'")
+
+
+def test_the_draft_of_a_muted_user_waits_for_the_end_of_the_mute(shop):
+    group = shop.group()
+    shop.say(shop.ann, group, "mine")
+    shop.manage("mute", group, uids=[shop.ann], seconds=600)
+    page = shop.start(group)
+    page.wait_text("You cannot write", "#notice")
+    page.click("#text")
+    page.press("ArrowUp")
+    page.write("#text", "later")
+    page.press("Enter")
+    assert page.run("[all('#text')[0].value, all('.message.own').length]") == ["later", 1]
+    shop.manage("mute", group, uids=[shop.ann], seconds=0)
+    page.wait("!all('#send')[0].hidden")
+    page.press("Enter")
+    page.wait("texts('.own.sent .text').join() === 'mine,later'")
+
+
 def test_the_picker_searches_in_the_language_of_the_user(shop):
     group = shop.group()
     page = shop.start(group, lang="de")

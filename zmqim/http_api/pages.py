@@ -29,6 +29,7 @@ from typing import Final
 import orjson
 import xxhash
 
+from zmqim.http_api.calls.problems import ApiProblem
 from zmqim.http_api.emoji_names import LANGUAGES, emoji_names
 from zmqim.http_api.page_files import page_files
 from zmqim.http_api.wire.exchange import (
@@ -36,6 +37,7 @@ from zmqim.http_api.wire.exchange import (
     HttpRequest,
     Response,
     header,
+    refusal,
 )
 
 HOME: Final = "/home/"
@@ -142,7 +144,11 @@ class WithPages:
     async def __call__(self, request: HttpRequest) -> Response:
         """Serve a GET or HEAD of a page, with 304 for a known ETag and with gzip where it helps.
         Pass any other request to `app`."""
-        page = self._pages.get(request.path) or self._add_emoji_names(request.path)
+        try:
+            page = self._pages.get(request.path) or self._add_emoji_names(request.path)
+        except (ImportError, OSError):  # Any exception that leaves here would end the gateway.
+            hint = "install zmqim with pip again, which adds the package emoji"
+            return refusal(ApiProblem(503, "unavailable", "no names of emoji", hint=hint))
         if page is None or request.method not in ("GET", "HEAD"):
             return await self._app(request)
         etag = header(page.headers, b"etag")

@@ -1,8 +1,11 @@
 /** @typedef {import("../message.js").Message} Message */
 /** @typedef {{first: number, last: number, hasOlder: boolean}} Excerpt An old part of the history. */
 export class Timeline {
-    /** @param {(message: Message) => void} [watch] Gets each message that is added or updated. */
-    constructor(watch?: (message: Message) => void);
+    /**
+     * @param {(message: Message) => void} [watch] Gets each message that is added or updated.
+     * @param {() => number | undefined} [newest] Returns the last sequence before any page is loaded.
+     */
+    constructor(watch?: (message: Message) => void, newest?: () => number | undefined);
     /** @type {Message[]} The newest messages. */
     messages: Message[];
     hasOlder: boolean;

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import asyncio
 import json
 import re
 from collections.abc import Iterator
+from importlib.metadata import distribution
 from pathlib import Path
+from types import SimpleNamespace
 from urllib.parse import urljoin
 
 import pytest
@@ -15,7 +18,7 @@ from httpx import Client
 
 import zmqim
 from zmqim.http_api.emoji_names import LANGUAGES, emoji_names
-from zmqim.http_api.pages import read_pages
+from zmqim.http_api.pages import WithPages, read_client, read_pages
 
 FOLDER = Path(zmqim.__file__).parent / "pages"
 
@@ -110,3 +113,10 @@ def test_each_language_of_the_emoji_search_has_its_own_names_and_the_english_one
     hearts = {one: json.loads(emoji_names(one))["\N{HEAVY BLACK HEART}"] for one in LANGUAGES}
     assert (hearts["en"], hearts["de"]) == ("red heart", "rotes herz red heart")
     assert [one for one, words in hearts.items() if words == hearts["en"]] == ["en"]
+
+
+def test_without_the_package_emoji_only_the_search_for_emoji_fails(monkeypatch) -> None:
+    monkeypatch.setattr("zmqim.http_api.emoji_names.distribution", lambda _: distribution("gone"))
+    request = SimpleNamespace(method="GET", path="/me/components/emoji/de.json", headers=[])
+    answer = asyncio.run(WithPages(None, read_client())(request))
+    assert (answer.status, "pip" in json.loads(answer.body)["hint"]) == (503, True)

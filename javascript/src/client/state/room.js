@@ -21,7 +21,10 @@ const SEEN_MAX = 1_000;
 const LIST_ATTEMPTS = 8;
 
 export class Room {
-  timeline = new Timeline((message) => this.#session.expiry.watch(message));
+  timeline = new Timeline(
+    (message) => this.#session.expiry.watch(message),
+    () => this.preview?.sequence,
+  );
   unread = new Unread();
   /** The time at which an expiry may lower the unread count. */
   recountAt = Infinity;

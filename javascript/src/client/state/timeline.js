@@ -19,10 +19,15 @@ export class Timeline {
   #failedAfter = new WeakMap();
 
   #watch;
+  #newest;
 
-  /** @param {(message: Message) => void} [watch] Gets each message that is added or updated. */
-  constructor(watch) {
+  /**
+   * @param {(message: Message) => void} [watch] Gets each message that is added or updated.
+   * @param {() => number | undefined} [newest] Returns the last sequence before any page is loaded.
+   */
+  constructor(watch, newest) {
     this.#watch = watch;
+    this.#newest = newest;
   }
 
   get firstSequence() {
@@ -114,7 +119,7 @@ export class Timeline {
    */
   fail(message, problem) {
     if (message.sequence) return; // The server has stored an earlier attempt.
-    this.#failedAfter.set(message, this.lastSequence);
+    this.#failedAfter.set(message, this.lastSequence || (this.#newest?.() ?? 0));
     Object.assign(message, { state: "failed", problem });
   }
 

@@ -80,6 +80,11 @@ export function askTarget(ui, conversations) {
     conversations.map((one) => element("option", {}, nameOf(ui, one))),
   );
   const fields = [field(ui, "target", "forwardTo", choice)];
+  // Without this part, the server's refusal says why.
+  import("../extras/index.js").then(
+    ({ checkTarget }) => checkTarget(ui, choice, conversations),
+    () => {},
+  );
   return ask(ui, {
     title: ui.say("forward"),
     button: ui.say("send"),

@@ -1,5 +1,5 @@
 // The parts that load with the first conversation or the first focus: keys, the long press, the rules
-// of a group, the notice above the field, and the subject card.
+// of a group, the notice above the field, the check of a forward's target, and the subject card.
 
 import { PERSON } from "../../client/message.js";
 import { openPerson } from "../dialogs/details_on_demand.js";
@@ -12,6 +12,8 @@ import { watchRules } from "./rules.js";
 /** @import { Conversation } from "../../client/conversation.js" */
 /** @import { Context } from "../context.js" */
 /** @import { Talk } from "../views/talk.js" */
+
+export { checkTarget } from "./forward_target.js";
 
 const withSubjects = onDemand(() => import("./subject_card.js"));
 

@@ -21,6 +21,17 @@ const STYLE = `
 `;
 
 /**
+ * Return the text with this name, or "" without a name.
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ * @param {string} name
+ */
+export function noticeText(ui, conversation, name) {
+  const time = timeText(ui, knownRules.get(conversation)?.mutedUntil ?? 0);
+  return name && ui.say(name, { name: nameOf(ui, conversation), time });
+}
+
+/**
  * Add the bar, and return the function that draws it.
  * @param {Context} ui
  */
@@ -46,8 +57,7 @@ export function noticeBar(ui) {
     shown = conversation;
     const isBlocked = shown.type === PERSON && ui.chat.blocked.includes(shown.id);
     const name = barrierOf(ui, shown) || (isBlocked ? "youBlocked" : "");
-    const time = timeText(ui, knownRules.get(shown)?.mutedUntil ?? 0);
-    const words = name && ui.say(name, { name: nameOf(ui, shown), time });
+    const words = noticeText(ui, shown, name);
     if (text.textContent !== words) text.textContent = words;
     bar.hidden = !name;
     button.hidden = name !== "youBlocked";

@@ -13,6 +13,18 @@ const WAIT_MS_MAX = 86_400_000;
 const OF_MEMBERS = ["add", "remove", "leave", "join", "requests"];
 
 /**
+ * A group has no rules until a /group/ endpoint changes it. From then on it has a count.
+ * @param {Context} ui
+ * @param {Conversation} conversation
+ */
+export const canReadRules = (ui, { type, memberCount, isDisbanded }) =>
+  type === GROUP &&
+  memberCount > 0 &&
+  !isDisbanded &&
+  ui.allows("groups") &&
+  ui.chat.state === "online";
+
+/**
  * Return the function that reads the rules if they are missing or old. Each drawing calls it.
  * @param {Context} ui
  * @param {Talk} talk
@@ -52,9 +64,7 @@ export function watchRules(ui, talk) {
   return () => {
     const { open } = talk;
     if (open !== fresh) fresh = null;
-    // A group has no rules until a /group/ endpoint changes it. From then on it has a count.
-    const hasRules = open?.type === GROUP && open.memberCount > 0 && !open.isDisbanded;
-    if (fresh || !hasRules || !ui.allows("groups") || ui.chat.state !== "online") return;
+    if (fresh || !open || !canReadRules(ui, open)) return;
     // Without the rules, the views offer everything, and the server's refusal says why.
     read((fresh = open)).catch(() => {});
   };

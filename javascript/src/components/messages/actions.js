@@ -29,9 +29,10 @@ export function messageActions(ui, talk, composer) {
     if (!open) return;
     const target = await askTarget(ui, forwardTargets(ui, open));
     if (!target) return;
-    target.forward(message);
-    if (talk.hasInbox) await talk.choose(target);
-    else ui.toast(ui.say("forwarded", { name: nameOf(ui, target) }));
+    const copy = target.forward(message);
+    if (talk.hasInbox) return talk.choose(target);
+    talk.forwarded.add(copy.number);
+    if (ui.chat.state !== "online") ui.toast(`${nameOf(ui, target)} · ${ui.say("sending")}`);
   }
 
   /** @type {(work: (message: Message) => unknown) => (message: Message) => Promise<void>} */

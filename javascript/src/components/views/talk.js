@@ -39,6 +39,8 @@ export class Talk {
   thread = null;
   /** How often the user has opened or left a conversation. A late answer opens nothing after that. */
   choices = 0;
+  /** @type {Set<string>} The numbers of forwarded messages whose outcome only a toast can show. */
+  forwarded = new Set();
   #ui;
   #inbox;
   #composer;
@@ -146,10 +148,15 @@ export class Talk {
         message.sender !== ui.chat.uid && conversation === this.open && isForShown(message);
       if (isNews && !this.#scroller.isFollowing) this.#unseen += 1;
     });
+    ui.on("sent", ({ conversation, message }) => {
+      if (this.forwarded.delete(message.number))
+        ui.toast(ui.say("forwarded", { name: nameOf(ui, conversation) }));
+    });
     ui.on("failed", ({ conversation, message }) => {
       const error = message.problem;
       const isOpen = conversation === this.open;
-      if (!error || !(isOpen || this.#inbox)) return;
+      const isForwarded = this.forwarded.delete(message.number);
+      if (!error || !(isOpen || this.#inbox || isForwarded)) return;
       const { code, hint } = error;
       // Only the developer can cure an error that has a hint.
       if (hint) {

@@ -154,7 +154,8 @@ export class Composer {
     const { chat } = this.#ui;
     const { messages, hasNewer } = this.#sender(this.#open.place);
     const last = messages.findLast((one) => one.sender === chat.uid && !isNotice(one));
-    if (hasNewer || !last || !mayEdit(chat, last)) return;
+    const writes = mayWrite(this.#ui, this.#open.conversation);
+    if (hasNewer || !last || !writes || !mayEdit(chat, last)) return;
     event.preventDefault();
     this.edit(last);
   }
@@ -266,6 +267,7 @@ export class Composer {
     event.preventDefault();
     if (!this.#open) return;
     const { conversation, place } = this.#open;
+    if (!mayWrite(this.#ui, conversation)) return; // The draft waits for the end of a mute.
     if (this.#showsNote)
       return this.#recorder?.send(this.#sender(place), this.#drafts, () => this.#sent(place));
     this.#field.focus();

@@ -11,6 +11,8 @@ export class Talk {
     thread: Thread | null;
     /** How often the user has opened or left a conversation. A late answer opens nothing after that. */
     choices: number;
+    /** @type {Set<string>} The numbers of forwarded messages whose outcome only a toast can show. */
+    forwarded: Set<string>;
     get hasInbox(): boolean;
     /** The open conversation for a send, which ends the jump of only this element. */
     get sender(): Conversation | null | undefined;
