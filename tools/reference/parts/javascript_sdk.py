@@ -28,7 +28,8 @@ PAGES: Final = (
         "chat.md",
         "Chat, its options and events",
         "zmqim",
-        "chat network/api network/connection network/outbox session errors state/people",
+        "chat network/api network/connection network/outbox network/logouts session errors "
+        "state/people",
     ),
     Page("conversation.md", "Conversations", "zmqim", "conversation state/members"),
     Page(
