@@ -53,5 +53,7 @@ def test_each_view_shows_only_the_chosen_tenant(site, chromium):
         page.run(f"document.querySelector('#view').replaceChildren(); location.hash = '#/{view}'")
         page.wait_text("Eve Troll" if "acme:eve" in ids else "Sales" if ids else "not in", "#view")
         assert set(page.run(shown)) == ids, view
+    # The server filters, or the hits of other tenants would fill all pages of the search.
+    page.wait_text("Messages found: 1.", "#view")
     assert (serious_faults_of(page), page.errors) == ([], [])
     page.close()

@@ -26,13 +26,15 @@ _PROFILES: Final = "/user/profiles"
 """Gives an empty profile for another tenant's uid. An error would cost an app all other names."""
 _REMOVALS: Final = ("remove", "/unban")
 """The endings of the paths with which a backend can remove a uid that is no longer shared."""
+_CLEANUPS: Final = ("remove_all", "/delete", "/clear", "/recall", "/stop", "/resolve")
+"""The endings of the paths with which it can clean up a chat with such a uid."""
 
 
 def check_request(caller: Caller, route: HttpRoute, values: Mapping[str, Any]) -> None:
     """Raise `ApiProblem` if the decoded `values` of a request mix tenants.
 
     A backend that acts for no user may read and delete anything. It only must not bring users into
-    another tenant's channel, or send to a channel whose id mixes tenants.
+    another tenant's channel, or create, change or send to a channel whose id mixes tenants.
     """
     if not caller.chat.tenant_separator or route.path == _PROFILES:
         return
@@ -50,7 +52,7 @@ def check_request(caller: Caller, route: HttpRoute, values: Mapping[str, Any]) -
         if channel is None:
             for uid in uids:
                 check_tenants(caller, (acting, uid))
-        elif any(uids) or route.scope is Scope.SEND:
+        elif any(uids) or not route.path.endswith(_CLEANUPS):
             check_tenants(caller, uids, channel)
 
 

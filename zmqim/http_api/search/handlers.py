@@ -172,6 +172,8 @@ async def search_channels(data: ChannelSearchRequest, caller: GivenCaller) -> Se
       replaced.
     """
     filters = _filters(data, caller)
+    if data.tenant and caller.tenants.separator:
+        filters = replace(filters, tenant_prefix=data.tenant + caller.tenants.separator)
     channels = {_channel(one.channel_type, one.channel_id) for one in data.channels} or None
     if data.channel_id and data.channel_type:
         named = {_channel(data.channel_type, data.channel_id)}

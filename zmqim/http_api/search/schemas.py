@@ -69,6 +69,9 @@ class ChannelSearchRequest(SearchRequest, kw_only=True):
     channels: Annotated[
         list[SearchedChannel], Meta(max_length=HTTP_LIST_MAX), about("Empty for all channels.")
     ] = field(default_factory=list)
+    tenant: Annotated[
+        OptionalText, about("With `tenant_separator`: only channels of this tenant.")
+    ] = ""
 
 
 class FoundMessage(StoredMessage, kw_only=True):

@@ -5,14 +5,12 @@ import { element } from "../elements.js";
 import { highlighted } from "../highlights.js";
 import { decoded } from "../client/internal.js";
 import { deleteButton } from "./measures.js";
-import { showsRow, tenant } from "./tenant.js";
+import { tenant } from "./tenant.js";
 import { say } from "./texts.js";
 import { editMark, wayLink } from "./texts_of_messages.js";
 import { channelLink, channelOf, field, fill, go, number, pager, table, time, userLink } from "./tools.js";
 
 const PAGE_ROWS = 20;
-/** The API's maximum. The search knows no tenants, so the view drops the hits of the others. */
-const TENANT_PAGE_ROWS = 100;
 /** The API serves no later page. */
 const PAGES_MAX = 50;
 const LEAD_LENGTH = 80;
@@ -37,7 +35,6 @@ export function showSearch(place, [words = "", from = "", channel = "", type = "
   const found = element("div", { class: "stack" });
   place.append(form, found);
   if (!words) return;
-  const limit = tenant() ? TENANT_PAGE_ROWS : PAGE_ROWS;
   fill(found, async () => {
     const answer = await call("/plugins/wk.plugin.search/search", {
       payload: { [payloadField]: words },
@@ -45,15 +42,16 @@ export function showSearch(place, [words = "", from = "", channel = "", type = "
       from_uid: from,
       ...(channel && { channel_id: channel, channel_type: Number(type) }),
       page: Number(page),
-      limit,
+      limit: PAGE_ROWS,
+      tenant: tenant(),
     });
-    const hasMore = answer.page * limit < answer.total;
+    const hasMore = answer.page * PAGE_ROWS < answer.total;
     const isLast = answer.page === PAGES_MAX;
-    const notes = [say(tenant() ? "tenantHits" : "hits", { count: number(answer.total), tenant: tenant() }), answer.incomplete && say("incomplete"), hasMore && isLast && say("narrow")];
+    const notes = [say("hits", { count: number(answer.total) }), answer.incomplete && say("incomplete"), hasMore && isLast && say("narrow")];
     return [
       element("p", { class: "muted", role: "status" }, notes.filter(Boolean).join(" ")),
       ...pager(answer.page, hasMore && !isLast, (to) => go("search", words, from, channel, type, payloadField, to)),
-      table(["text", "from", "channel", "time", "", ""], answer.messages.filter((one) => showsRow(one)).map((one) => rowOf(one, payloadField))),
+      table(["text", "from", "channel", "time", "", ""], answer.messages.map((one) => rowOf(one, payloadField))),
     ];
   });
 }

@@ -28,7 +28,6 @@ export const say = textsOf({
   otherTenant: ["This is not in the tenant {tenant}, whose ids begin with {prefix}", "此对象不属于租户 {tenant}，该租户的 ID 以 {prefix} 开头。"],
   tenantReports: ["Open reports of the tenant", "该租户待处理的举报"],
   tenantUsage: ["The tables have only users who are among the {count} busiest of the cluster.", "表格只包含位列全集群前 {count} 名的用户。"],
-  tenantHits: ["Messages found in all tenants: {count}. Each page shows only those of {tenant}.", "在所有租户中找到 {count} 条消息。每页只显示 {tenant} 的消息。"],
 
   // Health
   health: ["Health", "健康状况"],

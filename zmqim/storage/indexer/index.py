@@ -497,9 +497,21 @@ def _conditions(search: Search) -> list[str]:
             conditions.append(f"{comparison} {value:d}")
     if filters.payload_types:
         conditions.append(f"payload_type IN ({_listed(filters.payload_types)})")
+    if filters.tenant_prefix:
+        conditions.append(_of_tenant(filters.tenant_prefix))
     if search.position.bounds:
         conditions.append(f"stamp > {_bound(search.position.bounds)}")
     return conditions
+
+
+def _of_tenant(prefix: str) -> str:
+    """Return the SQL condition for the channels of one tenant. A shared uid can come first in the
+    id of a direct chat (1), a customer service channel (3) or a chat with an agent (11)."""
+    text = f"CAST(x'{prefix.encode().hex()}' AS TEXT)"
+    joint = "CASE WHEN type IN (1, 11) THEN '@' WHEN type = 3 THEN '|' END"
+    second = f"substr(name, instr(name, {joint}) + 1)"
+    is_own = f"1 IN (instr(name, {text}), instr({second}, {text}))"
+    return f"channel IN (SELECT id FROM channels WHERE {is_own})"
 
 
 def _visibility(channels: list[Readable], numbers: dict[bytes, int]) -> str:

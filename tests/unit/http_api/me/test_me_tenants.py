@@ -295,6 +295,9 @@ def test_each_endpoint_rejects_a_backend_that_mixes_a_user_with_another_tenants_
         ("/message/send", {"subscribers": ["acme:ada", "globex:ada"], "header": {"sync_once": 1}}),
         ("/message/sendbatch", {"from_uid": "acme:ada", "subscribers": ["acme:bob", "globex:bob"]}),
         ("/channel", {"channel_id": "team", "channel_type": 2, "subscribers": ["acme:ada"]}),
+        ("/channel", {"channel_id": "acme:ada|shop", "channel_type": 3}),
+        ("/channel/info", {"channel_id": "acme:ada@globex:ada", "channel_type": 11, "ban": 1}),
+        ("/channel/send_ban", {"channel_id": "acme:ada|shop", "channel_type": 3, "send_ban": 1}),
         ("/channel/whitelist_add", {"channel_id": "acme:ada", "channel_type": 1, "uids": ["bob"]}),
         ("/group/create", {"name": "n", "owner": "acme:ada", "members": ["globex:ada"]}),
         ("/user/block", {"uid": "acme:ada", "uids": ["globex:ada"]}),
@@ -304,6 +307,27 @@ def test_each_endpoint_rejects_a_backend_that_mixes_a_user_with_another_tenants_
 def test_a_backend_cannot_mix_tenants(site, path, fields):
     assert outcome(site, "", path, payload=HI, **fields) == OTHER_TENANT
     assert site.writes == []
+
+
+def test_a_backend_clears_the_chat_with_a_uid_that_is_no_longer_shared(site):
+    site.say(ROBOT, 1, "acme:ada", {"content": "hi"})
+    site.port.system_uids -= {ROBOT}
+    chat = {"channel_id": f"acme:ada@{ROBOT}", "channel_type": 1}
+    site.do("", "/message/delete", **chat, message_seqs=[1])
+    site.do("", "/channel/clear", **chat, message_seq=1)
+
+
+def test_a_search_of_a_backend_can_have_one_tenant(site):
+    for name, kind in ((f"{BOT}|acme:shop", 3), (f"{BOT}@acme:ada", 11), ("acme:ada@bot", 1)):
+        site.say(BOT, kind, name, {"content": "word"})
+    for name, kind in (("acme:town@globex:x", 5), ("acme:team", 2), ("globex:team", 2)):
+        site.say(BOT, kind, name, {"content": "word"})
+
+    def total(tenant):
+        words = {"payload": {"content": "word"}, "tenant": tenant}
+        return site.do("", "/plugins/wk.plugin.search/search", **words)["total"]
+
+    assert list(map(total, ("", "acme", "globex", "cme", "'"))) == [6, 5, 1, 0, 0]
 
 
 def test_the_error_names_both_tenants(site):

@@ -37,6 +37,8 @@ class Filters(Value, frozen=True):
     start_time: Number = 0
     end_time: Number = 0
     channel_type: Number = 0
+    tenant_prefix: str = ""
+    """The start of the channel's id, or of the second name in an id such as `bot@acme:ada`."""
 
 
 class SearchQuery(Query["Hits"], tag=110, frozen=True):
