@@ -2,7 +2,9 @@
 
 import json
 import re
+from io import BytesIO
 from typing import NamedTuple
+from zipfile import ZipFile
 
 from helpers.moderation.stage import _picture
 from helpers.tenants.attempts import faults_of
@@ -118,8 +120,16 @@ def send(site, uid, endpoint, values):
     status, _, text = site.fetch(
         uid, endpoint.method, path, places["query"], body, places["header"]
     )
+    if text.startswith(b"PK"):
+        text = _unpacked(text)
     text = re.sub(rb'"cost":\d+', b"", text)  # A search reports its duration.
     return status, f"{status} {text.decode('latin-1')}"
+
+
+def _unpacked(archive):
+    """Return the names and contents in a ZIP file, whose own bytes have the time and hide texts."""
+    with ZipFile(BytesIO(archive)) as opened:
+        return b"\n".join(name.encode() + b" " + opened.read(name) for name in opened.namelist())
 
 
 def faults_at(site, me, them, endpoint):

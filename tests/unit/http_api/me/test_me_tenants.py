@@ -24,7 +24,11 @@ from zmqim.http_api.scopes import Right, Scope
 from zmqim.http_api.serving.signature import signature_of
 
 pytestmark = pytest.mark.promise("P38")
-DIRECTIONS = [("acme", "globex"), ("acme", "plain"), ("plain", "acme")]
+DIRECTIONS = [
+    ("acme", "globex"),
+    pytest.param("acme", "plain", marks=pytest.mark.slow),
+    pytest.param("plain", "acme", marks=pytest.mark.slow),
+]
 OTHER_TENANT = 403, "other_tenant"
 HI = encoded({"content": "hi"})
 
@@ -60,6 +64,7 @@ def test_no_packet_reaches_another_tenant(site, me, them, protocol):
     assert list(faults_in(site, getattr(site, me), getattr(site, them), protocol)) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
 def test_the_walks_catch_a_planted_mistake(site, monkeypatch, name):
     MISTAKES[name].plant(monkeypatch)
