@@ -139,14 +139,14 @@ view.addEventListener("zmqim-erased", async (event) => {
   event.preventDefault();
   await forgetAll();
   await tellErased();
-  become(await freeName(me));
+  changePerson(await freeName(me));
 });
 
 // ---- buttons -------------------------------------------------------------------------------------
 
 part("me").addEventListener("click", async () => {
   const name = await askPerson(me, demoPartners());
-  if (name && name !== me) become(name);
+  if (name && name !== me) changePerson(name);
 });
 
 const demoPartners = () =>
@@ -237,4 +237,10 @@ async function showFirst() {
     await show(chat.person(ASSISTANT), focusIfFree());
     if (!lacksKey(me)) assistant.greet(me).catch(tellProblem);
   } else if (!PHONE.matches) await show(newest);
+}
+
+/** The user has chosen to drop this person's unsent texts, so the browser need not warn. */
+function changePerson(uid) {
+  chat.close();
+  become(uid);
 }
