@@ -164,7 +164,6 @@ def test_a_first_visit_needs_nine_round_trips(site, shown):
     while len(counts) < 3 and min(counts, default=10) > 9:
         site.line.requests.clear()
         counts.append(trips_until(site, site.serve(*element), text))
-    print(shown, counts)
     assert min(counts) <= 9, [one.partition(b"\r")[0] for one in site.line.requests]
 
 
@@ -324,4 +323,4 @@ def test_the_browser_warns_while_a_text_waits(site, place):
     assert page.run(WARNS)
     mend(site, page)
     page.wait(f"!({WARNS}) && deep.text(document.body).includes('I take it')")
-    assert page.run("deep.querySelector('.sending, .failed')") is None
+    page.wait("!deep.querySelector('.sending, .failed')")

@@ -531,10 +531,9 @@ export class Chat {
       uploads,
       deviceId.then((id) => id || connection.device),
     );
-    confirmed.catch(() => {}); // It can reject while the copy is being removed.
     this.close();
-    await this.forget();
-    await confirmed;
+    const forgotten = this.forget();
+    await confirmed.finally(() => forgotten);
   }
 
   /** Remove the offline copy and the unsent messages from this device. All logins stay. */

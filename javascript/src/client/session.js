@@ -118,7 +118,7 @@ export class Session {
       for (const room of this.rooms.all) room.forget();
       this.start(this.rooms.readAll());
     });
-    const startsOffline = Boolean(options.offline || (lifecycle && !globalThis.document));
+    const startsOffline = !!(options.offline || (lifecycle && !globalThis.document));
     this.logouts = this.api.logouts = new Logouts(this.api, storage, startsOffline);
     /** @type {Copy | undefined} */
     this.copy = options.offline?.(this);
@@ -243,7 +243,7 @@ export class Session {
       /** @type {import("./network/logins.js").LoginRecord[]} */
       const logins = key === LOGINS_KEY ? JSON.parse(newValue ?? "[]") : [];
       if (logins.some(({ name, endedAt = 0 }) => name === this.api.loginName && endedAt > since))
-        connection.end(new ChatError("logged_out", "the user has logged out"));
+        connection.end(new ChatError("logged_out", "logged out"));
     };
     addEventListener("storage", takeLogout, { signal });
     addEventListener("pagehide", () => this.flushMarks(), { signal });

@@ -60,7 +60,7 @@ async function resume(storage, awaitLogin, own) {
  * @returns {Promise<void>}
  */
 function repeat(api, login, storage, isKept, first) {
-  const { name, token, askedAt, endedAt = 0, device = "" } = login;
+  const { name, token, askedAt, endedAt = 0, device } = login;
   const path = `/logout?after_ms=${Math.max(0, endedAt - askedAt)}&device_id=${device}`;
   const end = performance.now() + PATIENCE_MS;
   /** @type {{request?: Promise<unknown>}} */
@@ -159,7 +159,7 @@ export class Logouts {
     const ended = () => login && { endedAt, device, ...login };
     const stored = await loginRecords(storage, api.loginName, (old) => ((login ??= old), ended()));
     const record = ended();
-    if (record) return repeat(api, record, storage, Boolean(stored), ordinary);
+    if (record) return repeat(api, record, storage, !!stored, ordinary);
     if (!ordinary) throw hasEnded();
     // A gateway of an earlier release gives no logout token.
     await ordinary(() => true, api.hasLoggedIn ? PATIENCE_MS : 0);
