@@ -125,7 +125,8 @@ JSON:
   problems           list[string]     A description of each problem.
   notes              list[string]     Remarks that do not fail `--check`.
   warnings           list[string]     The notes which say that something is wrong: those that have
-                                      a name, and those about failing alerts.
+                                      a name, and those about failing alerts or a missing first
+                                      backup.
   alerts             list[object]     An entry for each problem or note that has a name.
   alerts[].name      string           The name of the alert.
   alerts[].subjects  list[string]     The affected processes or hosts.

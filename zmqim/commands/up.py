@@ -112,7 +112,8 @@ pauses.
 With any `defaults`, `zmqim up` also checks each second that its running storage nodes still have
 their folders. If the whole data folder is gone, it kills all processes, sends the alert
 `data_lost`, and exits with code 2. If only the folder of a node is gone, it restarts that node,
-unless this would begin an empty chat.
+unless this would begin an empty chat. If the same folder is back within 5 seconds, as after a
+remount, all processes keep running.
 
 ### The witness
 

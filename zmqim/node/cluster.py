@@ -28,7 +28,7 @@ from zmqim.node.disk_problems import disk_problems
 from zmqim.node.folders import DataFolder, is_paused, read_api_key
 from zmqim.node.nightly.off_site import read_off_site
 from zmqim.node.nightly.record import UNSAVED, read_record
-from zmqim.node.status.backup_problems import backup_problems, off_site_problems
+from zmqim.node.status.backup_problems import backup_problems, off_site_problems, off_site_warnings
 from zmqim.node.status.problem import add_named, add_problems
 from zmqim.node.status.reach_problems import with_reach_problems
 from zmqim.node.status.summary import merged, seen_alive, warnings_of
@@ -255,14 +255,23 @@ def ask_all(cluster: Running, *, is_whole: bool = True) -> dict[str, Any]:
     record = read_record(cluster.folder, supervisor.get(UNSAVED, "")) if topology.backup else None
     of_backups = backup_problems(cluster.backups(topology), record, time.time())
     off_site = read_off_site(cluster.folder, topology.backup, record)
-    of_backups += off_site_problems(off_site, record, time.time())
+    behind = off_site_problems(off_site, record, time.time(), has_messages=_has_messages(answers))
+    unprotected = [] if behind else off_site_warnings(off_site, record)
+    of_backups += behind
     found["last_backup"] = last_backup_time(cluster.folder)
     found["off_site"] = off_site.facts() if off_site else None
     add_problems(found, topology.behaviours, of_backups)
     key = "problems" if topology.behaviours.dangers_are_problems else "notes"
     add_named(found, key, disk_problems(topology, cluster.data, found))
     details = {name: with_reach_problems(name, answer) for name, answer in answers.items()}
-    return {**found, "warnings": warnings_of(found, supervisor), "details": details}
+    found["notes"] += unprotected
+    return {**found, "warnings": warnings_of(found, supervisor) + unprotected, "details": details}
+
+
+def _has_messages(answers: Mapping[str, Any]) -> bool:
+    """Return True if a gateway of the cluster has taken a message since its start."""
+    members = (one for answer in answers.values() for one in answer.get("members", ()))
+    return any((one.get("load") or {}).get("messages") for one in members)
 
 
 def ask_other_hosts(cluster: Running, here: Mapping[str, Any]) -> dict[str, dict[str, Any]]:

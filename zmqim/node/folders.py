@@ -7,7 +7,8 @@
                            <process>.toml (a newer topology that the process has learned),
                            addresses/ (the last addresses of host names),
                            clock.json and clock.confirmed (`zmqim.base.system.wall_clock`),
-                           follow.lock (`zmqim.ops.backup.locks`), backup_mounts.json,
+                           follow.lock and follow.wanted (`zmqim.ops.backup.locks`),
+                           backup_mounts.json,
                            backup.made and backup.sent (`zmqim.node.backup_marks`),
                            provider_keys.json (`zmqim.gateway.jwts.saved_keys`),
                            backup.json (`zmqim.node.nightly.record`)

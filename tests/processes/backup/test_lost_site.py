@@ -83,9 +83,11 @@ def test_one_server_comes_back_with_its_last_minutes(new_cluster, tmp_path):
     lost = new_cluster(topology_text(extra='defaults = "0.8"\npartitions = 4') + table)
     lost.data = machine / "data"
     api = Api(lost.up().http, lost.api_key)
+    assert "before the first backup" in str(lost.status()["warnings"])
     early = upload(api, "before-the-backup")
     wait_for(lambda: len(list(machine.glob("backups/log/*.log"))) > 1, 60, "the first log file")
     assert "no complete off-site copy yet" in done("status", "--data", lost.data)
+    wait_for(lambda: "Run `zmqim backup run`" in str(behind(lost)), 60, "the alert")
     assert snapshots("zmqim") + snapshots("zmqim-log") == []
     backup("run", "--data", lost.data)
 
@@ -104,6 +106,7 @@ def test_one_server_comes_back_with_its_last_minutes(new_cluster, tmp_path):
     machine.rename(tmp_path / "cut-off")
     said = done("backup", "rebuild", tmp_path / "new")
     assert "takes over the repository" in said
+    assert "A quiet site sends nothing" in said
     new = new_cluster()
     _, _, file, _, folder = shlex.split(re.search("`(zmqim up .*)`", said)[1])
     new.topology, new.data = Path(file), Path(folder)

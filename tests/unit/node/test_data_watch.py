@@ -3,6 +3,7 @@
 import errno
 import os
 import shutil
+import time
 from pathlib import Path
 
 import pytest
@@ -95,3 +96,27 @@ def test_only_a_host_with_all_the_data_is_told_to_restore(data):
     advice = advice_after_loss(read_learned(text), "b", data)
     assert "copy secrets/ from another host" in advice
     assert "restore" not in advice
+
+
+@pytest.mark.parametrize(
+    ("then", "verdict", "waits"),
+    [
+        (lambda data: data.path.with_name("away").rename(data.path), ([], False), 2),
+        (fill, ([NODE], True), 2),
+        (lambda data: None, ([NODE], True), 5),
+    ],
+)
+def test_only_the_same_folder_may_come_back_and_only_soon(data, monkeypatch, then, verdict, waits):
+    topology, watch, slept = read_learned(topology_text()), DataWatch(data, ""), []
+
+    def sleep(seconds):
+        slept.append(seconds)
+        if len(slept) == 2:
+            then(data)
+
+    assert watch.check(topology, [NODE]) == ([], False)
+    data.path.rename(data.path.with_name("away"))
+    with monkeypatch.context() as patch:
+        patch.setattr(time, "sleep", sleep)
+        patch.setattr(time, "monotonic", lambda: len(slept))
+        assert (watch.check(topology, [NODE]), len(slept)) == (verdict, waits)

@@ -18,6 +18,10 @@ MISSED_SENDS_MAX: Final = 3
 """Maximum number of intervals of `send_minutes` by which the off-site copy may lag behind the
 archived log. When reached: the alert `backup_behind` begins. Topic: backups."""
 _PAGE: Final = "See docs/operate/backup.md."
+_FIRST_BACKUP: Final = (
+    "Nothing goes off-site before the first backup, so the loss of this site would lose all"
+    " messages. Run `zmqim backup run`. If this chat began empty after a loss, restore instead."
+)
 _LACKS: Final = {"made": "made no whole backup", "sent": "sent no backup to restic"}
 _KINDS: Final = {
     Step.SITE: kinds.BACKUP_LACKS_SITE_FILES,
@@ -71,11 +75,23 @@ def backup_problems(
     return problems
 
 
-def off_site_problems(off_site: OffSite | None, record: Record | None, now: float) -> list[Problem]:
+def off_site_warnings(off_site: OffSite | None, record: Record | None) -> list[str]:
+    """Return a warning if `send_minutes` waits for a first backup that has not begun. A cluster
+    that began empty makes none before its first night."""
+    if off_site is None or not off_site.settings.send_minutes or off_site.backup:
+        return []
+    has_begun = record and {Step.MAKE, Step.SEND} & {*record.owed, *record.faults}
+    return [] if has_begun or off_site.until_ms else [_FIRST_BACKUP]
+
+
+def off_site_problems(
+    off_site: OffSite | None, record: Record | None, now: float, *, has_messages: bool = True
+) -> list[Problem]:
     """Return a problem if the repository lacks changes that `send_minutes` should have sent.
 
-    The time before the start of `zmqim up` does not count. Until the first backup has arrived, the
-    problems of the nightly run report a failure.
+    The time before the start of `zmqim up` does not count. While the first backup runs or fails,
+    the problems of the nightly run report that. Before it, only a chat that `has_messages` is
+    behind.
     """
     if off_site is None or record is None or not off_site.settings.send_minutes:
         return []
@@ -83,8 +99,11 @@ def off_site_problems(off_site: OffSite | None, record: Record | None, now: floa
     lag = now - max(off_site.until_ms / 1_000, record.sends_since or now)
     # The archived log itself is up to a minute old.
     is_late = lag > (MISSED_SENDS_MAX * settings.send_minutes + 1) * settings.minute_seconds
-    if not is_late or backup is None:
+    if not is_late:
         return []
+    if backup is None:
+        waiting = off_site_warnings(off_site, record) if has_messages else []
+        return [Problem(kinds.BACKUP_BEHIND, text) for text in waiting]
     until = off_site.facts()["complete_until"]
     what = f"has no changes after {until}" if until else "has no complete backup of this host"
     why = log.fault or "The sending is slow or hangs. Check the repository and the network."

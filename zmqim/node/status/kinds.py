@@ -728,7 +728,8 @@ BACKUP_BEHIND: Final = Kind(
     harm=Harm.NO_NEW_BACKUP,
 )
 """The restic repository lacks changes that are older than three times `send_minutes`, plus a
-minute. `zmqim status` says up to which moment the repository is complete.
+minute. `zmqim status` says up to which moment the repository is complete. A new chat sends nothing
+before its first backup, so the alert also begins if messages wait for that backup.
 
 Check the repository, the network, the backup disk, and restic's variables in the environment of
 `zmqim up`. A long prune or check locks the repository, and delays the sending too. zmqim retries

@@ -7,6 +7,7 @@ messages that no later start can read.
 from __future__ import annotations
 
 import os
+import time
 from collections.abc import Collection
 from contextlib import suppress
 from pathlib import Path
@@ -20,6 +21,10 @@ from zmqim.topology import Topology
 CHECK_MS_MAX: Final = 1_000
 """Maximum time between two checks that the running storage nodes still have their folders. When
 reached: `zmqim up` wakes up and checks."""
+RETURN_SECONDS_MAX: Final = 5.0
+"""Maximum time for which `zmqim up` waits for the missing folder of a running storage node, as
+during a remount. When reached: the data counts as lost."""
+_POLL_SECONDS: Final = 0.1
 
 
 class DataWatch:
@@ -30,6 +35,22 @@ class DataWatch:
         self._host = host
         self._folders: dict[NodeName, os.stat_result] = {}
         """By running storage node that has had data: its folder."""
+
+    def check(
+        self, topology: Topology, running: Collection[NodeName]
+    ) -> tuple[list[NodeName], bool]:
+        """Return the results of `lost_nodes` and `is_host_lost`. If a folder is missing, first wait
+        for its return. The wait blocks, so that no process starts on a bare mount point. Another
+        folder in its place ends the wait, because the old node must not write there."""
+        before, deadline = self._folders, time.monotonic() + RETURN_SECONDS_MAX
+        while True:
+            lost = self.lost_nodes(running)
+            is_host_lost = self.is_host_lost(topology, lost)
+            is_replaced = any(_is_replaced(self._data.path / one, before[one]) for one in lost)
+            if not (lost or is_host_lost) or is_replaced or time.monotonic() >= deadline:
+                return lost, is_host_lost
+            self._folders = before
+            time.sleep(_POLL_SECONDS)
 
     def lost_nodes(self, running: Collection[NodeName]) -> list[NodeName]:
         """Return the storage nodes among `running` whose data has gone since the last call."""
@@ -65,7 +86,11 @@ class DataWatch:
 
 def _is_lost(folder: Path, before: os.stat_result) -> bool:
     """Return True if the folder has no data, or is another one than `before`."""
+    return _is_replaced(folder, before) or not has_data(folder)
+
+
+def _is_replaced(folder: Path, before: os.stat_result) -> bool:
+    """Return True if another folder than `before` is at this path."""
     with suppress(OSError):
-        if not os.path.samestat(before, folder.stat()):
-            return True
-    return not has_data(folder)
+        return not os.path.samestat(before, folder.stat())
+    return False

@@ -335,8 +335,8 @@ class Supervisor:
         replicas. Kill all processes if that cannot help. A node that stops in order would write
         into a folder that a restore may have filled."""
         storages = [one.name for one in self.running() if one.role is Role.STORAGE]
-        lost = self._folders.lost_nodes(storages)
-        if self._folders.is_host_lost(self._topology, lost):
+        lost, is_host_lost = self._folders.check(self._topology, storages)
+        if is_host_lost:
             self.has_lost_data = True
             self._logger.error("the data folder has lost its data")
             self._perform([*map(Kill, self._children), *self._core.stop(_now())])

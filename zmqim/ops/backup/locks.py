@@ -13,7 +13,8 @@ A storage node gives its rows to one backup at a time, and cannot tell two comma
 backup also locks the folder with the control sockets, which backups into other folders lock too.
 
 A storage node also keeps its log for only one archive. So `zmqim backup follow` locks a file beside
-the control sockets, and a second such command is rejected, whichever backup folder it uses.
+the control sockets, and a second such command is rejected, whichever backup folder it uses. The log
+sender of `zmqim up` takes the same lock, but gives it to that command on request.
 """
 
 from __future__ import annotations
@@ -41,10 +42,14 @@ from zmqim.ops.backup.share_lock import share_lock
 
 WAIT_SECONDS_MAX: Final = 3_600
 """Maximum time for which a command waits for other commands. When reached: the command fails."""
+HANDOVER_SECONDS_MAX: Final = 20
+"""Maximum time for which `zmqim backup follow` waits until `zmqim up` stops archiving the log. When
+reached: the command exits with code 4."""
 _POLL_SECONDS: Final = 0.2
 _GATE: Final = LOCKS
 """The name of the gate. Each host has a name, so no host has this lock."""
 _FOLLOW: Final = "follow.lock"
+_WANTED: Final = "follow.wanted"
 
 Waiting = Callable[[], None]
 """A function that is called again and again while a command waits."""
@@ -141,10 +146,29 @@ def lock_logs(data: DataFolder) -> ExitStack:
         raise AlreadyRunning(
             f"`zmqim backup follow` already archives the cluster on {str(data.path)!r}.",
             hint="The storages of a host keep their logs for only one archive. For a second"
-            " archive, copy the folder of the first one. With send_minutes in [backup], `zmqim up`"
-            " archives the log, and you need no other service.",
+            " archive, copy the folder of the first one.",
         ) from None
     return held
+
+
+def ask_for_logs(data: DataFolder) -> None:
+    """Ask the log sender of `zmqim up` to release `lock_logs`, and wait until that lock is free."""
+    deadline = time.monotonic() + HANDOVER_SECONDS_MAX
+    while time.monotonic() < deadline:
+        with suppress(AlreadyRunning), lock_logs(data):
+            break
+        with suppress(OSError):
+            (data.run / _WANTED).touch()
+        time.sleep(_POLL_SECONDS)
+    take_request_for_logs(data)
+
+
+def take_request_for_logs(data: DataFolder) -> bool:
+    """Remove the request of `ask_for_logs`. Return True if there was one."""
+    with suppress(OSError):
+        (data.run / _WANTED).unlink()
+        return True
+    return False
 
 
 def _sign_of(folder: Path, host: str) -> Path:

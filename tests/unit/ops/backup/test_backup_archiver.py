@@ -13,7 +13,7 @@ from shutil import copytree
 
 import pytest
 from helpers.disks.old_cluster import OldCluster
-from helpers.real.running_cluster import on_hosts, topology_text
+from helpers.real.running_cluster import on_hosts, topology_text, wait_for
 
 from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME
 from zmqim.chat.operations import EraseUser
@@ -23,15 +23,18 @@ from zmqim.node.cluster import Running
 from zmqim.node.control import ControlServer
 from zmqim.node.folders import DataFolder
 from zmqim.ops.backup.create import cluster_epoch_of
+from zmqim.ops.backup.locks import ask_for_logs, take_request_for_logs
 from zmqim.ops.backup.log import archiver as archiver_module
 from zmqim.ops.backup.log import confirmed_times
 from zmqim.ops.backup.log.archive import log_paths
 from zmqim.ops.backup.log.archiver import LogArchiver
 from zmqim.ops.backup.log.log_file import LogFile
+from zmqim.ops.backup.nightly.log_sender import _Follower
 from zmqim.replication.meta.record import new_bootstrap_record
 from zmqim.storage.disk.folder.identity import write_bootstrap_record
 from zmqim.storage.snapshots.backup import encode_rows
 from zmqim.storage.snapshots.log_source import LogState
+from zmqim.topology.backup_settings import BackupSettings
 from zmqim.topology.ring.document import ring_of
 
 
@@ -235,3 +238,21 @@ def test_an_archiver_locks_the_new_data_folder_after_a_restore(
         archiver.poll()
         with pytest.raises(AlreadyRunning, match="already archives"):
             LogArchiver(lambda: running, tmp_path / "second", 60, lambda _: None)
+
+
+@pytest.mark.parametrize("name", ["backups", "other"])
+def test_the_log_sender_gives_way_to_a_separate_follow(running, tmp_path, name):
+    follower = _Follower("", BackupSettings(str(tmp_path / "backups"), restic=True, send_minutes=5))
+    follower._find, follower.fault = lambda: running, "not begun"
+    thread = threading.Thread(target=follower.run)
+    thread.start()
+    try:
+        wait_for(lambda: not follower.fault, 30, lambda: follower.fault)
+        with pytest.raises(AlreadyRunning):
+            LogArchiver(lambda: running, tmp_path / name, 1, print)
+        ask_for_logs(running.folder)
+        LogArchiver(lambda: running, tmp_path / name, 1, print).close()
+        assert not take_request_for_logs(running.folder)
+    finally:
+        follower.close()
+        thread.join()

@@ -11,7 +11,7 @@ from zmqim.node.folders import DataFolder
 from zmqim.node.nightly.off_site import OffSite, SentBackup, SentLog, read_off_site
 from zmqim.node.nightly.record import Outcome, Record, Step
 from zmqim.node.nightly.schedule import Now, Schedule
-from zmqim.node.status.backup_problems import backup_problems, off_site_problems
+from zmqim.node.status.backup_problems import backup_problems, off_site_problems, off_site_warnings
 from zmqim.topology.backup_settings import BackupSettings
 
 HOUR, DAY = 3_600, 86_400
@@ -215,3 +215,23 @@ def test_a_backup_that_the_last_release_has_sent_is_an_off_site_copy(tmp_path, c
     record = Record(0, DAY, repository="repository", worked={Step.SEND: DAY + HOUR})
     record = msgspec.structs.replace(record, **changes)
     assert read_off_site(DataFolder(tmp_path), SETTINGS, record).facts()["complete_until"] == until
+
+
+@pytest.mark.parametrize(
+    ("seconds", "has_messages", "owed", "warns", "is_behind"),
+    [
+        (959, True, set(), True, False),
+        (961, False, set(), True, False),
+        (961, True, set(), True, True),
+        (961, True, {Step.SEND}, False, False),
+    ],
+)
+def test_the_operator_hears_that_nothing_is_sent_before_the_first_backup(
+    seconds, has_messages, owed, warns, is_behind
+):
+    off_site = OffSite(replace(SETTINGS, send_minutes=5), None, SentLog())
+    record = Record(DAY, DAY, owed=owed, sends_since=DAY)
+    problems = off_site_problems(off_site, record, DAY + seconds, has_messages=has_messages)
+    assert [one.kind.name for one in problems] == ["backup_behind"] * is_behind
+    assert ("zmqim backup run" in str(off_site_warnings(off_site, record))) == warns
+    assert off_site_warnings(off_site._replace(settings=SETTINGS), record) == []

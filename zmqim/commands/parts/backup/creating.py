@@ -59,6 +59,8 @@ zmqim backup follow /backup/zmqim
   backup. A restore applies about 100,000 log entries a second.
 - With several hosts, run the command on each host that has storage nodes. A second `follow` on the
   same host exits with code 4.
+- With `send_minutes` in `[backup]`, `zmqim up` archives the log only while this command does not.
+  It sends the log off-site only if `DIR` is the `folder` of `[backup]`.
 - On a full disk, the command exits with code 9. It continues at its next start.
 - `--force` accepts that a disk is no longer mounted at `DIR`.
 
@@ -103,6 +105,7 @@ from zmqim.node.backup_marks import mark_backup, mark_disk
 from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.nightly.destination import check_mount, is_on_disk_of, is_short_lived
 from zmqim.ops.backup.create import create_backup, describe_missing_partitions, save_only_secrets
+from zmqim.ops.backup.locks import ask_for_logs
 from zmqim.ops.backup.log.archive import log_paths
 from zmqim.ops.backup.log.archiver import LogArchiver, Progress
 from zmqim.ops.backup.log.moment import text_of
@@ -288,6 +291,8 @@ def run_follow(arguments: Mapping[str, Any]) -> int:
     running = running_cluster(arguments["--data"])
     is_strict = running.topology().behaviours.backups_need_mounts
     check_mount(folder, running.folder, is_forced=arguments["--force"], is_strict=is_strict)
+    if (settings := running.topology().backup) and settings.send_minutes:
+        ask_for_logs(running.folder)
     archiver = LogArchiver(lambda: running_cluster(arguments["--data"]), folder, int(every), say)
     if text := _disk_warning(folder, running):
         print(text, file=sys.stderr, flush=True)

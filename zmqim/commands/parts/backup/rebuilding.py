@@ -23,6 +23,8 @@ zmqim backup rebuild chat
 - If the repository has several clusters, the command lists them. Choose one with `--from`, which
   also takes one host or the id of a snapshot.
 - If the uploaded files are in a bucket or a folder that has survived, add `--reuse-files`.
+- A quiet site sends no snapshots. So the printed times can be earlier than the time in
+  `zmqim status`, although the newest snapshot has all changes up to that time.
 - After a failure, run the command again with the same `OUT`.
 - The rules of [`restore`](backup-restore.md) apply. For another moment, or another topology, use
   that command with `OUT/backups`.
@@ -56,6 +58,10 @@ from zmqim.ops.backup.restoring.restore import check_target
 
 _DATA: Final = "zmqim-data"
 """The default of --data."""
+_QUIET_SITE: Final = (
+    "A quiet site sends nothing, so `zmqim status` may have shown a later time than the times"
+    " above. The newest snapshot has all changes up to that later time too."
+)
 
 
 def run_rebuild(arguments: Mapping[str, Any]) -> int:
@@ -72,6 +78,8 @@ def run_rebuild(arguments: Mapping[str, Any]) -> int:
     _, site_files, variables = unpack(further, settings)
     os.environ.update(variables)  # The restore then finds these secrets in their places.
     code = run_restore({**further, "--at": None if arguments["--name"] else "latest"})
+    if not arguments["--name"]:
+        print(_QUIET_SITE)
     load = f"set -a; . {quote(str(settings / 'variables.env'))}; set +a"
     print(
         "`zmqim up` needs restic's variables"

@@ -25,6 +25,7 @@ from zmqim.node.cluster import Running, running_cluster
 from zmqim.node.nightly.destination import check_mount
 from zmqim.node.nightly.off_site import SentBackup, SentLog
 from zmqim.ops.backup.disk_space import BackupSpace
+from zmqim.ops.backup.locks import take_request_for_logs
 from zmqim.ops.backup.log.archiver import LogArchiver
 from zmqim.ops.backup.nightly.faults import fault_text
 from zmqim.ops.backup.nightly.log_batch import LogBatch, LogGap
@@ -62,7 +63,8 @@ def send_log(data: str, settings: BackupSettings) -> None:
 
 
 class _Follower:
-    """Does the work of `zmqim backup follow`, and begins again after each fault."""
+    """Does the work of `zmqim backup follow`, and begins again after each fault. It gives way to
+    that command, whose archive may be in another folder."""
 
     def __init__(self, data: str, settings: BackupSettings) -> None:
         self.fault = ""
@@ -98,7 +100,7 @@ class _Follower:
         # The nightly run makes the backups, because only that run verifies and sends them.
         archiver = LogArchiver(self._find, folder, seconds, lambda _: None, makes_backups=False)
         with closing(archiver):
-            while not self._stopping.is_set():
+            while not self._stopping.is_set() and not take_request_for_logs(running.folder):
                 archiver.poll()
                 self.fault, self.is_elsewhere = "", False
                 self._stopping.wait(min(1.0, seconds))
