@@ -39,6 +39,8 @@ def _user(state: Tables, query: UserQuery, hlc: int) -> UserRow:
         row = replace(row, logout_ms=logout_ms, any_logout_ms=any_logout_ms)
     if query.sender:
         row = replace(row, welcome=int(welcome_of(state, uid, query.sender)))
+    if query.with_log_version:
+        row = replace(row, log_version=state.version.number)
     endings = endings_of(state, uid, flag)
     if endings and not row.version:
         # Without a version, a late notice of a past logout would close the next session.

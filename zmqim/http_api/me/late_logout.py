@@ -12,9 +12,11 @@ from __future__ import annotations
 from zmqim.chat.features.devices.model import DevicesQuery, DropDevice, key_of
 from zmqim.chat.features.users.model import ClearToken, LogOut, UserQuery
 from zmqim.gateway.partitions.client import request_id
+from zmqim.http_api.calls.problems import ApiProblem
 from zmqim.http_api.me.access_tokens import AccessTokens, LogoutClaims
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.logout import wait_for_new_jwts
+from zmqim.releases import V0_9
 
 
 async def complete_logout(
@@ -25,7 +27,7 @@ async def complete_logout(
     sessions = [one for one in await caller.online_sessions([uid]) if one.device_flag == flag]
     page = await caller.read(DevicesQuery([uid]))
     devices = [one for one in page.rows[0] if one.device_flag == flag]
-    row = await caller.read(UserQuery(uid, flag))
+    row = await caller.read(UserQuery(uid, flag, with_log_version=True))
     own = [one for one in devices if one.device_id == device_id]
     if row.endings != login.endings:
         # A ban ends a login, and keeps its devices. But an old token must not reach other devices.
@@ -36,10 +38,16 @@ async def complete_logout(
     is_alone = all(device_id and one.device_id.startswith(device_id) for one in sessions)
     # `LogOut` would replace the time of another flag's later logout.
     is_last = tokens.is_current(login, row) and row.any_logout_ms <= at_ms
-    if not (is_last and is_alone and ended == devices):
+    revokes = is_last and is_alone and ended == devices
+    # A leader of 0.8 would replace `at_ms` by its own time, and so revoke the JWTs of later logins.
+    must_wait = revokes and caller.topology.jwt is not None and row.log_version < V0_9.log_version
+    if must_wait or not revokes:
         for one in ended:
             key = key_of(one.service, one.token)
             await caller.write(DropDevice(uid, key, one.serial, request_id()))
+        if must_wait:
+            msg = "a late logout cannot revoke JWTs until the cluster's upgrade is complete"
+            raise ApiProblem(503, "unavailable", msg, hint="try again later")
     elif caller.topology.jwt is None:
         await caller.write(ClearToken(uid, flag, request_id()))
     else:

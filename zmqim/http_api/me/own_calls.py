@@ -143,7 +143,8 @@ async def logout(
     - A late logout unregisters the app's device, and the flag's devices from before the logout.
     - It revokes the login token and the earlier JWTs only if the server sees no later login. Signs
       of one are a new login token, a later registration, and any connection of another device.
-    - Drop a waiting logout when the same user logs in on the device again.
+    - Drop a waiting logout when the same user has logged in on the device again.
+    - With `[jwt]`, it gets status 503 until an upgrade from 0.8 is complete. Retry it later.
     """
     assert caller.user is not None
     await log_out(caller, caller.uid, caller.user.device_flag)

@@ -10,7 +10,7 @@ from zmqim.bus.messages import OnlineSession
 from zmqim.chat.features.devices.rows import devices_of
 from zmqim.chat.features.partition.model import RaiseVersion
 from zmqim.http_api.me import guard, own_calls
-from zmqim.releases import CURRENT
+from zmqim.releases import CURRENT, V0_8
 
 SECRET = "s" * 64
 JWT = 'jwt = { issuer = "shop", audience = "chat", algorithms = ["HS256"], secret_env = "KEY" }\n'
@@ -34,9 +34,9 @@ class Phone:
         device = {"service": "webhook", "token": name, "device_id": name}
         assert outcome(self.rig.call(access, "/notifications/register", **device)) == 200
 
-    def log_out(self):
+    def log_out(self, expected=200):
         path = f"/logout?after_ms={5 * MINUTE_MS}&device_id=old"
-        assert outcome(self.rig.call(self.login["logout_token"], path)) == 200
+        assert outcome(self.rig.call(self.login["logout_token"], path)) == expected
 
     def devices(self):
         return [one.token for one in devices_of(self.rig.port.partition.state, "ann")]
@@ -96,6 +96,18 @@ def test_it_revokes_only_the_jwts_from_before_its_time(monkeypatch):
         phone.log_out()
         logins = [outcome(rig.try_login("ann", jwt_of(minutes))) for minutes in (11, 6, 4)]
         assert (logins, phone.devices()) == ([FAILED, FAILED, 200], [])
+
+
+def test_during_an_upgrade_it_stops_the_notifications_and_revokes_no_jwt_yet(monkeypatch):
+    monkeypatch.setenv("KEY", SECRET)
+    with MeRig(JWT + NOTIFICATIONS) as rig:
+        rig.port.partition.apply(RaiseVersion(V0_8.log_version))
+        phone = Phone(rig, monkeypatch, jwt_of(11))
+        phone.log_out((503, "unavailable"))
+        assert (outcome(rig.try_login("ann", jwt_of(6))), phone.devices()) == (200, [])
+        rig.port.partition.apply(RaiseVersion(CURRENT.log_version))
+        phone.log_out()
+        assert [outcome(rig.try_login("ann", jwt_of(one))) for one in (6, 4)] == [FAILED, 200]
 
 
 def test_a_logout_token_permits_nothing_else(phone):

@@ -154,6 +154,7 @@ class UserQuery(Query["UserRow"], tag=2, frozen=True):
     device_flag: int
     sender: str = ""
     """A user who wants to write to `uid`, for `UserRow.welcome`."""
+    with_log_version: bool = False
 
 
 class UserRow(Result, tag=4, frozen=True):
@@ -187,6 +188,8 @@ class UserRow(Result, tag=4, frozen=True):
     """The `SendMessage.stranger` for a message of `UserQuery.sender` with this addressee."""
     is_deleted: bool = False
     """True if the account is erased, and the uid has no new owner."""
+    log_version: int = 0
+    """The partition's log version, if the query is `with_log_version`. 0.8 leaves it 0."""
 
     @property
     def is_known(self) -> bool:
