@@ -73,6 +73,8 @@ def caddyfile(topology: Topology, *, can_reload: bool) -> str:
 {topology.domain} {{
 \thandle /me/* {{
 \t\treverse_proxy {calls.local_address} {{
+\t\t\t# With this header, the address of an upload is right for a page at any path.
+\t\t\theader_up X-Forwarded-Prefix /
 \t\t\t# A call waits while the gateway restarts.
 \t\t\tlb_try_duration 10s
 \t\t\t# Caddy closes an idle connection first, so that no call meets a closing one.

@@ -253,6 +253,12 @@ def test_a_proxy_can_tell_its_path(rig, prefix, start):
     assert upload.created.headers["location"].startswith(f"{start}file/uploads/{upload.id}?")
 
 
+def test_the_address_of_an_upload_stays_below_a_path_that_a_proxy_renames(rig):
+    upload = Upload(rig, 0, headers={"x-forwarded-for": "192.0.2.1"})
+    public = "https://example.com/api/uploads"
+    assert urljoin(public, upload.created.headers["location"]).startswith(f"{public}/{upload.id}?")
+
+
 def test_a_ban_stops_the_bytes_of_a_running_request(rig):
     upload, user = Upload(rig, by="bob"), {"channel_id": "bob", "channel_type": 1}
     with upload.begin(0, CONTENT[:1_000]) as link:

@@ -29,6 +29,7 @@ upload.start();
 - If `endpoint` is only a path, tus-js-client and Uppy resolve `Location` against the page's URL.
   So let your proxy send the header `X-Forwarded-Prefix`: `/`, or the path that it removes, such as
   `/chat`. `Location` then begins with this path.
+- A proxy that renames `/me/` must send `X-Forwarded-For`, and no `X-Forwarded-Prefix`.
 - Uppy remembers an upload by its file and its `endpoint`. Once the message is sent, HEAD gets
   status 404, so the same file gets a new upload. If users can pick a file again before that, put
   the message's fields into the query of `endpoint`.
@@ -77,6 +78,14 @@ _PATH: Final = re.compile(rf"(/me)?{UPLOADS_PATH}(?:/([^/]*))?")
 _NUMBER: Final = re.compile(rb"[0-9]{1,18}")
 _PAIR: Final = re.compile(rb" *([!-~]+)(?: ([A-Za-z0-9+/=]*))? *")
 _PROXY_PATH: Final = re.compile(rb"(?=/)((?:/[-\w.~%]{1,100}){0,10})/?")
+_PROXY_HEADERS: Final = (
+    b"forwarded",
+    b"via",
+    b"x-forwarded-for",
+    b"x-forwarded-host",
+    b"x-forwarded-proto",
+    b"x-real-ip",
+)
 _BYTES_TYPE: Final = b"application/offset+octet-stream"
 _MESSAGE_FIELDS: Final = ("channel_id", "channel_type", "client_msg_no", "from_uid")
 _COMMON_HEADERS: Final = {
@@ -146,19 +155,21 @@ class WithTus:
         state = _decode_state(answer.body)
         if method != "POST":
             return _response_of(method, state)
-        folder = _root_of(request) + request.path.strip("/")
-        location = f"{folder}/{state.upload_id}?{urlencode(message, quote_via=quote)}"
+        location = f"{_folder_of(request)}{state.upload_id}?{urlencode(message, quote_via=quote)}"
         return Response(201, [(b"location", location.encode()), *_progress_of(state)])
 
 
-def _root_of(request: HttpRequest) -> str:
-    """Return a URL of the listener's root, as the client sees it. Each caller may send the header,
-    because it changes only the caller's own response."""
+def _folder_of(request: HttpRequest) -> str:
+    """Return the start of an upload's URL, as the client sees it. Each caller may send the headers
+    of a proxy, because they change only the caller's own response."""
+    folder = request.path.strip("/") + "/"
     if given := _PROXY_PATH.fullmatch(header(request.headers, b"x-forwarded-prefix")):
-        return f"{given[1].decode()}/"
-    # This is correct below any path of a proxy. Without such a path, it also serves the clients
-    # that resolve it against the host.
-    return "../" * (request.path.count("/") - 1)
+        return f"{given[1].decode()}/{folder}"
+    if any(header(request.headers, name) for name in _PROXY_HEADERS):
+        # The proxy may rename any part of the path.
+        return "" if request.path.endswith("/") else "uploads/"
+    # This also serves the clients that resolve it against the host.
+    return "../" * (request.path.count("/") - 1) + folder
 
 
 def _step_of(
