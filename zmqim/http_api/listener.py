@@ -39,6 +39,7 @@ from zmqim.gateway.plugin_calls import CLOSE_SECONDS_MAX
 from zmqim.gateway.secret_files import secret_of, watch_of
 from zmqim.http_api.app import make_app
 from zmqim.http_api.page_files import page_files
+from zmqim.http_api.serving.call import error_response
 from zmqim.http_api.serving.cors import WithCors
 from zmqim.http_api.wire.connection import HTTP_PAUSE_MS_MAX, HttpConnection, HttpConnections
 from zmqim.http_api.workers.load_history import LoadHistory
@@ -105,7 +106,11 @@ class HttpListener:
         )
         app = WithCors(app, origins_of(settings))
         self._connections = HttpConnections(
-            app, file_shares(0).http, port.count, idle_ms_of(settings)
+            app,
+            file_shares(0).http,
+            port.count,
+            idle_ms_of(settings),
+            partial(error_response, port),
         )
 
     @property

@@ -30,6 +30,7 @@ from zmqim.http_api.wire.exchange import (
     HttpRequest,
     RequestOrigin,
     Response,
+    StreamedBody,
 )
 from zmqim.http_api.wire.request_reader import RequestReader
 
@@ -578,3 +579,33 @@ def test_backends_that_take_no_answers_lose_the_oldest(monkeypatch: pytest.Monke
 
     with rig:
         assert asyncio.run(serve()) == [4, 3]
+
+
+@pytest.mark.parametrize("is_streamed", [False, True])
+def test_a_bug_outside_a_handler_is_logged_and_ends_only_its_request(monkeypatch, is_streamed):
+    async def parts():
+        yield b"half"
+        raise KeyError("bug")
+
+    async def app(_):
+        if is_streamed:
+            return Response(200, (), stream=StreamedBody(8, parts()))
+        raise KeyError("bug")
+
+    monkeypatch.setattr(http_listener, "make_app", lambda *_, **__: app)
+    port, logged = HttpRig().gateway_port, []
+    monkeypatch.setattr(port.context.logger, "error", lambda event, **_: logged.append(event))
+
+    async def received():
+        listener = HttpListener("http://127.0.0.1:0", port, {})
+        await listener.start()
+        reader, writer = await asyncio.open_connection(*listener.bound.split(":"))
+        writer.write(b"GET /chat/ HTTP/1.1\r\nconnection: close\r\n\r\n")
+        async with asyncio.timeout(DEADLINE_SECONDS):
+            found = await reader.read()
+        writer.close()
+        await listener.close()
+        return found
+
+    status = asyncio.run(received()).split()[1]
+    assert (status, logged) == (b"200" if is_streamed else b"500", ["http_bug"])

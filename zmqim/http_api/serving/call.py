@@ -104,9 +104,14 @@ async def response_or_refusal(
     try:
         return await serving
     except Exception as error:  # noqa: BLE001 (a bug is logged, and answers 500)
-        response = refusal(_problem_of(port, request, error))
-        _forget_frames(error)
-        return response
+        return error_response(port, request, error)
+
+
+def error_response(port: GatewayPort, request: HttpRequest, error: Exception) -> Response:
+    """Return the response for an exception, and log the exception if it is a bug."""
+    response = refusal(_problem_of(port, request, error))
+    _forget_frames(error)
+    return response
 
 
 def _problem_of(port: GatewayPort, request: HttpRequest, error: Exception) -> ApiProblem:

@@ -77,11 +77,18 @@ class HttpConnections:
     """The connections of one listener, and their open calls."""
 
     def __init__(
-        self, app: Application, places_max: int, count: Callable[[str], None], idle_ms: int
+        self,
+        app: Application,
+        places_max: int,
+        count: Callable[[str], None],
+        idle_ms: int,
+        on_error: Callable[[HttpRequest, Exception], Response],
     ) -> None:
         """`places_max` is the maximum number of connections, and `idle_ms` is the time that one may
-        stay idle between requests. `count` increases a counter of the gateway."""
+        stay idle between requests. `count` increases a counter of the gateway. `on_error` logs an
+        exception of `app`, and returns its response."""
         self.app = app
+        self.on_error = on_error
         self.idle_ms = idle_ms
         self._places_max = places_max
         self.places = Places(self._free_up_capacity, partial(count, "http_turned_away"))
@@ -283,22 +290,31 @@ class HttpConnection(asyncio.Protocol):
 
     async def _serve(self, request: HttpRequest) -> None:
         """Let the application serve one request, write its response, and go on to the next request.
-        Abort the connection after any exception. OPTIONS for the whole server, a health check of
-        proxies, is answered here."""
+        Abort the connection after an exception during the response."""
         try:
-            if request.method == "OPTIONS" and request.path in ("/", "*"):
-                response = _SERVER_OPTIONS
-            else:
-                response = await self._connections.app(request)
+            response = await self._response_to(request)
             if response.stream is None:
                 self._respond(request, response)
             else:
                 await self._respond_in_parts(request, response, response.stream)
+        except Exception as error:  # noqa: BLE001 (a bug is logged, and ends only this connection)
+            self.abort()
+            self._connections.on_error(request, error)
         except BaseException:
             self.abort()
             raise
         self._served = None
         self._advance()
+
+    async def _response_to(self, request: HttpRequest) -> Response:
+        """Return the application's response, or the response to its exception. OPTIONS for the
+        whole server, a health check of proxies, is answered here."""
+        if request.method == "OPTIONS" and request.path in ("/", "*"):
+            return _SERVER_OPTIONS
+        try:
+            return await self._connections.app(request)
+        except Exception as error:  # noqa: BLE001 (a bug is logged, and answers 500)
+            return self._connections.on_error(request, error)
 
     def _respond(self, request: HttpRequest, response: Response) -> None:
         """Write a complete response, and ignore any unread rest of the request's body. A HEAD gets
