@@ -98,6 +98,7 @@ class SendPipeline:
         """Store how many messages bots may exchange with each other, and whether deleted
         accounts get messages. Apply the quotas of `[public]` if that table exists."""
         self.sender.deleted_accounts_refuse = topology.behaviours.deleted_accounts_refuse
+        self.sender.private_profiles = topology.me.private_profiles
         self._exchange_messages_max = topology.me.exchange_messages_max
         if topology.public is not None:
             allowances = Allowances(topology.public, self._requests, self._budgets.slowed, random)

@@ -141,6 +141,7 @@ class MessageSender:
         self.turn = 0
         self.wall_offset_ms = 0
         self.deleted_accounts_refuse = False
+        self.private_profiles = False
         self.public: PublicSends | None = None
         self.durations = Durations()
         """Time from each accepted SEND until its SENDACK."""
@@ -576,8 +577,10 @@ class MessageSender:
                 self._reject(now, waiting, refusal)
 
     def _reject(self, now: int, waiting: PendingSend, refusal: Refusal) -> None:
-        """Send the explanation of a refusal, and then the SENDACK with its reason."""
-        self.explain(self._session_of(waiting.send_queue), waiting.client_seq, refusal)
+        """Send the explanation of a refusal, and then the SENDACK with its reason. With private
+        profiles, a deleted account looks like a user who accepts no strangers."""
+        if not (refusal is USER_DELETED and self.private_profiles):
+            self.explain(self._session_of(waiting.send_queue), waiting.client_seq, refusal)
         self._finish(now, waiting, 0, 0, refusal.reason)
 
     def _send_again(self, now: int, send_queue: SendQueue, says: Stranger) -> None:

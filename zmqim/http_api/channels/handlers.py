@@ -110,6 +110,9 @@ With the `defaults` of 0.9, a user's message to an erased uid gets the error `us
 ends when the uid has a new owner: with a token, a login or a profile. Your backend and system uids
 can still write to the uid, and its next owner reads these messages.
 
+With `private_profiles` in `[me]`, a user gets only reason 11, as from a person who accepts no
+strangers. Those who could see the profile find `is_deleted` there.
+
 ### Friends only
 
 With `friends_only` in `[chat]`, only the users on a user's whitelist may write to that user. An

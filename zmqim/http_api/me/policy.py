@@ -178,7 +178,8 @@ async def _check_welcome(caller: Caller, peer: str) -> None:
         return
     row = await caller.read(UserQuery(peer, 0))
     if takes_no_messages(caller, row):
-        raise user_deleted(403)
+        is_private = caller.topology.me.private_profiles
+        raise forbidden(Reason.NOT_ALLOWED) if is_private else user_deleted(403)
     if not row.allow_stranger:
         raise forbidden(Reason.NOT_ALLOWED)
 

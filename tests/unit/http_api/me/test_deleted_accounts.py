@@ -77,6 +77,13 @@ def test_a_private_profile_shows_the_deletion_only_to_those_whom_its_owner_wrote
         assert rig.ask("ada", "/user/profiles", uids=["bob"]).json()[0]["name"] == ""
 
 
+@pytest.mark.parametrize(("name", "kind"), [("bob", 1), ("bob|shop", 3)])
+def test_with_private_profiles_a_rejection_does_not_tell_the_deletion(name, kind):
+    with rig_with_erased_bob(f"{NEW}\nme.private_profiles = true") as rig:
+        rig.log_in("eve")
+        assert rig.write(rig.connect("eve"), name, channel_type=kind) == 11
+
+
 def test_a_ban_makes_no_new_owner_but_a_login_with_a_jwt_does():
     class Jwt:
         is_guest, issued_ms = False, 2**42
