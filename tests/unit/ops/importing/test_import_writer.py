@@ -466,7 +466,8 @@ def test_memory_does_not_grow_with_the_input(tmp_path, monkeypatch, per_channel)
         finally:
             tracemalloc.stop()
 
-    assert peak(1_500) < peak(300) + 60_000
+    with_full_caches = peak(1_200)
+    assert peak(2_400) < with_full_caches + 60_000
 
 
 # ---- files ---------------------------------------------------------------------------------------
