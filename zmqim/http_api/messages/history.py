@@ -93,6 +93,7 @@ from zmqim.http_api.messages.schemas import (
     SyncItem,
 )
 from zmqim.http_api.partitions.caller import Caller
+from zmqim.http_api.partitions.channel_reader import access_of
 from zmqim.http_api.partitions.json_cache import JsonCache, with_streams
 from zmqim.http_api.partitions.names import channel_of, channel_read_by
 from zmqim.http_api.partitions.user_reader import profiles_of
@@ -157,7 +158,7 @@ async def message_sync(
         first,
         page.is_incomplete,
         covered_by(page, data),
-        await _senders_of(caller, messages) if has_people else [],
+        await _senders_of(caller, data.channel_id, messages) if has_people else [],
     )
 
 
@@ -166,12 +167,19 @@ class _Authorship(msgspec.Struct):
     is_deleted: int | bool = False
 
 
-async def _senders_of(caller: Caller, messages: list[StoredMessage]) -> list[RoomPerson]:
-    """Return the senders of a live room's page. They have shown their profiles to all viewers."""
+async def _senders_of(
+    caller: Caller, channel_id: str, messages: list[StoredMessage]
+) -> list[RoomPerson]:
+    """Return the senders of a live room's page. Only in an open room have they shown their private
+    profiles to all viewers."""
     # The cache holds each message as JSON.
     found = [msgspec.json.decode(msgspec.json.encode(one), type=_Authorship) for one in messages]
     uids = {one.from_uid for one in found if one.from_uid and not one.is_deleted}
-    profiles = await profiles_of(caller, sorted(uids), met=uids)
+    if not uids:
+        return []
+    room = (ChannelType.LIVE.value, channel_id)
+    is_open = (await access_of(caller, [room]))[room].may_watch
+    profiles = await profiles_of(caller, sorted(uids), met=uids if is_open else ())
     return [RoomPerson(uid, one.name, one.avatar) for uid, one in profiles.items()]
 
 

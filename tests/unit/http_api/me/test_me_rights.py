@@ -248,3 +248,15 @@ def test_a_user_learns_without_an_error_who_hosts_a_closed_room(closing):
         asked = {"channels": [room], "with_membership": True}
         rows = [rig.call(rig.log_in(uid), "/online", **asked).json() for uid in ("host", "bob")]
     assert [one[0]["is_member"] for one in rows] == [True, False]
+
+
+@pytest.mark.parametrize(("is_open", "name"), [(1, "Eve"), (0, "")])
+def test_only_the_history_of_an_open_room_shows_private_names(is_open, name):
+    room = {"channel_id": "launch", "channel_type": 9}
+    with MeRig("me.private_profiles = true\n") as rig:
+        rig.done("/channel", **room, open=is_open, subscribers=["host", "eve"])
+        rig.done("/user/profile_set", uid="eve", name="Eve")
+        rig.done("/message/send", **room, from_uid="eve", payload="aGk=")
+        rig.done("/channel/subscriber_remove", **room, subscribers=["eve"])
+        page = rig.call(rig.log_in("host"), "/channel/messagesync", **room, limit=9).json()
+    assert [(one["uid"], one.get("name", "")) for one in page["people"]] == [("eve", name)]
