@@ -325,9 +325,7 @@ export class Chat {
    * default.
    */
   async reports(limit = 100) {
-    const { itemsIn, reportIn } = await loadShapes();
-    const pages = this.#session.api.pages("/report/list", {});
-    return (await itemsIn(pages, "reports", limit)).map(reportIn);
+    return (await loadShapes()).ownReports(this.#session.api, limit);
   }
 
   /** Fetch a zip file with the user's data. Read the response with `blob()`, or from `body`. */

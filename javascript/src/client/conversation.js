@@ -728,8 +728,8 @@ export class Conversation {
    * @param {string} text
    * @param {{limit?: number, signal?: AbortSignal}} [options]
    */
-  findMembers(text, { limit = 20, signal } = {}) {
-    return this.#room.members.find(text, limit, signal);
+  async findMembers(text, { limit = 20, signal } = {}) {
+    return (await import("./searching.js")).findMembers(this.#session, this, text, limit, signal);
   }
 
   /**

@@ -62,9 +62,9 @@ export class Presence {
     if (this.#isPushed !== false) return;
     const people = this.#people(this.#session.rooms.all);
     if (!people.length) return;
-    const found = await (await import("./polled_presence.js")).onlineAmong(api, people);
+    const found = await (await import("./polled_presence.js")).onlineAmong(api, people, keyOf);
     if (this.#isPushed !== false) return;
-    this.#rows = new Map(found.map((one) => [keyOf(one), { uids: [one.id], lastSeen: 0 }]));
+    this.#rows = found;
     this.#session.changed();
   }
 

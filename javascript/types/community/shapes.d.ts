@@ -6,6 +6,11 @@
  * @returns {Promise<Json[]>}
  */
 export function itemsIn(pages: AsyncIterable<Json>, field: string, limit: number): Promise<Json[]>;
+/**
+ * @param {import("../network/api.js").Api} api
+ * @param {number} limit
+ */
+export function ownReports(api: import("../network/api.js").Api, limit: number): Promise<Report[]>;
 /** @typedef {import("../message.js").Json} Json */
 /**
  * The reason of an abuse report.

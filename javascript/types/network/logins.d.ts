@@ -14,6 +14,7 @@ export function loginRecords(storage: ItemStore | undefined, name?: string, chan
  * @property {string} token The logout token.
  * @property {number} askedAt The time of the login's request.
  * @property {number} [endedAt] The time of the logout that waits for the server.
+ * @property {number} [pausedAt] The `endedAt` of a logout that a new login has paused.
  * @property {string} [device] The start of the device ids of the client that has logged out.
  */
 export const LOGINS_KEY: "zmqim logins";
@@ -35,6 +36,10 @@ export type LoginRecord = {
      * The time of the logout that waits for the server.
      */
     endedAt?: number | undefined;
+    /**
+     * The `endedAt` of a logout that a new login has paused.
+     */
+    pausedAt?: number | undefined;
     /**
      * The start of the device ids of the client that has logged out.
      */

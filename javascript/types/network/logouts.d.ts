@@ -15,8 +15,10 @@ export class Logouts {
     constructor(api: Api, storage: ItemStore | undefined, keepsLogin: boolean);
     /** Send the waiting logouts, once the app has said whether it logs in. */
     resume(): Promise<void>;
-    /** Drop the user's waiting logout, which would end the login that now begins. */
+    /** Pause the user's waiting logout, which would end the login that now begins. */
     beginLogin(): Promise<void>;
+    /** Go on with the paused logout, because the server has rejected the login. */
+    failLogin(): void;
     /**
      * @param {string} token
      * @param {number} askedAt

@@ -26,13 +26,6 @@ export class Members {
      * @returns {((page?: Json) => void) | null}
      */
     delegate(): ((page?: Json) => void) | null;
-    /**
-     * @param {string} text
-     * @param {number} limit
-     * @param {AbortSignal} [signal]
-     * @returns {Promise<Member[]>}
-     */
-    find(text: string, limit: number, signal?: AbortSignal): Promise<Member[]>;
     /** @param {import("./people.js").Profile} profile */
     rename({ uid, name, avatar }: import("./people.js").Profile): void;
     #private;

@@ -120,3 +120,11 @@ export async function itemsIn(pages, field, limit) {
   }
   return items.slice(0, limit);
 }
+
+/**
+ * @param {import("../network/api.js").Api} api
+ * @param {number} limit
+ */
+export async function ownReports(api, limit) {
+  return (await itemsIn(api.pages("/report/list", {}), "reports", limit)).map(reportIn);
+}

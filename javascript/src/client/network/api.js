@@ -175,6 +175,7 @@ export class Api {
       return found.access_token;
     } catch (error) {
       if (asChatError(error).status !== 401) throw error;
+      this.logouts?.failLogin();
       this.forgetToken();
       if (isFresh) throw error;
       return this.#logIn();

@@ -14,6 +14,7 @@ import { STORE_MS_MAX } from "./outbox.js";
  * @property {string} token The logout token.
  * @property {number} askedAt The time of the login's request.
  * @property {number} [endedAt] The time of the logout that waits for the server.
+ * @property {number} [pausedAt] The `endedAt` of a logout that a new login has paused.
  * @property {string} [device] The start of the device ids of the client that has logged out.
  */
 

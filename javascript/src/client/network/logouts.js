@@ -1,7 +1,8 @@
 // Repeats a logout until the server confirms it, also after a restart of the app.
 //
 // The first attempt is an ordinary logout. Each later one is a late logout, which the server applies
-// as of its true time. A new login of the same user on this device drops the waiting logout.
+// as of its true time. A new login of the same user on this device pauses the waiting logout, and
+// drops it once the server has accepted that login.
 
 import { asChatError, hasEnded } from "../errors.js";
 import { pauseAfter, sleep } from "../tasks.js";
@@ -121,13 +122,25 @@ export class Logouts {
     return resume(this.#storage, () => this.#api.token().catch(() => {}), this.#api);
   }
 
-  /** Drop the user's waiting logout, which would end the login that now begins. */
+  /** Pause the user's waiting logout, which would end the login that now begins. */
   async beginLogin() {
     const name = this.#api.loginName;
     const request = waiting.get(name)?.request;
     waiting.delete(name);
-    await loginRecords(this.#storage, name, (old) => (ifEnded(old) ? undefined : old));
+    await loginRecords(this.#storage, name, (old) =>
+      old?.endedAt ? { ...old, endedAt: undefined, pausedAt: old.endedAt } : old,
+    );
     await request;
+  }
+
+  /** Go on with the paused logout, because the server has rejected the login. */
+  failLogin() {
+    loginRecords(
+      this.#storage,
+      this.#api.loginName,
+      (old) => old && { endedAt: old.pausedAt, ...old },
+    );
+    finishLogouts(this.#storage);
   }
 
   /**
@@ -136,7 +149,10 @@ export class Logouts {
    */
   takeLogin(token, askedAt) {
     const login = (this.#login = { name: this.#api.loginName, token, askedAt });
-    if (this.#keepsLogin) loginRecords(this.#storage, login.name, (old) => ifEnded(old) ?? login);
+    // The new record also replaces a paused logout.
+    loginRecords(this.#storage, this.#api.loginName, (old) =>
+      old || this.#keepsLogin ? (ifEnded(old) ?? login) : old,
+    );
   }
 
   /** Remove the record of a login that the server has ended. */

@@ -74,17 +74,6 @@ export class Members {
     };
   }
 
-  /**
-   * @param {string} text
-   * @param {number} limit
-   * @param {AbortSignal} [signal]
-   * @returns {Promise<Member[]>}
-   */
-  async find(text, limit, signal) {
-    const { findMembers } = await import("../searching.js");
-    return findMembers(this.#session, this.#channel, text, limit, signal);
-  }
-
   /** @param {import("./people.js").Profile} profile */
   rename({ uid, name, avatar }) {
     this.list = this.list.map((one) => (one.uid === uid ? { ...one, name, avatar } : one));

@@ -59,6 +59,15 @@ await runCases({
     later.close();
   },
 
+  async same_phone_fails_to_log_in(uid) {
+    const { network, token, options, outcome } = await loggedOut(uid);
+    const later = chatOf(uid, { ...options, token: () => "expired" });
+    assert.equal(await outcome, "ended");
+    network.set(true);
+    await becomes(async () => [later.state, await devicesOf(uid)], ["ended", 0]);
+    await becomes(() => logsIn(uid, token), false);
+  },
+
   async other_phone_logs_in(uid) {
     const { network, outcome } = await loggedOut(uid);
     const later = await online(uid, { storage: asyncStore() });
