@@ -12,7 +12,7 @@ from __future__ import annotations
 from dataclasses import dataclass, field, fields
 from typing import Final
 
-from zmqim.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, Release
+from zmqim.releases import RELEASES, V0_3, V0_4, V0_5, V0_6, V0_7, V0_8, V0_9, Release
 
 
 def _since(release: Release) -> bool:
@@ -181,6 +181,9 @@ class LogRules:
     """The clean-up after an erasure can find the channels that deny or bar the user."""
     allow_lists_forget_erased_users: bool = _since(V0_8)
     """`LeaveAllowList` with `forgets` leaves no row that names the user."""
+
+    late_logouts_keep_their_time: bool = _since(V0_9)
+    """A leader keeps the time of a `LogOut` that has one, so later logins keep their JWTs."""
 
 
 def rules_of(log_version: int) -> LogRules:

@@ -11,12 +11,12 @@ from __future__ import annotations
 
 from zmqim.chat.features.devices.model import DevicesQuery, DropDevice, key_of
 from zmqim.chat.features.users.model import ClearToken, LogOut, UserQuery
+from zmqim.chat.log_rules import rules_of
 from zmqim.gateway.partitions.client import request_id
 from zmqim.http_api.calls.problems import ApiProblem
 from zmqim.http_api.me.access_tokens import AccessTokens, LogoutClaims
 from zmqim.http_api.partitions.caller import Caller
 from zmqim.http_api.users.logout import wait_for_new_jwts
-from zmqim.releases import V0_9
 
 
 async def complete_logout(
@@ -39,8 +39,9 @@ async def complete_logout(
     # `LogOut` would replace the time of another flag's later logout.
     is_last = tokens.is_current(login, row) and row.any_logout_ms <= at_ms
     revokes = is_last and is_alone and ended == devices
-    # A leader of 0.8 would replace `at_ms` by its own time, and so revoke the JWTs of later logins.
-    must_wait = revokes and caller.topology.jwt is not None and row.log_version < V0_9.log_version
+    # Fallback for 0.8: its leaders replace `at_ms` by their own time, which revokes later JWTs.
+    keeps_time = rules_of(row.log_version).late_logouts_keep_their_time
+    must_wait = revokes and caller.topology.jwt is not None and not keeps_time
     if must_wait or not revokes:
         for one in ended:
             key = key_of(one.service, one.token)
