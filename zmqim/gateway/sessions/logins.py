@@ -75,6 +75,10 @@ class _PendingLogin:
         self.retry_at = 0
 
 
+def _ignore_packets(now: int, number: int, packets: list[Event]) -> None:
+    """Do nothing. mypyc cannot compile a lambda with `*args` for this type."""
+
+
 class Logins:
     """Takes sessions from their CONNECT to the phase OPEN, and ends idle or expired sessions."""
 
@@ -113,7 +117,7 @@ class Logins:
         self.wall_offset_ms = 0
         """Wall clock minus `now`, in milliseconds. The core updates it."""
         self.jwt: JwtChecker | None = None
-        self.serve_packets: Callable[[int, int, list[Event]], None] = lambda *_: None
+        self.serve_packets: Callable[[int, int, list[Event]], None] = _ignore_packets
         """Serves packets of the session with this number. The core sets it."""
         self.awaits_restart = False
         """True if other gateways may accept a token that this gateway refuses."""
