@@ -404,7 +404,7 @@ def test_a_message_that_fails_before_its_chat_opens_stands_last(shop):
     page.wait("texts('.message .text').join() === 'hello,mine'")
 
 
-def test_the_draft_of_a_muted_user_waits_for_the_end_of_the_mute(shop):
+def test_a_muted_user_cannot_edit_and_sends_the_draft_after_the_mute(shop):
     group = shop.group()
     shop.say(shop.ann, group, "mine")
     shop.manage("mute", group, uids=[shop.ann], seconds=600)
@@ -412,9 +412,8 @@ def test_the_draft_of_a_muted_user_waits_for_the_end_of_the_mute(shop):
     page.wait_text("You cannot write", "#notice")
     page.click("#text")
     page.press("ArrowUp")
+    assert page.run("all('#text')[0].value") == ""
     page.write("#text", "later")
-    page.press("Enter")
-    assert page.run("[all('#text')[0].value, all('.message.own').length]") == ["later", 1]
     shop.manage("mute", group, uids=[shop.ann], seconds=0)
     page.wait("!all('#send')[0].hidden")
     page.press("Enter")

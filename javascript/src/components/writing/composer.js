@@ -267,7 +267,6 @@ export class Composer {
     event.preventDefault();
     if (!this.#open) return;
     const { conversation, place } = this.#open;
-    if (!mayWrite(this.#ui, conversation)) return; // The draft waits for the end of a mute.
     if (this.#showsNote)
       return this.#recorder?.send(this.#sender(place), this.#drafts, () => this.#sent(place));
     this.#field.focus();
