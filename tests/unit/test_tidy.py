@@ -16,6 +16,7 @@ GUARDS = (
     "gateway/plugin_calls.py",
     "gateway/uploads/serving.py",
     "http_api/serving/call.py",
+    "http_api/wire/connection.py",
     "gateway/webhooks/grpc_post.py",
     "node/alerts/watcher.py",
     "node/changes/rollout_threads.py",

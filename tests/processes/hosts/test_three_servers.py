@@ -144,7 +144,7 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
             kept_elsewhere = site.run("cat /etc/zmqim/secrets.env")
             started = site.run(step("start"))
             assert "Warning" not in started
-            assert "Nothing is wrong" in started
+            assert "has 1 warning, but passes the check" in started
 
             api_key = site.run("zmqim keys show --data /var/lib/zmqim").strip()
             claims = {"iss": "https://app.example.com", "aud": "chat", "sub": "bob"}
@@ -161,6 +161,7 @@ def test_old_keys_jwts_files_and_subscriptions_work_after_everything_was_lost(
             caller.done("/me/notifications/register", access, device | {"token": endpoint})
 
             assert site.run(step("backup")).count("is in the repository of restic") == 3
+            assert "Nothing is wrong" in site.run("zmqim status --check --data /var/lib/zmqim")
             check_monitoring(site, tmp_path)
 
         assert internet.bucket("DELETE", "chat-files") == 204
