@@ -149,9 +149,9 @@ export class Logouts {
    */
   takeLogin(token, askedAt) {
     const login = (this.#login = { name: this.#api.loginName, token, askedAt });
-    // The new record also replaces a paused logout.
+    // A paused logout ends here, also if this client keeps no record of its login.
     loginRecords(this.#storage, this.#api.loginName, (old) =>
-      old || this.#keepsLogin ? (ifEnded(old) ?? login) : old,
+      this.#keepsLogin ? (ifEnded(old) ?? login) : old?.pausedAt ? undefined : old,
     );
   }
 
