@@ -58,12 +58,14 @@ def test_no_endpoint_reaches_another_tenant(site, me, them):
     assert list(faults_of_endpoints(site, getattr(site, me), getattr(site, them))) == []
 
 
+@pytest.mark.plain_source  # Compiled packets have no annotations.
 @pytest.mark.parametrize("protocol", [Binary, Json])
 @pytest.mark.parametrize(("me", "them"), DIRECTIONS)
 def test_no_packet_reaches_another_tenant(site, me, them, protocol):
     assert list(faults_in(site, getattr(site, me), getattr(site, them), protocol)) == []
 
 
+@pytest.mark.plain_source
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
 def test_the_walks_catch_a_planted_mistake(site, monkeypatch, name):
