@@ -82,7 +82,7 @@ class AuditEntry(_AuditEntry):
     a role."""
 
     effects: Sequence[str] = ()
-    """What the request did, such as "unban" or "open_room"."""
+    """The effects of the request, such as "unban" or "open_room"."""
 
 
 class ReportCalls(ABC):

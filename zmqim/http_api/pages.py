@@ -146,7 +146,7 @@ class WithPages:
         Pass any other request to `app`."""
         try:
             page = self._pages.get(request.path) or self._add_emoji_names(request.path)
-        except (ImportError, OSError):  # Any exception that leaves here would end the gateway.
+        except (ImportError, OSError):  # A `git pull` installs no new dependency.
             hint = "install zmqim with pip again, which adds the package emoji"
             return refusal(ApiProblem(503, "unavailable", "no names of emoji", hint=hint))
         if page is None or request.method not in ("GET", "HEAD"):

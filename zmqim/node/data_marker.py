@@ -18,7 +18,7 @@ from shlex import quote
 from typing import Final
 
 from zmqim.base.disk.files import create_folder, disk_errors, sync_file, sync_folder
-from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME, JOURNAL_NAME, QUARANTINE_NAME
+from zmqim.base.disk.names import BOOTSTRAP_RECORD_NAME, JOURNAL_NAME, QUARANTINE_NAME, is_litter
 from zmqim.errors import DiskError
 from zmqim.node.folders import DataFolder
 from zmqim.topology import Topology
@@ -113,7 +113,7 @@ def has_lost_data(data: DataFolder) -> bool:
     """Return True if a data marker names this folder, and no storage node has data there. This
     needs no topology, which is lost with the folder."""
     with suppress(OSError):
-        if any(has_data(one) for one in data.path.iterdir() if one.name != "lost+found"):
+        if any(has_data(one) for one in data.path.iterdir() if not is_litter(one.name)):
             return False
     paths, text = [os.environ.get(VARIABLE, ""), _SERVICE_MARKER], _text_of(data)
     with suppress(OSError):

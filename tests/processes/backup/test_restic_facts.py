@@ -1,4 +1,4 @@
-"""What zmqim assumes of restic's exit codes and texts, with the system's restic and the newest."""
+"""Checks the exit codes and texts that zmqim relies on, with the system's restic and the newest."""
 
 import os
 import shutil

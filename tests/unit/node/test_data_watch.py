@@ -1,4 +1,4 @@
-"""What `zmqim up` concludes when folders go, and what the commands then say."""
+"""`zmqim up` notices lost folders, and the commands name the loss."""
 
 import errno
 import os

@@ -305,10 +305,10 @@ class MessageSender:
             key = route_key_of_channel(channel_type, channel_id)
             send_queue = SendQueue(session.number, channel_id, key, self._routers.partition_of(key))
             send_queue.addressee = addressee_of(channel_type, channel_id, session.uid)
-            lasting = self._system.tenants._replace(system=frozenset())
-            send_queue.needs_system_uid = not lasting.allows(
-                [session.uid], (channel_type, channel_id)
-            )
+            if self._system.tenants.separator:
+                lasting = self._system.tenants._replace(system=frozenset())
+                channel = channel_type, channel_id
+                send_queue.needs_system_uid = not lasting.allows([session.uid], channel)
             inbound.send_queues[(channel_type, channel_id)] = send_queue
         inbound.send_queues[(channel_type, wire_id)] = send_queue
         return send_queue

@@ -1,4 +1,4 @@
-"""What a log snapshot has, up to when it is complete, and what collecting it costs."""
+"""Checks the content of a log snapshot, the time up to which it is complete, and its cost."""
 
 import os
 from collections import Counter
