@@ -246,17 +246,26 @@ def test_the_address_of_an_upload_stays_below_the_path_of_a_proxy(rig):
 
 @pytest.mark.parametrize(
     ("prefix", "start"),
-    [("/", "/me/"), ("/a/b/", "/a/b/me/"), ("//other.example", "../../me/"), ("", "../../me/")],
+    [("/", "/me/file/"), ("/a/b/", "/a/b/me/file/"), ("//other.example", ""), ("", "")],
 )
 def test_a_proxy_can_tell_its_path(rig, prefix, start):
     upload = Upload(rig, 0, headers={"x-forwarded-prefix": prefix})
-    assert upload.created.headers["location"].startswith(f"{start}file/uploads/{upload.id}?")
+    assert upload.created.headers["location"].startswith(f"{start}uploads/{upload.id}?")
 
 
 def test_the_address_of_an_upload_stays_below_a_path_that_a_proxy_renames(rig):
-    upload = Upload(rig, 0, headers={"x-forwarded-for": "192.0.2.1"})
+    upload = Upload(rig, 0)
     public = "https://example.com/api/uploads"
     assert urljoin(public, upload.created.headers["location"]).startswith(f"{public}/{upload.id}?")
+
+
+@pytest.mark.parametrize("folder", ["/uploads/", "/"])
+def test_a_client_may_resolve_the_address_of_an_upload_against_the_host(rig, folder):
+    upload = Upload(rig, 4, "bob")
+    upload.url = f"{folder}{upload.id}?{urlsplit(upload.url).query}"
+    assert upload.ask("HEAD", {"authorization": ""}).status_code == 401
+    assert upload.ask("HEAD", by="ann").status_code == 404
+    assert (upload.patch(0, b"mine").status_code, upload.offset) == (204, 4)
 
 
 def test_a_ban_stops_the_bytes_of_a_running_request(rig):

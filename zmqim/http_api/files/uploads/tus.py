@@ -28,8 +28,8 @@ upload.start();
   requests to the whole URL in `Location`, which is relative and has these fields.
 - If `endpoint` is only a path, tus-js-client and Uppy resolve `Location` against the page's URL.
   So let your proxy send the header `X-Forwarded-Prefix`: `/`, or the path that it removes, such as
-  `/chat`. `Location` then begins with this path.
-- A proxy that renames `/me/` must send `X-Forwarded-For`, and no `X-Forwarded-Prefix`.
+  `/chat`. `Location` then begins with this path. Leave the header out if the proxy also adds a
+  path.
 - Uppy remembers an upload by its file and its `endpoint`. Once the message is sent, HEAD gets
   status 404, so the same file gets a new upload. If users can pick a file again before that, put
   the message's fields into the query of `endpoint`.
@@ -56,6 +56,7 @@ from urllib.parse import parse_qsl, quote, urlencode
 
 import msgspec
 
+from zmqim.chat.features.files.ids import is_file_id
 from zmqim.chat.features.files.model import MEDIA_TYPE_BYTES_MAX, UPLOAD_METADATA_BYTES_MAX
 from zmqim.gateway.plugin import GatewayPort
 from zmqim.http_api.calls.problems import ApiProblem, bad_request
@@ -78,14 +79,6 @@ _PATH: Final = re.compile(rf"(/me)?{UPLOADS_PATH}(?:/([^/]*))?")
 _NUMBER: Final = re.compile(rb"[0-9]{1,18}")
 _PAIR: Final = re.compile(rb" *([!-~]+)(?: ([A-Za-z0-9+/=]*))? *")
 _PROXY_PATH: Final = re.compile(rb"(?=/)((?:/[-\w.~%]{1,100}){0,10})/?")
-_PROXY_HEADERS: Final = (
-    b"forwarded",
-    b"via",
-    b"x-forwarded-for",
-    b"x-forwarded-host",
-    b"x-forwarded-proto",
-    b"x-real-ip",
-)
 _BYTES_TYPE: Final = b"application/offset+octet-stream"
 _MESSAGE_FIELDS: Final = ("channel_id", "channel_type", "client_msg_no", "from_uid")
 _COMMON_HEADERS: Final = {
@@ -113,7 +106,7 @@ class WithTus:
         """Serve a request to an upload path, below /me for users, and add the common tus headers.
         Pass any other request to `app`, also if this listener does not serve that kind of
         caller."""
-        found = _PATH.fullmatch(request.path)
+        found = _PATH.fullmatch(_whole_path(request.path))
         if found is None or not self._is_served[found[1]]:
             return await self._app(request)
         try:
@@ -162,14 +155,19 @@ class WithTus:
 def _folder_of(request: HttpRequest) -> str:
     """Return the start of an upload's URL, as the client sees it. Each caller may send the headers
     of a proxy, because they change only the caller's own response."""
-    folder = request.path.strip("/") + "/"
     if given := _PROXY_PATH.fullmatch(header(request.headers, b"x-forwarded-prefix")):
-        return f"{given[1].decode()}/{folder}"
-    if any(header(request.headers, name) for name in _PROXY_HEADERS):
-        # The proxy may rename any part of the path.
-        return "" if request.path.endswith("/") else "uploads/"
-    # This also serves the clients that resolve it against the host.
-    return "../" * (request.path.count("/") - 1) + folder
+        return f"{given[1].decode()}{request.path.rstrip('/')}/"
+    # This relative URL is correct behind each proxy, even one that renames the path.
+    return "" if request.path.endswith("/") else "uploads/"
+
+
+def _whole_path(path: str) -> str:
+    """Return a request's path. For a user's upload, add the folders that the client has lost.
+
+    The clients for Dart resolve `Location` against the host, and so ask for /uploads/ID or /ID.
+    """
+    upload_id = path.removeprefix("/uploads")[1:]
+    return f"/me{UPLOADS_PATH}/{upload_id}" if is_file_id(upload_id) else path
 
 
 def _step_of(
