@@ -230,6 +230,18 @@ def test_an_operator_finds_a_connection_and_ends_it(
     person.close()
 
 
+def test_a_lookup_of_names_during_a_click_keeps_the_click(page: Page) -> None:
+    show(page, "connections")
+    page.run("""import("./tools.js").then(({ userLink }) => {
+        const answer = new Promise(resolve => window.answer = resolve), send = fetch;
+        window.fetch = (...all) => answer.then(() => send(...all));
+        document.querySelector("#view").prepend(userLink("nameless"));
+    })""")
+    with page.pressing("#view .mono"):
+        page.run('answer(), import("./names.js").then(names => names.namesRead())')
+    page.wait("location.hash === '#/user/nameless'")
+
+
 def test_an_operator_bans_a_channel_and_lifts_the_ban(
     two_gateways: RunningCluster, page: Page
 ) -> None:

@@ -48,10 +48,12 @@ export const namesRead = () => Promise.race([lookUp, new Promise((resolve) => se
 function labelOf(type, id, name) {
   const [label, shownId] = [element("span", { class: "label" }), element("bdi", { class: "mono" }, id)];
   const quote = element("q", { dir: "auto" });
+  const gap = new Text(" ");
+  // The browser drops a click that has begun on a node, if that node is replaced or moved.
   function show(text) {
-    quote.textContent = text ?? "";
-    if (!text) label.replaceChildren(shownId);
-    else if (!quote.parentNode) label.append(" ", quote);
+    if (!text) for (const node of [gap, quote]) node.remove();
+    else if (!quote.parentNode) label.append(gap, quote);
+    if (text && text !== quote.textContent) quote.textContent = text;
   }
   label.append(shownId);
   show(name ?? known.get(keyOf(type, id)));
