@@ -67,7 +67,7 @@ http {{
         location /shop/ {{ return 200 '<script src="/clients.js"></script>'; }}
         {shipped}
         location /plain/ {{ proxy_pass {api}/; }}
-        location /told/ {{ proxy_pass {api}/; proxy_set_header X-Forwarded-Prefix /told; }}
+        location /told/ {{ proxy_pass {api}/; proxy_set_header X-Zmqim-Prefix /told; }}
     }}
 }}
 """

@@ -72,9 +72,11 @@ def caddyfile(topology: Topology, *, can_reload: bool) -> str:
 # Caddy replaces a client's X-Forwarded-For with the client's true address.
 {topology.domain} {{
 \thandle /me/* {{
+\t\t# With this header, the address of an upload is right for a page at any path of this name.
+\t\t# Other pages may come through a further proxy, which has its own path.
+\t\t@own_page header Origin https://{{hostport}}
+\t\trequest_header @own_page X-Zmqim-Prefix /
 \t\treverse_proxy {calls.local_address} {{
-\t\t\t# With this header, the address of an upload is right for a page at any path.
-\t\t\theader_up X-Forwarded-Prefix /
 \t\t\t# A call waits while the gateway restarts.
 \t\t\tlb_try_duration 10s
 \t\t\t# Caddy closes an idle connection first, so that no call meets a closing one.

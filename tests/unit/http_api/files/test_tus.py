@@ -249,12 +249,13 @@ def test_the_address_of_an_upload_stays_below_the_path_of_a_proxy(rig):
     [("/", "/me/file/"), ("/a/b/", "/a/b/me/file/"), ("//other.example", ""), ("", "")],
 )
 def test_a_proxy_can_tell_its_path(rig, prefix, start):
-    upload = Upload(rig, 0, headers={"x-forwarded-prefix": prefix})
+    upload = Upload(rig, 0, headers={"x-zmqim-prefix": prefix})
     assert upload.created.headers["location"].startswith(f"{start}uploads/{upload.id}?")
 
 
-def test_the_address_of_an_upload_stays_below_a_path_that_a_proxy_renames(rig):
-    upload = Upload(rig, 0)
+@pytest.mark.parametrize("headers", [{}, {"x-forwarded-prefix": "/api"}])
+def test_the_address_of_an_upload_stays_below_a_path_that_a_proxy_renames(rig, headers):
+    upload = Upload(rig, 0, headers=headers)
     public = "https://example.com/api/uploads"
     assert urljoin(public, upload.created.headers["location"]).startswith(f"{public}/{upload.id}?")
 

@@ -27,9 +27,9 @@ upload.start();
 - The fields of the message go into the query or the metadata of the first request. Send the later
   requests to the whole URL in `Location`, which is relative and has these fields.
 - If `endpoint` is only a path, tus-js-client and Uppy resolve `Location` against the page's URL.
-  So let your proxy send the header `X-Forwarded-Prefix`: `/`, or the path that it removes, such as
-  `/chat`. `Location` then begins with this path. Leave the header out if the proxy also adds a
-  path.
+  So let your proxy send the header `X-Zmqim-Prefix`: `/`, or the path that it removes, such as
+  `/chat`. `Location` is then this path, followed by the path that the gateway got. Leave the header
+  out if the proxy also adds a path.
 - Uppy remembers an upload by its file and its `endpoint`. Once the message is sent, HEAD gets
   status 404, so the same file gets a new upload. If users can pick a file again before that, put
   the message's fields into the query of `endpoint`.
@@ -153,9 +153,10 @@ class WithTus:
 
 
 def _folder_of(request: HttpRequest) -> str:
-    """Return the start of an upload's URL, as the client sees it. Each caller may send the headers
-    of a proxy, because they change only the caller's own response."""
-    if given := _PROXY_PATH.fullmatch(header(request.headers, b"x-forwarded-prefix")):
+    """Return the start of an upload's URL, as the client sees it. Each caller may send the header
+    of a proxy, because it changes only the caller's own response."""
+    # X-Forwarded-Prefix is of no use: some proxies send it unasked, even if they also add a path.
+    if given := _PROXY_PATH.fullmatch(header(request.headers, b"x-zmqim-prefix")):
         return f"{given[1].decode()}{request.path.rstrip('/')}/"
     # This relative URL is correct behind each proxy, even one that renames the path.
     return "" if request.path.endswith("/") else "uploads/"
