@@ -128,7 +128,9 @@ class FileSettings:
       the attachments, only fonts and cleaned pictures stay.
     - zmqim cannot clean the pictures X3F, MRW, CRW and JPEG 2000, or the videos AVI, MTS, MXF, Ogg,
       FLV, ASF (WMV, and also WMA), MPEG, RealMedia, NUT, DV, WTV and GXF. zmqim tells the format by
-      a file's first bytes, and stores other formats unchanged, such as Ogg with only sound.
+      a file's first bytes. A binary file of another format counts as such a video if its declared
+      type or its name says so, even if it is encrypted. All other files stay unchanged, and so does
+      Ogg with only sound.
 
     A picture that cannot be cleaned gets status 400. For videos, see `strict_videos`. To send a
     file unchanged, put it into a ZIP file.

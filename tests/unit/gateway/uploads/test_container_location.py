@@ -108,6 +108,7 @@ def test_a_refusal_names_the_format(tmp_path):
         (b"FLV\x01\x05\0\0\0\x09", True),
         (bytes.fromhex("3026b2758e66cf11a6d9"), True),
         (b"\0\0\x01\xba\x44", True),
+        (b"DKIF\0\0", True),
         (b"FOVb\2\0\2\0", False),
         (box(b"jP  ", b"\r\n\x87\n"), False),
     ],
@@ -119,9 +120,18 @@ def test_a_format_without_a_cleaner_is_refused_with_the_new_defaults(head, is_vi
     assert may_keep_location(spool, FileSettings(), new) == is_video
 
 
-def test_a_voice_message_in_ogg_is_no_video(tmp_path):
+def test_the_type_or_the_name_reveals_a_video_of_an_unknown_format(tmp_path):
+    unknown, other = b"DKIF\0\0 \0VP80" + SECRET, "application/octet-stream"
+    files = {
+        ("clip", unknown, "video/x-ivf"): 400,
+        ("clip.IVF", unknown, other): 400,
+        ("clip.mp4", box(b"free", b"") + SECRET, other): 400,
+        ("clip.bin", unknown, other): 200,
+        ("voice.ogg", OGG + b"OpusHead", "video/ogg"): 200,
+        ("code.ts", "const café = 1;\r\n".encode(), "video/mp2t"): 200,
+    }
     with FileRig(FilePlace(tmp_path), 'defaults = "0.8"\n') as rig:
-        assert rig.upload(OGG + b"OpusHead").status_code == 200
+        assert {file: rig.upload({"file": file}).status_code for file in files} == files
 
 
 def test_a_picture_in_a_video_track_is_cleaned_or_refused(tmp_path):

@@ -70,7 +70,7 @@ class Receiver:
         name = plain_file_name(name) or "file"
         media_type = media_type_of(given_type, name, spool.head)
         if self._settings.remove_location:
-            await self._remove_location(spool)
+            await self._remove_location(spool, name, given_type)
         info = FileInfo(spool.size, name, media_type, spool.sha256)
         if picture := await self._port.thumbnails.of(spool, self._to.uid):
             _check_quota(upload, spool.size + len(picture.thumbnail))
@@ -195,10 +195,10 @@ class Receiver:
         await self._caller.pause(work)
         return True
 
-    async def _remove_location(self, spool: Spool) -> None:
+    async def _remove_location(self, spool: Spool, name: str, given_type: str) -> None:
         """Remove the GPS location from the file. If that fails, reject a picture, and with
         `strict_videos` a video too."""
-        cleaned = await self._port.locations.clean(spool, self._to.uid)
+        cleaned = await self._port.locations.clean(spool, self._to.uid, name, given_type)
         if cleaned is None:
             raise too_many("pictures to clean")
         behaviours = self._caller.topology.behaviours

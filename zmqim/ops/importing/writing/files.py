@@ -247,7 +247,7 @@ class ImportedFiles:
             name = plain_file_name(file.name or Path(file.path).name) or "file"
             media_type = media_type_of(file.content_type, name, spool.head)
             if self._settings.remove_location:
-                await self._remove_location(tools, spool)
+                await self._remove_location(tools, spool, name, file.content_type)
             info = FileInfo(spool.size, name, media_type, spool.sha256)
             picture = await tools.thumbnails.of(spool, file_id)
             if not self._is_dry:
@@ -269,10 +269,10 @@ class ImportedFiles:
             raise _Unusable(f"cannot be read: {error.strerror}") from None
         await spool.finish()
 
-    async def _remove_location(self, tools: _Tools, spool: Spool) -> None:
+    async def _remove_location(self, tools: _Tools, spool: Spool, name: str, declared: str) -> None:
         """Remove the location from a file's metadata. Raise `_Unusable` if this fails and the file
         may not keep its location."""
-        cleaned = await tools.locations.clean(spool, "")
+        cleaned = await tools.locations.clean(spool, "", name, declared)
         fault = "it takes too long" if cleaned is None else cleaned.fault
         may_stay = cleaned and may_keep_location(spool, self._settings, self._topology.behaviours)
         if fault and not may_stay:
