@@ -73,6 +73,10 @@ class Tenants(NamedTuple):
         tenant = min(self.of_users(uids), default="")
         return tenant + self.separator if tenant else ""
 
+    def shown_to(self, uid: str, name: str) -> str:
+        """Return an id as a name for this user to read. A shared uid sees the prefix."""
+        return name.removeprefix(self.prefix_for([uid])) or name
+
     def for_guests(self) -> Tenants:
         """Return the rule for a guest, who has none of the permissions of the user with the same
         uid."""

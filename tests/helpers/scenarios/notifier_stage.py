@@ -29,7 +29,9 @@ RED_DOT = 2
 class NotifierStage(Stage):
     """The clients are at gateway-1, and gateway-2 notifies."""
 
-    def __init__(self, hide_blocked=False, threads=False, only_openable=False, **settings):
+    def __init__(
+        self, hide_blocked=False, threads=False, only_openable=False, separator="", **settings
+    ):
         super().__init__(threads=threads)
         self.accepted = []
         self.answers = {}
@@ -40,7 +42,7 @@ class NotifierStage(Stage):
         self.gateways[0].core.remember_receipts()
         topology = self.gateways[1].topology
         me = replace(topology.me, hide_blocked=hide_blocked)
-        chat = replace(topology.chat, threads=threads)
+        chat = replace(topology.chat, threads=threads, tenant_separator=separator)
         behaviours = replace(topology.behaviours, badges_lead_to_messages=only_openable)
         self.gateways[1].topology = replace(topology, me=me, chat=chat, behaviours=behaviours)
         chosen = NotificationSettings(gateways=(self.gateways[1].name,), **settings)

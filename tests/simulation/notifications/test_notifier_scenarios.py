@@ -275,3 +275,13 @@ def test_a_room_notifies_only_a_host_who_has_activated_it(stage):
     assert rung() == ["phone"]
     stage.commit(ChangeSettings(host, *room, "mentions"))
     assert (rung(), rung(mention={"uids": [host]})) == ([], ["phone"])
+
+
+@pytest.mark.parametrize("stage", [{"separator": ":"}], indirect=True)
+def test_a_title_lacks_the_prefix_of_the_tenant(stage):
+    stage.register("acme:bob")
+    stage.commit(AddMembers(GROUP, "acme:team", ["acme:ann", "acme:bob"]))
+    for to, kind, title in (("acme:bob", PERSON, "ann"), ("acme:team", GROUP, "ann · team")):
+        stage.say("hello", to, kind, "acme:ann")
+        stage.got()
+        assert stage.last[-1][1].title == title

@@ -3,7 +3,7 @@
 ## Content
 
 - The title is the sender's name, such as `Ann`, and in a group `Ann · Team`. Without a name, it has
-  the id.
+  the id, without the prefix of the receiver's tenant.
 - The text is a plain-text payload, the `content` of a text message, or a word for WuKongIM's other
   payload types. Other payloads show as "New message", and so do all with `content = false` in
   `[notifications]`.

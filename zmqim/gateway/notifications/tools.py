@@ -9,6 +9,7 @@ from msgspec.structs import replace
 
 from zmqim.chat.features.devices.model import DeviceRow, DropDevice
 from zmqim.chat.features.news.model import Run
+from zmqim.chat.tenants import tenants_of
 from zmqim.gateway.notifications.port import NotifierPort
 from zmqim.gateway.notifications.reads import Reads
 from zmqim.gateway.notifications.records import NotificationState, Record, Records
@@ -40,6 +41,7 @@ class Tools:
         assert settings is not None
         self.port = port
         self.settings = settings
+        self.tenants = tenants_of(port.context.topology.chat)
         self.wall_ms = wall_ms
         self.reads = Reads(port)
         self.senders = Senders(port, self.reads)

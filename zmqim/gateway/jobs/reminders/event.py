@@ -11,6 +11,7 @@ from msgspec import Meta
 from zmqim.chat.codes import ChannelType
 from zmqim.chat.features.messages.model import MessageRow, decode_send
 from zmqim.chat.schema.event_kinds import EventKind
+from zmqim.chat.tenants import Tenants
 from zmqim.gateway.jobs.reminders.plans import Found
 from zmqim.gateway.notifications.texts import shortened, text_of
 from zmqim.gateway.stored_message import StoredMessage, channel_shown, stored_message
@@ -65,7 +66,7 @@ An event has up to {REMINDED_CONVERSATIONS_MAX} conversations, each with up to
 {REMINDED_MESSAGES_MAX} of its newest unread messages. Further conversations follow `after_seconds`
 later. Up to {WAITING_CONVERSATIONS_MAX} conversations of a user can wait, and the metric
 `zmqim_gateway_reminders_skipped_total` counts further ones. `text` is plain text, so escape it in
-HTML.
+HTML. An id in `title` or `from_name` lacks the prefix of the user's tenant.
 
 **Who is reminded.** The unread messages decide, whether or not the user is online. `after_seconds`
 counts from the oldest unread message.
@@ -112,7 +113,7 @@ def named_users(uid: str, found: Sequence[Found]) -> list[str]:
 
 
 def unread_body(
-    uid: str, reminder_id: str, found: Sequence[Found], names: Mapping[str, str]
+    uid: str, reminder_id: str, found: Sequence[Found], names: Mapping[str, str], tenants: Tenants
 ) -> bytes:
     """Return the body of user.unread. `names` has the names of the `named_users`."""
     conversations: list[UnreadConversation] = []
@@ -120,19 +121,22 @@ def unread_body(
         kind = span.channel_type
         shown = channel_shown(kind, span.channel_id, uid)
         title = names.get(shown) if kind in _TYPES_OF_TWO else missed.title
-        messages = [_message(uid, row, answer, names) for row, answer in missed.messages]
+        title = title or tenants.shown_to(uid, shown)
+        messages = [_message(uid, row, answer, names, tenants) for row, answer in missed.messages]
         conversations.append(
-            UnreadConversation(shown, kind, title or shown, missed.unread, missed.last, messages)
+            UnreadConversation(shown, kind, title, missed.unread, missed.last, messages)
         )
     return UNREAD_KIND.encode(UserUnread(uid, reminder_id, conversations))
 
 
-def _message(uid: str, row: MessageRow, answer: str, names: Mapping[str, str]) -> UnreadMessage:
+def _message(
+    uid: str, row: MessageRow, answer: str, names: Mapping[str, str], tenants: Tenants
+) -> UnreadMessage:
     """Return a message for the reminder of `uid`, with its sender's name and a plain text. `answer`
     is the text of the message's stream, or ""."""
     message, send = stored_message(row, uid), decode_send(row.operation)
     return UnreadMessage(
         **msgspec.structs.asdict(message),
-        from_name=names.get(send.from_uid) or message.from_uid,
+        from_name=names.get(send.from_uid) or tenants.shown_to(uid, message.from_uid),
         text=shortened(answer) or text_of(send.payload, ""),
     )

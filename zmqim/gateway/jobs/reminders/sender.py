@@ -23,6 +23,7 @@ from zmqim.chat.features.reminders.model import (
     ReminderSpan,
 )
 from zmqim.chat.features.users.model import UserQuery
+from zmqim.chat.tenants import tenants_of
 from zmqim.gateway.application.http_post import PostResult
 from zmqim.gateway.jobs.reminders import plans
 from zmqim.gateway.jobs.reminders.event import named_users, unread_body
@@ -117,7 +118,8 @@ class Sender:
         names = {one: answered(row).profile.name for one, row in profiles}
         if loop.time() - read_at > REMINDER_FRESH_SECONDS_MAX:
             raise Unanswered
-        taken = await tools.post(uid, unread_body(uid, plan.reminder_id, found, names))
+        tenants = tenants_of(tools.port.context.topology.chat)
+        taken = await tools.post(uid, unread_body(uid, plan.reminder_id, found, names, tenants))
         now_ms = tools.wall_ms()
         if taken is PostResult.YES:
             tools.port.count("reminders_sent")

@@ -328,7 +328,7 @@ class Delivery:
         (its screen). A push without a reply (`is_in_doubt`) counts as shown if it has a new
         message."""
         tools, target, content = self._tools, plan.target, self._tools.settings.content
-        push = push_of(plan, payload, tools.wall_ms(), with_content=content)
+        push = push_of(plan, payload, tools.wall_ms(), tools.tenants, with_content=content)
         due = due_of(plan, payload)
         self._badges[target] = (plan.badge, row.serial)
         answer, _ = await tools.send(target, row, push, due and (due.name, due.run))

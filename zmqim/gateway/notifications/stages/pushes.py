@@ -9,6 +9,7 @@ from typing import Final
 
 from zmqim.base.formats.names import plain_line
 from zmqim.chat.channels import shown_sender
+from zmqim.chat.tenants import Tenants
 from zmqim.gateway.notifications import telling
 from zmqim.gateway.notifications.screens import DONE_PER_DEVICE_MAX, Screen, Shown
 from zmqim.gateway.notifications.services.values import BadgeUpdate, Done, Notification
@@ -34,7 +35,7 @@ def due_of(plan: DevicePlan, payload: Payload) -> Due | None:
 
 
 def push_of(
-    plan: DevicePlan, payload: Payload, wall_ms: int, *, with_content: bool
+    plan: DevicePlan, payload: Payload, wall_ms: int, tenants: Tenants, *, with_content: bool
 ) -> Notification | BadgeUpdate:
     """Return the push for `payload`: a new message, a badge update, or the replacement of a
     recalled text.
@@ -53,12 +54,13 @@ def push_of(
         if due is None or one != name
     )
     if due is not None:
-        return replace(_message(plan, due, with_content=with_content), done=done)
+        return replace(_message(plan, due, tenants, with_content=with_content), done=done)
     is_free = not plan.badge or screen.stored in plan.done or screen.stored in screen.done
     if name is None:
         return BadgeUpdate(uid, plan.badge, done, is_free)
     may_be_stored = is_free or screen.stored == name
-    return replace(_replacement(plan, name, wall_ms), done=done, may_be_stored=may_be_stored)
+    replacement = _replacement(plan, name, wall_ms, tenants)
+    return replace(replacement, done=done, may_be_stored=may_be_stored)
 
 
 def screen_after(
@@ -93,17 +95,17 @@ def screen_after(
     return screen
 
 
-def _message(plan: DevicePlan, due: Due, *, with_content: bool) -> Notification:
+def _message(plan: DevicePlan, due: Due, tenants: Tenants, *, with_content: bool) -> Notification:
     """Return the notification of a new message."""
     assert plan.row is not None
     uid, (kind, channel_id), language = plan.target.uid, due.name, plan.row.language
     sender = shown_sender(due.send.from_uid)
-    title = name = plan.names.get(sender) or sender
+    title = name = plan.names.get(sender) or tenants.shown_to(uid, sender)
     body = hidden_text(language)
     if with_content:
         body = shortened(due.unread.answer) or text_of(due.send.payload, language)
     if kind not in TYPES_OF_TWO:
-        group = due.unread.title or channel_id
+        group = due.unread.title or tenants.shown_to(uid, channel_id)
         title = f"{name} · {group}" if name else group
     return Notification(
         uid,
@@ -121,7 +123,7 @@ def _message(plan: DevicePlan, due: Due, *, with_content: bool) -> Notification:
     )
 
 
-def _replacement(plan: DevicePlan, name: Name, wall_ms: int) -> Notification:
+def _replacement(plan: DevicePlan, name: Name, wall_ms: int, tenants: Tenants) -> Notification:
     """Return the silent notification that replaces the text of a recalled message."""
     assert plan.row is not None
     uid, unread, text = plan.target.uid, plan.recalled[name], recalled_text(plan.row.language)
@@ -130,7 +132,7 @@ def _replacement(plan: DevicePlan, name: Name, wall_ms: int) -> Notification:
     shown = plan.screen.shown.get(name)
     return Notification(
         uid,
-        plain_line(title or channel_id) or text,
+        plain_line(title or tenants.shown_to(uid, channel_id)) or text,
         text,
         plan.badge,
         channel_id,

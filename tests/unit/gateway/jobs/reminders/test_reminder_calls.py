@@ -5,6 +5,7 @@ import base64
 import json
 import time
 from contextlib import suppress
+from dataclasses import replace
 
 import pytest
 from helpers.clients.me_rig import ALL_FEATURES, MeRig
@@ -278,3 +279,16 @@ def test_long_channel_ids_never_make_a_plan_that_its_partition_rejects():
     plan = plans.with_waiting(Plan(), found, 0, 1)
     OPERATIONS[ChangePlan].check(ChangePlan("bob", plan))
     assert (len(plan.waiting), plans.skipped_count(plan, found)) == (262, 38)
+
+
+def test_a_name_lacks_the_prefix_of_the_tenant():
+    rig, team = ReminderRig(), {**TEAM, "channel_id": "acme:team"}
+    topology = rig.port.context.topology
+    rig.port.context.topology = replace(topology, chat=replace(topology.chat, tenant_separator=":"))
+    rig.done("/channel", **team, subscribers=["acme:ann", "acme:bob"])
+    rig.say("hello", "acme:ann", channel=team)
+    assert rig.wait_and_send() == {"acme:bob": ["hello"]}
+    (conversation,) = rig.posts[0]["conversations"]
+    (message,) = conversation["messages"]
+    assert (conversation["title"], message["from_name"]) == ("team", "ann")
+    assert (conversation["channel_id"], message["from_uid"]) == ("acme:team", "acme:ann")
