@@ -94,6 +94,9 @@ def test_two_companies_share_only_their_support_bot(new_cluster, chromium, tmp_p
         # Cy has never logged in, and the backend's group has no name, so the page shows their ids.
         write_to(ada, "bob, cy, support-bot", "bob, cy, and support-bot", "hello, group")
         bob.wait_text("hello, group", "#conversations")
+        ada.wait_text("You wrote: hello, group", "#messages")
+        answers = ada.run("deep.querySelector('#messages').innerText").count("You wrote")
+        assert answers == 1  # The bot has ignored the notice of the new group.
         api.done("/channel", channel_id="acme:lobby", channel_type=2, subscribers=["acme:ada"])
         api.sent("acme:cy", "acme:lobby", '{"type": 1, "content": "welcome"}', channel_type=2)
         ada.wait_text("lobby", "#conversations")
