@@ -41,7 +41,7 @@ from zmqim.gateway.application.reporter import Pause, Reporter
 from zmqim.gateway.webhooks.batch import Batch, EncodedBatch, Item
 from zmqim.gateway.webhooks.letters import DeadLetters, letter_of
 from zmqim.gateway.webhooks.recipients import Unanswered
-from zmqim.gateway.webhooks.redaction import UNCHECKED, Redact
+from zmqim.gateway.webhooks.redaction import UNCHECKED, Redact, Unreadable
 from zmqim.gateway.webhooks.throttle import Throttle
 from zmqim.limits import WEBHOOK_RETRY_MS_MAX, WEBHOOK_RETRY_MS_MIN
 from zmqim.topology.webhook_settings import MESSAGE_OFFLINE
@@ -226,6 +226,8 @@ class Delivery:
         async with self.throttle.retry(event, failures) if failures else nullcontext():
             try:
                 verdict = await self.attempt(event, await self._current(body, read_at))
+            except Unreadable:  # This counts as a try, because no repair may ever come.
+                return PostVerdict(PostResult.LATER, "its messages cannot be read")
             except Unanswered:
                 if read_at:
                     raise

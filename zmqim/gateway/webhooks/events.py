@@ -155,7 +155,8 @@ arrive last.
 - A gateway that restarts after a crash reports the end of its former sessions. It can repeat an end
   that it has already reported. After a power cut, it can miss the last half minute's logins.
 - Entries can get lost, for example if a host never returns or the application is down. The endpoint
-  `/user/onlinestatus` has the present state.
+  `/user/onlinestatus` has the present state. After you lose a host, ask it about the users in your
+  table, and mark the missing ones as offline.
 - In a network partition, the users of an unreachable gateway count as offline, and no entry
   corrects this later. A gateway that reaches no leader posts its own entries when it is back.
 - A gateway that stops waits up to {FINISH_MS_MAX} to report the end of its sessions.

@@ -9,7 +9,8 @@ A replay arrives after later events, so it also follows edits and the expiry of 
 A deleted, recalled or erased message has the payload `{}` and `is_deleted` 1. The gateway checks
 this again before each retry and replay, and if an event has waited for more than
 {WEBHOOK_FRESH_MS_MAX}. A replay also treats an expired message as deleted, and has the present
-payload of an edited message.
+payload of an edited message. If the check needs a corrupt segment, the try counts as failed, so the
+event can become a dead letter.
 
 The gateway also removes such content from its dead letters. It checks them every
 {REDACTION_PAUSE_MS_MIN}, and with thousands of letters after pauses of up to
@@ -42,6 +43,7 @@ import msgspec
 from zmqim.base.system.wall_clock import wall_ms
 from zmqim.chat.channels import SYSTEM_UID, canonical_channel_id
 from zmqim.chat.features.history.rows import is_deleted
+from zmqim.chat.features.long_changes.model import WorkQuery
 from zmqim.chat.features.messages.model import (
     STREAM_SETTING,
     MessageRow,
@@ -67,6 +69,10 @@ _PAUSE_FACTOR: Final = 20
 UNCHECKED: Final = "the cluster did not say whether its messages are deleted"
 """The reason why an event was not posted."""
 _WITHOUT_CONTENT: Final = {"payload": b64encode(b"{}").decode(), "topic": "", "is_deleted": 1}
+
+
+class Unreadable(Unanswered):
+    """A partition answers, but cannot read the messages, for example from a corrupt segment."""
 
 
 class History(NamedTuple):
@@ -226,9 +232,11 @@ async def _read(port: GatewayPort, history: History, first: int, count: int) -> 
         pull_mode=1,
         command=history.has_commands,
     )
-    page = await PartitionClient(port, port.context.topology.partitions).try_read(query)
+    client = PartitionClient(port, port.context.topology.partitions)
+    page = await client.try_read(query)
     if page is None:
-        raise Unanswered
+        # Both faults get the same response, but this query needs no segment.
+        raise Unanswered if await client.try_read(WorkQuery(*name)) is None else Unreadable
     return page
 
 

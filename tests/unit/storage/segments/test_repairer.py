@@ -2,12 +2,14 @@
 
 from __future__ import annotations
 
+import asyncio
 from pathlib import Path
 from random import Random
 
 import pytest
 from helpers.cores.storage_trio import NAMES, ONE, THREE, TWO, Trio
 from helpers.cores.storage_world import StorageWorld, message, result_of, ring
+from helpers.cores.webhook_gateway import Gateway
 
 from zmqim.bus.messages import ItemKind, OutcomeCode
 from zmqim.chat.channels import route_key_of_channel
@@ -21,6 +23,7 @@ from zmqim.chat.segments.layout import segment_name
 from zmqim.chat.segments.numbers import PAGE_BYTES
 from zmqim.chat.segments.segment import Segment
 from zmqim.errors import SegmentDamaged
+from zmqim.gateway.webhooks.events import stored_body
 from zmqim.ids import NodeName
 from zmqim.storage.disk.memory import MemorySegments
 from zmqim.storage.partition.partition import PartitionReplica
@@ -304,3 +307,22 @@ def test_a_webhook_gets_a_gap_for_a_message_that_nobody_can_repair(lone: Storage
     page = replica.read_followed(lone.journal, query)
     assert (len(page.messages), page.more) == (1, False)
     assert page.position < page.lost_from == page.lost_upto < page.upto
+
+
+def test_a_retry_that_needs_a_corrupt_segment_ends_as_a_dead_letter(lone: StorageWorld) -> None:
+    lone.send(message("ann", OTHER, "good", b"good"))
+    rows = []
+    for name in ("g", OTHER):
+        state = lone.core.partitions[partition_of_group(lone, name)].state
+        rows.append(state.messages.get(state.heads.find(GROUP, name), 1))
+    body = stored_body(rows)
+    damage_all_blocks(lone)
+    gateway, pauses = Gateway(2, world=lone), iter(range(10))
+
+    async def pause(seconds: float) -> None:
+        assert next(pauses, None) is not None, "the webhook waits for ever"
+
+    gateway.delivery._sleep = pause
+    assert not asyncio.run(gateway.delivery.deliver("msg.notify", body, tries_max=3))
+    assert gateway.texts() == ["good"]
+    assert [one["channel_id"] for letter in gateway.buried for one in letter] == ["g"]
