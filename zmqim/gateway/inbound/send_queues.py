@@ -75,6 +75,7 @@ class SendQueue:
         "pause",
         "reads_receiver",
         "ready",
+        "receiver_owner",
         "refusal",
         "retry_at",
         "router",
@@ -107,6 +108,8 @@ class SendQueue:
         self.reads_receiver = False
         self.are_strangers = True
         """False if the partition has asked for the receiver's row only because of an erasure."""
+        self.receiver_owner = -1
+        """The owner number in the last read of the receiver's row, or -1 if no leader checks it."""
         self.refusal: Refusal | None = None
         """Set if the last read of the receiver's row has found no account."""
         self.addressee = ""

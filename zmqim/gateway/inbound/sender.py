@@ -43,7 +43,7 @@ from zmqim.chat.channels import (
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.encoding import encode
 from zmqim.chat.features.allowances.refusal import REFUSED_KIND, Refusal
-from zmqim.chat.features.owners.deleted import ERASED_RECEIVER
+from zmqim.chat.features.owners.deleted import ERASED_RECEIVER, marked_with_owner
 from zmqim.chat.features.profiles.model import ConsentQuery, Unwilling
 from zmqim.chat.later_rules import guarded, unguarded
 from zmqim.chat.operations import SendMessage, decode_send
@@ -534,6 +534,9 @@ class MessageSender:
         row, public, send_queue.refusal = user_row(result), self.public, None
         if row is None or not send_queue.flight:
             return row
+        # A deleted account keeps its own refusal, which tells the sender the cause.
+        is_checked = self.deleted_accounts_refuse and not row.is_deleted
+        send_queue.receiver_owner = row.owner if is_checked else -1
         if row.is_deleted and self.deleted_accounts_refuse:
             send_queue.refusal = USER_DELETED
             return replace(row, welcome=int(Stranger.BLOCKED))
@@ -590,7 +593,8 @@ class MessageSender:
             item = waiting.item
             if self._waiting.pop(item.request, None) is not None:
                 body, friends_only = unguarded(item.body)
-                body = guarded(replace(decode_send(body), stranger=int(says)), friends_only, ())
+                send = marked_with_owner(decode_send(body), int(says), send_queue.receiver_owner)
+                body = guarded(send, friends_only, ())
                 request = self._numbers.take()
                 waiting.item = Item(request, item.key, item.kind, body)
                 self._waiting[request] = waiting
@@ -624,12 +628,15 @@ class MessageSender:
         if row is None or not send_queue.flight:
             return
         send_queue.needs_welcome = False
-        if row.welcome in (Stranger.BLOCKED, Stranger.UNWELCOME):
-            # Let the partition reject them. Only it knows whether a SEND is the retry of a stored
-            # message, which must get its first answer.
+        owner = send_queue.receiver_owner
+        is_refused = row.welcome in (Stranger.BLOCKED, Stranger.UNWELCOME)
+        if is_refused or owner >= 0:
+            # Only the partition rejects them, because it knows whether a SEND is the retry of a
+            # stored message, which must get its first answer.
             for waiting in send_queue.flight:
                 item = waiting.item
-                send = replace(decode_send(item.body), stranger=row.welcome)
+                send = decode_send(item.body)
+                send = marked_with_owner(send, row.welcome if is_refused else send.stranger, owner)
                 waiting.item = Item(item.request, item.key, item.kind, encode(send))
         self._launch(now, send_queue)
 

@@ -19,6 +19,7 @@ from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import SYSTEM_UID, peer_of
 from zmqim.chat.codes import ChannelType, MessageFlag, Reason, Stranger
 from zmqim.chat.features.messages.model import SentBeforeErasure
+from zmqim.chat.features.owners.deleted import marked_with_owner
 from zmqim.chat.features.owners.model import SENDER_ERASED
 from zmqim.chat.operations import STREAM_SETTING, SendMessage
 from zmqim.chat.queries import UserQuery
@@ -192,7 +193,7 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
         # The partition rejects the message, because only it knows the retry of a stored one.
         is_deleted = takes_no_messages(caller, addressee)
         welcome = int(Stranger.BLOCKED) if is_deleted else addressee.welcome
-        operation = replace(operation, stranger=welcome)
+        operation = _for_receiver(caller, operation, welcome, addressee)
     result = await caller.send(operation, kind)
     if isinstance(result, Rejected) and result.reason == SENDER_ERASED.reason:
         # The uid was erased once. Retry with the number of that erasure. Only a request that
@@ -204,7 +205,7 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
         if takes_no_messages(caller, receiver):
             raise user_deleted(400)
         says = Stranger.WELCOME if receiver.allow_stranger else Stranger.UNWELCOME
-        result = await caller.send(replace(operation, stranger=int(says)), kind)
+        result = await caller.send(_for_receiver(caller, operation, int(says), receiver), kind)
     if isinstance(result, Rejected):
         if operation.backend and result.reason in _CLOSED:
             return result
@@ -222,6 +223,13 @@ async def commit(caller: Caller, operation: SendMessage) -> Sent | SentBeforeEra
     if operation.channel_type == TEMPORARY and not transient:
         await wait_for_waking(caller, channel)
     return result
+
+
+def _for_receiver(caller: Caller, send: SendMessage, says: int, receiver: UserRow) -> SendMessage:
+    """Return the message with the receiver's answer `says`. The leader rejects it if this owner of
+    the uid is erased meanwhile."""
+    is_checked = caller.topology.behaviours.deleted_accounts_refuse and not receiver.is_deleted
+    return marked_with_owner(send, says, receiver.owner if is_checked else -1)
 
 
 async def _check_uid_is_unused(caller: Caller, uid: str) -> None:

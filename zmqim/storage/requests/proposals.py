@@ -24,7 +24,14 @@ from zmqim.chat.codes import ChannelType, Reason
 from zmqim.chat.encoding import Operation, encode
 from zmqim.chat.features.files.model import SweepFiles
 from zmqim.chat.features.history.rows import TransientIds
-from zmqim.chat.features.owners.deleted import ERASED_RECEIVER, needs_receiver_check
+from zmqim.chat.features.owners.deleted import (
+    ERASED_RECEIVER,
+    ERASED_SINCE_READ,
+    OWNER_MARK,
+    is_for_erased_owner,
+    needs_receiver_check,
+    without_owner,
+)
 from zmqim.chat.features.search.model import SearchQuery
 from zmqim.chat.features.users.model import LogOut, NoteJwt
 from zmqim.chat.later_rules import GUARD, for_friends_only, unguarded
@@ -241,6 +248,9 @@ class StorageProposals:
             replica, source, item, message, friends_only
         ):
             return
+        if message.stranger >= OWNER_MARK:
+            message = without_owner(message)
+            item = replace(item, body=encode(message))
         if friends_only:
             message = for_friends_only(message)
         if self.rule_gate.prepare(replica, wall_ms, message):
@@ -365,6 +375,10 @@ class StorageProposals:
             and self._asks_back(replica, source, item, operation, friends_only)
         ):
             return
+        if type(operation) is SendMessage and operation.stranger >= OWNER_MARK:
+            operation = without_owner(operation)
+            body = encode(operation)
+            size = len(body)
         if friends_only and (marked := for_friends_only(operation)) is not operation:
             operation, body = marked, encode(marked)
             size = len(body)
@@ -440,13 +454,17 @@ class StorageProposals:
         friends_only: bool,
     ) -> bool:
         """Respond at once and return True if the gateway must first read whether the receiver's
-        account is deleted. The retry of a stored message gets its first result instead."""
+        account is deleted, or if an erasure has followed that read. The retry of a stored message
+        gets its first result instead."""
         state = replica.state
-        if not needs_receiver_check(state, message, friends_only):
+        pending = replica.operations.values()
+        is_late = is_for_erased_owner(state, message)
+        if not (is_late or needs_receiver_check(state, message, friends_only, pending)):
             return False
         first = state.result_before(message) if item.kind == _WRITE else None
         state.heads.trim()
-        self.answer_with(source, item, _DONE, first or ERASED_RECEIVER)
+        result = ERASED_SINCE_READ if is_late else ERASED_RECEIVER
+        self.answer_with(source, item, _DONE, first or result)
         return True
 
     def _needs_no_entry(

@@ -14,12 +14,14 @@ from helpers.cores.served_cluster import ServedCluster
 from helpers.disks.old_cluster import ALL, OldCluster, restored, write_backup
 
 from tools.simulator.cluster.nodes import Cores
+from zmqim.bus.messages import ItemKind
 from zmqim.chat.channels import route_key_of_user
-from zmqim.chat.codes import MessageFlag
+from zmqim.chat.codes import MessageFlag, Stranger
 from zmqim.chat.features.allowances.refusal import refusal_in
 from zmqim.chat.features.owners.deleted import is_deleted_account
-from zmqim.chat.features.owners.model import BeginErasure, EndErasure
+from zmqim.chat.features.owners.model import BeginErasure, EndErasure, ForgetUser
 from zmqim.chat.features.users.model import NoteJwt, SetToken, UserQuery
+from zmqim.chat.operations import SendMessage, decode_operation
 from zmqim.gateway.jwts.login_writes import writes_of_login
 from zmqim.topology.behaviours import Behaviours
 from zmqim.wkproto.packets import Event, Sendack
@@ -159,3 +161,82 @@ def test_an_export_keeps_the_deletion(tmp_path):
             rows = new.done("/user/profiles", uids=uids)
             assert [one.get("is_deleted") for one in rows] == [True, True, None]
             assert new.partition.query(UserQuery("banned", 0)).ban
+
+
+@pytest.fixture
+def cluster():
+    with closing(ServedCluster(Cores(), skew_ms=0)) as served:
+        context = served.port.context
+        behaviours = Behaviours(deleted_accounts_refuse=True)
+        context.topology = replace(context.topology, behaviours=behaviours)
+        served.simulation.gateways[1].core.limit_users(context.topology)
+        yield served
+
+
+def read_by_next_owner(cluster, name, kind):
+    cluster.log_in("bob")
+    channel = {"channel_id": "ada" if kind == 1 else name, "channel_type": kind}
+    return cluster.done("/channel/messagesync", login_uid="bob", **channel, limit=9)["messages"]
+
+
+@pytest.mark.parametrize(("name", "kind"), [("bob", 1), ("bob|shop", 3)])
+@pytest.mark.parametrize("no_persist", [0, 1])
+def test_a_request_is_rejected_if_an_erasure_overtakes_it(cluster, name, kind, no_persist):
+    def is_message_after_read(asked):
+        is_send = asked[0] in (ItemKind.WRITE, ItemKind.TRANSIENT)
+        send = decode_operation(asked[2]) if is_send else None
+        return isinstance(send, SendMessage) and send.stranger != Stranger.ASK
+
+    fields = {"from_uid": "ada", "channel_id": name, "channel_type": kind, "payload": PAYLOAD}
+    fields |= {"as_client": 1, "header": {"no_persist": no_persist}}
+    cluster.log_in("bob")
+    for _ in ("the first owner", "the second owner"):
+        cluster.port.holds = is_message_after_read
+        call = cluster.begin("/message/send", **fields)
+        cluster.until(lambda: cluster.port.held)
+        cluster.done("/user/erase", uid="bob")
+        cluster.port.release()
+        assert cluster.end(call, 400)["reason"] == 11
+        assert read_by_next_owner(cluster, name, kind) == []
+    cluster.done("/message/send", **fields)
+
+
+@pytest.mark.parametrize(("name", "kind"), [("bob", 1), ("bob|shop", 3)])
+def test_a_send_is_rejected_if_an_erasure_overtakes_it(cluster, name, kind):
+    ada, world = cluster.log_in("ada"), cluster.simulation.world
+    cluster.done("/user/token", uid="bob", token="t", device_flag=0)
+    ada.gateway.packets(ada.session, [send_packet(name, channel_type=kind)])
+    # The gateway stands still from its read of bob's row until the erasure has ended.
+    queues = ada.gateway.core._sending.sender._sessions.by_number[ada.session].inbound.send_queues
+    for _ in range(10_000):
+        if any(one.reads_receiver for one in queues.values()):
+            break
+        world.run_until(world.now + 10)
+    cluster.until(lambda: ada.gateway.is_between_turns)
+    ada.gateway.pause(900_000)
+    cluster.wait(50)
+    cluster.done("/user/erase", uid="bob")
+    cluster.until(lambda: ada.got(Sendack))
+    assert ada.got(Sendack)[0].reason == 11
+    assert read_by_next_owner(cluster, name, kind) == []
+
+
+def test_a_friend_cannot_write_directly_behind_the_entry_that_hides_the_chat(cluster):
+    def holds(asked):
+        operation = decode_operation(asked[2]) if asked[0] == ItemKind.WRITE else None
+        is_of_chat = isinstance(operation, ForgetUser | SendMessage)
+        return is_of_chat and "ada" in operation.channel_id
+
+    cluster.log_in("bob")
+    fields = {"channel_type": 1, "payload": PAYLOAD, "as_client": 1}
+    cluster.done("/channel/whitelist_add", channel_id="bob", channel_type=1, uids=["ada"])
+    cluster.done("/message/send", from_uid="bob", channel_id="ada", **fields)
+    cluster.port.holds = holds
+    erasure = cluster.begin("/user/erase", uid="bob")
+    cluster.until(lambda: cluster.port.held)
+    call = cluster.begin("/message/send", from_uid="ada", channel_id="bob", **fields)
+    cluster.until(lambda: len(cluster.port.held) == 2)
+    cluster.port.release()
+    cluster.end(erasure)
+    assert cluster.end(call, 400)["code"] == "user_deleted"
+    assert read_by_next_owner(cluster, "bob", 1) == []

@@ -93,6 +93,8 @@ class SendMessage(Operation["Sent | SentBeforeErasure | Strangers"], tag=1, froz
     the result is `Strangers`, the gateway reads the receiver's setting and sends the message again
     with WELCOME or UNWELCOME. In other channels with an addressee it first reads `UserRow.welcome`.
     There ASK takes the place of WELCOME if the gateway counts messages to strangers for `[public]`.
+    After such a read, the gateway may add the receiver's owner number, which the leader removes
+    (`zmqim.chat.features.owners.deleted`).
 
     The leader adds the root of a reply to `setting` (`zmqim.chat.features.threads.model`).
 
