@@ -113,7 +113,8 @@ With any `defaults`, `zmqim up` also checks each second that its running storage
 their folders. If the whole data folder is gone, it kills all processes, sends the alert
 `data_lost`, and exits with code 2. If only the folder of a node is gone, it restarts that node,
 unless this would begin an empty chat. If the same folder is back within 5 seconds, as after a
-remount, all processes keep running.
+remount, all processes keep running. Only a node that writes meanwhile ends, and it does not
+acknowledge that write.
 
 ### The witness
 

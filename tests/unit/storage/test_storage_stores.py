@@ -301,3 +301,17 @@ def test_the_free_space_on_the_disk_and_the_duration_of_syncs_are_measured(
     with opened(folder, full) as world:
         assert world.stores.disk_state(0) is DiskState.FULL
         assert not (folder / "reserve").exists()
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_a_write_fails_as_soon_as_the_folder_is_gone(tmp_path, topology, is_deleted):
+    (folder := tmp_path / "node").mkdir()
+    create_stores(folder, UUID, topology, _record(topology))
+    stores = open_stores(folder, topology)
+    stores.write_journal(JournalBatch(peers={UUID: 1}))
+    away = folder.rename(tmp_path / "away")
+    if is_deleted:
+        shutil.rmtree(away)
+    with pytest.raises(DiskError, match="No such file"):
+        stores.write_journal(JournalBatch(peers={UUID: 2}))
+    stores.abandon()

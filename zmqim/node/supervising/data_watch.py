@@ -1,7 +1,8 @@
 """Notices that the data of a running storage node is deleted, moved, unmounted or replaced.
 
-The node itself does not notice, because Linux lets it use its open files. So it would acknowledge
-messages that no later start can read.
+Linux lets the node use its open files. The node notices a missing folder only at its next write,
+which fails before it is acknowledged (`SyncRecorder.record`). It may never notice a copy in the
+folder's place, and would then acknowledge messages that no later start can read.
 """
 
 from __future__ import annotations
