@@ -5,7 +5,9 @@ from __future__ import annotations
 import shutil
 from collections.abc import Callable, Iterator
 from functools import partial
+from time import sleep
 
+from tools.bench.large_site import usage
 from tools.bench.large_site.calls import requests_of
 from tools.bench.large_site.history import write_history
 from tools.bench.large_site.meter import Figures, measure
@@ -15,6 +17,8 @@ from zmqim.errors import ZmqimError
 
 Rows = Iterator[tuple[str, Figures]]
 _SENDS_BEFORE_KILL = 200
+_IDLE_SECONDS = 2
+_IDLE_CORES_MAX = 0.1
 
 
 def import_history(site: Site) -> Rows:
@@ -50,6 +54,7 @@ def seal(site: Site) -> Rows:
 def calls(site: Site) -> Rows:
     """Send, list, read a page and search, as an ordinary user and as the heavy user."""
     site.start()
+    wait_for(_is_idle, "the end of the background jobs")
     failed = []
     for name, request, repetitions in requests_of(site):
         try:
@@ -111,13 +116,20 @@ STEPS: dict[str, Callable[[Site], Rows]] = {
     "restore": restore,
     "replica": replica,
 }
-"""The steps in their usual order. `calls` follows `seal`, because a cluster seals in its idle time,
-and that work would count for the requests."""
+"""The steps in their usual order."""
 
 
 def _start_and_send(site: Site) -> None:
     site.start()
     site.send(0)
+
+
+def _is_idle() -> bool:
+    """Return True if the cluster uses almost no CPU time. It seals and merges segments in its spare
+    time, and that work would count for the requests."""
+    before = usage.cpu_seconds()
+    sleep(_IDLE_SECONDS)
+    return usage.cpu_seconds() - before < _IDLE_SECONDS * _IDLE_CORES_MAX
 
 
 def _wait_for_search(site: Site) -> None:
