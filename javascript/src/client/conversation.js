@@ -34,13 +34,12 @@ const MARK_MS_MAX = 15_000;
  */
 function replyFields(quoted) {
   if (!quoted) return {};
-  const { id, sequence, sender: uid } = quoted;
   return {
     reply: {
-      message_id: id,
-      message_seq: sequence,
-      from_uid: uid,
-      from_name: uid,
+      message_id: quoted.id,
+      message_seq: quoted.sequence,
+      from_uid: quoted.sender,
+      from_name: quoted.sender,
     },
   };
 }
@@ -95,8 +94,8 @@ export class Conversation {
 
   get #details() {
     if (this.type === PERSON) return this.#session.people.profile(this.id);
-    const { title: name, avatar = "", extra = {} } = this.#room.row;
-    return { name, avatar, extra };
+    const { avatar = "", extra = {} } = this.#room.row;
+    return { avatar, extra };
   }
 
   /**
@@ -105,7 +104,7 @@ export class Conversation {
    */
   get title() {
     if (this.type === PERSON) return this.#session.people.nameOf(this.id);
-    return this.#details.name || shortId(this.id, this.#session.api);
+    return this.#room.row.title || shortId(this.id, this.#session.api);
   }
 
   /**
@@ -576,14 +575,13 @@ export class Conversation {
   async command(cmd, param = {}) {
     const { connection } = this.#session;
     if (connection.state !== "online") throw lost();
-    const params = {
+    await connection.request("send", {
       channelId: this.id,
       channelType: this.type,
       clientMsgNo: randomDigits(),
       payload: { type: COMMAND, cmd, param },
       header: { noPersist: true, syncOnce: true },
-    };
-    await connection.request("send", params);
+    });
   }
 
   /**

@@ -2,10 +2,10 @@
 /** @typedef {{first: number, last: number, hasOlder: boolean}} Excerpt An old part of the history. */
 export class Timeline {
     /**
-     * @param {(message: Message) => void} [watch] Gets each message that is added or updated.
-     * @param {() => number | undefined} [newest] Returns the last sequence before any page is loaded.
+     * @param {(message: Message) => void} watch Gets each message that is added or updated.
+     * @param {() => number | undefined} newest Returns the last sequence before any page is loaded.
      */
-    constructor(watch?: (message: Message) => void, newest?: () => number | undefined);
+    constructor(watch: (message: Message) => void, newest: () => number | undefined);
     /** @type {Message[]} The newest messages. */
     messages: Message[];
     hasOlder: boolean;

@@ -189,7 +189,15 @@ export class Connection {
    * @param {object} data
    */
   signal(type, data) {
-    this.#socket?.send(JSON.stringify({ jsonrpc: "2.0", method: "event", params: { type, data } }));
+    this.#notify("event", { type, data });
+  }
+
+  /**
+   * @param {string} method
+   * @param {object} params
+   */
+  #notify(method, params) {
+    this.#socket?.send(JSON.stringify({ jsonrpc: "2.0", method, params }));
   }
 
   /** Give up this socket, and connect again after a pause. */
@@ -288,8 +296,7 @@ export class Connection {
     if (this.watches?.take(method, params)) return;
     if (method === "recv") {
       const { header, messageId, messageSeq } = params;
-      const ack = { jsonrpc: "2.0", method: "recvack", params: { header, messageId, messageSeq } };
-      this.#socket?.send(JSON.stringify(ack));
+      this.#notify("recvack", { header, messageId, messageSeq });
     }
     if (method === "event") this.#count.heard += 1;
     if (method === "event" && params.type === READY) {

@@ -29,9 +29,9 @@ export class Expiry {
   watch(message) {
     const { now } = this.#session.connection;
     this.#sweepAt(message?.expiresAt || Infinity);
-    if (message?.stream?.isOpen)
-      this.#sweepAt(now + SILENCE_MS - ((now - message.time) % SILENCE_MS));
-    if (message?.stream?.isOpen && promisedPauseOf(message)) {
+    if (!message?.stream?.isOpen) return;
+    this.#sweepAt(now + SILENCE_MS - ((now - message.time) % SILENCE_MS));
+    if (promisedPauseOf(message)) {
       const { id, stream } = message;
       if (stream.event > (this.#promises.get(id)?.event ?? -1))
         this.#expect(id, stream.event, promisedPauseOf(message));
@@ -54,7 +54,7 @@ export class Expiry {
     const { connection, rooms } = this.#session;
     const overdue = new Set();
     if (!this.#promises.size) return overdue;
-    const shown = [...rooms.all].flatMap((room) => [room.preview, ...room.timeline.known]);
+    const shown = rooms.all.flatMap((room) => [room.preview, ...room.timeline.known]);
     const open = new Set(shown.map((one) => one?.stream?.isOpen && one.id));
     for (const [id, { event, pause, due }] of this.#promises) {
       if (!open.has(id)) this.#promises.delete(id);

@@ -137,9 +137,11 @@ export class History {
     while (this.cursor && this.#needsChanges) await this.#readChanges();
     if (!this.#timeline.lastSequence) return;
     const reads = [this.readQuoted()];
-    if (this.cursor && this.#needsPins) reads.push(this.#readPins());
-    if (this.cursor && opened && !opened.hasTicks) reads.push(this.readTicks());
-    if (this.cursor && opened) reads.push(this.#readStreamsBefore(opened.first));
+    if (this.cursor) {
+      if (this.#needsPins) reads.push(this.#readPins());
+      if (opened && !opened.hasTicks) reads.push(this.readTicks());
+      if (opened) reads.push(this.#readStreamsBefore(opened.first));
+    }
     await Promise.all(reads.map((read) => read.catch(nullIfRefused)));
   }
 
@@ -193,12 +195,6 @@ export class History {
     }
   }
 
-  async #readNewest() {
-    this.#needsPage = false;
-    const { page, hasOlder, found } = await this.#pageUpTo(0);
-    this.#takeNewest(page, hasOlder, found);
-  }
-
   /**
    * @param {Message[]} page
    * @param {boolean} hasOlder
@@ -220,7 +216,9 @@ export class History {
     const found = await this.#read("/channel/messageupdates", body).catch(nullIfRefused);
     if (found?.reset_required) {
       this.#restartAt(found.next_update_cursor);
-      await this.#readNewest();
+      this.#needsPage = false;
+      const newest = await this.#pageUpTo(0);
+      this.#takeNewest(newest.page, newest.hasOlder, newest.found);
     } else if (found) {
       this.cursor = found.next_update_cursor;
       this.#note(found.updates);

@@ -22,8 +22,8 @@ export class Timeline {
   #newest;
 
   /**
-   * @param {(message: Message) => void} [watch] Gets each message that is added or updated.
-   * @param {() => number | undefined} [newest] Returns the last sequence before any page is loaded.
+   * @param {(message: Message) => void} watch Gets each message that is added or updated.
+   * @param {() => number | undefined} newest Returns the last sequence before any page is loaded.
    */
   constructor(watch, newest) {
     this.#watch = watch;
@@ -119,7 +119,7 @@ export class Timeline {
    */
   fail(message, problem) {
     if (message.sequence) return; // The server has stored an earlier attempt.
-    this.#failedAfter.set(message, this.lastSequence || (this.#newest?.() ?? 0));
+    this.#failedAfter.set(message, this.lastSequence || (this.#newest() ?? 0));
     Object.assign(message, { state: "failed", problem });
   }
 
@@ -195,7 +195,7 @@ export class Timeline {
   #update(known, given) {
     if (this.#stale.delete(known)) Object.assign(known, given);
     else update(known, given);
-    this.#watch?.(known);
+    this.#watch(known);
   }
 
   /**
