@@ -280,11 +280,15 @@ export class Chat {
      *
      * The promise rejects if the server has not confirmed the logout after 30 s. The client still
      * retries for 30 days, even after a restart: see `finishLogouts`. Outside a browser, that needs
-     * the option `storage`.
+     * the option `storage`. Without it, the retries end with the process.
      *
-     * A retry never ends a later login. If the server sees one, it stops only the notifications from
-     * before the logout, and the old token stays valid. If the same user logs in on this device again,
-     * the client drops the logout.
+     * If the same user logs in on this device again, even without a network, the promise rejects with
+     * the code `ended`, and the retries pause. The client drops the logout when the server accepts
+     * that login, and resumes it when the server rejects the token or has banned the user.
+     *
+     * If the server sees a later login of another device, a retry stops only the notifications from
+     * before the logout, and the old token stays valid. It may miss a device that is offline and has
+     * reused the registered token. So register a token at each login, or use JWTs.
      */
     logOut(): Promise<void>;
     /** Remove the offline copy and the unsent messages from this device. All logins stay. */

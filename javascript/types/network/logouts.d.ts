@@ -36,4 +36,11 @@ export class Logouts {
 }
 export type LoginRecord = import("./logins.js").LoginRecord;
 export type ItemStore = import("./outbox.js").ItemStore;
+/**
+ * `unkept` is in no store.
+ */
+export type Run = {
+    request?: Promise<unknown>;
+    unkept?: LoginRecord;
+};
 import { Api } from "./api.js";

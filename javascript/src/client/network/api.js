@@ -154,10 +154,14 @@ export class Api {
     const isFresh = !this.#token;
     const token = await this.token();
     try {
-      const body = { uid: this.uid, token, device_flag: this.deviceFlag };
-      const asked = this.isGuest ? { ...body, as_guest: true } : body;
+      const body = {
+        uid: this.uid,
+        token,
+        device_flag: this.deviceFlag,
+        as_guest: this.isGuest || undefined,
+      };
       const askedAt = Date.now();
-      const found = await this.request("/login", asked, "");
+      const found = await this.request("/login", body, "");
       this.hasLoggedIn = true;
       this.savesTrips = Boolean(globalThis.document && found.saves_round_trips);
       this.#avoidsPreflights = this.savesTrips && !this.base.startsWith(`${globalThis.origin}/`);
@@ -174,8 +178,9 @@ export class Api {
       this.#route = found;
       return found.access_token;
     } catch (error) {
-      if (asChatError(error).status !== 401) throw error;
-      this.logouts?.failLogin();
+      const { status } = asChatError(error);
+      if (status === 401 || status === 403) this.logouts?.failLogin();
+      if (status !== 401) throw error;
       this.forgetToken();
       if (isFresh) throw error;
       return this.#logIn();

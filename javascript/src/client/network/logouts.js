@@ -18,11 +18,17 @@ const RETRY_MS = 10_000;
 /** Maximum time for which a logout waits. When reached: the client gives it up. */
 const WAIT_MS_MAX = 30 * 86_400_000;
 
-/** @type {Map<string, {request?: Promise<unknown>}>} The logouts that this process repeats. */
+/** @typedef {{request?: Promise<unknown>, unkept?: LoginRecord}} Run `unkept` is in no store. */
+/** @type {Map<string, Run>} The logouts that this process repeats. */
 const waiting = new Map();
 
 /** @param {LoginRecord | undefined} login */
 const ifEnded = (login) => (login?.endedAt ? login : undefined);
+/** @param {LoginRecord | undefined} login */
+const paused = (login) =>
+  login?.endedAt ? { ...login, endedAt: undefined, pausedAt: login.endedAt } : login;
+/** @param {LoginRecord} login */
+const resumed = (login) => ({ ...login, endedAt: login.endedAt ?? login.pausedAt });
 
 /**
  * Send the logouts that still wait on this device, and repeat them in the background. Each `Chat`
@@ -30,8 +36,8 @@ const ifEnded = (login) => (login?.endedAt ? login : undefined);
  * `Chat`, for example on its login screen.
  * @param {ItemStore} [storage] The `storage` of the earlier `Chat`. A browser needs none.
  */
-export async function finishLogouts(storage) {
-  await resume(storage, () => sleep(START_MS));
+export function finishLogouts(storage) {
+  return resume(storage, () => sleep(START_MS));
 }
 
 /**
@@ -64,8 +70,8 @@ function repeat(api, login, storage, isKept, first) {
   const { name, token, askedAt, endedAt = 0, device } = login;
   const path = `/logout?after_ms=${Math.max(0, endedAt - askedAt)}&device_id=${device}`;
   const end = performance.now() + PATIENCE_MS;
-  /** @type {{request?: Promise<unknown>}} */
-  const run = {};
+  /** @type {Run} */
+  const run = isKept ? {} : { unkept: login };
   waiting.set(name, run);
   const isWanted = () => waiting.get(name) === run;
   const isSame = (/** @type {LoginRecord | undefined} */ one) => one?.endedAt === endedAt;
@@ -103,7 +109,7 @@ export class Logouts {
   #api;
   #storage;
   #keepsLogin;
-  /** @type {LoginRecord | undefined} */
+  /** @type {LoginRecord | undefined} This client's login, or a paused logout that no store has. */
   #login;
 
   /**
@@ -125,21 +131,18 @@ export class Logouts {
   /** Pause the user's waiting logout, which would end the login that now begins. */
   async beginLogin() {
     const name = this.#api.loginName;
-    const request = waiting.get(name)?.request;
+    const { request, unkept } = waiting.get(name) ?? {};
     waiting.delete(name);
-    await loginRecords(this.#storage, name, (old) =>
-      old?.endedAt ? { ...old, endedAt: undefined, pausedAt: old.endedAt } : old,
-    );
+    this.#login = paused(unkept) ?? this.#login;
+    await this.#change(paused);
     await request;
   }
 
   /** Go on with the paused logout, because the server has rejected the login. */
   failLogin() {
-    loginRecords(
-      this.#storage,
-      this.#api.loginName,
-      (old) => old && { endedAt: old.pausedAt, ...old },
-    );
+    const login = this.#login;
+    if (login?.pausedAt) repeat(this.#api, resumed(login), this.#storage, false).catch(() => {});
+    this.#change((old) => old && resumed(old));
     finishLogouts(this.#storage);
   }
 
@@ -150,7 +153,7 @@ export class Logouts {
   takeLogin(token, askedAt) {
     const login = (this.#login = { name: this.#api.loginName, token, askedAt });
     // A paused logout ends here, also if this client keeps no record of its login.
-    loginRecords(this.#storage, this.#api.loginName, (old) =>
+    this.#change((old) =>
       this.#keepsLogin ? (ifEnded(old) ?? login) : old?.pausedAt ? undefined : old,
     );
   }
@@ -158,7 +161,7 @@ export class Logouts {
   /** Remove the record of a login that the server has ended. */
   forget() {
     this.#login = undefined;
-    return loginRecords(this.#storage, this.#api.loginName, ifEnded);
+    return this.#change(ifEnded);
   }
 
   /**
@@ -167,17 +170,23 @@ export class Logouts {
    * @param {Promise<string>} deviceId
    */
   async logOut(uploads, deviceId) {
-    const [api, storage, endedAt] = [this.#api, this.#storage, Date.now()];
+    const api = this.#api;
+    const endedAt = Date.now();
     const ordinary = api.hasEnded ? null : api.prepareLogout(uploads);
     let login = this.#login;
     this.#login = undefined;
     const device = await deviceId;
-    const ended = () => login && { endedAt, device, ...login };
-    const stored = await loginRecords(storage, api.loginName, (old) => ((login ??= old), ended()));
+    const ended = () => login && { device, ...login, endedAt: login.endedAt ?? endedAt };
+    const stored = await this.#change((old) => ((login ??= old), ended()));
     const record = ended();
-    if (record) return repeat(api, record, storage, !!stored, ordinary);
+    if (record) return repeat(api, record, this.#storage, !!stored, ordinary);
     if (!ordinary) throw hasEnded();
     // A gateway of an earlier release gives no logout token.
     await ordinary(() => true, api.hasLoggedIn ? PATIENCE_MS : 0);
+  }
+
+  /** @param {(old: LoginRecord | undefined) => LoginRecord | undefined} change */
+  #change(change) {
+    return loginRecords(this.#storage, this.#api.loginName, change);
   }
 }

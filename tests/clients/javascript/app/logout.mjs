@@ -31,6 +31,17 @@ async function loggedOut(uid) {
   return { storage, network, token, options, chat, outcome };
 }
 
+/** Log a client out after it has lost its network. */
+async function cutOff(uid, token, storage) {
+  const network = newNetwork();
+  const options = { uid, storage, network, token: () => token };
+  const chat = await online(uid, options);
+  network.set(false);
+  await becomes(() => chat.state, "lost");
+  const outcome = chat.logOut().then(() => "confirmed", (error) => error.code);
+  return { network, options, outcome };
+}
+
 await runCases({
   async network_returns(uid) {
     const { network, token, chat, outcome, storage } = await loggedOut(uid);
@@ -66,6 +77,51 @@ await runCases({
     network.set(true);
     await becomes(async () => [later.state, await devicesOf(uid)], ["ended", 0]);
     await becomes(() => logsIn(uid, token), false);
+  },
+
+  async same_phone_is_banned(uid) {
+    const { storage, network, options, outcome } = await loggedOut(uid);
+    await backend("/channel/info", { channel_id: uid, channel_type: 1, ban: 1 });
+    const later = chatOf(uid, options);
+    assert.equal(await outcome, "ended");
+    network.set(true);
+    await becomes(() => [later.problem?.status, storage.items.get("zmqim logins")], [403, "[]"]);
+  },
+
+  async same_registered_token_without_a_network(name) {
+    for (const storage of [asyncStore(), undefined]) {
+      const uid = `${name}-${Boolean(storage)}`;
+      await backend("/user/token", { uid, token: "registered", device_flag: 1 });
+      const { network, options, outcome } = await cutOff(uid, "registered", storage);
+      const later = chatOf(uid, options);
+      assert.equal(await outcome, "ended");
+      network.set(true);
+      await becomes(() => later.state, "online");
+      await finishLogouts(storage);
+      assert.ok(await logsIn(uid, "registered"));
+      later.close();
+    }
+  },
+
+  async login_fails_without_a_store(uid) {
+    const token = jwtOf(uid);
+    const { network, options, outcome } = await cutOff(uid, token);
+    chatOf(uid, { ...options, token: () => "expired" });
+    assert.equal(await outcome, "ended");
+    network.set(true);
+    await becomes(() => logsIn(uid, token), false);
+  },
+
+  async second_logout_without_a_store(uid) {
+    const token = jwtOf(uid);
+    const { network, options, outcome } = await cutOff(uid, token);
+    const later = chatOf(uid, options);
+    assert.equal(await outcome, "ended");
+    // The network returns only after the ordinary logout has failed.
+    const { fetch } = globalThis;
+    globalThis.fetch = (url, init) => (url.includes("/logout?") && network.set(true), fetch(url, init));
+    await later.logOut();
+    assert.equal(await logsIn(uid, token), false);
   },
 
   async other_phone_logs_in(uid) {
