@@ -19,7 +19,16 @@ from tools.simulator.world import MS, World
 from zmqim.base.system.checked_clock import CheckedClock
 from zmqim.bus.effects import BusSend, LinkState, Peer, View
 from zmqim.bus.endpoint import BusCore, BusEndpoint, BusEvent, feed, perform_send
-from zmqim.bus.messages import Answers, Message, NoticeBatches, Propose, Role, Submit
+from zmqim.bus.messages import (
+    Answers,
+    DeliverAck,
+    Message,
+    NoticeBatches,
+    Propose,
+    Role,
+    Submit,
+    UserChanged,
+)
 from zmqim.bus.peers.link_events import ReceivedMessage
 from zmqim.bus.replication import LOG_VERSION
 from zmqim.chat.tenants import tenants_of
@@ -408,15 +417,22 @@ def bootstrap_cluster(cluster: Cluster, storages: Sequence[StorageNode]) -> None
 class IdleCore:
     """Stands in for the core of a gateway without clients, which would do next to nothing.
 
-    With real cores, a run of a large cluster would take several times as long.
+    With real cores, a run of a large cluster would take several times as long. Each gateway hears
+    of bans and logouts, and the log keeps such an entry until all have acknowledged it.
     """
+
+    def __init__(self) -> None:
+        self.acknowledgements: list[BusSend] = []
+
+    def receive(self, now: Milliseconds, source: NodeName, message: Message) -> None:
+        if isinstance(message, UserChanged):
+            self.acknowledgements.append(BusSend(source, DeliverAck(message.frame)))
 
     def peer_up(self, now: Milliseconds, peer: Peer) -> None: ...
     def peer_down(self, now: Milliseconds, name: NodeName) -> None: ...
     def link_changed(self, now: Milliseconds, name: NodeName, state: LinkState) -> None: ...
     def view_changed(self, now: Milliseconds, view: View) -> None: ...
     def topology_changed(self, now: Milliseconds, topology: Topology) -> None: ...
-    def receive(self, now: Milliseconds, source: NodeName, message: Message) -> None: ...
     def undeliverable(self, now: Milliseconds, to: NodeName, message: Message) -> None: ...
     def wake(self, now: Milliseconds) -> None: ...
     def next_wake(self) -> int | None:
@@ -431,6 +447,8 @@ class IdleNode(Node[IdleCore]):
         return IdleCore()
 
     def _turn(self, now: Milliseconds) -> None:
+        while self.core.acknowledgements:
+            self._send(now, self.core.acknowledgements.pop(0))
         self._rest(now, again=False)
 
 
