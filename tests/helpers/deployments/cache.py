@@ -99,9 +99,12 @@ def main():
     images.close()  # An interrupted build leaves a container, which holds its layers.
     images.prune_above(LAYERS_MAX)
     with ThreadPoolExecutor() as pool:
-        list(
-            pool.map(lambda build: build(images), (build_today, build_released, build_from_debian))
-        )
+        others = pool.submit(build_from_debian, images)
+        # Side by side, both would make their common layers. A test's offline build could then pick
+        # those of the release, and miss today's libraries.
+        build_today(images)
+        build_released(images)
+        others.result()
     images.close()
 
 
